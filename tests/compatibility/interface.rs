@@ -10,7 +10,9 @@ use serde_json::Value;
 use crate::common::program::{Ran, Run, kdissect};
 use crate::common::{files, files_below, samples};
 
-const LISTING: &str = "tests/compatibility/interface.txt";
+/// The listing of the newest release, which has only what the earlier ones lack.
+const LISTING: &str = "tests/compatibility/4b15caf/interface.txt";
+const EARLIER: &str = include_str!("interface.txt");
 
 /// Runs the program, or the released one whose listing is being written.
 fn run(arguments: &str) -> Ran {
@@ -151,9 +153,10 @@ fn options_statuses_keys_and_columns_are_still_there() {
     let mut facts = BTreeSet::new();
     [options, json, columns, statuses].iter().for_each(|add| add(&mut facts));
     if std::env::var_os("KDISSECT_RELEASED").is_some() {
-        fs::write(LISTING, facts.iter().flat_map(|fact| [fact, "\n"]).collect::<String>()).unwrap();
+        let new = facts.iter().filter(|fact| EARLIER.lines().all(|line| line != *fact));
+        fs::write(LISTING, new.flat_map(|fact| [fact, "\n"]).collect::<String>()).unwrap();
     }
-    let released = fs::read_to_string(LISTING).unwrap();
+    let released = fs::read_to_string(LISTING).unwrap() + EARLIER;
     // An option can leave the help and the completions, as long as it is accepted.
     let is_accepted = |fact: &str| {
         let Some(arguments) = fact.strip_prefix("accepts ").filter(|fact| fact.contains('-')) else {
@@ -172,7 +175,7 @@ fn options_statuses_keys_and_columns_are_still_there() {
 fn finding_ids_are_still_there() {
     // Another test compares this page with the rules.
     let page = fs::read_to_string("docs/findings.md").unwrap();
-    for id in include_str!("finding_ids.txt").lines() {
+    for id in concat!(include_str!("finding_ids.txt"), include_str!("4b15caf/finding_ids.txt")).lines() {
         assert!(page.contains(&format!("`{id}`")), "{id}");
     }
 }

@@ -2,4 +2,5 @@
 
 mod interface;
 mod library;
+mod library_4b15caf;
 mod stored_files;

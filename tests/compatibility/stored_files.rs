@@ -12,12 +12,19 @@ fn stored(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/compatibility/stored").join(name)
 }
 
+/// The files of this name that each release wrote.
+fn of_each_release(name: &str) -> [PathBuf; 2] {
+    [stored(name), stored("../4b15caf").join(name)]
+}
+
 #[test]
 fn json_is_encoded_to_the_same_bytes() {
     let frames = ["conversation.bin", "fetch_response_v11_records.bin"]
         .map(|name| fs::read(samples().join(name)).unwrap());
-    let ran = kdissect(["encode"]).arg(stored("messages.json")).run();
-    assert_eq!((ran.status, ran.bytes), (0, frames.concat()), "{}", ran.errors);
+    for file in of_each_release("messages.json") {
+        let ran = kdissect(["encode"]).arg(file).run();
+        assert_eq!((ran.status, ran.bytes), (0, frames.concat()), "{}", ran.errors);
+    }
 }
 
 #[test]
@@ -30,8 +37,12 @@ fn definitions_are_used() {
 
 #[test]
 fn a_data_set_takes_its_capture_again_and_another_one() {
+    of_each_release("data_set").iter().for_each(|data_set| extend(data_set));
+}
+
+fn extend(data_set: &Path) {
     let folder = tempfile::tempdir().unwrap();
-    copy_directory(&stored("data_set"), folder.path());
+    copy_directory(data_set, folder.path());
     let rows = || -> i64 {
         let files = files_below(&folder.path().join("messages")).into_iter();
         let files = files.filter(|file| file.extension() == Some("parquet".as_ref()));
@@ -71,9 +82,10 @@ fn a_scrub_key_gives_the_same_names() {
     let (original, scrubbed) =
         (samples().join("captures/java_transactions.pcap"), folder.path().join("new.pcapng"));
     kdissect(["scrub", "--key"]).arg(stored("scrub.key")).arg("-o").args([&scrubbed, &original]).run().ok();
-    let released = names(&stored("scrubbed.pcapng"));
-    assert_eq!(names(&scrubbed), released);
-    assert!(released.len() == names(&original).len() && released != names(&original));
+    for released in of_each_release("scrubbed.pcapng").map(|file| names(&file)) {
+        assert_eq!(names(&scrubbed), released);
+        assert!(released.len() == names(&original).len() && released != names(&original));
+    }
 }
 
 #[test]
@@ -87,5 +99,7 @@ fn a_capture_with_secrets_is_decrypted() {
     .run()
     .ok();
     assert!(with_log.contains("Produce"));
-    assert_eq!(kdissect(["list"]).arg(stored("secrets.pcapng")).run().ok(), with_log);
+    for file in of_each_release("secrets.pcapng") {
+        assert_eq!(kdissect(["list"]).arg(file).run().ok(), with_log);
+    }
 }
