@@ -1,18 +1,17 @@
 //! From a list of findings to a diagnosis: causes first, each with its consequences.
+//!
+//! A finding is the cause of another one if its kind can explain it, both involve the same thing, and the
+//! consequence begins while the cause is in effect.
 
 use std::cmp::Reverse;
 use std::net::IpAddr;
 
-use foldhash::HashMap;
+use foldhash::{HashMap, HashSet};
 
-use super::time::{SECOND, between};
+use super::time::between;
 use super::{Finding, Kind, Severity};
-use crate::analysis::cluster::{ClientKey, GroupKey, TopicKey, TransactionKey};
-use crate::capture::Endpoint;
-
-/// The time by which a consequence may lie outside of its cause. A broker hands over its partitions seconds before
-/// it stops, and clients back off for seconds after it has returned.
-const SLACK: i64 = 15 * SECOND;
+use crate::analysis::cluster::{ClientKey, GroupKey, PartitionKey, TopicKey, TransactionKey};
+use crate::capture::{Endpoint, Time};
 
 /// The warnings that are as harmless as their cause. Other findings show harm by themselves.
 const PASSING: [&str; 10] = [
@@ -35,34 +34,101 @@ pub(super) enum Key {
     Host(IpAddr),
     Broker(Endpoint),
     Topic(TopicKey),
+    /// A partition, and with it its topic.
+    Partition(PartitionKey),
     Group(GroupKey),
     Transaction(TransactionKey),
-    Time,
 }
 
 /// What a cause and its consequence must have in common, besides their time.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(super) enum Link {
     Client,
+    /// The address of a client. Connections that fail have no client id.
     Host,
     Broker,
+    /// Both a host and a broker.
+    Route,
+    /// A topic, and one of its partitions if both findings name any.
     Topic,
+    Partition,
     Group,
     Transaction,
     /// Nothing else: the cause affects the whole cluster.
     Time,
 }
 
-impl Key {
-    fn link(self) -> Link {
-        match self {
-            Key::Client(_) => Link::Client,
-            Key::Host(_) => Link::Host,
-            Key::Broker(_) => Link::Broker,
-            Key::Topic(_) => Link::Topic,
-            Key::Group(_) => Link::Group,
-            Key::Transaction(_) => Link::Transaction,
-            Key::Time => Link::Time,
+/// What a rule knows about the time of a finding, beyond the times of its evidence.
+#[derive(Default, Debug)]
+pub(super) struct Span {
+    earliest_start: Option<Time>,
+    latest_start: Option<Time>,
+    end: Option<Time>,
+    is_standing: bool,
+}
+
+impl Finding {
+    /// States that it began somewhere between a time and its first evidence. The time is earlier for a condition
+    /// that shows late, and later for a symptom whose first occurrences are normal.
+    pub(super) fn may_begin_at(&mut self, time: impl Into<Option<Time>>) -> &mut Finding {
+        let time = time.into();
+        self.span.earliest_start = self.span.earliest_start.into_iter().chain(time).min();
+        self.span.latest_start = self.span.latest_start.max(time);
+        self
+    }
+
+    /// States that it is in effect beyond its last evidence.
+    pub(super) fn lasts_until(&mut self, time: impl Into<Option<Time>>) -> &mut Finding {
+        self.span.end = self.span.end.max(time.into());
+        self
+    }
+
+    /// States that it is a configuration, which is in effect throughout the capture.
+    pub(super) fn standing(&mut self) -> &mut Finding {
+        self.span.is_standing = true;
+        self
+    }
+
+    fn earliest_start(&self) -> Option<Time> {
+        self.span.earliest_start.into_iter().chain(self.evidence.first()).min()
+    }
+}
+
+/// The things that a finding involves, for look-up.
+struct Involved {
+    keys: HashSet<Key>,
+    /// The topics of which it names partitions.
+    narrowed: HashSet<TopicKey>,
+}
+
+impl Involved {
+    fn new(finding: &Finding) -> Involved {
+        let topic =
+            |key: &Key| if let Key::Partition(partition) = key { Some(partition.topic) } else { None };
+        let narrowed: HashSet<TopicKey> = finding.keys.iter().filter_map(topic).collect();
+        let keys = finding.keys.iter().copied().chain(narrowed.iter().copied().map(Key::Topic)).collect();
+        Involved { keys, narrowed }
+    }
+
+    /// The keys by which a link can be made.
+    fn by(&self, link: Link) -> impl Iterator<Item = Key> {
+        self.keys.iter().copied().filter(move |key| match key {
+            Key::Client(client) => link == Link::Client && *client != ClientKey::OTHERS,
+            Key::Host(_) => link == Link::Host,
+            Key::Broker(_) => matches!(link, Link::Broker | Link::Route),
+            Key::Topic(_) => link == Link::Topic,
+            Key::Partition(_) => matches!(link, Link::Partition | Link::Topic),
+            Key::Group(_) => link == Link::Group,
+            Key::Transaction(_) => link == Link::Transaction,
+        })
+    }
+
+    /// Whether a key that two findings have in common is enough for a link.
+    fn is_linked(&self, other: &Involved, link: Link, common: Key) -> bool {
+        match (link, common) {
+            (Link::Route, _) => self.by(Link::Host).any(|host| other.keys.contains(&host)),
+            (_, Key::Topic(topic)) => !self.narrowed.contains(&topic) || !other.narrowed.contains(&topic),
+            _ => true,
         }
     }
 }
@@ -107,9 +173,10 @@ fn roots(findings: &[Finding]) -> Vec<usize> {
             ids.iter().for_each(|id| causes.entry(id).or_default().push((kind.id, *link)));
         }
     }
-    for (index, Finding { kind, keys, .. }) in findings.iter().enumerate() {
-        for key in keys.iter().filter(|key| kind.explains.iter().any(|(link, _)| *link == key.link())) {
-            by_key.entry((kind.id, *key)).or_default().push(index);
+    let involved: Vec<Involved> = findings.iter().map(Involved::new).collect();
+    for (index, Finding { kind, .. }) in findings.iter().enumerate() {
+        for key in kind.explains.iter().flat_map(|(link, _)| involved[index].by(*link)) {
+            by_key.entry((kind.id, key)).or_default().push(index);
         }
     }
     let mut parents: Vec<usize> = (0..findings.len()).collect();
@@ -120,35 +187,44 @@ fn roots(findings: &[Finding]) -> Vec<usize> {
         index
     };
     for (index, finding) in findings.iter().enumerate() {
-        let wanted = causes.get(finding.kind.id).into_iter().flatten().flat_map(|(id, link)| {
-            finding.keys.iter().filter(move |key| key.link() == *link).map(move |key| (*id, *key))
+        let own = &involved[index];
+        let kinds = causes.get(finding.kind.id).into_iter().flatten();
+        let wanted = kinds.flat_map(|&(id, link)| own.by(link).map(move |key| (id, link, key)));
+        let candidates = wanted.filter_map(|(id, link, key)| {
+            by_key.get(&(id, key))?.iter().copied().find(|cause| {
+                can_explain(&findings[*cause], finding)
+                    && own.is_linked(&involved[*cause], link, key)
+                    && root(&parents, *cause) != index
+            })
         });
-        let fits = |cause: &usize| root(&parents, *cause) != index && coincide(&findings[*cause], finding);
-        let cause = wanted.filter_map(|key| by_key.get(&key)?.iter().copied().find(fits)).min();
+        let cause = candidates.min();
         parents[index] = cause.unwrap_or(index);
     }
     (0..findings.len()).map(|index| root(&parents, index)).collect()
 }
 
-fn coincide(cause: &Finding, effect: &Finding) -> bool {
+/// Whether the severities and the times of two findings allow that one is the cause of the other.
+fn can_explain(cause: &Finding, effect: &Finding) -> bool {
     let is_passing = effect.kind.id == "no-response"
         || effect.severity < Severity::Error && PASSING.contains(&effect.kind.id);
     if cause.severity == Severity::Info && effect.severity > Severity::Info && !is_passing {
         return false;
     }
-    let Some(([start, end], [first, last])) = cause.evidence.times.zip(effect.evidence.times) else {
-        return cause.severity > Severity::Info;
-    };
-    // A harmless disturbance does not explain what goes on long after it.
-    let latest = if cause.severity == Severity::Info { last } else { first };
-    between(first, start) <= SLACK && between(end, latest) <= SLACK
+    let times = cause.earliest_start().zip(effect.evidence.times).filter(|_| !cause.span.is_standing);
+    let Some((start, [first, last])) = times else { return cause.severity > Severity::Info };
+    let end = cause.span.end.max(cause.evidence.last());
+    let begins_meanwhile =
+        Some(start) <= effect.span.latest_start.max(Some(first)) && effect.earliest_start() <= end;
+    // A harmless disturbance does not explain something that lies mostly outside of it.
+    let outside = between(first, start).max(0).saturating_add(between(end, last).max(0));
+    begins_meanwhile && (cause.severity > Severity::Info || outside <= between(start, end))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::analysis::findings::time::SECOND;
     use crate::analysis::findings::{Evidence, Subject};
-    use crate::capture::Time;
 
     fn finding(id: &str, port: u16, seconds: [i64; 2]) -> Finding {
         let evidence =

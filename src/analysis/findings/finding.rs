@@ -3,7 +3,7 @@
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 
-use super::diagnosis::Key;
+use super::diagnosis::{Key, Span};
 use super::{Evidence, Kind, Severity};
 use crate::budget::Incomplete;
 use crate::capture::Time;
@@ -65,6 +65,7 @@ pub struct Finding {
     /// The offset of the record in the first message that it is about.
     pub(crate) record: Option<i64>,
     pub(super) keys: Vec<Key>,
+    pub(super) span: Span,
 }
 
 impl Finding {
@@ -80,7 +81,8 @@ impl Finding {
             cause: None,
             series: None,
             record: None,
-            keys: vec![Key::Time],
+            keys: Vec::new(),
+            span: Span::default(),
         }
     }
 
