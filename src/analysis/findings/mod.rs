@@ -10,6 +10,7 @@ mod check;
 mod conformance;
 mod coverage;
 mod diagnosis;
+mod episodes;
 mod evidence;
 mod failures;
 mod finding;

@@ -95,6 +95,7 @@ mod prelude {
     pub(super) use crate::analysis::findings::Severity::{Error, Info, Warning};
     pub(super) use crate::analysis::findings::brokers::{Brokers, Turn, address, is_local};
     pub(super) use crate::analysis::findings::diagnosis::{Key, Link};
+    pub(super) use crate::analysis::findings::episodes::{End, Episode, Episodes, Threshold};
     pub(super) use crate::analysis::findings::evidence::Burst;
     pub(super) use crate::analysis::findings::report::{
         Report, Route, client_name, counted, listed, node_name,
