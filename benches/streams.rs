@@ -14,7 +14,7 @@ use kdissect::capture::tcp::{
     Beginning, CloseReason, ConnectionId, GapReason, Limits, Opening, PacketRef, Receiver, StreamPosition,
     Tcp,
 };
-use kdissect::capture::{Endpoint, Segment, Time};
+use kdissect::capture::{Endpoint, Segment, Stretch, Time};
 
 const ROUNDS: usize = 3;
 
@@ -42,7 +42,7 @@ impl Receiver for Count {
     fn data(&mut self, _: StreamPosition, bytes: &[u8], _: PacketRef) {
         self.0 += bytes.len() as u64;
     }
-    fn gap(&mut self, _: StreamPosition, _: u64, _: GapReason) {}
+    fn gap(&mut self, _: StreamPosition, _: u64, _: GapReason, _: Stretch) {}
     fn close(&mut self, _: ConnectionId, _: CloseReason) {}
 }
 

@@ -8,7 +8,7 @@ use fastrand::Rng;
 use kdissect::capture::tcp::{
     CloseReason, ConnectionId, GapReason, Limits, Opening, PacketRef, Receiver, StreamPosition, Tcp,
 };
-use kdissect::capture::{Layers, PacketReader};
+use kdissect::capture::{Layers, PacketReader, Stretch};
 use kdissect::decode::Decoder;
 use kdissect::encode::frame::{HeaderValues, assemble};
 use kdissect::encode::message::encode;
@@ -114,7 +114,7 @@ impl Receiver for Segments {
         }
     }
 
-    fn gap(&mut self, _: StreamPosition, _: u64, _: GapReason) {}
+    fn gap(&mut self, _: StreamPosition, _: u64, _: GapReason, _: Stretch) {}
 
     fn close(&mut self, _: ConnectionId, _: CloseReason) {}
 }

@@ -11,6 +11,7 @@ mod api_keys;
 mod api_versions;
 pub mod cluster;
 mod counts;
+pub mod coverage;
 pub mod events;
 pub mod findings;
 pub mod history;

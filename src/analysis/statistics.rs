@@ -8,7 +8,7 @@ use super::omissions::Omissions;
 use super::timeline::{OverTime, Timeline};
 use super::{Table, TableKind, Tables};
 use crate::budget::Budget;
-use crate::capture::{CaptureNote, ClosedConnection, Filter, Message, Segment, TopicNames};
+use crate::capture::{CaptureNote, ClosedConnection, Filter, Gap, Message, Segment, TopicNames};
 use crate::layout::Catalogue;
 use crate::reader::{Note, Sink};
 
@@ -120,6 +120,10 @@ impl Sink for Statistics<'_> {
             self.collected.event(event, cluster);
         });
         !is_normal
+    }
+
+    fn see_gap(&mut self, gap: &Gap) {
+        self.events.gap(gap);
     }
 
     fn see_closed(&mut self, connection: &ClosedConnection) {

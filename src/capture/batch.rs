@@ -11,8 +11,8 @@ use std::sync::Arc;
 
 use super::tcp::{Opening, PacketRef};
 use super::{
-    CaptureNote, ClosedConnection, Endpoint, Identity, Latency, Message, RequestInfo, Segment, Side, Sink,
-    Summary, TopicNames,
+    CaptureNote, ClosedConnection, Endpoint, Gap, Identity, Latency, Message, RequestInfo, Segment, Side,
+    Sink, Summary, TopicNames,
 };
 use crate::codec::text;
 use crate::decode::{Frame, Heading};
@@ -54,6 +54,7 @@ enum Event {
     /// The trees of the next messages refer to these layouts. They were decoded with these limits.
     Layouts(Box<(Vec<Arc<Layout>>, Limits)>),
     Connection(u64, Box<Opening>),
+    Gap(Box<Gap>),
     Closed(Box<ClosedConnection>),
     Note(Box<CaptureNote>),
 }
@@ -309,6 +310,10 @@ impl Sink for Recorder {
         self.batch.events.push(Event::Closed(Box::new(*connection)));
     }
 
+    fn see_gap(&mut self, gap: &Gap) {
+        self.batch.events.push(Event::Gap(Box::new(*gap)));
+    }
+
     /// Records a segment without its data.
     #[inline]
     fn see_segment(&mut self, segment: &Segment<'_>) {
@@ -391,6 +396,7 @@ impl Replay {
                     self.tree.limits = decoded.1;
                 }
                 Event::Connection(number, opening) => output.connection(*number, opening),
+                Event::Gap(gap) => output.see_gap(gap),
                 Event::Closed(connection) => output.see_closed(connection),
                 Event::Note(note) => _ = output.see_note(note),
             }

@@ -38,6 +38,8 @@ pub struct ClosedConnection {
     pub has_proxy_header: bool,
     /// The real client according to that header.
     pub proxied_client: Option<Endpoint>,
+    /// Whether its ClientHello has a server name (SNI). `None` unless a whole one was captured.
+    pub has_server_name: Option<bool>,
     /// How its TLS handshake failed.
     pub failed_handshake: Option<FailedHandshake>,
     /// The end of the validity of the broker's certificate, if that could be read.

@@ -23,6 +23,7 @@ use super::{
     Preamble, RequestInfo, Summary, Time,
 };
 use crate::decode::Frame;
+use crate::decode::frame::{MIN_REQUEST_SIZE, MIN_RESPONSE_SIZE};
 use crate::input::conversation::response_id;
 
 /// A side of a connection.
@@ -166,6 +167,12 @@ pub struct Connection {
     pub end: Option<FinOrRst>,
     /// The number of bytes that were sent but not captured, in both directions.
     pub missing: u64,
+    /// For each direction, the packet since which it waits for missing data, or 0.
+    pub waits_since: [u64; 2],
+    /// For each direction, the packet at which its last gap was skipped, or 0.
+    pub skipped_at: [u64; 2],
+    /// Whether its ClientHello has a server name, if that is known.
+    pub has_server_name: Option<bool>,
     deferred_bytes: usize,
     /// The state of TLS, if it is decrypted.
     pub tls: Option<Box<TlsConnection>>,
@@ -223,6 +230,9 @@ impl Connection {
             has_begun: [false; 2],
             lacks_response: false,
             missing: 0,
+            waits_since: [0; 2],
+            skipped_at: [0; 2],
+            has_server_name: None,
             has_late_requests: false,
             end: None,
             hello: None,
@@ -401,6 +411,7 @@ impl Connection {
                 .as_ref()
                 .and_then(|own| own.failure(self.tls.as_deref(), self.end.is_some())),
             certificate_expiry: self.certificate_expiry,
+            has_server_name: self.has_server_name,
         }
     }
 
@@ -458,6 +469,28 @@ impl Connection {
     /// Whether the direction searches for its next frame.
     pub fn is_searching(&self, flow: Flow) -> bool {
         self.framers[flow.index()].as_ref().is_some_and(|framer| framer.is_searching())
+    }
+
+    /// Whether it is uncertain where the next frame of a direction begins.
+    pub fn is_unsure(&self, flow: Flow) -> bool {
+        self.framers[flow.index()].as_ref().is_some_and(|framer| framer.is_unsure())
+    }
+
+    /// Whether the next `length` bytes of a direction all belong to a message that can be paired without them.
+    pub fn is_within_body(&self, flow: Flow, length: u64) -> bool {
+        let header = 4 + if self.side(flow) == Side::Client { MIN_REQUEST_SIZE } else { MIN_RESPONSE_SIZE };
+        self.framers[flow.index()]
+            .as_ref()
+            .is_some_and(|framer| framer.is_within_frame(header as usize, length))
+    }
+
+    /// Prepares for data. `is_ahead` says whether its sender had received data that was missing at the time.
+    pub fn before_data(&mut self, flow: Flow, is_ahead: bool, packet: PacketRef) {
+        let is_broker = self.side(flow) == Side::Broker;
+        self.has_late_requests =
+            is_broker && is_ahead && packet.number > self.skipped_at[flow.other().index()];
+        // The first response in the capture need not be the first since it began.
+        self.lacks_response |= is_broker && self.is_midway(flow);
     }
 
     /// Whether the framer of a direction [takes](Framer::take_whole) the data.

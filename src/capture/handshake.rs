@@ -7,7 +7,7 @@ use super::tcp::Flow;
 use super::tls::certificate::first_certificate;
 use super::tls::content_type::{ALERT, APPLICATION_DATA, CHANGE_CIPHER_SPEC, HANDSHAKE};
 use super::tls::handshake::{self, CERTIFICATE, Messages};
-use super::tls::{Alert, Certificate, TlsConnection, record};
+use super::tls::{Alert, Certificate, Hello, TlsConnection, record};
 use super::{Side, Time};
 
 /// A TLS handshake that one side aborted.
@@ -43,6 +43,10 @@ pub(super) struct Handshake {
     sides: [Records; 2],
     /// The unencrypted messages of the broker.
     messages: Messages,
+    /// The beginning of the ClientHello, until it is whole.
+    hello: Vec<u8>,
+    /// Whether the ClientHello has a server name.
+    pub has_server_name: Option<bool>,
     failure: Option<FailedHandshake>,
     is_over: bool,
     /// The end of the validity of the broker's certificate.
@@ -63,12 +67,21 @@ struct Records {
 impl Handshake {
     pub fn new(client: Flow) -> Handshake {
         let (sides, messages) = Default::default();
-        Handshake { client, sides, messages, failure: None, is_over: false, certificate_expiry: None }
+        Handshake {
+            client,
+            sides,
+            messages,
+            hello: Vec::new(),
+            has_server_name: None,
+            failure: None,
+            is_over: false,
+            certificate_expiry: None,
+        }
     }
 
     /// The memory that it takes, in bytes.
     pub fn memory(&self) -> usize {
-        size_of::<Handshake>() + self.messages.memory()
+        size_of::<Handshake>() + self.messages.memory() + self.hello.capacity()
     }
 
     /// Whether there will be nothing to report.
@@ -113,9 +126,21 @@ impl Handshake {
             if kind == HANDSHAKE && side == Side::Broker && !records.has_changed_cipher {
                 self.read_certificate(own);
             }
+            if kind == HANDSHAKE && side == Side::Client && self.has_server_name.is_none() {
+                self.read_hello(own);
+            }
             if is_complete {
                 self.record(side, kind, length);
             }
+        }
+    }
+
+    fn read_hello(&mut self, bytes: &[u8]) {
+        self.hello.extend_from_slice(bytes);
+        let [_, 0, high, low, ref body @ ..] = self.hello[..] else { return self.hello.truncate(4) };
+        if body.len() >= usize::from(u16::from_be_bytes([high, low])) {
+            let hello = Hello::parse(&std::mem::take(&mut self.hello)).filter(|hello| hello.is_client);
+            self.has_server_name = hello.map(|hello| hello.server_name.is_some());
         }
     }
 

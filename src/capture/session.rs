@@ -4,6 +4,7 @@ mod connections;
 mod event_queue;
 mod events;
 mod frames;
+mod gaps;
 mod memory;
 mod messages;
 mod recognition;
@@ -22,7 +23,7 @@ use self::frames::FrameHandler;
 use self::recognition::Reason;
 use super::Sink;
 use super::brokers::Brokers;
-use super::connection::{Connection, Side, SuspendedConnection};
+use super::connection::{Connection, SuspendedConnection};
 use super::dropped::Dropped;
 use super::file::Packet;
 use super::framing::{FrameLimits, Framer, are_frames};
@@ -31,13 +32,14 @@ use super::nat::Translations;
 use super::note::CaptureNote;
 use super::rules::offers::Offers;
 use super::rules::partitions::Partitions;
+use super::silences::Silences;
 use super::tcp::{
     Beginning, CloseReason, ConnectionId, EndFlag, Flow, GapReason, Limits as TcpLimits, Opening, PacketRef,
     Receiver, StreamPosition, Tcp, TcpNote,
 };
 use super::tls::Decryption;
 use super::{
-    ConnectFailure, ConversationRule, Endpoint, Layers, Message, Segment, Summary, Time, TopicNames,
+    ConnectFailure, ConversationRule, Endpoint, Layers, Message, Segment, Stretch, Summary, Time, TopicNames,
 };
 use crate::budget::{Budget, Share};
 use crate::decode::{Decoder, Frame};
@@ -123,6 +125,9 @@ struct Messages<'c> {
     translations: Translations,
     /// The time of the last segment.
     time: Option<Time>,
+    /// The time of the last data that was passed to a framer.
+    framed: Option<Time>,
+    silences: Silences,
     /// Whether a truncated packet has been reported.
     has_snap_length: bool,
     /// The number of the last packet read.
@@ -179,6 +184,8 @@ impl<'c> Session<'c> {
                 number: 0,
                 translations: Translations::default(),
                 time: None,
+                framed: None,
+                silences: Silences::default(),
                 has_snap_length: false,
                 read: 0,
                 packets: 0,
@@ -247,10 +254,12 @@ impl<'c> Session<'c> {
         self.limit_memory(output);
     }
 
-    /// Processes all events that wait for other connections to be recognized. To be called when a live
-    /// capture pauses.
+    /// Processes all events that wait for missing data, or for other connections to be recognized. To be called
+    /// when a live capture pauses.
     pub fn pause(&mut self, output: &mut dyn Sink) {
-        StreamHandler { messages: &mut self.messages, output }.process_events(Wait::No);
+        let mut handler = StreamHandler { messages: &mut self.messages, output };
+        self.tcp.skip_missed(&mut handler);
+        handler.process_events(Wait::No);
     }
 
     /// Whether events are waiting that [`Session::pause`] would process.
@@ -336,22 +345,25 @@ impl Receiver for StreamHandler<'_, '_> {
         }
     }
 
-    fn gap(&mut self, position: StreamPosition, length: u64, reason: GapReason) {
+    fn gap(&mut self, position: StreamPosition, length: u64, reason: GapReason, mut stretch: Stretch) {
         let Some(mut conn) = self.messages.connections.take(position.connection) else { return };
-        conn.missing += length;
-        conn.lose_beginning();
-        if reason == GapReason::Limit {
-            self.messages.skipped_early(&mut conn, position.flow);
-        }
-        match &mut conn.tls {
-            Some(tls) => {
-                tls.gap(position.flow, length);
-                conn.has_gap[position.flow.index()] = true;
-                conn.lacks_response |= conn.side(position.flow) == Side::Broker;
-            }
-            None => self.plain_gap(&mut conn, position, length),
-        }
+        stretch.to = self.messages.time.map_or(stretch.to, |now| now.clamp(stretch.from, stretch.to));
+        self.stream_gap(&mut conn, position, length, reason, stretch);
         self.messages.put(position.connection, conn);
+    }
+
+    fn waiting(&mut self, connection: ConnectionId, flow: Flow, is_waiting: bool) {
+        self.set_waiting(connection, flow, is_waiting);
+    }
+
+    fn buffered(&mut self, connection: ConnectionId, flow: Flow, bytes: &[u8]) {
+        let Some(mut conn) = self.messages.connections.take(connection) else { return };
+        self.recognize_beyond_gap(&mut conn, flow, bytes);
+        self.messages.put(connection, conn);
+    }
+
+    fn not_captured(&mut self, connection: ConnectionId, flow: Flow) {
+        self.enqueue_event(connection, self.messages.read, Event::NotCaptured(flow, self.messages.time));
     }
 
     fn is_beginning(&self, data: &[u8]) -> bool {
@@ -394,6 +406,7 @@ impl StreamHandler<'_, '_> {
     #[inline]
     fn segment(&mut self, segment: &Segment<'_>, tcp: &mut Tcp) {
         self.messages.time = segment.time;
+        self.messages.silences.packet(segment.time);
         if segment.snap_length > 0
             && segment.payload.len() < segment.length as usize
             && !std::mem::replace(&mut self.messages.has_snap_length, true)
@@ -421,6 +434,9 @@ impl StreamHandler<'_, '_> {
             self.decide_overdue();
         }
         if !self.messages.events.is_empty() {
+            if self.messages.events.is_half_full() {
+                tcp.skip_missed(self);
+            }
             self.process_events(Wait::Until(self.messages.read));
         }
     }
@@ -458,23 +474,17 @@ impl StreamHandler<'_, '_> {
         }
     }
 
-    /// Processes a gap in data that is not encrypted, or was decrypted.
-    fn plain_gap(&mut self, conn: &mut Connection, position: StreamPosition, length: u64) {
-        self.conclude(conn, Reason::Gap);
-        if let Some(recognition) = &mut conn.recognition {
-            recognition.lose_alignment(position.flow);
-        }
-        if self.messages.events.is_empty() {
-            return self.process_gap(conn, position, length);
-        }
-        // The data after the gap can belong to an earlier packet than the last one.
-        let (connection, event) = (position.connection, Event::Gap(position, length));
-        self.messages.events.add(Queued { connection, packet: 0, event });
-    }
-
     /// Passes data to the framer of its direction.
     fn feed(&mut self, conn: &mut Connection, flow: Flow, bytes: &[u8], packet: PacketRef) {
         conn.received += bytes.len();
+        self.messages.framed = packet.time;
+        if conn.has_gap.contains(&true)
+            && conn.is_unsure(flow)
+            && are_frames(bytes)
+            && self.is_message(conn, flow, bytes)
+        {
+            self.with_framer(conn, flow, |framer, side| framer.realign(side));
+        }
         self.with_framer(conn, flow, |framer, side| framer.data(bytes, packet, side));
     }
 

@@ -3,7 +3,7 @@
 use std::{fmt, io};
 
 use super::tcp::Opening;
-use super::{CaptureNote, ClosedConnection, Message, Segment, TopicNames};
+use super::{CaptureNote, ClosedConnection, Gap, Message, Segment, TopicNames};
 use crate::decode::Frame;
 use crate::tree::Tree;
 
@@ -50,6 +50,10 @@ pub trait Sink {
     /// Sees every connection at its end, after its messages.
     #[doc(hidden)]
     fn see_closed(&mut self, _connection: &ClosedConnection) {}
+
+    /// Sees what a connection lacks, before its later messages and whatever the filter.
+    #[doc(hidden)]
+    fn see_gap(&mut self, _gap: &Gap) {}
 
     /// Sees every TCP segment, possibly before the messages of earlier ones.
     #[doc(hidden)]

@@ -10,7 +10,7 @@ use super::Note;
 use super::selected::Selected;
 use crate::capture::batch::{Batch, Recorder, Replay};
 use crate::capture::tcp::Opening;
-use crate::capture::{CaptureNote, ClosedConnection, Message, Segment, Sink, TopicNames};
+use crate::capture::{CaptureNote, ClosedConnection, Gap, Message, Segment, Sink, TopicNames};
 use crate::decode::Frame;
 use crate::tree::Tree;
 
@@ -192,6 +192,11 @@ impl<'env, 't: 'env> Sink for Relay<'_, 'env, 't> {
 
     fn connection(&mut self, number: u64, opening: &Opening) {
         self.recorder.connection(number, opening);
+        self.check();
+    }
+
+    fn see_gap(&mut self, gap: &Gap) {
+        self.recorder.see_gap(gap);
         self.check();
     }
 

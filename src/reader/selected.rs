@@ -6,7 +6,7 @@ use super::{Note, Sink};
 use crate::budget::Budget;
 use crate::capture::tcp::Opening;
 use crate::capture::{
-    CaptureNote, CaptureNoteKind, ClosedConnection, Filter, Identity, Message, Segment, TopicNames,
+    CaptureNote, CaptureNoteKind, ClosedConnection, Filter, Gap, Identity, Message, Segment, TopicNames,
 };
 
 /// The number of notes of one kind that are passed on as text. A capture may cause one for each packet. The others
@@ -191,6 +191,10 @@ impl Sink for Selected<'_> {
 
     fn connection(&mut self, number: u64, opening: &Opening) {
         self.sink.connection(number, opening);
+    }
+
+    fn see_gap(&mut self, gap: &Gap) {
+        self.sink.see_gap(gap);
     }
 
     fn see_closed(&mut self, connection: &ClosedConnection) {

@@ -17,7 +17,8 @@ pub use groups::{Group, Lag};
 pub use topics::Topic;
 pub(crate) use transactions::Transaction;
 
-use super::events::{Details, Exchange, Stamp, extend};
+use super::coverage::Coverage;
+use super::events::{Details, Exchange, Stamp};
 use super::names::short;
 use super::table::ClientRef;
 use super::{Client, Software};
@@ -94,7 +95,7 @@ pub struct Cluster {
     budget: Budget,
     /// The memory that the values in its tables own.
     owned: Account,
-    times: Option<[Time; 2]>,
+    pub(super) coverage: Coverage,
     start: Option<Time>,
     /// The time of the last message. Unlike `times`, it does not depend on whether segments are added.
     now: Option<Time>,
@@ -121,7 +122,7 @@ impl Cluster {
         Cluster {
             budget: budget.clone(),
             owned: account(budget),
-            times: None,
+            coverage: Coverage::new(budget),
             start: None,
             now: None,
             clients: Named::new(budget, "some clients are not told apart"),
@@ -137,7 +138,12 @@ impl Cluster {
 
     /// The times of the first and of the last packet so far.
     pub fn times(&self) -> Option<[Time; 2]> {
-        self.times
+        self.coverage.times()
+    }
+
+    /// When each connection was observed completely.
+    pub fn coverage(&self) -> &Coverage {
+        &self.coverage
     }
 
     /// The time of the first message.
@@ -162,7 +168,7 @@ impl Cluster {
 
     #[inline]
     pub(super) fn advance(&mut self, time: Option<Time>) {
-        extend(&mut self.times, time);
+        self.coverage.advance(time);
     }
 
     pub(super) fn add_message(&mut self, first: Option<Time>, last: Option<Time>) {

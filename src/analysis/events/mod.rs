@@ -29,7 +29,7 @@ use super::{Api, TlsParameters};
 use crate::budget::{Account, Budget, Share, Table};
 use crate::capture::tcp::CloseReason;
 use crate::capture::tls::Suite;
-use crate::capture::{CaptureNote, ClosedConnection, Identity, Message, Segment, TlsNote, TopicNames};
+use crate::capture::{CaptureNote, ClosedConnection, Gap, Identity, Message, Segment, TlsNote, TopicNames};
 use crate::layout::Catalogue;
 use crate::schema::Direction;
 use flows::Flows;
@@ -190,6 +190,12 @@ impl<'c> Events<'c> {
         self.flows.add(segment);
     }
 
+    /// Adds what a connection lacks.
+    pub fn gap(&mut self, gap: &Gap) {
+        let client = self.connections.get(&gap.connection).map(|connection| connection.client);
+        self.cluster.coverage.add_gap(gap, client);
+    }
+
     /// Adds a connection at its end.
     pub fn closed(&mut self, connection: &ClosedConnection, emit: Observer<'_>) {
         let number = connection.number;
@@ -204,7 +210,9 @@ impl<'c> Events<'c> {
         let client = state.map(|state| state.client);
         self.cluster.close(number, client);
         let closed = Closed { connection, client, is_selected, flows, round_trip, tls: extra.tls };
+        self.cluster.coverage.add_closed(connection);
         emit(&Event::Closed(&closed), &self.cluster);
+        self.cluster.coverage.forget(number);
     }
 
     /// Completes the requests that still wait, if reading has stopped before the end of the capture.
@@ -226,6 +234,7 @@ impl<'c> Events<'c> {
         let before = if is_selected { connection.selected.replace(client) } else { Some(client) };
         if is_new {
             self.cluster.add_broker(ends[1]);
+            self.cluster.coverage.add_client(number, ends, client);
             if let Some(subject) = self.extras.get_mut(&number).and_then(|extra| extra.subject.take()) {
                 self.cluster.set_principal(client, &subject, false);
             }

@@ -4,16 +4,16 @@ use std::io;
 
 use super::aliases::Aliases;
 use super::brokers::Brokers;
-use super::coverage::Coverage;
 use super::diagnosis::diagnose;
 use super::failures::Failures;
+use super::not_judged::NotJudged;
 use super::report::Report;
 use super::rules::{Observer, Rules};
 use super::{Conformance, Findings, Wording, rows};
 use crate::analysis::cluster::{ClientKey, Cluster};
 use crate::analysis::events::{Details, Event, Events, Exchange, Outcome};
 use crate::budget::Budget;
-use crate::capture::{CaptureNote, ClosedConnection, Filter, Message, Segment, TopicNames};
+use crate::capture::{CaptureNote, ClosedConnection, Filter, Gap, Message, Segment, TopicNames};
 use crate::layout::Catalogue;
 use crate::reader::{Note, Sink};
 
@@ -52,7 +52,7 @@ struct Judge<L> {
     aliases: Aliases,
     brokers: Brokers,
     failures: Failures,
-    coverage: Coverage,
+    not_judged: NotJudged,
     rules: Rules,
     listener: L,
 }
@@ -74,7 +74,7 @@ impl<'c, L: Listener> Check<'c, L> {
             aliases: Aliases::new(budget),
             brokers: Brokers::new(budget),
             failures: Failures::new(budget),
-            coverage: Coverage::default(),
+            not_judged: NotJudged::default(),
             rules: Rules::new(budget),
             listener,
         });
@@ -91,7 +91,7 @@ impl<'c, L: Listener> Check<'c, L> {
     /// Returns the findings, and what `finish` makes of the listener.
     pub fn finish<T>(mut self, finish: impl FnOnce(L, &Cluster) -> T) -> (Findings, T) {
         self.events.finish(&mut |event, cluster| self.judge.event(event, cluster));
-        let Judge { messages, aliases, brokers, failures, coverage, rules, listener, .. } = *self.judge;
+        let Judge { messages, aliases, brokers, failures, not_judged, rules, listener, .. } = *self.judge;
         let cluster = self.events.cluster();
         let result = finish(listener, cluster);
         let mut report = Report {
@@ -103,11 +103,12 @@ impl<'c, L: Listener> Check<'c, L> {
             findings: Vec::new(),
             account: rows::report_account(&self.budget),
             dropped: None,
+            not_judged,
         };
         self.conformance.report(&mut report, &self.ignored);
         rules.report(&mut report);
         let findings = Findings {
-            not_judged: coverage.phrases(&report, messages),
+            not_judged: report.not_judged.phrases(&report, messages),
             list: diagnose(report.finish(), &self.ignored),
             messages: messages + self.conformance.frames,
             files: self.conformance.files,
@@ -150,6 +151,10 @@ impl<L: Listener> Sink for Check<'_, L> {
                 | CaptureNote::Tls { .. }
         );
         !is_judged && !note.is_regular_tls()
+    }
+
+    fn see_gap(&mut self, gap: &Gap) {
+        self.events.gap(gap);
     }
 
     fn see_closed(&mut self, connection: &ClosedConnection) {
@@ -204,7 +209,7 @@ impl<L: Listener> Judge<L> {
                 let is_selected = closed.is_selected || !self.is_filtered;
                 self.brokers.closed(closed, is_selected);
                 if is_selected {
-                    self.coverage.closed(closed);
+                    self.not_judged.closed(closed);
                     self.rules.closed(closed, cluster);
                 }
             }

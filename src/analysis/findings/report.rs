@@ -7,6 +7,7 @@ use super::advice::Library;
 use super::brokers::{Brokers, address};
 use super::diagnosis::Key;
 use super::failures::Failure;
+use super::not_judged::NotJudged;
 use super::{Evidence, Finding, Kind, Subject};
 use crate::analysis::cluster::{ClientKey, Cluster, GroupKey, PartitionKey, TopicKey, TransactionKey};
 use crate::analysis::events::error_text;
@@ -31,6 +32,7 @@ pub(super) struct Report<'r> {
     pub account: Account,
     /// The last finding that the budget had no room for.
     pub dropped: Option<Finding>,
+    pub not_judged: NotJudged,
 }
 
 /// Something that a finding can be about.

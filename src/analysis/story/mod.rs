@@ -23,7 +23,7 @@ use super::names::short;
 use super::omissions::Omissions;
 use crate::budget::{Budget, HeapSize, Share, Table};
 use crate::capture::tcp::Opening;
-use crate::capture::{CaptureNote, ClosedConnection, Endpoint, Message, Side, Time, TopicNames};
+use crate::capture::{CaptureNote, ClosedConnection, Endpoint, Gap, Message, Side, Time, TopicNames};
 use crate::layout::Catalogue;
 use crate::schema::Direction;
 pub use event::Event;
@@ -98,6 +98,11 @@ impl<'c> Story<'c> {
             }
         });
         self.teller.opened.remove(&closed.number);
+    }
+
+    /// Adds what a connection lacks.
+    pub fn add_gap(&mut self, gap: &Gap) {
+        self.events.gap(gap);
     }
 
     /// Adds a note about the capture. Requests without a response are part of the story.

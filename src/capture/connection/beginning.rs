@@ -35,6 +35,7 @@ impl Connection {
         }
         if let Some(handshake) = &mut self.handshake {
             handshake.data(flow, &bytes);
+            self.has_server_name = handshake.has_server_name;
             self.certificate_expiry = self.certificate_expiry.or(handshake.certificate_expiry);
         }
         self.handshake.take_if(|handshake| handshake.has_succeeded());

@@ -169,6 +169,25 @@ impl Framer {
         self.state = State::Framing;
     }
 
+    /// Whether it is searching, or between two frames that are still verified.
+    pub(crate) fn is_unsure(&self) -> bool {
+        self.is_searching() || self.unverified > 0 && self.buffer.is_empty()
+    }
+
+    /// Ends a search with the frames that it has, since the next byte is probably the first of a message.
+    pub(crate) fn realign<R: FrameReceiver>(&mut self, receiver: &mut R) {
+        self.search(true, receiver);
+        if self.is_searching() {
+            self.align(receiver);
+        }
+        self.unverified = 0;
+    }
+
+    /// Whether the next `length` bytes all belong to a frame of which the first `header` bytes are known.
+    pub(crate) fn is_within_frame(&self, header: usize, length: u64) -> bool {
+        self.buffer.bytes.len() >= header && self.whole.is_some_and(|whole| length <= whole - self.buffer.at)
+    }
+
     /// Whether the next bytes of the stream are exactly one message that needs no buffer and no verification. If
     /// so, they count as processed.
     #[inline]

@@ -191,6 +191,11 @@ impl Recognition {
         !self.held.is_empty()
     }
 
+    /// Whether data of a direction is buffered.
+    pub fn holds(&self, flow: Flow) -> bool {
+        !self.halves[flow.index()].bytes.is_empty()
+    }
+
     /// Whether the limit is exceeded.
     pub fn is_full(&self) -> bool {
         self.halves.iter().map(|half| half.bytes.len()).sum::<usize>() > MAX_HELD

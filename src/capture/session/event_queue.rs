@@ -1,4 +1,4 @@
-//! The queue of events that wait for a connection to be recognized.
+//! The queue of events that wait for a connection to be recognized, or for missing data.
 //!
 //! If a capture begins within a connection, its data is buffered until it is recognized. Later events of all
 //! connections are queued, so that messages come in order of their last bytes. The queue is bounded, since a
@@ -8,6 +8,7 @@ use std::collections::VecDeque;
 
 use crate::capture::note::CaptureNote;
 use crate::capture::tcp::{CloseReason, ConnectionId, EndFlag, Flow, PacketRef, StreamPosition, TcpNote};
+use crate::capture::{Stretch, Time};
 
 /// An event of a connection, or a note.
 pub(super) enum Event {
@@ -18,7 +19,11 @@ pub(super) enum Event {
     /// Data of a recognized connection.
     Data(StreamPosition, Box<[u8]>, PacketRef),
     /// Missing data.
-    Gap(StreamPosition, u64),
+    Gap(StreamPosition, u64, Stretch),
+    /// A direction has waited for missing data since a packet.
+    Waiting { flow: Flow, since: u64 },
+    /// A direction has not been captured up to a time.
+    NotCaptured(Flow, Option<Time>),
     /// A segment with FIN or RST.
     FinOrRst(Flow, EndFlag, PacketRef),
     /// The end of a stream.
@@ -61,6 +66,8 @@ pub(super) struct EventQueue {
     events: VecDeque<Queued>,
     /// The amount of data in the events, in bytes.
     bytes: usize,
+    /// The connection that is delivering what it had buffered behind a gap.
+    overtaking: Option<ConnectionId>,
 }
 
 impl EventQueue {
@@ -85,12 +92,27 @@ impl EventQueue {
         self.bytes > MAX_BYTES || self.events.len() > MAX_EVENTS
     }
 
+    /// Whether it is time to end the waits that can be ended.
+    pub fn is_half_full(&self) -> bool {
+        self.bytes > MAX_BYTES / 2 || self.events.len() > MAX_EVENTS / 2
+    }
+
+    /// Lets the data that a connection adds now precede the later packets of its other direction. Other late data
+    /// does not, since the order of packets then says nothing about that of requests and responses.
+    pub fn let_overtake(&mut self, connection: ConnectionId) {
+        self.overtaking = Some(connection).filter(|_| !self.is_empty());
+    }
+
     /// Adds an event after those of earlier packets and after earlier events of the same stream.
     pub fn add(&mut self, mut queued: Queued) {
         self.bytes += queued.event.length();
+        let opposite =
+            queued.event.flow().filter(|_| self.overtaking == Some(queued.connection)).map(Flow::other);
         let is_before = |other: &Queued| {
             other.packet <= queued.packet
-                || other.connection == queued.connection && other.event.is_of_stream()
+                || other.connection == queued.connection
+                    && other.event.is_of_stream()
+                    && (opposite.is_none() || other.event.flow() != opposite)
         };
         let position = self.events.iter().rposition(is_before).map_or(0, |before| before + 1);
         if let Some(before) = position.checked_sub(1).and_then(|before| self.events.get(before)) {
@@ -102,6 +124,7 @@ impl EventQueue {
     /// Removes the next event that is due. `is_ready` returns whether an event can be processed, and is told whether it
     /// has waited for long.
     pub fn next(&mut self, wait: Wait, is_ready: impl FnOnce(&Queued, bool) -> bool) -> Option<Queued> {
+        self.overtaking = None;
         let first = self.events.front()?;
         if let Wait::Until(packet) = wait
             && !self.is_full()
@@ -121,7 +144,18 @@ impl EventQueue {
 impl Event {
     /// Whether later events of the connection must follow it.
     fn is_of_stream(&self) -> bool {
-        !matches!(self, Event::FinOrRst(..) | Event::TcpNote(..) | Event::Note(_))
+        !matches!(self, Event::FinOrRst(..) | Event::NotCaptured(..) | Event::TcpNote(..) | Event::Note(_))
+    }
+
+    /// The direction, if the event only depends on earlier ones of that direction.
+    fn flow(&self) -> Option<Flow> {
+        match self {
+            Event::Data(position, ..) | Event::Gap(position, ..) | Event::End(position) => {
+                Some(position.flow)
+            }
+            Event::Joined(flow) | Event::Waiting { flow, .. } => Some(*flow),
+            _ => None,
+        }
     }
 
     fn length(&self) -> usize {

@@ -4,12 +4,12 @@ use super::event_queue::{Event, Queued, Wait};
 use super::messages::unanswered_note;
 use super::tls::tls_end;
 use super::{Messages, Sink, StreamHandler};
-use crate::capture::ConnectionNote;
 use crate::capture::connection::{Connection, FinOrRst, ReleaseCondition, Side};
 use crate::capture::dropped::Loss;
 use crate::capture::note::CaptureNote;
 use crate::capture::recognition::{ReleasedSegment, Urgency};
 use crate::capture::tcp::{CloseReason, ConnectionId, Flow, PacketRef, StreamPosition, TcpNote};
+use crate::capture::{ConnectionNote, GapKind, Stretch};
 
 impl Messages<'_> {
     /// Whether an event can be processed, or does not need to wait.
@@ -18,6 +18,7 @@ impl Messages<'_> {
         match event {
             Event::Held => conn.is_recognized() || conn.backlog.has_next() || conn.backlog.was_postponed(),
             Event::Joined(flow) => conn.has_begun(*flow),
+            Event::Waiting { flow, since } => conn.waits_since[flow.index()] != *since || conn.is_foreign(),
             _ => true,
         }
     }
@@ -79,6 +80,9 @@ impl StreamHandler<'_, '_> {
     /// Whether an event is worth a longer wait. The short responses of old versions say too little by themselves, and the
     /// next request can take seconds.
     fn is_promising(&mut self, queued: &Queued) -> bool {
+        if matches!(queued.event, Event::Waiting { .. }) {
+            return true;
+        }
         matches!(queued.event, Event::Held)
             && self.decide(queued.connection, Urgency::Blocking)
             && self
@@ -111,7 +115,11 @@ impl StreamHandler<'_, '_> {
                 None => conn.backlog.postpone(),
             },
             Event::Data(position, bytes, packet) => self.process_data(&mut conn, position, &bytes, packet),
-            Event::Gap(position, length) => self.process_gap(&mut conn, position, length),
+            Event::Gap(position, length, stretch) => self.process_gap(&mut conn, position, length, stretch),
+            Event::NotCaptured(flow, until) => {
+                let stretch = Stretch::new(conn.opening().packet.time, until);
+                self.messages.report_gap(&conn, flow, GapKind::Messages, stretch, self.output);
+            }
             // Responses can wait for their requests until the connection is closed.
             Event::End(position) if conn.is_recognized() && conn.side(position.flow) == Side::Client => {
                 self.with_framer(&mut conn, position.flow, |framer, side| framer.end(side));
@@ -124,16 +132,14 @@ impl StreamHandler<'_, '_> {
                 self.output.see_note(&CaptureNote::Tcp { connection: conn.number, from, to, note, packet });
             }
             Event::Close(reason) => return self.close(conn, reason),
-            Event::Joined(_) | Event::FinOrRst(..) | Event::End(_) | Event::TcpNote(..) | Event::Note(_) => {}
+            Event::Joined(_)
+            | Event::Waiting { .. }
+            | Event::FinOrRst(..)
+            | Event::End(_)
+            | Event::TcpNote(..)
+            | Event::Note(_) => {}
         }
         self.messages.put(connection, conn);
-    }
-
-    /// Processes missing data.
-    pub(super) fn process_gap(&mut self, conn: &mut Connection, position: StreamPosition, length: u64) {
-        conn.has_gap[position.flow.index()] = true;
-        conn.lacks_response |= conn.side(position.flow) == Side::Broker;
-        self.with_framer(conn, position.flow, |framer, side| framer.gap(length, side));
     }
 
     /// Processes data of a recognized connection.
@@ -159,7 +165,7 @@ impl StreamHandler<'_, '_> {
             if let Some(hello) = read_hello(conn, position.flow, bytes, packet) {
                 self.output.see_note(&hello);
             }
-            conn.has_late_requests = position.is_ahead && conn.side(position.flow) == Side::Broker;
+            conn.before_data(position.flow, position.is_ahead, packet);
             self.take(conn, position.flow, bytes, packet);
         }
         conn.has_data[position.flow.index()] = true;
@@ -168,6 +174,7 @@ impl StreamHandler<'_, '_> {
     /// Processes data that was buffered for recognition.
     pub(super) fn process_released(&mut self, conn: &mut Connection, released: &ReleasedSegment) {
         let ReleasedSegment { flow, packet, is_ahead, skipped, ref bytes } = *released;
+        conn.before_data(flow, is_ahead, packet);
         if let Some(length) = skipped {
             self.with_framer(conn, flow, |framer, _| framer.skip(length, packet));
             if bytes.is_empty() {
@@ -175,7 +182,6 @@ impl StreamHandler<'_, '_> {
             }
             self.with_framer(conn, flow, |framer, side| framer.align(side));
         }
-        conn.has_late_requests = is_ahead && conn.side(flow) == Side::Broker;
         self.feed(conn, flow, bytes, packet);
     }
 
@@ -197,6 +203,9 @@ impl StreamHandler<'_, '_> {
         {
             self.messages.foreign_connections += 1;
         }
+        // The responses and the end of the connection can have fallen into a blackout.
+        let asked = conn.exchange.pending().last().and_then(|request| request.end);
+        conn.lacks_response |= conn.end.is_none() && self.messages.silences.has_blackout_since(asked);
         let closed = conn.closed(broker, self.messages.brokers.is_expected_at(conn.broker()));
         if closed.is_kafka_port && !conn.has_frames {
             let failure = closed.failure.map(|failure| conn.note(ConnectionNote::Failed(failure)));

@@ -11,6 +11,7 @@ use crate::capture::framing::{
 use crate::capture::note::CaptureNote;
 use crate::capture::recognition::is_little_endian_request;
 use crate::capture::tcp::{ConnectionId, Flow};
+use crate::capture::{GapKind, Stretch};
 use crate::codec::frame::{self, request_header};
 use crate::decode::Frame;
 use crate::input::conversation::response_id;
@@ -95,10 +96,14 @@ impl FrameReceiver for FrameHandler<'_, '_> {
         if self.output.is_done() {
             return;
         }
-        if !std::mem::replace(&mut self.conn.has_frames, true)
-            && let Some(note) = self.conn.preamble_note()
-        {
-            self.output.see_note(&note);
+        if !std::mem::replace(&mut self.conn.has_frames, true) {
+            if let Some(note) = self.conn.preamble_note() {
+                self.output.see_note(&note);
+            }
+            if !self.conn.opening().client_is_known {
+                let before = Stretch::new(None, captured.first.time);
+                self.messages.report_gap(self.conn, self.flow, GapKind::Beginning, before, self.output);
+            }
         }
         let frame = captured.frame();
         let size = captured.length().unwrap_or(frame.bytes.len() as u64);
@@ -142,6 +147,11 @@ impl FrameReceiver for FrameHandler<'_, '_> {
 
     fn skipped(&mut self, skipped: &Skipped<'_>) {
         self.conn.is_garbled |= skipped.reason != SkipReason::Midway;
+        if self.conn.has_gap[self.flow.index()] {
+            let stretch = Stretch::new(skipped.packet.time, self.messages.framed);
+            self.messages.report_gap(self.conn, self.flow, GapKind::Messages, stretch, self.output);
+            self.conn.lacks_response |= self.conn.side(self.flow) == Side::Broker;
+        }
         let (from, to) = self.conn.endpoints(self.flow);
         let note = CaptureNote::Skipped {
             connection: self.conn.number,

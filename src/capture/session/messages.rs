@@ -8,7 +8,8 @@ use crate::capture::connection::{
 };
 use crate::capture::dropped::Loss;
 use crate::capture::{
-    ConnectionEnd, ConnectionNote, Identity, Latency, PendingRequest, RequestInfo, Violation,
+    ConnectionEnd, ConnectionNote, GapKind, Identity, Latency, PendingRequest, RequestInfo, Stretch,
+    Violation,
 };
 use crate::decode::Heading;
 use crate::schema::Direction;
@@ -83,6 +84,16 @@ impl Messages<'_> {
     pub(super) fn report_overtaken(&mut self, conn: &mut Connection, client: Flow, output: &mut dyn Sink) {
         while let Some(request) = conn.exchange.pop_overtaken() {
             conn.forget(&request.info);
+            if conn.lacks_response && !conn.has_gap[client.other().index()] {
+                // The response preceded the first captured byte of the broker.
+                self.report_gap(
+                    conn,
+                    client.other(),
+                    GapKind::Messages,
+                    Stretch::new(request.end, self.framed),
+                    output,
+                );
+            }
             let end = (CloseReason::Finished, None);
             output.see_note(&unanswered_note(self.catalogue, conn, client, request, end));
         }

@@ -4,7 +4,7 @@ use super::event_queue::{Event, Queued};
 use super::events::read_hello;
 use super::{Connection, ConnectionId, Endpoint, Flow, PacketRef, StreamHandler, StreamPosition};
 use crate::capture::Side;
-use crate::capture::framing::are_frames;
+use crate::capture::framing::{Plausibility, are_frames, boundary};
 use crate::capture::recognition::{Recognition, ReleasedSegment, Urgency, Verdict, is_plausible};
 use crate::decode::Frame;
 use crate::input::conversation::response_id;
@@ -74,6 +74,18 @@ impl StreamHandler<'_, '_> {
         true
     }
 
+    /// Recognizes a connection whose first request is missing by a later one, which waits behind the gap.
+    pub(super) fn recognize_beyond_gap(&mut self, conn: &mut Connection, flow: Flow, bytes: &[u8]) {
+        let is_request = || {
+            are_frames(bytes)
+                && boundary::request(self.messages.catalogue, None, bytes) == Plausibility::Certain
+        };
+        let is_client = conn.opening().client_is_known && flow == Flow::Forward;
+        if let Some(recognition) = conn.recognition.take_if(|_| is_client && is_request()) {
+            self.settle(conn, recognition, Verdict::Kafka(flow));
+        }
+    }
+
     /// Decides about connections that have had buffered data for a while, so that their messages are not
     /// delayed too long.
     #[cold]
@@ -106,8 +118,8 @@ impl StreamHandler<'_, '_> {
         is_open
     }
 
-    /// Whether the first captured data of a direction begins with a message.
-    fn is_message(&mut self, conn: &Connection, flow: Flow, bytes: &[u8]) -> bool {
+    /// Whether data whose predecessor is missing begins with a message.
+    pub(super) fn is_message(&mut self, conn: &Connection, flow: Flow, bytes: &[u8]) -> bool {
         let is_response = conn.side(flow) == Side::Broker;
         let frame = Frame::split(bytes).0;
         if is_response && response_id(frame).is_some_and(|id| conn.exchange.expects(id)) {

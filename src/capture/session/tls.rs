@@ -9,6 +9,7 @@ use crate::capture::tls::content_type::{APPLICATION_DATA, CHANGE_CIPHER_SPEC, HA
 use crate::capture::tls::handshake::CLIENT_HELLO;
 use crate::capture::tls::{Decryption, Event, KeyLog, TlsConnection, is_tls};
 use crate::capture::{ConnectionEnd, Side};
+use crate::capture::{GapKind, Stretch};
 
 /// The reported length of a gap whose length is unknown. It is longer than any message, so that the next one
 /// is searched for.
@@ -78,6 +79,9 @@ impl StreamHandler<'_, '_> {
         self.with_tls(conn, position, |tls, shared, out| {
             tls.data(flow, bytes, packet, position.is_ahead, shared, out);
         });
+        if conn.tls.as_ref().is_some_and(|tls| tls.is_incomplete(flow)) {
+            self.messages.report_gap(conn, flow, GapKind::Messages, Stretch::at(packet.time), self.output);
+        }
         true
     }
 
@@ -153,7 +157,12 @@ impl StreamHandler<'_, '_> {
             }
             Event::Gap { flow, length } => {
                 let position = StreamPosition { flow, ..position };
-                return self.plain_gap(conn, position, length.unwrap_or(UNKNOWN_LENGTH));
+                return self.plain_gap(
+                    conn,
+                    position,
+                    length.unwrap_or(UNKNOWN_LENGTH),
+                    Stretch::at(self.messages.time),
+                );
             }
             Event::Established { client, parameters, reason } => {
                 conn.certificate_expiry = parameters.certificate.as_ref().and_then(expiry);

@@ -51,6 +51,10 @@ pub(super) struct Connection {
     setup: Setup,
     /// Whether segments of each direction were captured.
     is_captured: [bool; 2],
+    /// Whether acknowledgments have shown segments of a direction before any of it was captured.
+    has_unseen: bool,
+    /// Whether it is in the list of connections whose gaps are to be skipped.
+    pub is_due: bool,
     /// The direction and the next sequence number of a segment that was out of the window.
     out_of_window: Option<(Flow, u32)>,
 }
@@ -65,6 +69,7 @@ pub(super) struct IdleConnection {
     streams: [IdleStream; 2],
     setup: Setup,
     is_captured: [bool; 2],
+    has_unseen: bool,
     /// Whether the smaller endpoint sends the forward stream.
     pub is_from_first: bool,
 }
@@ -99,6 +104,8 @@ impl Connection {
             setup: Setup::Connecting,
             count: 0,
             is_captured: [false; 2],
+            has_unseen: false,
+            is_due: false,
             out_of_window: None,
         }
     }
@@ -114,6 +121,7 @@ impl Connection {
             last: self.last,
             streams: [forward.idle()?, backward.idle()?],
             is_captured: self.is_captured,
+            has_unseen: self.has_unseen,
             setup: self.setup,
             is_from_first: self.from == key.endpoints()[0],
         })
@@ -125,6 +133,7 @@ impl Connection {
             last: idle.last,
             streams: idle.streams.map(Stream::resume),
             is_captured: idle.is_captured,
+            has_unseen: idle.has_unseen,
             setup: idle.setup,
             ..Connection::new(idle.id, from)
         }
@@ -215,6 +224,12 @@ impl Connection {
             self.setup = if segment.rst && is_reply { Setup::Refused } else { Setup::Over };
         }
         if segment.fin || segment.rst {
+            let other = flow.other();
+            if self.is_captured[other.index()]
+                && segment.acknowledgment.is_some_and(|next| self.streams[other.index()].lacks_fin(next))
+            {
+                receiver.fin_or_rst(id, other, EndFlag::Fin, packet);
+            }
             let flag = if segment.rst { EndFlag::Reset } else { EndFlag::Fin };
             receiver.fin_or_rst(id, flow, flag, packet);
         }
@@ -234,6 +249,13 @@ impl Connection {
             count,
             packet,
         };
+        if !is_other_captured {
+            self.has_unseen |=
+                segment.acknowledgment.is_some_and(|next| own.has_syn() || other.has_advanced_unseen(next));
+            if self.has_unseen {
+                cx.receiver.not_captured(id, flow.other());
+            }
+        }
         // The data that the sender has acknowledged precedes the data that it sends.
         match segment.acknowledgment {
             // A SYN-ACK has the initial sequence number of the other side, whose SYN can be missing.
@@ -246,18 +268,43 @@ impl Connection {
         if segment.syn {
             own.syn(segment.sequence, &mut cx);
         }
+        if !is_other_captured {
+            own.skip_old_gaps(segment, &mut cx);
+        }
         // The payload of RST is a diagnostic text, not data (RFC 9293, section 3.5.3).
         if !segment.rst {
             own.segment(segment, &mut cx);
         }
         own.tick(&mut cx);
+        if segment.rst && self.state == State::Open {
+            self.state = State::Finishing(CloseReason::Reset(flow));
+            return true;
+        }
+        self.may_have_ended()
+    }
+
+    /// Whether a gap is to be skipped even if the connection has no more segments.
+    #[inline]
+    pub fn has_evidence(&self) -> bool {
+        self.streams.iter().any(Stream::has_evidence)
+    }
+
+    /// Skips the gaps for which there was evidence by packet `until`. `now` is the current packet. Returns whether the
+    /// connection is possibly complete.
+    pub fn skip_missed<R: Receiver>(&mut self, until: u64, now: PacketRef, shared: Shared<'_, R>) -> bool {
+        self.each_stream(shared, |stream, cx| {
+            cx.packet = now;
+            stream.skip_missed(until, cx);
+        });
+        self.may_have_ended()
+    }
+
+    fn may_have_ended(&mut self) -> bool {
         if self.state != State::Open {
             return self.is_complete();
         }
         let finished = self.streams[0].is_finished() || self.streams[1].is_finished();
-        if segment.rst {
-            self.state = State::Finishing(CloseReason::Reset(flow));
-        } else if finished {
+        if finished {
             let both = self.streams.iter().all(|stream| stream.is_finished() || stream.is_unknown());
             if both {
                 self.state = State::Finishing(CloseReason::Finished);
@@ -298,6 +345,11 @@ impl Connection {
         self.state = State::Closed;
         let Shared { receiver, limits, held, recent } = shared;
         self.each_stream(Shared { receiver: &mut *receiver, limits, held, recent }, Stream::flush);
+        for flow in [Flow::Forward, Flow::Backward] {
+            if self.has_unseen && !self.is_captured[flow.index()] {
+                receiver.not_captured(self.id, flow);
+            }
+        }
         if self.setup != Setup::Over {
             receiver.never_established(self.id, self.setup == Setup::Refused);
         }

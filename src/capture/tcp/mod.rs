@@ -4,8 +4,8 @@
 //! - Segments are ordered by sequence number, with wraparound. Retransmissions are ignored. If their data
 //!   differs, the first copy is used and a note is written. They are compared with the buffered data and with
 //!   the end of the last delivered segment.
-//! - A gap is skipped only if the other side has acknowledged the data beyond it, if a limit is exceeded, or
-//!   if the stream or the capture ends. It is reported with its length.
+//! - A gap is skipped only if the other side has acknowledged it and the sender has gone past it, if a limit is
+//!   exceeded, or if the stream or the capture ends. It is reported with its length.
 //! - The missing bytes of a truncated packet are a gap that is reported without waiting.
 //! - A connection does not need a handshake. Another SYN, or sequence numbers that do not fit, begin a new
 //!   one.
@@ -42,6 +42,19 @@ use suspended::SuspendedConnections;
 /// that was in flight can still follow.
 const KEPT_OPEN: u64 = 64;
 
+/// The number of segments, counted over all connections, after which data that the capture has missed is skipped
+/// although its own connection is silent.
+const MISSED_WAIT: u64 = 128;
+
+/// A connection that lacks data which is no longer expected.
+struct Due {
+    key: Key,
+    /// The number of the segment at which the data is skipped.
+    count: u64,
+    /// The packet by which it was known to be missed.
+    packet: u64,
+}
+
 /// The TCP connections of a capture.
 pub struct Tcp {
     limits: Limits,
@@ -54,6 +67,7 @@ pub struct Tcp {
     open: usize,
     /// Connections to close, with the number of the segment at which they are due.
     finishing: VecDeque<(u64, Key, ConnectionId)>,
+    due: VecDeque<Due>,
     /// Closed connections, oldest first.
     closed: VecDeque<(Key, ConnectionId)>,
     /// The number of segments processed.
@@ -86,6 +100,7 @@ impl Tcp {
             suspended: SuspendedConnections::default(),
             open: 0,
             finishing: VecDeque::new(),
+            due: VecDeque::new(),
             closed: VecDeque::new(),
             count: 0,
             connections: 0,
@@ -122,6 +137,16 @@ impl Tcp {
                 self.close(key, CloseReason::Finished, receiver);
             }
         }
+        while self.due.front().is_some_and(|due| due.count <= self.count)
+            && let Some(due) = self.due.pop_front()
+        {
+            self.skip_missed_of(
+                due.key,
+                due.packet,
+                PacketRef { number: segment.packet, time: segment.time },
+                receiver,
+            );
+        }
         let key = Key::of(segment);
         if !self.suspended.is_empty() {
             self.resume(key, receiver);
@@ -134,7 +159,11 @@ impl Tcp {
             match connection.belongs(segment) {
                 Belongs::Yes => {
                     connection.last = self.count;
-                    if connection.segment(segment, shared!(self, &mut *receiver)) {
+                    let may_have_ended = connection.segment(segment, shared!(self, &mut *receiver));
+                    if connection.has_evidence() {
+                        self.schedule(key, segment.packet);
+                    }
+                    if may_have_ended {
                         self.ended(key, receiver);
                     }
                     if self.held > self.limits.total_bytes {
@@ -155,8 +184,37 @@ impl Tcp {
         }
     }
 
+    /// Skips all data that the capture is known to have missed, without waiting for packets that are out of order.
+    pub(super) fn skip_missed<R: Receiver>(&mut self, receiver: &mut R) {
+        for due in std::mem::take(&mut self.due) {
+            self.skip_missed_of(due.key, u64::MAX, PacketRef { number: due.packet, time: None }, receiver);
+        }
+    }
+
+    #[cold]
+    fn skip_missed_of<R: Receiver>(&mut self, key: Key, until: u64, now: PacketRef, receiver: &mut R) {
+        let Some(connection) = self.table.get_mut(&key) else { return };
+        connection.is_due = false;
+        if connection.has_evidence() && connection.skip_missed(until, now, shared!(self, &mut *receiver)) {
+            self.ended(key, receiver);
+        }
+        self.schedule(key, now.number);
+    }
+
+    /// Makes sure that the data which a connection is known to lack will be skipped.
+    #[cold]
+    fn schedule(&mut self, key: Key, packet: u64) {
+        if let Some(connection) = self.table.get_mut(&key)
+            && connection.has_evidence()
+            && !std::mem::replace(&mut connection.is_due, true)
+        {
+            self.due.push_back(Due { key, count: self.count + MISSED_WAIT, packet });
+        }
+    }
+
     /// Delivers the buffered data and closes all connections at the end of the capture.
     pub fn finish<R: Receiver>(&mut self, receiver: &mut R) {
+        self.skip_missed(receiver);
         let suspended = self.suspended.remove_all();
         let mut open: Vec<_> = suspended.map(|removed| (removed.id(), Err(removed))).collect();
         open.extend(self.table.drain().map(|(_, connection)| (connection.id, Ok(connection))));

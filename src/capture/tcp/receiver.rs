@@ -3,7 +3,7 @@
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::capture::{Endpoint, Time};
+use crate::capture::{Endpoint, Stretch, Time};
 
 /// The number of a connection, from 1 in order of appearance.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -190,8 +190,24 @@ pub trait Receiver {
     /// The next bytes of a stream. The data of a segment in order is not copied.
     fn data(&mut self, position: StreamPosition, bytes: &[u8], packet: PacketRef);
 
-    /// The next `length` bytes of a stream are missing.
-    fn gap(&mut self, position: StreamPosition, length: u64, reason: GapReason);
+    /// The next `length` bytes of a stream are missing. They were sent within `stretch`.
+    fn gap(&mut self, position: StreamPosition, length: u64, reason: GapReason, stretch: Stretch);
+
+    /// A stream begins or ceases to wait for data that has been sent.
+    fn waiting(&mut self, connection: ConnectionId, flow: Flow, is_waiting: bool) {
+        _ = (connection, flow, is_waiting);
+    }
+
+    /// Data that is buffered, and delivered once the data before it has arrived or is skipped.
+    fn buffered(&mut self, connection: ConnectionId, flow: Flow, bytes: &[u8]) {
+        _ = (connection, flow, bytes);
+    }
+
+    /// No segment of a direction has been captured so far, although the other side acknowledges some. This is
+    /// repeated with each segment, and before the connection is closed.
+    fn not_captured(&mut self, connection: ConnectionId, flow: Flow) {
+        _ = (connection, flow);
+    }
 
     /// All data up to FIN has been delivered.
     fn end(&mut self, position: StreamPosition) {

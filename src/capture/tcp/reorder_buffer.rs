@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::receiver::PacketRef;
+use crate::capture::Time;
 
 /// Buffered bytes of a segment.
 pub(super) struct Piece {
@@ -48,6 +49,18 @@ impl ReorderBuffer {
     /// The position of the first buffered byte.
     pub fn first(&self) -> Option<i64> {
         self.pieces.first_key_value().map(|(at, _)| *at)
+    }
+
+    /// The time of the first piece or truncated range.
+    pub fn first_time(&self) -> Option<Time> {
+        let piece = self.pieces.values().next().map(|piece| piece.packet);
+        piece.or(self.cuts.values().next().map(|cut| cut.packet))?.time
+    }
+
+    /// The position after the last piece or truncated range.
+    pub fn end(&self) -> Option<i64> {
+        let piece = self.pieces.last_key_value().map(|(at, piece)| at + piece.bytes.len() as i64);
+        piece.max(self.cuts.values().next_back().map(|cut| cut.end))
     }
 
     /// Removes the piece at a position.

@@ -10,7 +10,7 @@ use super::receiver::{
 };
 use super::recent::{RecentBytes, Slot};
 use super::reorder_buffer::ReorderBuffer;
-use crate::capture::Segment;
+use crate::capture::{Segment, Stretch, Time};
 
 /// The maximum distance of a segment ahead of the delivered data, in bytes. Windows can have up to 1 GiB, but
 /// are rarely larger than 16 MiB. The rest is for data that was not captured. Segments beyond
@@ -24,6 +24,10 @@ const MAX_SKIPPED: usize = 8;
 /// The maximum time to wait for a missing segment after the data beyond it was acknowledged, in nanoseconds.
 /// The sender does not repeat it any more.
 const MAX_GAP_WAIT: i64 = 100_000_000;
+
+/// The time after which a gap is skipped without acknowledgments if its sender still sends new data, in nanoseconds.
+/// It would have repeated a lost segment several times by then.
+const MAX_ONE_WAY_WAIT: i64 = 3_000_000_000;
 
 /// The state that a stream needs to process a segment.
 pub(super) struct Context<'c, R> {
@@ -57,9 +61,11 @@ enum Start {
     Settled,
 }
 
-/// An acknowledgment of data that is missing in the capture.
+/// Evidence that the capture has missed data: the sender has gone past it, and the other side has acknowledged it.
+/// An acknowledgment alone is not enough, since one direction of a capture can lag behind the other.
 struct Evidence {
-    acknowledged: i64,
+    /// The position up to which no more data is expected.
+    end: i64,
     since: u64,
     packet: PacketRef,
 }
@@ -67,7 +73,7 @@ struct Evidence {
 /// A stream. Positions in it are sequence numbers without wraparound, relative to the first segment.
 ///
 /// Captures can have thousands of connections, whose streams are not in the processor's cache. So what each segment needs
-/// is first, in 64 bytes.
+/// is first.
 // Connections aligned to cache lines would take a third more memory.
 #[repr(C)]
 pub(super) struct Stream {
@@ -87,7 +93,15 @@ pub(super) struct Stream {
     finished: bool,
     /// Whether there can be buffered data or evidence.
     is_disturbed: bool,
+    /// What [`Receiver::waiting`] was told last.
+    is_waiting: bool,
+    /// The time of its last segment before which nothing was missing.
+    complete_at: Option<Time>,
     // The rest is only needed for some segments.
+    /// The highest position of a segment, other than of data in order.
+    sent: i64,
+    /// The time of the last acknowledgment of more missing data.
+    acknowledged_at: Option<Time>,
     buffer: ReorderBuffer,
     evidence: Option<Box<Evidence>>,
     skipped: Vec<(i64, i64)>,
@@ -116,6 +130,10 @@ impl Stream {
             held: 0,
             recent: Slot::default(),
             is_disturbed: false,
+            is_waiting: false,
+            complete_at: None,
+            sent: i64::MIN,
+            acknowledged_at: None,
         }
     }
 
@@ -202,6 +220,7 @@ impl Stream {
             return;
         }
         self.syn = Some(sequence);
+        self.complete_at = self.complete_at.or(cx.packet.time);
         match self.start {
             Start::Unknown => self.set_zero(sequence.wrapping_add(1)),
             Start::Provisional(_) => {}
@@ -246,7 +265,7 @@ impl Stream {
     pub fn segment<R: Receiver>(&mut self, segment: &Segment<'_>, cx: &mut Context<'_, R>) {
         let sequence = segment.sequence.wrapping_add(u32::from(segment.syn));
         if segment.length == 0 && segment.payload.is_empty() && !segment.fin {
-            return;
+            return self.segment_without_data(sequence, cx);
         }
         let in_order = self.start == Start::Settled
             && !self.is_disturbed
@@ -258,6 +277,22 @@ impl Stream {
             self.deliver(segment.payload, cx.packet, cx);
         } else {
             self.segment_out_of_order(sequence, segment, cx);
+        }
+    }
+
+    /// The sequence number of a mere acknowledgment says how much its sender has sent.
+    #[inline]
+    fn segment_without_data<R: Receiver>(&mut self, sequence: u32, cx: &mut Context<'_, R>) {
+        if self.start != Start::Settled || self.finished {
+            return;
+        }
+        match self.position(sequence) - self.next {
+            0 => (self.complete_at, self.sent) = (cx.packet.time, self.sent.max(self.next)),
+            ahead @ 1..=MAX_AHEAD => {
+                self.sent = self.sent.max(self.next + ahead);
+                self.advance(cx);
+            }
+            _ => {}
         }
     }
 
@@ -283,6 +318,11 @@ impl Stream {
             if dropped > 0 {
                 cx.note(TcpNote::AfterEnd { length: dropped as u64 });
             }
+        }
+        self.sent = self.sent.max(at);
+        if self.start == Start::Settled && at > self.next {
+            self.set_waiting(true, cx);
+            cx.receiver.buffered(cx.connection, cx.flow, segment.payload);
         }
         self.take(at, end, segment.payload, cx);
         if let Start::Provisional(count) = self.start {
@@ -367,9 +407,57 @@ impl Stream {
         let newer = self.acknowledged.is_none_or(|before| before < position);
         if newer && position - self.next <= MAX_AHEAD {
             self.acknowledged = Some(position);
+            if position > self.next {
+                self.acknowledged_at = cx.packet.time;
+            }
         }
-        if self.start != Start::Settled || self.is_incomplete() {
+        if self.start != Start::Settled || self.is_incomplete() || self.lacks_acknowledged() {
             self.advance(cx);
+        }
+    }
+
+    /// Whether the other side has acknowledged missing data. A single sequence number is probably FIN.
+    #[inline]
+    fn lacks_acknowledged(&self) -> bool {
+        self.fin.is_none() && self.acknowledged > Some(self.next + 1)
+    }
+
+    /// Whether an acknowledgment is that of a FIN which is not in the capture.
+    pub fn lacks_fin(&self, acknowledgment: u32) -> bool {
+        self.start == Start::Settled
+            && self.fin.is_none()
+            && self.position(acknowledgment) == self.buffer.end().unwrap_or(self.next) + 1
+    }
+
+    /// Whether an acknowledgment shows that a stream without any segment so far has advanced.
+    pub fn has_advanced_unseen(&self, acknowledgment: u32) -> bool {
+        self.acknowledged_sequence.is_some_and(|before| before != acknowledgment)
+    }
+
+    /// Whether it only waits in case the capture has packets out of order.
+    #[inline]
+    pub fn has_evidence(&self) -> bool {
+        self.is_disturbed && self.evidence.is_some()
+    }
+
+    /// Skips the gaps for which there was evidence by this packet.
+    pub fn skip_missed<R: Receiver>(&mut self, packet: u64, cx: &mut Context<'_, R>) {
+        while let Some(evidence) = self.evidence.take_if(|evidence| evidence.packet.number <= packet) {
+            self.skip_until(evidence.end, cx);
+            self.advance(cx);
+        }
+    }
+
+    /// Skips the old gaps of a stream whose acknowledgments are not captured, if a segment has new data.
+    pub fn skip_old_gaps<R: Receiver>(&mut self, segment: &Segment<'_>, cx: &mut Context<'_, R>) {
+        while self.is_waiting
+            && segment.length > 0
+            && self.buffer.end() <= Some(self.position(segment.sequence))
+            && let Some((from, to)) = self.buffer.first_time().zip(segment.time)
+            && to.0.saturating_sub(from.0) >= MAX_ONE_WAY_WAIT
+            && self.skip_gap(GapReason::Lost, cx)
+        {
+            self.account(cx);
         }
     }
 
@@ -390,12 +478,10 @@ impl Stream {
         self.drain(cx);
         while self.skip_gap(GapReason::End, cx) {}
         self.finish(cx);
-        // Data that was acknowledged but not captured. A single sequence number is probably FIN.
-        let lost = self.acknowledged.filter(|end| self.fin.is_none() && *end > self.next + 1);
-        if let Some(end) = lost {
+        if let Some(end) = self.acknowledged.filter(|_| self.lacks_acknowledged()) {
             self.report_gap(end, GapReason::End, cx);
         }
-        self.skipped = Vec::new();
+        (self.skipped, self.evidence) = (Vec::new(), None);
         self.account(cx);
     }
 
@@ -473,14 +559,14 @@ impl Stream {
 
     fn weigh_evidence<R: Receiver>(&mut self, cx: &mut Context<'_, R>) {
         while self.start == Start::Settled {
-            let gap = self.beyond().zip(self.acknowledged).filter(|(beyond, end)| end >= beyond);
-            let Some((beyond, acknowledged)) = gap else {
+            let end = self.acknowledged.unwrap_or(i64::MIN).min(self.sent);
+            let Some(beyond) = self.missed_until(end) else {
                 self.evidence = None;
                 return;
             };
-            let new = || Evidence { acknowledged, since: cx.count, packet: cx.packet };
+            let new = || Evidence { end, since: cx.count, packet: cx.packet };
             let evidence = self.evidence.get_or_insert_with(|| Box::new(new()));
-            if evidence.acknowledged < beyond {
+            if evidence.end < beyond {
                 **evidence = new();
             }
             let passed =
@@ -490,7 +576,24 @@ impl Stream {
             {
                 return;
             }
-            self.skip_gap(GapReason::Lost, cx);
+            let end = evidence.end;
+            self.skip_until(end, cx);
+        }
+    }
+
+    /// The end of the next gap, if no data before `end` is expected any more.
+    fn missed_until(&self, end: i64) -> Option<i64> {
+        match self.beyond() {
+            Some(beyond) => (beyond <= end).then_some(beyond),
+            // A single sequence number is probably FIN.
+            None => (self.fin.is_none() && end > self.next + 1).then_some(end),
+        }
+    }
+
+    fn skip_until<R: Receiver>(&mut self, end: i64, cx: &mut Context<'_, R>) {
+        while let Some(to) = self.missed_until(end) {
+            self.report_gap(to, GapReason::Lost, cx);
+            self.drain(cx);
         }
     }
 
@@ -520,10 +623,21 @@ impl Stream {
         cx.receiver.data(self.stream_position(cx), bytes, packet);
         cx.recent.keep((cx.connection, cx.flow), &mut self.recent, self.next, bytes);
         self.next += bytes.len() as i64;
+        self.complete_at = packet.time;
     }
 
     fn report_gap<R: Receiver>(&mut self, to: i64, reason: GapReason, cx: &mut Context<'_, R>) {
-        cx.receiver.gap(self.stream_position(cx), (to - self.next) as u64, reason);
+        let stretch = match reason {
+            GapReason::Truncated(packet) => {
+                self.complete_at = packet.time;
+                Stretch::at(packet.time)
+            }
+            _ => {
+                let acknowledged = self.acknowledged_at.filter(|_| self.acknowledged >= Some(to));
+                Stretch::new(self.complete_at, acknowledged.into_iter().chain(self.buffer.first_time()).min())
+            }
+        };
+        cx.receiver.gap(self.stream_position(cx), (to - self.next) as u64, reason, stretch);
         if self.skipped.len() == MAX_SKIPPED {
             self.skipped.remove(0);
         }
@@ -537,10 +651,20 @@ impl Stream {
         StreamPosition { connection: cx.connection, flow: cx.flow, offset, is_ahead: cx.is_ahead }
     }
 
-    fn account<R>(&mut self, cx: &mut Context<'_, R>) {
+    fn account<R: Receiver>(&mut self, cx: &mut Context<'_, R>) {
         let cost = self.buffer.cost();
         *cx.held = *cx.held - self.held + cost;
         self.held = cost;
-        self.is_disturbed = !self.buffer.is_empty() || self.evidence.is_some();
+        // A stream that is only known from a SYN-ACK is probably not captured.
+        let is_captured = self.next > self.origin || self.sent >= self.origin;
+        let lacks_data = self.is_incomplete() || is_captured && self.lacks_acknowledged();
+        self.set_waiting(self.start == Start::Settled && lacks_data, cx);
+        self.is_disturbed = self.is_waiting || !self.buffer.is_empty() || self.evidence.is_some();
+    }
+
+    fn set_waiting<R: Receiver>(&mut self, is_waiting: bool, cx: &mut Context<'_, R>) {
+        if std::mem::replace(&mut self.is_waiting, is_waiting) != is_waiting {
+            cx.receiver.waiting(cx.connection, cx.flow, is_waiting);
+        }
     }
 }

@@ -11,7 +11,7 @@ use crate::budget::Share;
 use crate::capture::tcp::{
     CloseReason, ConnectionId, Flow, GapReason, Limits, Opening, PacketRef, Receiver, StreamPosition, Tcp,
 };
-use crate::capture::{Layers, Packet};
+use crate::capture::{Layers, Packet, Stretch};
 
 const NOT_DECRYPTED: &str = "parts of connections were not decrypted";
 
@@ -213,7 +213,7 @@ impl<O: PlainReceiver> Receiver for Handler<'_, O> {
         });
     }
 
-    fn gap(&mut self, position: StreamPosition, length: u64, reason: GapReason) {
+    fn gap(&mut self, position: StreamPosition, length: u64, reason: GapReason, _: Stretch) {
         if reason == GapReason::Limit {
             self.state.shared.log.budget.report(NOT_DECRYPTED);
         }

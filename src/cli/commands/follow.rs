@@ -12,7 +12,7 @@ use crate::cli::source::{Source, definitions};
 use crate::cli::streams::{Output, say, written};
 use kdissect::analysis::story::{Event, Selection, Story};
 use kdissect::capture::tcp::Opening;
-use kdissect::capture::{CaptureNote, ClosedConnection, Message, Time, TopicNames};
+use kdissect::capture::{CaptureNote, ClosedConnection, Gap, Message, Time, TopicNames};
 use kdissect::render::Options;
 use kdissect::render::printer::{FORMATS, Form, Printer};
 use kdissect::{Note, Sink};
@@ -152,6 +152,10 @@ impl Sink for Told<'_> {
         self.story.add_note(note);
         // Requests without a response are part of the story.
         !matches!(note, CaptureNote::Unanswered { .. }) && !note.is_regular_tls()
+    }
+
+    fn see_gap(&mut self, gap: &Gap) {
+        self.story.add_gap(gap);
     }
 
     fn see_closed(&mut self, connection: &ClosedConnection) {

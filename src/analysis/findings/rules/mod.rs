@@ -88,6 +88,7 @@ mod prelude {
     pub(super) use crate::analysis::cluster::{
         ClientKey, Cluster, GroupKey, PartitionKey, TopicKey, TransactionKey,
     };
+    pub(super) use crate::analysis::coverage::View;
     pub(super) use crate::analysis::events::{
         Closed, Details, Exchange, Fetch, MemberAction, Membership, Metadata, Outcome, Produce, Sent, Stamp,
         Status, error_name, error_text,

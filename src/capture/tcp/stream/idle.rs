@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::super::recent::Slot;
 use super::{Start, Stream};
+use crate::capture::Time;
 
 /// A stream between two segments.
 #[derive(Clone, Copy, Serialize, Deserialize)]
@@ -13,6 +14,7 @@ pub(in crate::capture::tcp) struct IdleStream {
     /// The next sequence number. Without any segment so far, the one acknowledged by the other side.
     next: u32,
     beginning: IdleBeginning,
+    complete_at: Option<Time>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,18 +36,24 @@ impl Stream {
                 Some(_) => IdleBeginning::Acknowledged,
                 None => IdleBeginning::Unknown,
             };
-            return Some(IdleStream { length: 0, next: self.acknowledged_sequence.unwrap_or(0), beginning });
+            return Some(IdleStream {
+                length: 0,
+                next: self.acknowledged_sequence.unwrap_or(0),
+                beginning,
+                complete_at: None,
+            });
         }
         self.is_complete().then(|| IdleStream {
             length: (self.next - self.origin) as u64,
             next: self.zero.wrapping_add(self.next as u32),
             beginning: if self.syn.is_some() { IdleBeginning::Syn } else { IdleBeginning::Midway },
+            complete_at: self.complete_at,
         })
     }
 
     /// Restores a stream.
     pub(crate) fn resume(idle: IdleStream) -> Stream {
-        let IdleStream { length, next, beginning } = idle;
+        let IdleStream { length, next, beginning, complete_at } = idle;
         let zero = next.wrapping_sub(length as u32);
         let stream = Stream::new();
         match beginning {
@@ -54,6 +62,7 @@ impl Stream {
             IdleBeginning::Midway | IdleBeginning::Syn => Stream {
                 start: Start::Settled,
                 zero,
+                complete_at,
                 syn: (beginning == IdleBeginning::Syn).then_some(zero.wrapping_sub(1)),
                 next: length as i64,
                 // Positions are different now, so the bytes kept for comparison no longer apply.

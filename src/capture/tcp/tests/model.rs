@@ -1,6 +1,7 @@
 //! Random captures compared with a simple model: the data sent, without what was not captured.
 
 use super::*;
+use crate::capture::Stretch;
 use crate::capture::testing::seed;
 use fastrand::Rng;
 
@@ -255,7 +256,7 @@ impl Receiver for Places {
         assert_eq!(position.offset, *next);
         *next += bytes.len() as u64;
     }
-    fn gap(&mut self, position: StreamPosition, length: u64, _: GapReason) {
+    fn gap(&mut self, position: StreamPosition, length: u64, _: GapReason, _: Stretch) {
         let next = &mut self.open.get_mut(&position.connection).unwrap()[position.flow.index()];
         assert_eq!(position.offset, *next);
         *next += length;

@@ -1,0 +1,272 @@
+//! Coverage: when each connection and direction was observed completely.
+//!
+//! A claim that something did not happen needs coverage of the time and place where it would have. In all
+//! questions, `None` stands for the start or the end of the capture so far.
+//!
+//! A gap shows with the next packets of its connection. A connection of which the capture has no packet at all is
+//! unknown, unless other connections show a blackout. If memory is short, answers err towards "not observed".
+
+mod stretches;
+#[cfg(test)]
+mod tests;
+mod view;
+
+pub use view::View;
+
+use foldhash::HashMap;
+
+use super::cluster::ClientKey;
+use crate::budget::{Account, Budget, Share};
+use crate::capture::{ClosedConnection, Endpoint, Gap, GapKind, Side, Stretch, Time};
+use stretches::Stretches;
+use view::Scope;
+
+/// The times at which a capture lacks something. Traffic that lacks nothing takes no memory.
+pub struct Coverage {
+    times: Option<[Time; 2]>,
+    scopes: HashMap<Scope, Lacks>,
+    /// The scopes with a connection that was joined midway. `None` once there are too many to tell.
+    midway: Option<foldhash::HashSet<Scope>>,
+    /// Applies to every view: blackouts, and the gaps of scopes that had no room.
+    everywhere: Lacks,
+    blackouts: Stretches,
+    budget: Budget,
+    account: Account,
+}
+
+/// The gaps of a scope, for each sender.
+#[derive(Default)]
+struct Lacks {
+    messages: [Stretches; 2],
+    cuts: [Stretches; 2],
+}
+
+const NO_ROOM: &str = "gaps in some connections were taken for gaps in all";
+/// The memory for a scope with gaps and for one that was joined midway, in bytes. Tables can be half empty.
+const SCOPE_SIZE: usize = 2 * size_of::<(Scope, Lacks)>() + 4 * Stretches::FREE * size_of::<Stretch>();
+const MIDWAY_SIZE: usize = 2 * size_of::<Scope>();
+
+impl Coverage {
+    pub(super) fn new(budget: &Budget) -> Coverage {
+        Coverage {
+            times: None,
+            scopes: HashMap::default(),
+            midway: Some(Default::default()),
+            everywhere: Lacks::default(),
+            blackouts: Stretches::default(),
+            budget: budget.clone(),
+            account: budget.account(Share::Tables, NO_ROOM),
+        }
+    }
+
+    /// The times of the first and of the last packet so far.
+    pub fn times(&self) -> Option<[Time; 2]> {
+        self.times
+    }
+
+    /// Whether no message between two times can be missing or cut.
+    pub fn is_complete(
+        &self,
+        view: impl Into<View>,
+        from: impl Into<Option<Time>>,
+        to: impl Into<Option<Time>>,
+    ) -> bool {
+        let (view, from, to) = (view.into(), from.into(), to.into());
+        let mut cuts = self.sets(view, |lacks| &lacks.cuts);
+        self.has_all_messages(view, from, to) && cuts.all(|set| set.within(Stretch::new(from, to)).is_empty())
+    }
+
+    /// Whether no message since a time can be missing or cut.
+    pub fn is_complete_since(&self, view: impl Into<View>, from: impl Into<Option<Time>>) -> bool {
+        self.is_complete(view, from, None)
+    }
+
+    /// Whether no message at all can be missing or cut. Otherwise counts are lower bounds.
+    pub fn is_whole(&self, view: impl Into<View>) -> bool {
+        self.is_complete(view, None, None)
+    }
+
+    /// Whether the capture has at least the header of each message between two times.
+    pub fn has_all_messages(
+        &self,
+        view: impl Into<View>,
+        from: impl Into<Option<Time>>,
+        to: impl Into<Option<Time>>,
+    ) -> bool {
+        let from = from.into();
+        let stretch = Stretch::new(from, to.into());
+        // A gap lies between two packets that were captured.
+        let is_apart = |gap: &Stretch| gap.length() > 0 && (gap.to == stretch.from || gap.from == stretch.to);
+        from.zip(self.times).is_none_or(|(from, [start, _])| from >= start)
+            && self
+                .sets(view.into(), |lacks| &lacks.messages)
+                .all(|set| set.within(stretch).iter().all(is_apart))
+    }
+
+    /// The longest part of a stretch that [has all messages](Self::has_all_messages), in nanoseconds.
+    pub fn longest_observed(
+        &self,
+        view: impl Into<View>,
+        from: impl Into<Option<Time>>,
+        to: impl Into<Option<Time>>,
+    ) -> i64 {
+        self.observed_parts(view.into(), Stretch::new(from.into(), to.into())).max().unwrap_or(0)
+    }
+
+    /// The sum of the parts of a stretch that [have all messages](Self::has_all_messages), in nanoseconds.
+    pub fn observed(
+        &self,
+        view: impl Into<View>,
+        from: impl Into<Option<Time>>,
+        to: impl Into<Option<Time>>,
+    ) -> i64 {
+        self.observed_parts(view.into(), Stretch::new(from.into(), to.into())).fold(0, i64::saturating_add)
+    }
+
+    /// Whether none of the connections was joined midway.
+    pub fn has_beginning(&self, view: impl Into<View>) -> bool {
+        self.midway.as_ref().is_some_and(|midway| !midway.contains(&view.into().scope))
+    }
+
+    /// The stretches without any packet in which data was sent.
+    pub fn blackouts(&self) -> &[Stretch] {
+        self.blackouts.all()
+    }
+
+    /// Adds the time of a packet.
+    #[inline]
+    pub(super) fn advance(&mut self, time: Option<Time>) {
+        if let Some(time) = time {
+            let [first, last] = self.times.get_or_insert([time; 2]);
+            (*first, *last) = (time.min(*first), time.max(*last));
+        }
+    }
+
+    /// Adds a gap. `client` is that of the last message of the connection.
+    pub(super) fn add_gap(&mut self, gap: &Gap, client: Option<ClientKey>) {
+        if gap.kind == GapKind::Blackout {
+            self.blackouts.add(gap.stretch, Some(&mut self.account));
+            for set in &mut self.everywhere.messages {
+                set.add(gap.stretch, Some(&mut self.account));
+            }
+            return;
+        }
+        let wider = wider_scopes([gap.client, gap.broker], client).filter(|_| gap.is_kafka);
+        for scope in wider.chain([Scope::Connection(gap.connection)]) {
+            self.add(scope, gap.kind, gap.sender, gap.stretch);
+        }
+    }
+
+    /// Passes the gaps that a connection has had so far on to the client that turns out to use it.
+    pub(super) fn add_client(&mut self, connection: u64, ends: [Endpoint; 2], client: ClientKey) {
+        if !self.has_beginning(connection) {
+            self.add_midway(Scope::Client(client));
+        }
+        let Some(lacks) = self.scopes.get(&Scope::Connection(connection)) else { return };
+        let mut gaps = Vec::new();
+        for (kind, sets) in [(GapKind::Messages, &lacks.messages), (GapKind::Cut, &lacks.cuts)] {
+            for (sender, set) in [Side::Client, Side::Broker].into_iter().zip(sets) {
+                // The client of a proxy's connection can change with each message, so this must not take long.
+                if let Some((first, last)) = set.all().first().zip(set.all().last()) {
+                    gaps.push((kind, sender, Stretch { from: first.from, to: last.to }));
+                }
+            }
+        }
+        for (kind, sender, stretch) in gaps {
+            wider_scopes(ends, Some(client)).for_each(|scope| self.add(scope, kind, Some(sender), stretch));
+        }
+    }
+
+    /// Adds a connection at its end. Only then is it certain that it is not decrypted.
+    pub(super) fn add_closed(&mut self, closed: &ClosedConnection) {
+        if closed.is_encrypted && closed.failed_handshake.is_none() && closed.has_data == [true; 2] {
+            let gap = Gap {
+                kind: GapKind::Messages,
+                stretch: Stretch::new(closed.first.time, closed.ended_at()),
+                connection: closed.number,
+                client: closed.client,
+                broker: closed.broker,
+                sender: None,
+                is_kafka: closed.is_kafka_port,
+            };
+            self.add_gap(&gap, None);
+        }
+    }
+
+    /// Frees the memory for a connection that has ended.
+    pub(super) fn forget(&mut self, connection: u64) {
+        let scope = Scope::Connection(connection);
+        if let Some(Lacks { messages, cuts }) = self.scopes.remove(&scope) {
+            self.account
+                .release(SCOPE_SIZE + messages.iter().chain(&cuts).map(Stretches::paid).sum::<usize>());
+        }
+        if self.midway.as_mut().is_some_and(|midway| midway.remove(&scope)) {
+            self.account.release(MIDWAY_SIZE);
+        }
+    }
+
+    fn add(&mut self, scope: Scope, kind: GapKind, sender: Option<Side>, stretch: Stretch) {
+        if kind == GapKind::Beginning {
+            return self.add_midway(scope);
+        }
+        let has_room = self.has_room();
+        let lacks = if self.scopes.contains_key(&scope) || has_room && self.account.try_take(SCOPE_SIZE) {
+            self.scopes.entry(scope).or_default()
+        } else {
+            self.budget.report(NO_ROOM);
+            &mut self.everywhere
+        };
+        let sets = if kind == GapKind::Cut { &mut lacks.cuts } else { &mut lacks.messages };
+        for set in &mut sets[senders(sender)] {
+            set.add(stretch, has_room.then_some(&mut self.account));
+        }
+    }
+
+    fn add_midway(&mut self, scope: Scope) {
+        let has_room = self.has_room();
+        let Some(midway) = self.midway.as_mut().filter(|midway| !midway.contains(&scope)) else { return };
+        if has_room && self.account.try_take(MIDWAY_SIZE) {
+            midway.insert(scope);
+        } else {
+            self.account.release(midway.len() * MIDWAY_SIZE);
+            self.midway = None;
+        }
+    }
+
+    /// Coverage can become coarser, which other tables cannot, so it leaves half of their memory alone.
+    fn has_room(&self) -> bool {
+        self.budget.available(Share::Tables) > self.budget.limit(Share::Tables) / 2
+    }
+
+    /// The sets of one kind that apply to a view.
+    fn sets(&self, view: View, kind: impl Fn(&Lacks) -> &[Stretches; 2]) -> impl Iterator<Item = &Stretches> {
+        let all = self.scopes.get(&view.scope).into_iter().chain([&self.everywhere]);
+        all.flat_map(move |lacks| &kind(lacks)[senders(view.sender)])
+    }
+
+    /// The lengths of the parts of a stretch that lie within the capture and between its gaps.
+    fn observed_parts(&self, view: View, stretch: Stretch) -> impl Iterator<Item = i64> {
+        let [start, end] = self.times.unwrap_or([Time(0); 2]);
+        let (mut from, to) = (stretch.from.max(start), stretch.to.min(end));
+        let sets = self.sets(view, |lacks| &lacks.messages);
+        let mut gaps: Vec<Stretch> = sets.flat_map(|set| set.within(stretch)).copied().collect();
+        gaps.sort_by_key(|gap| gap.from);
+        gaps.into_iter().chain([Stretch::at(Some(to))]).map(move |gap| {
+            let part = Stretch { from, to: gap.from.min(to) };
+            from = from.max(gap.to);
+            part.length().max(0)
+        })
+    }
+}
+
+/// The scopes that a connection belongs to.
+fn wider_scopes([from, broker]: [Endpoint; 2], client: Option<ClientKey>) -> impl Iterator<Item = Scope> {
+    [Scope::Capture, Scope::Host(from.address), Scope::Broker(broker)]
+        .into_iter()
+        .chain(client.map(Scope::Client))
+}
+
+/// The places of one sender, or of both, in [`Lacks`].
+fn senders(sender: Option<Side>) -> std::ops::RangeInclusive<usize> {
+    sender.map_or(0..=1, |side| side as usize..=side as usize)
+}

@@ -1,0 +1,96 @@
+//! The parts of a capture that rules cannot judge.
+
+use std::collections::BTreeSet;
+
+use super::diagnosis::Key;
+use super::report::{Report, counted, listed};
+use super::time::{SECOND, between};
+use crate::analysis::events::Closed;
+use crate::capture::duration;
+
+/// Below this duration, nothing can be seen to last.
+const SHORT: i64 = SECOND;
+/// The number of phrases of rules that are shown. The others are counted.
+const SHOWN: usize = 10;
+
+#[derive(Default)]
+pub(super) struct NotJudged {
+    encrypted: u64,
+    one_direction: u64,
+    with_gaps: u64,
+    /// What the capture is too short for.
+    trends: BTreeSet<&'static str>,
+    /// The phrases of rules.
+    others: BTreeSet<String>,
+}
+
+impl Report<'_> {
+    /// Adds a phrase to "Not judged".
+    pub fn not_judged(&mut self, phrase: impl Into<String>) {
+        self.not_judged.others.insert(phrase.into());
+    }
+
+    /// Names a trend as not judged if the capture is shorter than the time that it takes to show, in nanoseconds.
+    pub fn too_short(&mut self, trend: &'static str, needed: i64) {
+        if self.capture_length() < needed {
+            self.not_judged.trends.insert(trend);
+        }
+    }
+
+    fn capture_length(&self) -> i64 {
+        self.cluster.times().map_or(0, |[start, end]| between(start, end))
+    }
+}
+
+impl NotJudged {
+    pub fn closed(&mut self, closed: &Closed<'_>) {
+        let connection = closed.connection;
+        self.encrypted += u64::from(connection.is_encrypted && connection.failed_handshake.is_none());
+        if connection.is_kafka {
+            let is_one_way =
+                !connection.has_data[0] || !connection.has_data[1] && connection.may_lack_response;
+            self.one_direction += u64::from(is_one_way);
+            self.with_gaps += u64::from(!is_one_way && connection.missing > 0);
+        }
+    }
+
+    /// The parts as phrases. `messages` is the number of messages in captures.
+    pub fn phrases(&self, report: &Report<'_>, messages: u64) -> Vec<String> {
+        let counts = [
+            (self.encrypted, "with TLS (--keylog decrypts them)"),
+            (self.one_direction, "of which only one direction was captured"),
+            (self.with_gaps, "in part, since packets are missing or truncated"),
+        ];
+        let counts = counts.iter().filter(|(count, _)| *count > 0);
+        let mut phrases: Vec<_> =
+            counts.map(|(count, rest)| format!("{} {rest}", counted(count, "connection"))).collect();
+        let blackouts = report.cluster.coverage().blackouts();
+        if !blackouts.is_empty() {
+            let length = blackouts.iter().map(|blackout| blackout.length()).fold(0, i64::saturating_add);
+            phrases.push(format!("{} in which data was sent but no packet was captured", duration(length)));
+        }
+        let keys = report.findings.iter().flat_map(|finding| &finding.keys);
+        let judged: BTreeSet<_> =
+            keys.filter_map(|key| if let Key::Broker(broker) = key { Some(*broker) } else { None }).collect();
+        let unreachable = report.brokers.unreachable().map(|(endpoint, _)| endpoint);
+        let failed = listed(unreachable.filter(|endpoint| !judged.contains(endpoint)));
+        if !failed.is_empty() {
+            phrases.push(format!("failed connections to {failed} (use --port if it is a broker's)"));
+        }
+        phrases.extend(self.others.iter().take(SHOWN).cloned());
+        if self.others.len() > SHOWN {
+            phrases.push(format!("{} more", self.others.len() - SHOWN));
+        }
+        let length = report.capture_length();
+        let trends = match Vec::from_iter(self.trends.iter().copied()).split_last() {
+            _ if length < SHORT => "lag, stalls and lasting errors".to_owned(),
+            Some((only, [])) => (*only).to_owned(),
+            Some((last, others)) => format!("{} and {last}", others.join(", ")),
+            None => return phrases,
+        };
+        if messages > 0 {
+            phrases.push(format!("{trends}, since the capture is too short ({})", duration(length)));
+        }
+        phrases
+    }
+}

@@ -1,0 +1,116 @@
+//! Missing data: waiting for it, going on without it, and saying when it was sent.
+
+use super::event_queue::{Event, Queued};
+use super::recognition::Reason;
+use super::{Messages, Sink, StreamHandler};
+use crate::capture::connection::Connection;
+use crate::capture::tcp::{ConnectionId, Flow, GapReason, StreamPosition};
+use crate::capture::{Gap, GapKind, Side, Stretch};
+
+impl Messages<'_> {
+    /// Tells the output that a direction lacks data.
+    pub(super) fn report_gap(
+        &self,
+        conn: &Connection,
+        flow: Flow,
+        kind: GapKind,
+        stretch: Stretch,
+        output: &mut dyn Sink,
+    ) {
+        if conn.is_foreign() && kind != GapKind::Blackout {
+            return;
+        }
+        let side = conn.side(flow);
+        let (client, broker) = conn.endpoints(if side == Side::Client { flow } else { flow.other() });
+        let sender = (conn.is_recognized() || conn.opening().client_is_known).then_some(side);
+        let is_kafka = conn.has_frames || conn.is_forced || self.brokers.is_expected_at(broker);
+        output.see_gap(&Gap { kind, stretch, connection: conn.number, client, broker, sender, is_kafka });
+    }
+}
+
+impl StreamHandler<'_, '_> {
+    /// Holds later events back while a stream waits for data, so that the messages behind a gap keep their places.
+    pub(super) fn set_waiting(&mut self, connection: ConnectionId, flow: Flow, is_waiting: bool) {
+        let packet = self.messages.read;
+        let Some(conn) = self.messages.connections.get_mut(connection) else { return };
+        conn.waits_since[flow.index()] = if is_waiting { packet } else { 0 };
+        if is_waiting && !conn.is_foreign() {
+            self.messages.events.add(Queued {
+                connection,
+                packet,
+                event: Event::Waiting { flow, since: packet },
+            });
+        }
+    }
+
+    /// Processes a gap in a TCP stream.
+    pub(super) fn stream_gap(
+        &mut self,
+        conn: &mut Connection,
+        position: StreamPosition,
+        length: u64,
+        reason: GapReason,
+        stretch: Stretch,
+    ) {
+        let StreamPosition { connection, flow, .. } = position;
+        conn.missing += length;
+        conn.lose_beginning();
+        if reason == GapReason::Limit {
+            self.messages.skipped_early(conn, flow);
+        }
+        if !matches!(reason, GapReason::Truncated(_)) {
+            conn.skipped_at[flow.index()] = self.messages.read;
+            self.messages.events.let_overtake(connection);
+            if let Some(blackout) = self.messages.silences.blackout(connection, flow, stretch) {
+                self.messages.report_gap(conn, flow, GapKind::Blackout, blackout, self.output);
+            }
+        }
+        let Some(tls) = &mut conn.tls else { return self.plain_gap(conn, position, length, stretch) };
+        tls.gap(flow, length);
+        conn.has_gap[flow.index()] = true;
+        conn.lacks_response |= conn.side(flow) == Side::Broker;
+        self.messages.report_gap(conn, flow, GapKind::Messages, stretch, self.output);
+    }
+
+    /// Processes a gap in data that is not encrypted, or was decrypted, after all earlier events.
+    pub(super) fn plain_gap(
+        &mut self,
+        conn: &mut Connection,
+        position: StreamPosition,
+        length: u64,
+        stretch: Stretch,
+    ) {
+        // What the other side has sent stays usable.
+        if conn.recognition.as_ref().is_some_and(|recognition| recognition.holds(position.flow)) {
+            self.conclude(conn, Reason::Gap);
+        }
+        if let Some(recognition) = &mut conn.recognition {
+            recognition.lose_alignment(position.flow);
+        }
+        if self.messages.events.is_empty() {
+            return self.process_gap(conn, position, length, stretch);
+        }
+        // The data after the gap can belong to an earlier packet than the last one.
+        let (connection, event) = (position.connection, Event::Gap(position, length, stretch));
+        self.messages.events.add(Queued { connection, packet: 0, event });
+    }
+
+    /// Passes a gap to the framer.
+    pub(super) fn process_gap(
+        &mut self,
+        conn: &mut Connection,
+        position: StreamPosition,
+        length: u64,
+        stretch: Stretch,
+    ) {
+        let flow = position.flow;
+        let kind = if conn.is_within_body(flow, length) { GapKind::Cut } else { GapKind::Messages };
+        self.messages.report_gap(conn, flow, kind, stretch, self.output);
+        conn.has_gap[flow.index()] = true;
+        let is_broker = conn.side(flow) == Side::Broker;
+        conn.lacks_response |= is_broker;
+        self.with_framer(conn, flow, |framer, side| framer.gap(length, side));
+        // The gap can have more than the end of the response that the framer has just passed on.
+        conn.lacks_response |= is_broker && kind == GapKind::Messages;
+    }
+}
