@@ -39,6 +39,15 @@ impl Brokers {
             || [end, Endpoint { address: ANY, ..end }].iter().any(|end| self.0.get(end).is_some())
     }
 
+    /// Whether a tunnel to `host:port` is probably for a broker. `ports` are those that the user has named.
+    pub fn is_expected_behind(&self, server: &str, ports: &[u16]) -> bool {
+        let Some((host, Ok(port))) = server.rsplit_once(':').map(|(host, port)| (host, port.parse())) else {
+            return false;
+        };
+        let address = host.trim_matches(['[', ']']).parse().unwrap_or(ANY);
+        ports.contains(&port) || self.is_expected_at(Endpoint { address, port })
+    }
+
     /// Adds the brokers that a well-formed response advertises.
     #[inline]
     pub fn learn(&mut self, api_key: i16, tree: &Tree, data: Data<'_>) {

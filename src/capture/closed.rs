@@ -1,7 +1,7 @@
 //! Connections that have ended.
 
 use super::tcp::PacketRef;
-use super::{ConnectFailure, ConnectionEnd, Endpoint, FailedHandshake, Time};
+use super::{ConnectFailure, ConnectionEnd, Endpoint, FailedHandshake, ProxyRefusal, Time};
 
 /// A connection at its end, or at the end of the capture.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -38,6 +38,8 @@ pub struct ClosedConnection {
     pub has_proxy_header: bool,
     /// The real client according to that header.
     pub proxied_client: Option<Endpoint>,
+    /// The reply with which a SOCKS5 or HTTP proxy refused the tunnel.
+    pub proxy_refusal: Option<ProxyRefusal>,
     /// Whether its ClientHello has a server name (SNI). `None` unless a whole one was captured.
     pub has_server_name: Option<bool>,
     /// How its TLS handshake failed.

@@ -412,6 +412,7 @@ impl Connection {
                 .and_then(|own| own.failure(self.tls.as_deref(), self.end.is_some())),
             certificate_expiry: self.certificate_expiry,
             has_server_name: self.has_server_name,
+            proxy_refusal: self.proxy_refusal(),
         }
     }
 

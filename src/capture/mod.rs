@@ -44,6 +44,7 @@ pub mod tcp;
 mod testing;
 pub mod tls;
 mod topic_names;
+mod tunnel;
 
 pub use closed::ClosedConnection;
 pub use connection::Side;
@@ -71,3 +72,4 @@ pub(crate) use summary::FirstError;
 pub use summary::Summary;
 pub use tcp::ConnectFailure;
 pub use topic_names::TopicNames;
+pub(crate) use tunnel::{ProxyRefusal, RefusedTunnel};

@@ -11,7 +11,7 @@ use super::tcp::{CloseReason, EndFlag, PacketRef, TcpNote};
 use super::tls::{Alert, Hello, KeyLogNote, Parameters, Reason};
 use super::{
     ConnectFailure, ConversationRule, Endpoint, FailedHandshake, ForeignResponse, PendingRequest, Preamble,
-    RequestInfo, Side, Violation, duration,
+    RefusedTunnel, RequestInfo, Side, Violation, duration,
 };
 
 /// The first end of a connection.
@@ -50,6 +50,8 @@ pub enum ConnectionNote {
     Failed(ConnectFailure),
     /// The TLS handshake failed.
     HandshakeFailed(FailedHandshake),
+    /// A proxy refused the tunnel.
+    TunnelRefused(RefusedTunnel),
     /// It passes through a proxy.
     Preamble(Preamble),
     /// The previous message violates a rule of the conversation.
@@ -467,6 +469,7 @@ impl fmt::Display for CaptureNote {
                         f.write_str("the attempt to connect (SYN) is unanswered")
                     }
                     ConnectionNote::HandshakeFailed(failure) => failure.fmt(f),
+                    ConnectionNote::TunnelRefused(tunnel) => tunnel.fmt(f),
                     ConnectionNote::Preamble(preamble) => preamble.fmt(f),
                     ConnectionNote::Violation(Violation { rule, text, .. }) => {
                         write!(f, "{text} [{}]", rule.id())

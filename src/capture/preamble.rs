@@ -7,15 +7,15 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use nom::branch::alt;
 use nom::bytes::streaming::{tag, take, take_until};
-use nom::combinator::fail;
+use nom::combinator::{fail, rest, verify};
 use nom::multi::length_data;
 use nom::number::streaming::{be_u8, be_u16, be_u32, be_u128};
 use nom::sequence::{delimited, preceded};
 use nom::{IResult, Parser};
 use serde::{Deserialize, Serialize};
 
-use super::Endpoint;
 use super::tcp::Flow;
+use super::{Endpoint, ProxyRefusal};
 use crate::escape;
 
 /// The beginning of a connection that passes through a proxy.
@@ -32,6 +32,16 @@ pub enum Preamble {
     Socks(String),
     /// HTTP CONNECT, with the host and port of the real server.
     Connect(String),
+}
+
+impl Preamble {
+    /// The host and port of the real server, if it is a tunnel.
+    pub fn server(&self) -> Option<&str> {
+        match self {
+            Preamble::Socks(server) | Preamble::Connect(server) => Some(server),
+            Preamble::Proxy { .. } => None,
+        }
+    }
 }
 
 impl fmt::Display for Preamble {
@@ -73,6 +83,8 @@ enum Next {
 pub(super) struct PreambleReader {
     next: [Next; 2],
     buffers: [Vec<u8>; 2],
+    /// The last reply of the proxy, if it was negative.
+    pub refusal: Option<ProxyRefusal>,
 }
 
 impl PreambleReader {
@@ -85,11 +97,11 @@ impl PreambleReader {
             _ if [PROXY_V1, PROXY_V2].iter().any(begins) => Next::Data,
             _ => return None,
         };
-        Some(PreambleReader { next: [Next::Opening, reply], buffers: Default::default() })
+        Some(PreambleReader { next: [Next::Opening, reply], buffers: Default::default(), refusal: None })
     }
 
     pub fn is_done(&self) -> bool {
-        self.next == [Next::Data; 2]
+        self.next == [Next::Data; 2] && self.refusal.is_none()
     }
 
     /// The memory that it takes, in bytes.
@@ -112,9 +124,13 @@ impl PreambleReader {
         let mut input = &buffer[..];
         loop {
             match step(*next, input) {
-                Ok((rest, (after, preamble))) => {
+                Ok((rest, (after, said))) => {
                     (input, *next) = (rest, after);
-                    *found = preamble.map(Box::new).or(found.take());
+                    match said {
+                        Said::Nothing => {}
+                        Said::Preamble(preamble) => *found = Some(Box::new(preamble)),
+                        Said::Reply(refusal) => self.refusal = refusal,
+                    }
                 }
                 Err(nom::Err::Incomplete(_)) if input.len() < MAX_LEN => {
                     let used = buffer.len() - input.len();
@@ -131,28 +147,46 @@ impl PreambleReader {
     }
 }
 
+/// What a part of a preamble says.
+enum Said {
+    Nothing,
+    Preamble(Preamble),
+    /// A reply of the proxy. `None` if it agrees.
+    Reply(Option<ProxyRefusal>),
+}
+
 /// Parses the next part of a preamble. Fails at anything else.
-fn step(next: Next, input: &[u8]) -> IResult<&[u8], (Next, Option<Preamble>)> {
-    let mut tunnel = connect.map(|server| (Next::Retry, Some(Preamble::Connect(server))));
+fn step(next: Next, input: &[u8]) -> IResult<&[u8], (Next, Said)> {
+    const SUCCEEDED: u8 = 0;
+    const NO_ACCEPTABLE_METHODS: u8 = 0xff;
+    let authentication =
+        |has_failed: bool| Said::Reply(has_failed.then_some(ProxyRefusal::SocksAuthentication));
+    let mut tunnel = connect.map(|server| (Next::Retry, Said::Preamble(Preamble::Connect(server))));
     match next {
         Next::Opening => {
-            let header = alt((proxy_v1, proxy_v2)).map(|header| (Next::Data, Some(header)));
-            alt((header, tunnel, socks_greeting.map(|_| (Next::SocksRequest, None)))).parse(input)
+            let header = alt((proxy_v1, proxy_v2)).map(|header| (Next::Data, Said::Preamble(header)));
+            alt((header, tunnel, socks_greeting.map(|_| (Next::SocksRequest, Said::Nothing)))).parse(input)
         }
         Next::Retry => tunnel.parse(input),
         Next::SocksRequest => {
-            let credentials = (byte(1), length_data(be_u8), length_data(be_u8)).map(|_| (next, None));
-            alt((credentials, socks_address.map(|server| (Next::Data, Some(Preamble::Socks(server))))))
-                .parse(input)
+            let credentials =
+                (byte(1), length_data(be_u8), length_data(be_u8)).map(|_| (next, Said::Nothing));
+            let request = socks_address.map(|server| (Next::Data, Said::Preamble(Preamble::Socks(server))));
+            alt((credentials, request)).parse(input)
         }
-        Next::SocksMethod => (byte(5), be_u8).map(|_| (Next::SocksReply, None)).parse(input),
+        Next::SocksMethod => preceded(byte(5), be_u8)
+            .map(|method| (Next::SocksReply, authentication(method == NO_ACCEPTABLE_METHODS)))
+            .parse(input),
         Next::SocksReply => {
-            let status = (byte(1), be_u8).map(|_| (next, None));
-            alt((status, socks_address.map(|_| (Next::Data, None)))).parse(input)
+            let status = preceded(byte(1), be_u8).map(|status| (next, authentication(status != SUCCEEDED)));
+            // Some proxies leave out the address if they refuse.
+            let refusal = delimited(byte(5), verify(be_u8, |code| *code != SUCCEEDED), rest)
+                .map(|code| (next, Said::Reply(Some(ProxyRefusal::Socks(code)))));
+            alt((status, refusal, socks_address.map(|_| (Next::Data, Said::Reply(None))))).parse(input)
         }
-        Next::HttpResponse => {
-            http_response.map(|is_open| (if is_open { Next::Data } else { next }, None)).parse(input)
-        }
+        Next::HttpResponse => http_response
+            .map(|refusal| (if refusal.is_none() { Next::Data } else { next }, Said::Reply(refusal)))
+            .parse(input),
         Next::Data => fail().parse(input),
     }
 }
@@ -224,12 +258,16 @@ fn connect(input: &[u8]) -> IResult<&[u8], String> {
     Ok((input, target.unwrap_or_default().to_owned()))
 }
 
-/// A response to CONNECT. Returns whether the tunnel is open.
-fn http_response(input: &[u8]) -> IResult<&[u8], bool> {
+/// A response to CONNECT. Returns `None` if the tunnel is open.
+fn http_response(input: &[u8]) -> IResult<&[u8], Option<ProxyRefusal>> {
     let (input, header) = text(input, b"HTTP/", END_OF_HEADER)?;
-    let is_open = header.split(' ').nth(1).is_some_and(|status| status.starts_with('2'));
+    let status = header.split_whitespace().nth(1).and_then(|status| status.parse().ok()).unwrap_or(0);
+    let is_open = (200..300).contains(&status);
     let mut fields = header.lines().filter_map(|line| line.split_once(':'));
     let length = fields.find(|(name, _)| !is_open && name.eq_ignore_ascii_case("content-length"));
     let length: usize = length.and_then(|(_, length)| length.trim().parse().ok()).unwrap_or(0);
-    take(length).map(|_| is_open).parse(input)
+    // A long error page is not waited for.
+    take(if length < MAX_LEN / 2 { length } else { 0 })
+        .map(|_| (!is_open).then_some(ProxyRefusal::Http(status)))
+        .parse(input)
 }

@@ -244,6 +244,7 @@ impl Closed<'_> {
             _ if !connection.is_kafka_port && !cluster.is_broker(connection.broker) => return None,
             Some(ConnectFailure::Refused) => "refused",
             Some(ConnectFailure::Unanswered) => "no answer",
+            None if connection.proxy_refusal.is_some() => "tunnel refused by the proxy",
             None if is_dropped && connection.has_proxy_header => "closed after a PROXY header",
             None if is_dropped && self.tls.is_some() => "closed after the TLS ClientHello",
             None => return None,

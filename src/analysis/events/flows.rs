@@ -1,11 +1,10 @@
 //! What TCP segments show about a connection: retransmissions, full receive windows and late acknowledgments.
 
+use super::retransmissions::{OldSegment, Retransmissions};
 use crate::budget::{Budget, HeapSize, Share, Table};
 use crate::capture::{Endpoint, EndpointPair, Segment, Time};
 
 const MILLISECOND: i64 = 1_000_000;
-/// A segment that arrives within this time after a later one was reordered, or captured twice.
-const REORDERED: i64 = 3 * MILLISECOND;
 /// The minimum delay of an acknowledgment. Linux waits 40 ms, other systems up to 200 ms.
 const DELAYED: i64 = 35 * MILLISECOND;
 /// The sender was waiting for the acknowledgment if it continues within this time.
@@ -27,6 +26,10 @@ pub struct Flow {
     pub trailing_retransmissions: u32,
     /// Retransmissions other than the spurious ones.
     pub retransmissions: Occurrences,
+    /// Those of them in episodes of loss, which have at least ten, and one in 100 segments.
+    pub lost: Occurrences,
+    /// Whether the capture has acknowledgments of its data. Otherwise each retransmission can be spurious.
+    pub has_acknowledgments: bool,
     /// Retransmissions of data that had arrived, as the receiver says by a D-SACK (RFC 2883).
     pub spurious: Occurrences,
     /// Segments with which it reported a full receive window.
@@ -43,7 +46,12 @@ pub struct Occurrences {
 }
 
 impl Occurrences {
-    fn add(&mut self, time: Option<Time>) {
+    pub(super) fn merge(&mut self, other: Occurrences) {
+        self.count += other.count;
+        other.times.into_iter().flatten().for_each(|time| extend(&mut self.times, Some(time)));
+    }
+
+    pub(super) fn add(&mut self, time: Option<Time>) {
         self.count += 1;
         extend(&mut self.times, time);
     }
@@ -69,6 +77,11 @@ struct Sender {
     segments: u32,
     /// The sequence number after the last data.
     next: u32,
+    /// The highest acknowledgment of the other side, if it `has_acknowledgments`.
+    acknowledged: u32,
+    /// How often that has come while more data was outstanding.
+    partial_acknowledgments: u8,
+    has_acknowledgments: bool,
     syns: u8,
     is_opening: bool,
     is_unacknowledged: bool,
@@ -78,8 +91,14 @@ struct Sender {
 struct Pair {
     senders: [Sender; 2],
     round_trip: i64,
-    /// The occurrences, which few connections have.
-    rare: Option<Box<[Flow; 2]>>,
+    rare: Option<Box<Rare>>,
+}
+
+/// What few connections have.
+#[derive(Default)]
+struct Rare {
+    flows: [Flow; 2],
+    repeats: [Retransmissions; 2],
 }
 
 impl HeapSize for EndpointPair {
@@ -129,6 +148,15 @@ impl Flows {
                 other.delay = u32::try_from(delay / 1000).unwrap_or(0);
             }
         }
+        if let Some(number) = segment.acknowledgment.filter(|_| !segment.rst) {
+            if !std::mem::replace(&mut other.has_acknowledgments, true)
+                || number.wrapping_sub(other.acknowledged) as i32 > 0
+            {
+                (other.acknowledged, other.partial_acknowledgments) = (number, 0);
+            }
+            let is_partial = other.is_unacknowledged && length == 0;
+            other.partial_acknowledgments = other.partial_acknowledgments.saturating_add(is_partial.into());
+        }
         let own = &mut senders[side];
         let since = now.saturating_sub(own.advanced);
         if segment.syn {
@@ -145,8 +173,10 @@ impl Flows {
         let new_bytes = sequence.wrapping_add(length).wrapping_sub(own.next) as i32;
         let is_new = length > 0 && new_bytes > 0;
         // Probes for a connection that is idle repeat the last byte.
-        let is_again = !is_new && length > 1 && since > REORDERED;
-        let was_held = is_new && own.delay > 0 && since <= i64::from(own.delay) * 1000 + CONTINUED;
+        let is_old = !is_new && length > 1;
+        let (expected, follows_gap) = (own.next, is_new && new_bytes as u32 > length);
+        let was_held =
+            is_new && !follows_gap && own.delay > 0 && since <= i64::from(own.delay) * 1000 + CONTINUED;
         let is_full = segment.window == 0 && !segment.rst;
         own.segments = own.segments.saturating_add(u32::from(length > 0));
         if is_new {
@@ -154,10 +184,24 @@ impl Flows {
             (own.next, own.advanced) = (sequence.wrapping_add(length), now);
             (own.delay, own.is_unacknowledged) = (0, true);
         }
-        if (is_again || was_held || is_full) && rare.is_none() && self.rare.take(size_of::<[Flow; 2]>()) {
+        let is_rare = is_old || follows_gap || was_held || is_full;
+        if is_rare && rare.is_none() && self.rare.take(size_of::<Rare>()) {
             *rare = Some(Box::default());
         }
-        let Some(flows) = rare else { return };
+        let Some(Rare { flows, repeats }) = rare.as_deref_mut() else { return };
+        if follows_gap {
+            repeats[side].gap(expected, sequence, now);
+        }
+        let old = OldSegment {
+            sequence,
+            now,
+            since_new: since,
+            beyond_acknowledged: sequence.wrapping_sub(own.acknowledged) as i32,
+            partial_acknowledgments: own.partial_acknowledgments,
+            segments: own.segments,
+            round_trip: *round_trip,
+        };
+        let is_again = is_old && repeats[side].add(&old, time);
         let Flow { retransmissions, held_back, full_windows, trailing_retransmissions: trailing, .. } =
             &mut flows[side];
         *trailing = if is_new { 0 } else { trailing.saturating_add(is_again.into()) };
@@ -167,7 +211,10 @@ impl Flows {
             }
         }
         let other = &mut flows[1 - side];
-        if segment.dsack && other.retransmissions.count > 0 {
+        if segment.dsack
+            && other.retransmissions.count > 0
+            && repeats[1 - side].dsack(senders[1 - side].acknowledged, now, senders[1 - side].segments)
+        {
             other.retransmissions.count -= 1;
             other.spurious.add(time);
         }
@@ -186,9 +233,80 @@ impl Flows {
                 syns: syns.into(),
                 last_data: (bytes > 0 && advanced != 0).then_some(Time(advanced)),
                 is_acknowledged: !is_unacknowledged,
-                ..rare.as_ref().map_or_else(Flow::default, |rare| rare[side])
+                has_acknowledgments: senders[side].has_acknowledgments,
+                lost: rare.as_ref().map(|rare| rare.repeats[side].lost()).unwrap_or_default(),
+                ..rare.as_ref().map_or_else(Flow::default, |rare| rare.flows[side])
             }
         };
         ([first, 1 - first].map(flow), Some(round_trip).filter(|time| *time > 0))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// What happens to the second of five segments.
+    #[derive(Clone, Copy, PartialEq)]
+    enum Fate {
+        Arrives,
+        Missed,
+        Reordered,
+        LostBeforeCapturer,
+        LostAfterCapturer,
+    }
+
+    /// The number of lost segments in 2,000 healthy bursts and 12 others, with a round trip of 0.5 ms.
+    fn lost(fate: Fate, copies: usize) -> u64 {
+        let ends = [50000, 9092].map(|port| Endpoint { address: [10, 0, 0, 1].into(), port });
+        let (mut flows, mut now) = (Flows::new(&Budget::default()), 0);
+        let mut send = |microseconds: i64, side: usize, sequence, acknowledgment: Option<u32>, length| {
+            now += microseconds * 1000;
+            let segment = Segment {
+                packet: 1,
+                time: Some(Time(now)),
+                source: ends[side],
+                destination: ends[1 - side],
+                sequence,
+                acknowledgment,
+                syn: acknowledgment.is_none(),
+                fin: false,
+                rst: false,
+                window: 1,
+                dsack: false,
+                hop: 0,
+                snap_length: 0,
+                payload: &[],
+                length,
+            };
+            (0..copies).for_each(|_| flows.add(&segment));
+        };
+        send(1, 0, u32::MAX, None, 0);
+        send(500, 0, 0, Some(0), 0);
+        for burst in 0..2012 {
+            let (start, fate) = (burst * 500, if burst < 2000 { Fate::Arrives } else { fate });
+            for index in
+                (0..5).filter(|index| *index != 1 || matches!(fate, Fate::Arrives | Fate::LostAfterCapturer))
+            {
+                send(10, 0, start + index * 100, Some(0), 100);
+            }
+            if !matches!(fate, Fate::Arrives | Fate::Missed) {
+                (0..4).for_each(|_| send(10, 1, 0, Some(start + 100), 0));
+                send(if fate == Fate::Reordered { 10 } else { 500 }, 0, start + 100, Some(0), 100);
+            }
+            send(500, 1, 0, Some(start + 500), 0);
+        }
+        flows.take(ends[0], ends[1]).0[0].lost.count
+    }
+
+    #[test]
+    fn only_segments_that_the_network_lost_count() {
+        for copies in [1, 2] {
+            assert_eq!(
+                [Fate::LostBeforeCapturer, Fate::LostAfterCapturer].map(|fate| lost(fate, copies)),
+                [12; 2]
+            );
+            assert_eq!([Fate::Arrives, Fate::Missed, Fate::Reordered].map(|fate| lost(fate, copies)), [0; 3]);
+        }
     }
 }

@@ -11,6 +11,7 @@ mod fields;
 mod flows;
 mod reading;
 mod refusals;
+mod retransmissions;
 mod scan;
 
 use std::collections::VecDeque;

@@ -9,7 +9,7 @@ use crate::capture::tcp::{Flow, PacketRef, StreamPosition};
 use crate::capture::tls::content_type::HANDSHAKE;
 use crate::capture::tls::handshake::CLIENT_HELLO;
 use crate::capture::tls::{self, Hello};
-use crate::capture::{CaptureNote, ConnectionNote, Endpoint, ForeignResponse, Preamble};
+use crate::capture::{CaptureNote, ConnectionNote, Endpoint, ForeignResponse, Preamble, ProxyRefusal};
 
 /// The length of the longest unencrypted TLS record with its header, in bytes.
 const MAX_HELLO_LEN: usize = 5 + (16 << 10);
@@ -61,6 +61,17 @@ impl Connection {
         if let Preamble::Proxy { client, .. } = self.preamble.as_deref()? { Some(*client) } else { None }
     }
 
+    /// The host and port that the client has asked a proxy for.
+    #[inline]
+    pub fn tunnel_server(&self) -> Option<&str> {
+        self.preamble.as_deref()?.server()
+    }
+
+    /// The reply with which a proxy has refused the tunnel.
+    pub fn proxy_refusal(&self) -> Option<ProxyRefusal> {
+        self.preamble_reader.as_ref()?.refusal.filter(|_| !self.has_frames && !self.is_encrypted)
+    }
+
     /// The note about its preamble.
     pub fn preamble_note(&self) -> Option<CaptureNote> {
         self.preamble.as_deref().map(|preamble| self.note(ConnectionNote::Preamble(preamble.clone())))
@@ -69,11 +80,7 @@ impl Connection {
     /// The memory for all this, in bytes.
     #[inline]
     pub(super) fn beginning_memory(&self) -> usize {
-        let server = match self.preamble.as_deref() {
-            Some(Preamble::Socks(server) | Preamble::Connect(server)) => server.len(),
-            _ => 0,
-        };
-        server
+        self.tunnel_server().map_or(0, str::len)
             + self.hellos.iter().map(Vec::capacity).sum::<usize>()
             + self.preamble_reader.as_deref().map_or(0, PreambleReader::memory)
             + self.handshake.as_deref().map_or(0, Handshake::memory)

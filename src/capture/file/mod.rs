@@ -21,6 +21,7 @@ mod compression;
 mod error;
 mod interface;
 mod merge;
+pub(super) mod nflog;
 mod note;
 mod notes;
 mod packet;

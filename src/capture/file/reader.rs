@@ -124,11 +124,13 @@ impl<R: Read> PacketReader<R> {
     #[inline]
     pub(crate) fn packet(&self) -> Packet<'_> {
         let current = &self.current;
+        let data = self.window.bytes(current.at, current.len);
+        let is_nflog = i32::from(current.link_type) == pcap_parser::Linktype::NFLOG.0;
         Packet {
             number: current.number,
-            time: current.time,
+            time: if is_nflog { super::nflog::time(data, current.time) } else { current.time },
             link_type: current.link_type,
-            data: self.window.bytes(current.at, current.len),
+            data,
             original_length: current.original_length,
         }
     }

@@ -2,7 +2,7 @@
 
 use etherparse::EtherType;
 use nom::bytes::complete::take;
-use nom::number::complete::{be_u16, be_u32, le_u16, le_u32};
+use nom::number::complete::{be_u16, be_u32, le_u32};
 use nom::sequence::preceded;
 use pcap_parser::Linktype;
 
@@ -10,7 +10,7 @@ use super::decapsulate::{Layer, NOT_TCP, Step};
 use super::note::{Header, LayerNoteKind};
 use super::packet_slice::PacketSlice;
 use super::{ppp, wireless};
-use crate::capture::file::Packet;
+use crate::capture::file::{Packet, nflog};
 
 pub(super) const ETHERNET: Layer = Layer::Link(Linktype::ETHERNET);
 /// Transparent Ethernet Bridging: an Ethernet frame inside another protocol.
@@ -98,23 +98,15 @@ fn ethernet(slice: PacketSlice<'_>) -> Result<Step<'_>, LayerNoteKind> {
     Ok(Step::Next(length_or_type(kind), rest))
 }
 
-/// A packet that Netfilter has logged: family, version and group, then attributes in the byte order of the host.
+/// A packet that Netfilter has logged.
 fn nflog(slice: PacketSlice<'_>) -> Result<Step<'_>, LayerNoteKind> {
-    const NFULA_PAYLOAD: u16 = 9;
-    let (_, mut attributes) = slice.parse(Header::Link, 4, be_u32)?;
-    let mut is_big_endian = None;
-    while attributes.wire > 0 {
-        let ((mut length, mut kind), value) = attributes.parse(Header::Link, 4, (le_u16, le_u16))?;
-        // Types are small numbers.
-        if *is_big_endian.get_or_insert(kind > 0xff) {
-            (length, kind) = (length.swap_bytes(), kind.swap_bytes());
-        }
-        if kind == NFULA_PAYLOAD {
-            return Ok(Step::Next(Layer::Ip, value));
-        }
-        attributes = attributes.after(usize::from(length.max(4)).next_multiple_of(4));
+    slice.parse(Header::Link, 4, be_u32)?;
+    match nflog::payload(slice.data) {
+        Ok(at) => Ok(Step::Next(Layer::Ip, slice.after(at))),
+        Err(end) if end >= slice.wire => NOT_TCP,
+        // The header of the next attribute is truncated.
+        Err(end) => slice.after(end).parse(Header::Link, 4, be_u32).and(NOT_TCP),
     }
-    NOT_TCP
 }
 
 /// Stands for the direction and the interface of a packet, as far as Linux has recorded them.

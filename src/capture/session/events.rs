@@ -9,7 +9,7 @@ use crate::capture::dropped::Loss;
 use crate::capture::note::CaptureNote;
 use crate::capture::recognition::{ReleasedSegment, Urgency};
 use crate::capture::tcp::{CloseReason, ConnectionId, Flow, PacketRef, StreamPosition, TcpNote};
-use crate::capture::{ConnectionNote, GapKind, Stretch};
+use crate::capture::{ConnectionNote, GapKind, RefusedTunnel, Stretch};
 
 impl Messages<'_> {
     /// Whether an event can be processed, or does not need to wait.
@@ -206,8 +206,17 @@ impl StreamHandler<'_, '_> {
         // The responses and the end of the connection can have fallen into a blackout.
         let asked = conn.exchange.pending().last().and_then(|request| request.end);
         conn.lacks_response |= conn.end.is_none() && self.messages.silences.has_blackout_since(asked);
-        let closed = conn.closed(broker, self.messages.brokers.is_expected_at(conn.broker()));
-        if closed.is_kafka_port && !conn.has_frames {
+        let Messages { brokers, settings, .. } = &*self.messages;
+        let is_for_broker = match conn.tunnel_server() {
+            Some(server) => brokers.is_expected_behind(server, &settings.ports),
+            None => conn.is_forced || brokers.is_expected_at(conn.broker()),
+        };
+        let closed = conn.closed(broker, is_for_broker || brokers.is_expected_at(conn.broker()));
+        if let Some(reply) = closed.proxy_refusal {
+            let server = conn.tunnel_server().map(str::to_owned);
+            let tunnel = RefusedTunnel { server, reply, time: closed.first.time, is_for_broker };
+            self.output.see_note(&conn.note(ConnectionNote::TunnelRefused(tunnel)));
+        } else if closed.is_kafka_port && !conn.has_frames {
             let failure = closed.failure.map(|failure| conn.note(ConnectionNote::Failed(failure)));
             failure.iter().chain(&conn.preamble_note()).for_each(|note| _ = self.output.see_note(note));
         }

@@ -73,6 +73,7 @@ mod tls_refused;
 mod topic_recreated;
 mod transaction_open;
 mod transactions_aborted;
+mod tunnel_refused;
 mod two_clusters;
 mod uncompressed;
 mod unknown_topic;
@@ -198,6 +199,7 @@ rules! {
     advertised_unreachable,
     shared_address(State),
     two_clusters(State),
+    tunnel_refused(State),
     proxy_header_refused(State),
     tls_handshake_failed(State),
     tls_refused(State),

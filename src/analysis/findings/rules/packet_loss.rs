@@ -7,16 +7,13 @@ pub(super) static KIND: Kind = Kind {
     id: "packet-loss",
     severity: Warning,
     title: "Lost TCP segments",
-    when: "A side of a connection retransmits ten segments, and 1 % of all. Those that the receiver reports \
-           as duplicates do not count.",
+    when: "A side of a connection retransmits ten segments, and 1 % of those that it sends in that time. Those that \
+           the receiver reports as duplicates do not count, nor do packets that only the capture lacks or has twice.",
     why: "The receiver gets the data, and everything after it, later by a round trip or by 200 ms and more.",
     action: "Look for congestion or faulty hardware between client and broker.",
     reference: "RFC 6298",
     explains: &[(Link::Broker, &["slow-responses"])],
 };
-
-/// The number of retransmissions of a connection, and their part of the segments with data.
-const LOSS: (u64, f64) = (10, 0.01);
 
 /// Segments by their route and their sender.
 pub(super) type Segments = Rows<(Route, &'static str), Evidence>;
@@ -36,24 +33,43 @@ pub(super) fn collect(
     }
 }
 
-pub(super) struct State(Segments);
+pub(super) struct State {
+    lost: Segments,
+    /// The number of retransmissions that can all be spurious.
+    unconfirmed: u64,
+}
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(Rows::new(budget))
+        State { lost: Rows::new(budget), unconfirmed: 0 }
     }
 
     fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
-        collect(&mut self.0, closed, |flow| {
-            Some(&flow.retransmissions)
-                .filter(|lost| lost.count >= LOSS.0 && lost.count as f64 >= LOSS.1 * flow.segments as f64)
+        collect(&mut self.lost, closed, |flow| {
+            Some(&flow.lost).filter(|lost| lost.count > 0 && flow.has_acknowledgments)
         });
+        for flow in closed.flows.iter().filter(|flow| closed.connection.is_kafka && !flow.has_acknowledgments)
+        {
+            self.unconfirmed += flow.lost.count;
+        }
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for ((route, side), evidence) in state.0.iter() {
-        report.add(&KIND, route, evidence, format!("retransmissions by the {side}"));
+    for ((route, side), evidence) in state.lost.iter() {
+        let receiver = if side == "client" { "broker" } else { "client" };
+        report
+            .add(&KIND, route, evidence, format!("retransmissions by the {side}"))
+            .fact("sender", side)
+            .advise(format!(
+                "Look for congestion or faulty hardware on the way from the {side} to the {receiver}."
+            ));
+    }
+    if state.unconfirmed > 0 {
+        report.not_judged(format!(
+            "{} retransmissions whose acknowledgments were not captured",
+            state.unconfirmed
+        ));
     }
 }
 
