@@ -20,6 +20,7 @@ mod names;
 mod omissions;
 mod rebalances;
 mod rows;
+pub mod settings;
 mod statistics;
 pub mod story;
 mod table;

@@ -3,7 +3,7 @@
 use std::fmt::Display;
 use std::net::{IpAddr, SocketAddr};
 
-use super::advice::Library;
+use super::advice;
 use super::brokers::{Brokers, address};
 use super::diagnosis::Key;
 use super::failures::Failure;
@@ -114,22 +114,16 @@ impl Report<'_> {
         self.cluster.times().map(|[_, end]| end)
     }
 
-    /// The findings, with advice for the library of their first client.
+    /// The findings, with advice for the library of their clients.
     pub fn finish(mut self) -> Vec<Finding> {
         let cluster = self.cluster;
         for finding in &mut self.findings {
-            let mut library = None;
             for key in &mut finding.keys {
-                match key {
-                    Key::Topic(topic) => *topic = cluster.canonical(*topic),
-                    Key::Client(client) if library.is_none() => {
-                        let software = cluster.software(*client).map(|software| &*software.name);
-                        library = Some(Library::of(software, cluster.client(*client).id.as_deref()));
-                    }
-                    _ => {}
+                if let Key::Topic(topic) = key {
+                    *topic = cluster.canonical(*topic);
                 }
             }
-            library.unwrap_or(Library::Unknown).translate(&mut finding.action);
+            advice::adapt(finding, cluster);
         }
         self.findings
     }

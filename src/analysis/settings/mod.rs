@@ -1,0 +1,141 @@
+//! The settings of client libraries: their names, their defaults, and the hashes of their partitioners.
+//!
+//! `settings.json` has the facts, for the version that it states for each library. The key of a setting is its
+//! name in Java, or else in librdkafka. A key with a hyphen is a field of a request that Java fills from a more
+//! general setting. `tests/kafka/advice/libraries.py` compares the table with the libraries.
+
+mod key_hash;
+mod library;
+
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+use std::sync::LazyLock;
+
+use serde::Deserialize;
+
+pub use key_hash::KeyHash;
+pub use library::Library;
+
+/// Something that clients can be configured to do.
+#[derive(Deserialize, Debug)]
+#[serde(deny_unknown_fields)]
+pub struct Setting {
+    /// A description that can stand for its name in a sentence.
+    pub words: String,
+    libraries: BTreeMap<Library, Config>,
+}
+
+/// A setting in one library.
+#[derive(Deserialize, Debug)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct Config {
+    /// `None` if the library has no such setting. The default is then what it always does.
+    pub name: Option<String>,
+    /// `None` if it is unset or unlimited, or has no single value.
+    pub default: Option<Value>,
+    consumer_default: Option<Value>,
+    idempotent_default: Option<Value>,
+    /// The numbers in requests with the default, if the library adjusts it before sending it.
+    on_wire: Option<RangeInclusive<i64>>,
+    /// The way to set each of Java's values, where that is not `name=value`.
+    #[serde(default)]
+    pub values: BTreeMap<String, String>,
+    /// A sentence for those who are advised to change it.
+    pub note: Option<String>,
+}
+
+/// A value as requests have it: times in milliseconds, -1 for `acks=all`, 1 for `read_committed`, and assignors
+/// by their protocol names, separated by commas. Values that are not sent are spelled as in Java.
+#[derive(Clone, PartialEq, Eq, Deserialize, Debug)]
+#[serde(untagged)]
+pub enum Value {
+    /// On or off.
+    Flag(bool),
+    /// A time, a size, a count or a code.
+    Number(i64),
+    /// A name.
+    Text(String),
+}
+
+/// The kind of a client, on which some defaults depend.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Role {
+    /// A producer without a producer id.
+    Producer,
+    /// A producer with a producer id.
+    IdempotentProducer,
+    /// A consumer.
+    Consumer,
+}
+
+impl Setting {
+    /// The setting with this key.
+    pub fn find(key: &str) -> Option<&'static Setting> {
+        TABLE.settings.get(key)
+    }
+
+    /// Its name and default in a library. `None` if the table does not have the library.
+    pub fn of(&self, library: Library) -> Option<&Config> {
+        self.libraries.get(&library)
+    }
+}
+
+impl Config {
+    /// The default for a kind of client.
+    pub fn default_for(&self, role: Role) -> Option<&Value> {
+        let special = match role {
+            Role::Producer => None,
+            Role::IdempotentProducer => self.idempotent_default.as_ref(),
+            Role::Consumer => self.consumer_default.as_ref(),
+        };
+        special.or(self.default.as_ref())
+    }
+
+    /// Whether a client with the default sends this value. `None` if there is no default to compare it with.
+    pub fn is_default(&self, sent: &Value, role: Role) -> Option<bool> {
+        match (&self.on_wire, sent) {
+            (Some(range), Value::Number(number)) => Some(range.contains(number)),
+            _ => Some(self.default_for(role)? == sent),
+        }
+    }
+}
+
+#[derive(Deserialize)]
+struct Table {
+    libraries: BTreeMap<Library, library::Description>,
+    settings: BTreeMap<String, Setting>,
+}
+
+static TABLE: LazyLock<Table> = LazyLock::new(|| {
+    serde_json::from_str(include_str!("settings.json")).expect("settings.json is valid; a test reads it")
+});
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_setting_has_all_libraries_and_one_type() {
+        assert_eq!(Library::all().count(), 8);
+        for (key, setting) in &TABLE.settings {
+            assert!(setting.libraries.keys().copied().eq(Library::all()), "{key}");
+            let defaults = setting.libraries.values().filter_map(|config| config.default.as_ref());
+            let types: Vec<_> = defaults.map(std::mem::discriminant).collect();
+            assert!(types.iter().all(|one| *one == types[0]), "{key}");
+        }
+    }
+
+    #[test]
+    fn defaults_are_compared_as_they_are_sent() {
+        let wait = |library: Library, ms| {
+            library.config("fetch.max.wait.ms")?.is_default(&Value::Number(ms), Role::Consumer)
+        };
+        assert_eq!([500, 8999].map(|ms| wait(Library::Java, ms)), [Some(true), Some(false)]);
+        assert_eq!([500, 8999].map(|ms| wait(Library::KafkaGo, ms)), [Some(false), Some(true)]);
+        assert_eq!(wait(Library::Unknown, 500), None);
+
+        let creation = Library::Librdkafka.config("allow.auto.create.topics").unwrap();
+        assert_eq!(creation.is_default(&Value::Flag(true), Role::IdempotentProducer), Some(true));
+        assert_eq!(creation.is_default(&Value::Flag(true), Role::Consumer), Some(false));
+    }
+}
