@@ -15,11 +15,10 @@ mod transaction;
 
 pub use api::{ApiCounts, ErrorCount};
 pub use broker::BrokerCounts;
-pub use client::{ClientCounts, Software};
+pub use client::ClientCounts;
 pub use connection::ConnectionCounts;
-pub(crate) use connection::TlsParameters;
 pub use failure::FailedConnection;
-pub use group::{CommittedOffset, GroupCounts, Protocol};
+pub use group::{CommittedOffset, GroupCounts};
 pub use partition::{Partition, PartitionCounts, TopicCounts};
 pub use producer::ProducerCounts;
 pub use records::{Codecs, RecordCounts};
@@ -48,6 +47,8 @@ pub struct Tables {
     /// One for each kind, and possibly one for failed connections.
     counters: Vec<Box<dyn Counter>>,
     top: usize,
+    filter: Filter,
+    budget: Budget,
 }
 
 impl Tables {
@@ -58,7 +59,7 @@ impl Tables {
             match kind {
                 TableKind::Api => Box::new(api::Apis::new(budget)),
                 TableKind::Client => Box::new(client::Clients::new(budget)),
-                TableKind::Broker => Box::new(broker::Brokers::new(budget)),
+                TableKind::Broker => Box::new(broker::BrokerRows::new(budget)),
                 TableKind::Topic | TableKind::Partition => {
                     Box::new(partition::Partitions::new(*kind == TableKind::Topic, filter, budget))
                 }
@@ -72,7 +73,24 @@ impl Tables {
         let has = |kind| kinds.contains(&kind);
         let is_implied = has(TableKind::Client) || has(TableKind::Broker) || has(TableKind::Connection);
         let implied = Some(TableKind::FailedConnection).filter(|kind| is_implied && !has(*kind));
-        Tables { kinds: kinds.to_vec(), counters: kinds.iter().chain(&implied).map(counter).collect(), top }
+        Tables {
+            kinds: kinds.to_vec(),
+            counters: kinds.iter().chain(&implied).map(counter).collect(),
+            top,
+            filter: filter.clone(),
+            budget: budget.clone(),
+        }
+    }
+
+    /// Forgets all events.
+    pub fn restart(&mut self) {
+        *self = Tables::new(&self.filter, &self.kinds, self.top, &self.budget);
+    }
+
+    /// Whether a table has things that belong to a cluster.
+    pub(super) fn are_scoped(&self) -> bool {
+        use TableKind::{Api, Client, Connection, FailedConnection};
+        self.kinds.iter().any(|kind| !matches!(kind, Api | Client | Connection | FailedConnection))
     }
 
     /// Whether a table needs the TCP segments.

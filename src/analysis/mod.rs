@@ -15,15 +15,18 @@ pub mod coverage;
 pub mod events;
 pub mod findings;
 pub mod history;
+mod keys;
 mod latencies;
 mod names;
 mod omissions;
+mod pipeline;
 mod rebalances;
 mod rows;
 pub mod settings;
 mod statistics;
 pub mod story;
 mod table;
+mod terms;
 #[cfg(test)]
 mod testing;
 pub mod timeline;
@@ -31,16 +34,17 @@ mod users;
 
 pub use api_versions::UsedVersions;
 pub use cluster::Lag;
-pub(crate) use counts::TlsParameters;
 pub use counts::{
     ApiCounts, BrokerCounts, ClientCounts, Codecs, CommittedOffset, ConnectionCounts, ErrorCount,
-    FailedConnection, GroupCounts, Partition, PartitionCounts, ProducerCounts, Protocol, RecordCounts,
-    Software, Tables, TopicCounts, TransactionCounts,
+    FailedConnection, GroupCounts, Partition, PartitionCounts, ProducerCounts, RecordCounts, Tables,
+    TopicCounts, TransactionCounts,
 };
 pub use latencies::{Latencies, ResponseLatencies};
 pub use rebalances::Rebalances;
 pub use statistics::Statistics;
-pub use table::{Api, Client, Row, Table, TableKind};
+pub use table::{Row, Table, TableKind};
+pub(crate) use terms::TlsParameters;
+pub use terms::{Api, Client, Protocol, Software};
 pub use users::Users;
 
 /// Whether a filter selects a name. An empty one selects all.

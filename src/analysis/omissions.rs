@@ -10,13 +10,17 @@ use crate::escape;
 pub(super) struct Omissions {
     /// The records of each topic id while it had no name.
     unnamed: Table<TopicKey, (String, u64)>,
-    uncounted: u64,
+    has_uncounted: bool,
     budget: Budget,
 }
 
 impl Omissions {
     pub fn new(budget: &Budget) -> Omissions {
-        Omissions { unnamed: Table::new(account(budget)), uncounted: 0, budget: budget.clone() }
+        Omissions { unnamed: Table::new(account(budget)), has_uncounted: false, budget: budget.clone() }
+    }
+
+    pub fn restart(&mut self) {
+        self.unnamed.take();
     }
 
     pub fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
@@ -34,7 +38,7 @@ impl Omissions {
     }
 
     fn add(&mut self, topic: TopicKey, batches: &Batches, cluster: &Cluster) {
-        self.uncounted += u64::from(batches.uncounted);
+        self.has_uncounted |= batches.uncounted > 0;
         let new = || (topic, (cluster.topic_name(topic).to_owned(), 0));
         if batches.records > 0
             && cluster.topic(topic).is_some_and(|topic| !topic.is_named)
@@ -73,15 +77,11 @@ impl Omissions {
             notes
                 .push(format!("the capture has no name for topic id {id}{more}: {records} records {effect}"));
         }
-        if self.uncounted > 0 {
+        if self.has_uncounted {
             self.budget.report_limit(
                 "the records of some compressed message sets are not counted",
                 "see kdissect list --records",
             );
-            let sets = self.uncounted;
-            notes.push(format!(
-                "{sets} compressed message sets were not decompressed; their records are not counted"
-            ));
         }
         notes
     }

@@ -3,8 +3,9 @@
 use std::io;
 
 use super::cluster::Cluster;
-use super::events::{Event, Events};
+use super::events::Event;
 use super::omissions::Omissions;
+use super::pipeline::Events;
 use super::timeline::{OverTime, Timeline};
 use super::{Table, TableKind, Tables};
 use crate::budget::Budget;
@@ -20,10 +21,13 @@ pub struct Statistics<'d> {
     /// The filter without its earliest time.
     filter: Filter,
     top: usize,
+    messages: u64,
     on_note: Box<dyn FnMut(&Note) + Send + 'd>,
 }
 
 struct Collected {
+    /// Whether the captures are being read for the second time. Notes and the timeline are complete by then.
+    is_repeating: bool,
     tables: Tables,
     timeline: Option<Timeline>,
     omissions: Option<Omissions>,
@@ -32,7 +36,7 @@ struct Collected {
 impl Collected {
     fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
         self.tables.event(event, cluster);
-        if let Some(timeline) = &mut self.timeline {
+        if let Some(timeline) = self.timeline.as_mut().filter(|_| !self.is_repeating) {
             timeline.event(event);
         }
         if let Some(omissions) = &mut self.omissions {
@@ -53,9 +57,15 @@ impl<'d> Statistics<'d> {
     ) -> Self {
         let has_topics = kinds.contains(&TableKind::Topic) || kinds.contains(&TableKind::Partition);
         let omissions = (has_topics || !filter.topics.is_empty()).then(|| Omissions::new(budget));
+        let mut events = Events::new(catalogue, budget);
+        if !filter.topics.is_empty() {
+            events.keep_topic_ids();
+        }
         Statistics {
-            events: Events::new(catalogue, budget),
+            events,
+            messages: 0,
             collected: Collected {
+                is_repeating: false,
                 tables: Tables::new(filter, kinds, top, budget),
                 timeline: None,
                 omissions,
@@ -86,10 +96,12 @@ impl<'d> Statistics<'d> {
     #[doc(hidden)]
     pub fn finish_with_timeline(mut self) -> (Vec<Table>, Option<OverTime>) {
         self.events.finish(&mut |event, cluster| self.collected.event(event, cluster));
-        let (Collected { tables, timeline, omissions }, cluster) = (self.collected, self.events.cluster());
+        let (Collected { tables, timeline, omissions, .. }, cluster) =
+            (self.collected, self.events.cluster());
         for text in omissions.iter().flat_map(|omissions| omissions.notes(&self.filter.topics, cluster)) {
             (self.on_note)(&Note::new(text));
         }
+        cluster.doubts().iter().filter(|_| tables.are_scoped()).for_each(&mut self.on_note);
         (tables.finish(cluster), timeline.map(|timeline| timeline.finish(self.top)))
     }
 }
@@ -109,14 +121,37 @@ impl Sink for Statistics<'_> {
     }
 
     fn note(&mut self, note: &Note) -> io::Result<()> {
-        (self.on_note)(note);
+        if !self.collected.is_repeating {
+            (self.on_note)(note);
+        }
         Ok(())
+    }
+
+    fn see(&mut self, _: &Message<'_>, _: &TopicNames) {
+        self.messages += 1;
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.collected.is_repeating = false;
+        Ok(())
+    }
+
+    fn restart(&mut self, messages: u64) -> bool {
+        let Collected { is_repeating, tables, omissions, .. } = &mut self.collected;
+        // The messages of an earlier reader would not come again.
+        *is_repeating = self.messages <= messages && tables.are_scoped() && self.events.restart();
+        if *is_repeating {
+            tables.restart();
+            omissions.iter_mut().for_each(Omissions::restart);
+        }
+        *is_repeating
     }
 
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         let mut is_normal = note.is_regular_tls();
         self.events.note(note, &mut |event, cluster| {
-            is_normal |= matches!(event, Event::Completed(exchange, _) if exchange.is_waiting(cluster));
+            is_normal |=
+                matches!(event, Event::Completed(exchange, _) if exchange.is_waiting(cluster.times()));
             self.collected.event(event, cluster);
         });
         !is_normal

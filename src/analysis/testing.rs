@@ -34,10 +34,12 @@ const MILLISECOND: i64 = 1_000_000;
 /// A capture of a client and a broker. A connection is given by the port of the client.
 pub struct Conversation<O> {
     session: Session<'static>,
+    settings: Settings,
+    /// The packets so far with their times and captured lengths, for a second reading.
+    captured: Vec<(i64, usize, Vec<u8>)>,
     pub output: O,
     /// The time since the start, in nanoseconds.
     now: i64,
-    packets: u64,
     /// The next sequence numbers of the client and the broker by connection.
     sequences: HashMap<u16, [u32; 2]>,
     correlation_id: i32,
@@ -99,10 +101,11 @@ impl<O: Sink> Conversation<O> {
             ..Settings::default()
         };
         Conversation {
-            session: Session::new(&CATALOGUE, settings),
+            session: Session::new(&CATALOGUE, settings.clone()),
+            settings,
+            captured: Vec::new(),
             output,
             now: 0,
-            packets: 0,
             sequences: HashMap::new(),
             correlation_id: 0,
             frames: Vec::new(),
@@ -151,6 +154,11 @@ impl<O: Sink> Conversation<O> {
     /// Ends the capture.
     pub fn finish(mut self) -> O {
         self.session.finish(&mut self.output);
+        if self.output.restart(self.session.messages()) {
+            self.session = Session::new(&CATALOGUE, self.settings.clone());
+            (0..self.captured.len()).for_each(|index| self.read(index));
+            self.session.finish(&mut self.output);
+        }
         self.output
     }
 
@@ -295,15 +303,20 @@ impl<O: Sink> Conversation<O> {
         packet.extend([0; 4]);
         packet.extend(options);
         packet.extend(data);
-        self.packets += 1;
         // Packets of a capture have different times.
         self.now += 1000;
+        self.captured.push((self.now, packet.len().min(self.snap_length), packet));
+        self.read(self.captured.len() - 1);
+    }
+
+    fn read(&mut self, index: usize) {
+        let (time, length, packet) = &self.captured[index];
         let packet = Packet {
-            number: self.packets,
-            time: Some(Time(START + self.now)),
+            number: index as u64 + 1,
+            time: Some(Time(START + time)),
             link_type: 101,
             original_length: packet.len() as u32,
-            data: &packet[..packet.len().min(self.snap_length)],
+            data: &packet[..*length],
         };
         self.session.packet(&packet, &mut self.output);
     }

@@ -130,6 +130,22 @@ impl<K: Hash + Eq + HeapSize, V> Table<K, V> {
         true
     }
 
+    /// Gives the row with an index a key that no row has. Returns `false` if the budget has no room, which is reported.
+    pub fn rename(&mut self, index: usize, key: K) -> bool {
+        let Table { rows, indexes, hasher, account } = self;
+        if !account.take(Self::cost(&key)) {
+            return false;
+        }
+        let old = std::mem::replace(&mut rows[index].0, key);
+        account.release(Self::cost(&old));
+        if let Ok(entry) = indexes.find_entry(hasher.hash_one(&old), |&known| known == index) {
+            entry.remove();
+        }
+        indexes
+            .insert_unique(hasher.hash_one(&rows[index].0), index, |&index| hasher.hash_one(&rows[index].0));
+        true
+    }
+
     /// Removes a row. The last row takes its place.
     pub fn remove<Q: Hash + Equivalent<K> + ?Sized>(&mut self, key: &Q) -> Option<V> {
         self.index(key).map(|index| self.remove_at(index))

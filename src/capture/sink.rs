@@ -25,6 +25,13 @@ pub trait Sink {
         Ok(())
     }
 
+    /// Called after files with this number of messages have been read. If it returns true, the sink has forgotten them,
+    /// and they are read once more.
+    #[doc(hidden)]
+    fn restart(&mut self, _messages: u64) -> bool {
+        false
+    }
+
     /// Sees each message that does not match the filter.
     #[doc(hidden)]
     fn skip(&mut self, _message: &Message<'_>, _names: &TopicNames) {}

@@ -142,6 +142,25 @@ impl<'d> Reader<'d> {
     /// # Errors
     /// Returns the first error of the sink.
     pub fn read(self, inputs: Vec<CaptureInput>, sink: &mut (dyn Sink + Send)) -> io::Result<Outcome> {
+        let again: Option<Vec<_>> = inputs.iter().map(CaptureInput::again).collect();
+        let second = self.without_keys();
+        let mut reading = self.read_once(inputs, sink);
+        let outcome = reading.finish(sink)?;
+        match again.filter(|_| sink.restart(outcome.messages)) {
+            Some(inputs) => {
+                Reader { keys: reading.into_keys(), ..second }.read_once(inputs, sink).finish(sink)
+            }
+            None => Ok(outcome),
+        }
+    }
+
+    /// A copy of all that can be copied.
+    fn without_keys(&self) -> Reader<'d> {
+        let (settings, filter, stop) = (self.settings.clone(), self.filter.clone(), self.stop.clone());
+        Reader { settings, filter, stop, keys: None, key_logs: Vec::new(), ..*self }
+    }
+
+    fn read_once(self, inputs: Vec<CaptureInput>, sink: &mut (dyn Sink + Send)) -> Reading<'d> {
         // Streams have no size. Their messages must not wait until a batch for another thread is full.
         let size: Option<u64> = inputs.iter().map(|input| input.size).sum();
         let has_threads = size.is_some_and(|size| self.threads.unwrap_or_else(|| workers::are_useful(size)));
@@ -155,7 +174,7 @@ impl<'d> Reader<'d> {
             Some(_) if has_relay => reading.relayed_files(inputs, topics, sink),
             Some(_) => reading.files(inputs, has_threads, sink),
         }
-        reading.finish(sink)
+        reading
     }
 
     /// Reads a capture that is in memory, in the calling thread. `name` is its name in notes.

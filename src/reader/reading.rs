@@ -128,6 +128,11 @@ impl<'d> Reading<'d> {
         );
     }
 
+    /// The secrets, for another reading.
+    pub(super) fn into_keys(mut self) -> Option<KeyLog> {
+        self.decoding.session.take_key_log()
+    }
+
     /// Processes the end of the inputs.
     pub fn finish(&mut self, sink: &mut (dyn Sink + Send)) -> io::Result<Outcome> {
         let Decoding { session, names, failed_inputs, has_secrets } = &mut self.decoding;

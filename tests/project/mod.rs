@@ -1,5 +1,6 @@
 //! The repository: its layers, docs and samples.
 
+mod analysis_layers;
 mod docs;
 mod layers;
 mod samples;

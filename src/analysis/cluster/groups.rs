@@ -2,7 +2,9 @@
 
 use foldhash::HashSet;
 
-use super::{ClientKey, Cluster, GroupKey, Known, PartitionKey, TopicKey, UNKNOWN, replace, table};
+use super::{
+    ClientKey, Cluster, ClusterKey, GroupKey, Known, PartitionKey, TopicKey, UNKNOWN, replace, table,
+};
 use crate::analysis::Protocol;
 use crate::analysis::events::{Details, Exchange, MemberAction, MemberFacts, Membership, Outcome, Status};
 use crate::analysis::names::short;
@@ -171,7 +173,7 @@ impl Group {
 
 impl Cluster {
     pub fn group_name(&self, key: GroupKey) -> &str {
-        self.groups.name(key.0).map_or(UNKNOWN, String::as_str)
+        self.groups.name(key.0).map_or(UNKNOWN, |scoped| &scoped.name)
     }
 
     pub fn group(&self, key: GroupKey) -> Option<&Group> {
@@ -207,7 +209,7 @@ impl Cluster {
         Some(Lag { records, age, is_old: age > Some(OLD) || offset > end.value })
     }
 
-    pub(in crate::analysis) fn group_named(&mut self, name: &str) -> GroupKey {
+    pub(super) fn group_named(&mut self, cluster: ClusterKey, name: &str) -> GroupKey {
         let new = || Group {
             protocol: None,
             protocol_type: String::new(),
@@ -219,7 +221,7 @@ impl Cluster {
             commits: table(&self.budget),
             checked: None,
         };
-        GroupKey(self.groups.key(name, || (name.to_owned(), new())))
+        GroupKey(self.groups.scoped_key(cluster, name, new))
     }
 
     /// Sets or removes a committed offset.
@@ -246,7 +248,10 @@ impl Cluster {
             }
             Details::Coordinators(all) => {
                 for found in all.iter().filter(|one| one.key_type == 0 && one.status == Status::Succeeded) {
-                    let key = self.group_named(&found.key);
+                    if let Some(endpoint) = found.node.endpoint() {
+                        self.clusters.enter(exchange.client, endpoint);
+                    }
+                    let key = self.group_named(exchange.cluster, &found.key);
                     if let Some(group) = self.groups.get_mut(key.0) {
                         group.coordinator = Some(found.node.id);
                     }

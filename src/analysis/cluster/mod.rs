@@ -1,10 +1,15 @@
-//! What a capture shows about a cluster: its brokers, topics, clients, groups and transactions.
+//! What a capture shows about clusters: their brokers, topics, clients, groups and transactions.
 //!
 //! Only successful operations change it. Names are stored once, and everything else refers to them by keys.
 
 mod brokers;
+mod clusters;
 mod groups;
+mod inference;
+mod naming;
 mod positions;
+#[cfg(test)]
+mod tests;
 mod topics;
 mod transactions;
 
@@ -13,64 +18,20 @@ use std::net::Ipv4Addr;
 
 use hashbrown::Equivalent;
 
+pub use super::keys::*;
+pub(super) use clusters::Placement;
 pub use groups::{Group, Lag};
+use naming::Scoped;
 pub use topics::Topic;
 pub(crate) use transactions::Transaction;
 
 use super::coverage::Coverage;
 use super::events::{Details, Exchange, Stamp};
 use super::names::short;
-use super::table::ClientRef;
+use super::terms::ClientRef;
 use super::{Client, Software};
 use crate::budget::{Account, Budget, HeapSize, Share, Table};
 use crate::capture::Time;
-
-macro_rules! keys {
-    ($($(#[$doc:meta])* $name:ident,)*) => {$(
-        $(#[$doc])*
-        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-        pub struct $name(u32);
-
-        impl $name {
-            /// All those that have no name, or for whose names the budget had no room.
-            pub const OTHERS: $name = $name(u32::MAX);
-        }
-
-        impl Default for $name {
-            fn default() -> $name {
-                $name::OTHERS
-            }
-        }
-
-        impl HeapSize for $name {}
-    )*};
-}
-
-keys! {
-    /// A client id at an address.
-    ClientKey,
-    /// A topic, whether messages refer to it by name or by id.
-    TopicKey,
-    /// A group.
-    GroupKey,
-    /// A transactional id.
-    TransactionKey,
-}
-
-/// A partition of a topic.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
-pub struct PartitionKey {
-    pub topic: TopicKey,
-    pub index: i32,
-}
-
-impl HeapSize for PartitionKey {}
-
-impl HeapSize for Client {
-    fn heap_size(&self) -> usize {
-        self.id.heap_size()
-    }
-}
 
 /// A fact, and when it was last seen.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -90,7 +51,7 @@ impl<T> Known<T> {
 /// The name for the keys `OTHERS`.
 const UNKNOWN: &str = "(unknown)";
 
-/// The state of a cluster.
+/// The state of the clusters in a capture. Keys tell them apart.
 pub struct Cluster {
     budget: Budget,
     /// The memory that the values in its tables own.
@@ -101,12 +62,16 @@ pub struct Cluster {
     now: Option<Time>,
     clients: Named<Client, Option<Box<Identity>>>,
     brokers: brokers::Brokers,
+    pub(super) clusters: clusters::Clusters,
     topics: topics::Topics,
+    clues: inference::Clues,
+    /// Whether it is decided which things are the same; see [`Cluster::settle`].
+    is_settled: bool,
     positions: positions::Positions,
-    groups: Named<String, Group>,
-    transactions: Named<String, Transaction>,
+    groups: Named<Scoped, Group>,
+    transactions: Named<Scoped, Transaction>,
     /// The transactional id of each producer id.
-    producers: Table<i64, TransactionKey>,
+    producers: Table<(ClusterKey, i64), TransactionKey>,
     ended: Vec<transactions::Ended>,
 }
 
@@ -127,7 +92,10 @@ impl Cluster {
             now: None,
             clients: Named::new(budget, "some clients are not told apart"),
             brokers: brokers::Brokers::new(budget),
+            clusters: clusters::Clusters::new(budget),
             topics: topics::Topics::new(budget),
+            clues: inference::Clues::new(budget),
+            is_settled: false,
             positions: positions::Positions::new(budget),
             groups: Named::new(budget, "some groups are not told apart"),
             transactions: Named::new(budget, "some transactional ids are not told apart"),
@@ -226,6 +194,7 @@ impl Cluster {
     /// Adds a completed exchange, and fills in what follows from earlier ones. `frame` is the response.
     pub(super) fn add_outcome(&mut self, exchange: &mut Exchange, frame: &[u8]) {
         self.add_positions(exchange, frame);
+        self.add_clues(exchange, frame);
         self.add_to_topics(exchange);
         self.add_to_groups(exchange);
         self.add_to_brokers(exchange);

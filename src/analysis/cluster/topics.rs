@@ -1,9 +1,9 @@
 //! Topics with their names and ids, and the replicas and offsets of their partitions.
 
-use super::{Cluster, Known, Named, PartitionKey, TopicKey, UNKNOWN, replace, table};
+use super::naming::{LateName, Scoped};
+use super::{Cluster, ClusterKey, Known, Named, PartitionKey, TopicKey, UNKNOWN, replace, table};
 use crate::analysis::events::{Details, Exchange, Replicas, Status, TopicMetadata};
 use crate::budget::{Budget, Table};
-use crate::capture::TopicNames;
 
 /// The timestamp with which ListOffsets asks for the end of a partition.
 const LATEST: i64 = -1;
@@ -12,14 +12,18 @@ const LATEST: i64 = -1;
 pub struct Topic {
     /// Whether its name is known. Otherwise its id stands for it.
     pub is_named: bool,
+    /// Whether no message states that its id and its name belong together, but its records or offsets show it.
+    pub is_inferred: bool,
     /// The newest id.
     pub id: Option<[u8; 16]>,
     pub partition_count: Option<u32>,
     /// The number of times that it got another id, with which its offsets begin again.
     pub(super) incarnation: u32,
-    /// The key under which it was known by id before its name appeared, and the reverse.
-    former: Option<TopicKey>,
-    renamed: Option<TopicKey>,
+    /// The number of its batches that are kept as clues.
+    pub(super) clues: u8,
+    /// The key of its id, if both that and its name were in use before they were tied; and the reverse.
+    pub(super) former: Option<TopicKey>,
+    pub(super) renamed: Option<TopicKey>,
 }
 
 #[derive(Default)]
@@ -32,17 +36,19 @@ pub(super) struct Partition {
 }
 
 pub(super) struct Topics {
-    named: Named<String, Topic>,
-    ids: Table<[u8; 16], TopicKey>,
+    pub named: Named<Scoped, Topic>,
+    pub ids: Table<(ClusterKey, [u8; 16]), TopicKey>,
     /// The number of ids without a name.
-    unnamed: usize,
+    pub unnamed: usize,
+    /// The names that came too late for their ids to get the same key. The next reading knows them from the start.
+    pub late_names: Table<[u8; 16], LateName>,
     pub partitions: Table<PartitionKey, Partition>,
 }
 
 impl Topics {
     pub fn new(budget: &Budget) -> Topics {
         let named = Named::new(budget, "some topics are not told apart");
-        Topics { named, ids: table(budget), unnamed: 0, partitions: table(budget) }
+        Topics { named, ids: table(budget), unnamed: 0, late_names: table(budget), partitions: table(budget) }
     }
 
     fn partition(&mut self, key: PartitionKey) -> Option<&mut Partition> {
@@ -51,7 +57,8 @@ impl Topics {
 }
 
 impl Cluster {
-    /// The key of a topic by its name, if `key` dates from when only its id was known.
+    /// The one key of a topic whose id and name were both in use before they were tied. Only an input that cannot be
+    /// read again leaves such topics.
     pub fn canonical(&self, key: TopicKey) -> TopicKey {
         self.topics.named.get(key.0).and_then(|topic| topic.renamed).unwrap_or(key)
     }
@@ -62,7 +69,7 @@ impl Cluster {
 
     /// The name of a topic, or its id if the name is unknown.
     pub fn topic_name(&self, key: TopicKey) -> &str {
-        self.topics.named.name(self.canonical(key).0).map_or(UNKNOWN, String::as_str)
+        self.topics.named.name(self.canonical(key).0).map_or(UNKNOWN, |scoped| &scoped.name)
     }
 
     /// The name of a partition, such as `orders-3`.
@@ -105,46 +112,6 @@ impl Cluster {
     fn states(&self, key: PartitionKey) -> impl Iterator<Item = &Partition> {
         let keys = [Some(self.canonical_partition(key)), self.former(key)];
         keys.into_iter().filter_map(|key| self.topics.partitions.get(&key?))
-    }
-
-    pub(in crate::analysis) fn topic_named(&mut self, name: &str) -> TopicKey {
-        let new = || (name.to_owned(), Topic { is_named: true, ..Topic::default() });
-        TopicKey(self.topics.named.key(name, new))
-    }
-
-    pub(in crate::analysis) fn topic_with_id(&mut self, id: [u8; 16], names: &TopicNames) -> TopicKey {
-        if let Some(key) = self.topics.ids.get(&id) {
-            return *key;
-        }
-        let key = self.topic_named(&names.name_or_id(&id));
-        if let Some(topic) = self.topics.named.get_mut(key.0)
-            && self.topics.ids.insert(id, key)
-        {
-            topic.incarnation += u32::from(topic.id.replace(id).is_some());
-            topic.is_named = names.name(&id).is_some();
-            self.topics.unnamed += usize::from(!topic.is_named);
-        }
-        key
-    }
-
-    pub(in crate::analysis) fn has_unnamed_topics(&self) -> bool {
-        self.topics.unnamed > 0
-    }
-
-    /// Gives a topic id its name, if that has become known.
-    pub(in crate::analysis) fn learn_name(&mut self, id: [u8; 16], names: &TopicNames) {
-        let Some(former) = self.topics.ids.get(&id).copied() else { return };
-        if self.topic(former).is_none_or(|topic| topic.is_named) || names.name(&id).is_none() {
-            return;
-        }
-        self.topics.ids.remove(&id);
-        self.topics.unnamed = self.topics.unnamed.saturating_sub(1);
-        let key = self.topic_with_id(id, names);
-        let Some(topic) = self.topics.named.get_mut(key.0).filter(|_| key != former) else { return };
-        topic.former = Some(former);
-        if let Some(former) = self.topics.named.get_mut(former.0) {
-            former.renamed = Some(key);
-        }
     }
 
     pub(super) fn add_to_topics(&mut self, exchange: &Exchange) {

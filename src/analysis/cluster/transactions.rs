@@ -1,6 +1,6 @@
 //! Transactional ids, their open transactions, and the offsets that these will commit.
 
-use super::{Cluster, GroupKey, Known, PartitionKey, TransactionKey, UNKNOWN, table};
+use super::{Cluster, ClusterKey, GroupKey, Known, PartitionKey, TransactionKey, UNKNOWN, table};
 use crate::analysis::api_keys::INIT_PRODUCER_ID;
 use crate::analysis::events::{
     Details, Exchange, Producer, Stamp, Status, TransactionAction, TransactionStep,
@@ -38,7 +38,7 @@ pub(in crate::analysis) struct Ended {
 
 impl Cluster {
     pub fn transactional_id(&self, key: TransactionKey) -> &str {
-        self.transactions.name(key.0).map_or(UNKNOWN, String::as_str)
+        self.transactions.name(key.0).map_or(UNKNOWN, |scoped| &scoped.name)
     }
 
     pub fn transaction(&self, key: TransactionKey) -> Option<&Transaction> {
@@ -50,8 +50,8 @@ impl Cluster {
     }
 
     /// The transactional id that has a producer id.
-    pub fn transaction_of(&self, producer_id: i64) -> Option<TransactionKey> {
-        self.producers.get(&producer_id).copied()
+    pub fn transaction_of(&self, cluster: ClusterKey, producer_id: i64) -> Option<TransactionKey> {
+        self.producers.get(&(cluster, producer_id)).copied()
     }
 
     /// The transactions whose end the last completed exchange showed.
@@ -59,7 +59,7 @@ impl Cluster {
         &self.ended
     }
 
-    pub(in crate::analysis) fn transaction_named(&mut self, id: &str) -> TransactionKey {
+    pub(super) fn transaction_named(&mut self, cluster: ClusterKey, id: &str) -> TransactionKey {
         let new = || {
             let (first_offsets, offsets) = (table(&self.budget), table(&self.budget));
             Transaction {
@@ -72,7 +72,7 @@ impl Cluster {
                 offsets,
             }
         };
-        TransactionKey(self.transactions.key(id, || (id.to_owned(), new())))
+        TransactionKey(self.transactions.scoped_key(cluster, id, new))
     }
 
     pub(super) fn add_to_transactions(&mut self, exchange: &Exchange) {
@@ -99,7 +99,7 @@ impl Cluster {
             (Details::Fetch(fetch), _) => {
                 for row in &fetch.partitions {
                     for marker in &row.markers {
-                        if let Some(key) = self.transaction_of(marker.producer_id)
+                        if let Some(key) = self.transaction_of(exchange.cluster, marker.producer_id)
                             && let Some(state) = self.transaction(key)
                             && state
                                 .first_offsets
@@ -116,7 +116,9 @@ impl Cluster {
     }
 
     fn add_step(&mut self, step: &TransactionStep, exchange: &Exchange) {
-        let Some(key) = exchange.transactional_id.or_else(|| self.transaction_of(step.producer?.id)) else {
+        let Some(key) =
+            exchange.transactional_id.or_else(|| self.transaction_of(exchange.cluster, step.producer?.id))
+        else {
             return;
         };
         let Some(state) = self.transactions.get_mut(key.0) else { return };
@@ -148,7 +150,7 @@ impl Cluster {
         if let Some((state, producer)) = self.transactions.get_mut(key.0).zip(producer)
             && state.producer.replace(producer) != Some(producer)
         {
-            self.producers.insert(producer.id, key);
+            self.producers.insert((self.cluster_of_transaction(key), producer.id), key);
         }
     }
 

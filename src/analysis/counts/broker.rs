@@ -14,6 +14,8 @@ use crate::schema::Direction;
 #[derive(Default, Debug)]
 #[non_exhaustive]
 pub struct BrokerCounts {
+    /// The cluster, if the capture has several: its id, or else the address of a broker.
+    pub cluster: Option<String>,
     /// The node id, if it is known.
     pub node_id: Option<i64>,
     /// The number of connections.
@@ -46,18 +48,18 @@ impl Counts for BrokerCounts {
     }
 }
 
-pub(super) struct Brokers {
+pub(super) struct BrokerRows {
     rows: Rows<Endpoint, BrokerCounts>,
     histograms: Account,
 }
 
-impl Brokers {
-    pub fn new(budget: &Budget) -> Brokers {
-        Brokers { rows: Rows::new(budget), histograms: account(budget) }
+impl BrokerRows {
+    pub fn new(budget: &Budget) -> BrokerRows {
+        BrokerRows { rows: Rows::new(budget), histograms: account(budget) }
     }
 }
 
-impl Counter for Brokers {
+impl Counter for BrokerRows {
     fn sent(&mut self, sent: &Sent) {
         let counts = self.rows.counts(&sent.ends[1]);
         counts.connections += u64::from(sent.is_first);
@@ -72,6 +74,7 @@ impl Counter for Brokers {
 
     fn finish(&mut self, top: usize, cluster: &Cluster) -> Table {
         Table::Brokers(self.rows.take(top, |broker, counts| {
+            counts.cluster = cluster.cluster_at(*broker).and_then(|key| cluster.cluster_label(key));
             counts.node_id = cluster.node_at(*broker).map(i64::from);
             Some((broker.address, broker.port).into())
         }))

@@ -4,7 +4,7 @@ use super::Counter;
 use crate::analysis::cluster::{ClientKey, Cluster};
 use crate::analysis::events::{Event, Sent};
 use crate::analysis::rows::{Counts, Rows, account};
-use crate::analysis::{Api, Table, UsedVersions};
+use crate::analysis::{Api, Software, Table, UsedVersions};
 use crate::budget::{self, Account, Budget};
 use crate::schema::Direction;
 
@@ -24,15 +24,6 @@ pub struct ClientCounts {
     pub requests: u64,
     /// The number of malformed messages and of messages with an error code.
     pub errors: u64,
-}
-
-/// The client software, from an ApiVersions request (KIP-511).
-#[derive(Clone, Debug)]
-pub struct Software {
-    /// The name.
-    pub name: String,
-    /// The version.
-    pub version: String,
 }
 
 impl Counts for ClientCounts {

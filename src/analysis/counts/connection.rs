@@ -3,12 +3,11 @@
 use std::net::SocketAddr;
 
 use super::Counter;
-use crate::analysis::Table;
 use crate::analysis::cluster::Cluster;
 use crate::analysis::events::{Closed, Event, Sent};
 use crate::analysis::rows::{Counts, Rows, account};
+use crate::analysis::{Table, TlsParameters};
 use crate::budget::{self, Budget};
-use crate::capture::tls::Suite;
 use crate::capture::{ConnectionEnd, Endpoint, Filter};
 
 /// The counts of a connection.
@@ -40,15 +39,6 @@ pub struct ConnectionCounts {
     pub(crate) tls: Option<TlsParameters>,
     /// Whether it used TLS and was not decrypted, so that its messages are unknown.
     pub is_encrypted: bool,
-}
-
-/// The parameters of a TLS connection.
-#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
-pub struct TlsParameters {
-    /// The version, such as 0x0304 for TLS 1.3; 0 if it is unknown.
-    pub version: u16,
-    /// The cipher suite.
-    pub suite: Option<Suite>,
 }
 
 impl Counts for ConnectionCounts {

@@ -45,7 +45,7 @@ impl Counter for Failures {
     fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
         if let Event::Closed(closed) = event
             && self.filter.as_ref().is_some_and(|filter| filter.wants_time(closed.connection.first.time))
-            && let Some(reason) = closed.failure(cluster)
+            && let Some(reason) = closed.failure(cluster.is_broker(closed.connection.broker))
         {
             let (client, broker) = (closed.connection.client.address, closed.connection.broker);
             *self.rows.counts(&FailedConnection {

@@ -4,7 +4,7 @@ use super::{Counter, Partition};
 use crate::analysis::cluster::{Cluster, GroupKey, Lag, TransactionKey};
 use crate::analysis::events::{Details, Event, Exchange, MemberAction, Outcome, Stamp, Status};
 use crate::analysis::rows::{Counts, Rows, account};
-use crate::analysis::{Rebalances, Row, Table, is_selected};
+use crate::analysis::{Protocol, Rebalances, Row, Table, is_selected};
 use crate::budget::{self, Budget};
 use crate::capture::Filter;
 
@@ -12,6 +12,8 @@ use crate::capture::Filter;
 #[derive(Default, Debug)]
 #[non_exhaustive]
 pub struct GroupCounts {
+    /// The cluster, if the capture has several: its id, or else the address of a broker.
+    pub cluster: Option<String>,
     /// The number of messages: requests that name the group, and their responses.
     pub messages: u64,
     /// The number of malformed ones and of those with an error code.
@@ -46,33 +48,6 @@ pub struct CommittedOffset {
     pub offset: i64,
     /// Its lag, if the high watermark is known.
     pub lag: Option<Lag>,
-}
-
-/// The protocol of a group.
-#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
-#[non_exhaustive]
-pub enum Protocol {
-    /// JoinGroup and SyncGroup.
-    #[default]
-    Classic,
-    /// ConsumerGroupHeartbeat (KIP-848).
-    Consumer,
-    /// ShareGroupHeartbeat (KIP-932).
-    Share,
-    /// StreamsGroupHeartbeat (KIP-1071).
-    Streams,
-}
-
-impl Protocol {
-    /// The name, as in `group.protocol`.
-    pub fn name(self) -> &'static str {
-        match self {
-            Protocol::Classic => "classic",
-            Protocol::Consumer => "consumer",
-            Protocol::Share => "share",
-            Protocol::Streams => "streams",
-        }
-    }
 }
 
 impl Counts for GroupCounts {
@@ -161,6 +136,7 @@ impl Counter for Groups {
     fn finish(&mut self, top: usize, cluster: &Cluster) -> Table {
         let rows = self.rows.take(top, |key, counts| {
             let group = cluster.group(*key)?;
+            counts.cluster = cluster.cluster_label(cluster.cluster_of_group(*key));
             counts.members = group.most_members as u64;
             counts.members_at_end = cluster.live_members(group).count() as u64;
             Some((cluster.group_name(*key), *key))

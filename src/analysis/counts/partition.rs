@@ -29,6 +29,10 @@ impl Partition {
 #[derive(Default, Debug)]
 #[non_exhaustive]
 pub struct TopicCounts {
+    /// The cluster, if the capture has several: its id, or else the address of a broker.
+    pub cluster: Option<String>,
+    /// Whether the topic id was tied to the name by inference.
+    pub is_name_inferred: bool,
     /// What producers send.
     pub produced: RecordCounts,
     /// What consumers and followers fetch.
@@ -40,6 +44,10 @@ pub struct TopicCounts {
 /// The counts of a partition.
 #[derive(Default, Debug)]
 pub struct PartitionCounts {
+    /// The cluster, if the capture has several: its id, or else the address of a broker.
+    pub cluster: Option<String>,
+    /// Whether the topic id was tied to the name by inference.
+    pub is_name_inferred: bool,
     /// What producers send.
     pub produced: RecordCounts,
     /// What consumers and followers fetch.
@@ -222,6 +230,8 @@ impl Counter for Partitions {
         self.producers.count(&mut self.rows, |counts| &mut counts.produced.clients, rename, cluster);
         self.consumers.count(&mut self.rows, |counts| &mut counts.fetched.clients, rename, cluster);
         let mut rows = self.rows.take(top, |key, counts| {
+            counts.cluster = cluster.cluster_label(cluster.cluster_of_topic(key.topic));
+            counts.is_name_inferred = cluster.topic(key.topic).is_some_and(|topic| topic.is_inferred);
             counts.is_topic = self.is_by_topic;
             counts.lag = counts.position.and_then(|offset| cluster.lag_at(*key, offset));
             let was_fetched = counts.high_watermark.is_some() || counts.lag.is_some();
@@ -236,10 +246,10 @@ impl Counter for Partitions {
             return Table::Partitions(rows);
         }
         let topics = rows.into_iter().map(|Row { key, counts }| {
-            let PartitionCounts { produced, fetched, errors, .. } = counts;
+            let PartitionCounts { cluster, is_name_inferred, produced, fetched, errors, .. } = counts;
             Row {
                 key: key.map(|partition| partition.topic),
-                counts: TopicCounts { produced, fetched, errors },
+                counts: TopicCounts { cluster, is_name_inferred, produced, fetched, errors },
             }
         });
         Table::Topics(topics.collect())

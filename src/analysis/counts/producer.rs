@@ -3,7 +3,7 @@
 use super::Counter;
 use crate::analysis::Table;
 use crate::analysis::api_keys::{END_TXN, INIT_PRODUCER_ID};
-use crate::analysis::cluster::{Cluster, TransactionKey};
+use crate::analysis::cluster::{Cluster, ClusterKey, TransactionKey};
 use crate::analysis::events::{Details, Event, Exchange, Producer};
 use crate::analysis::rows::{Counts, Rows};
 use crate::analysis::users::{UserSets, Users};
@@ -12,6 +12,8 @@ use crate::budget::Budget;
 /// The counts of a producer id.
 #[derive(Default, Debug)]
 pub struct ProducerCounts {
+    /// The cluster, if the capture has several: its id, or else the address of a broker.
+    pub cluster: Option<String>,
     /// The last epoch.
     pub epoch: i64,
     /// The transactional id, if a request names it.
@@ -44,8 +46,8 @@ impl Counts for ProducerCounts {
 
 /// Counts the record batches of each producer id. Producers that are not idempotent have none.
 pub(super) struct Producers {
-    rows: Rows<i64, ProducerCounts>,
-    users: UserSets<i64>,
+    rows: Rows<(ClusterKey, i64), ProducerCounts>,
+    users: UserSets<(ClusterKey, i64)>,
 }
 
 impl Producers {
@@ -54,6 +56,7 @@ impl Producers {
     }
 
     fn counts(&mut self, Producer { id, epoch }: Producer, exchange: &Exchange) -> &mut ProducerCounts {
+        let id = (exchange.cluster, id);
         let counts = self.rows.counts(&id);
         counts.epoch = counts.epoch.max(epoch.into());
         counts.transaction = counts.transaction.or(exchange.transactional_id);
@@ -83,7 +86,10 @@ impl Counter for Producers {
 
     fn finish(&mut self, top: usize, cluster: &Cluster) -> Table {
         self.users.count(&mut self.rows, |counts| &mut counts.clients, |id| *id, cluster);
-        let mut rows = self.rows.take(top, |id, _| Some(*id));
+        let mut rows = self.rows.take(top, |(scope, id), counts| {
+            counts.cluster = cluster.cluster_label(*scope);
+            Some(*id)
+        });
         for counts in rows.iter_mut().map(|row| &mut row.counts) {
             counts.transactional_id = counts.transaction.map(|key| cluster.transactional_id(key).to_owned());
         }

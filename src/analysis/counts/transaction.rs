@@ -12,6 +12,8 @@ use crate::budget::Budget;
 #[derive(Default, Debug)]
 #[non_exhaustive]
 pub struct TransactionCounts {
+    /// The cluster, if the capture has several: its id, or else the address of a broker.
+    pub cluster: Option<String>,
     /// The last producer id and its epoch.
     pub producer: Option<[i64; 2]>,
     /// The number of times that a producer has started with it.
@@ -101,6 +103,7 @@ impl Counter for Transactions {
     fn finish(&mut self, top: usize, cluster: &Cluster) -> Table {
         Table::TransactionalIds(self.0.take(top, |key, counts| {
             counts.open += u64::from(cluster.transaction(*key)?.open.is_some());
+            counts.cluster = cluster.cluster_label(cluster.cluster_of_transaction(*key));
             Some(cluster.transactional_id(*key).to_owned())
         }))
     }

@@ -15,7 +15,7 @@ pub use view::View;
 
 use foldhash::HashMap;
 
-use super::cluster::ClientKey;
+use super::keys::ClientKey;
 use crate::budget::{Account, Budget, Share};
 use crate::capture::{ClosedConnection, Endpoint, Gap, GapKind, Side, Stretch, Time};
 use stretches::Stretches;

@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use crate::analysis::cluster::ClientKey;
+use crate::analysis::keys::ClientKey;
 use crate::capture::{Endpoint, Side};
 
 /// A connection, or those of a client, of a client's host, of a broker or of the capture, in one or both directions.

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::{Batch, Batches, Status};
 use crate::analysis::Protocol;
-use crate::analysis::cluster::{GroupKey, PartitionKey, TopicKey};
+use crate::analysis::keys::{GroupKey, PartitionKey, TopicKey};
 
 /// The content of a request and its response.
 #[derive(Debug)]
@@ -64,6 +64,8 @@ pub struct Node {
 
 #[derive(Default, Debug)]
 pub struct Metadata {
+    /// Whether the request asks for all topics.
+    pub is_for_all_topics: bool,
     pub cluster_id: Option<String>,
     pub brokers: Vec<Node>,
     pub topics: Vec<TopicMetadata>,
@@ -132,6 +134,7 @@ pub struct Fetch {
     pub has_session: bool,
     pub max_wait_ms: i32,
     pub min_bytes: i32,
+    pub max_bytes: Option<i32>,
     /// The partitions that the request or the response names.
     pub partitions: Vec<Fetched>,
     /// Those that the request removes from the session.
@@ -292,7 +295,7 @@ pub enum TransactionAction {
 pub struct TransactionStep {
     pub action: TransactionAction,
     /// The transactional id if a broker acts for a producer. Otherwise the exchange has it.
-    pub on_behalf_of: Option<crate::analysis::cluster::TransactionKey>,
+    pub on_behalf_of: Option<crate::analysis::keys::TransactionKey>,
     /// That of the response, or else of the request.
     pub producer: Option<Producer>,
     pub timeout_ms: Option<i32>,
@@ -316,26 +319,6 @@ impl Details {
             Details::Commit(offsets) => offsets.producer,
             Details::Transaction(steps) => steps.first()?.producer,
             _ => None,
-        }
-    }
-
-    /// Removes the lists of a truncated response that could be mistaken for complete ones.
-    pub(super) fn drop_truncated(&mut self) {
-        match self {
-            Details::Metadata(metadata) => {
-                let last = metadata.topics.pop();
-                if last.is_none() && metadata.cluster_id.is_none() {
-                    metadata.brokers.clear();
-                }
-            }
-            Details::Coordinators(all) => {
-                let cut = all.iter_mut().filter(|one| one.status == Status::Succeeded && one.node.port == 0);
-                cut.for_each(|one| one.status = Status::Unknown);
-            }
-            Details::Membership(membership) => {
-                (membership.member.assignment, membership.tasks) = (None, None)
-            }
-            _ => {}
         }
     }
 }

@@ -1,8 +1,8 @@
 //! The events, and what the exchanges of all APIs have in common.
 
-use super::{Details, Flow, MemberAction};
+use super::{Details, Flow, MemberAction, Node};
 use crate::analysis::Api;
-use crate::analysis::cluster::{ClientKey, Cluster, GroupKey, TopicKey, TransactionKey};
+use crate::analysis::keys::{ClientKey, ClusterKey, GroupKey, TopicKey, TransactionKey};
 use crate::capture::{ClosedConnection, ConnectFailure, ConnectionEnd, Endpoint, Latency, Side, Time};
 use crate::schema::{Direction, Meanings};
 
@@ -47,6 +47,7 @@ pub struct Stamp {
 pub struct Sent {
     pub connection: u64,
     pub client: ClientKey,
+    pub cluster: ClusterKey,
     /// The client and the broker.
     pub ends: [Endpoint; 2],
     pub api: Api,
@@ -71,6 +72,7 @@ pub struct Sent {
 pub struct Exchange {
     pub connection: u64,
     pub client: ClientKey,
+    pub cluster: ClusterKey,
     /// The endpoint of the client.
     pub from: Endpoint,
     pub broker: Endpoint,
@@ -87,6 +89,8 @@ pub struct Exchange {
     pub throttle_ms: i32,
     /// All error codes of the response.
     pub errors: Vec<Refusal>,
+    /// The addresses of new leaders in the response (KIP-951).
+    pub node_endpoints: Vec<Node>,
     /// The groups that the request names, or else those of the response.
     pub groups: Vec<GroupKey>,
     /// Whether the request names them.
@@ -181,7 +185,7 @@ impl Exchange {
     }
 
     /// Whether it is a request that brokers hold on purpose, and the capture ended before it was overdue.
-    pub fn is_waiting(&self, cluster: &Cluster) -> bool {
+    pub fn is_waiting(&self, capture: Option<[Time; 2]>) -> bool {
         /// The time for the response itself, and the default of `max.poll.interval.ms`.
         const GRACE_MS: i64 = 1000;
         const REBALANCE_TIMEOUT_MS: i32 = 300_000;
@@ -195,8 +199,7 @@ impl Exchange {
             }
             _ => return false,
         };
-        let waited =
-            cluster.times().zip(self.request.time).map(|([_, end], sent)| end.0.saturating_sub(sent.0));
+        let waited = capture.zip(self.request.time).map(|([_, end], sent)| end.0.saturating_sub(sent.0));
         self.outcome == Outcome::Pending && waited <= Some((i64::from(limit) + GRACE_MS) * 1_000_000)
     }
 
@@ -232,8 +235,9 @@ impl Closed<'_> {
         self.connection.ended_at()
     }
 
-    /// Why a connection to a broker failed before it could carry a request, in a few words.
-    pub fn failure(&self, cluster: &Cluster) -> Option<String> {
+    /// Why a connection to a broker failed before it could carry a request, in a few words. `is_broker` is
+    /// whether its destination is known to be one.
+    pub fn failure(&self, is_broker: bool) -> Option<String> {
         let connection = self.connection;
         if let Some(handshake) = connection.failed_handshake {
             let alert = handshake.alert.map_or("encrypted".to_owned(), |alert| alert.to_string());
@@ -241,7 +245,7 @@ impl Closed<'_> {
         }
         let is_dropped = !connection.has_data[1] && connection.end.is_some_and(|end| end.by == Side::Broker);
         let reason = match connection.failure {
-            _ if !connection.is_kafka_port && !cluster.is_broker(connection.broker) => return None,
+            _ if !connection.is_kafka_port && !is_broker => return None,
             Some(ConnectFailure::Refused) => "refused",
             Some(ConnectFailure::Unanswered) => "no answer",
             None if connection.proxy_refusal.is_some() => "tunnel refused by the proxy",

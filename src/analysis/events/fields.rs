@@ -8,11 +8,13 @@ use crate::schema::Role;
 
 /// The meaning of a field, whatever its name and place are in a version.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(super) enum Fact {
+pub(in crate::analysis) enum Fact {
     AbortedOffset,
     Acknowledgment,
     Acks,
     ApiKey,
+    AskedTopic,
+    AskedTopics,
     Assignment,
     AssignmentBytes,
     Assignor,
@@ -54,6 +56,7 @@ pub(super) enum Fact {
     ProducerId,
     ProtocolType,
     Reason,
+    RecordError,
     Records,
     Replica,
     SessionEpoch,
@@ -72,6 +75,7 @@ pub(super) enum Fact {
     TopicCode,
     TopicId,
     TopicName,
+    TotalMaxBytes,
     TransactionalId,
     VerifyOnly,
 }
@@ -96,6 +100,10 @@ static FIELDS: &[(&str, &[Use])] = &[
     ]),
     ("SaslHandshakeResponse", &[
         ("Mechanisms[]", "0+", Fact::Mechanism),
+    ]),
+    ("MetadataRequest", &[
+        ("Topics", "0+", Fact::AskedTopics),
+        ("Topics[]", "0+", Fact::AskedTopic),
     ]),
     ("MetadataResponse", &[
         ("Brokers.NodeId", "0+", Fact::NodeId),
@@ -150,12 +158,17 @@ static FIELDS: &[(&str, &[Use])] = &[
         ("Responses.PartitionResponses.Index", "0+", Fact::Partition),
         ("Responses.PartitionResponses.ErrorCode", "0+", Fact::Code),
         ("Responses.PartitionResponses.BaseOffset", "0+", Fact::Offset),
+        ("Responses.PartitionResponses.RecordErrors.BatchIndexErrorMessage", "8+", Fact::RecordError),
+        ("NodeEndpoints.NodeId", "10+", Fact::NodeId),
+        ("NodeEndpoints.Host", "10+", Fact::Host),
+        ("NodeEndpoints.Port", "10+", Fact::Port),
     ]),
     ("FetchRequest", &[
         ("ReplicaId", "0-14", Fact::Replica),
         ("ReplicaState.ReplicaId", "15+", Fact::Replica),
         ("MaxWaitMs", "0+", Fact::Timeout),
         ("MinBytes", "0+", Fact::MinBytes),
+        ("MaxBytes", "3+", Fact::TotalMaxBytes),
         ("IsolationLevel", "4+", Fact::Isolation),
         ("SessionEpoch", "7+", Fact::SessionEpoch),
         ("Topics.Topic", "0-12", Fact::TopicName),
@@ -178,6 +191,9 @@ static FIELDS: &[(&str, &[Use])] = &[
         ("Responses.Partitions.AbortedTransactions.ProducerId", "4+", Fact::ProducerId),
         ("Responses.Partitions.AbortedTransactions.FirstOffset", "4+", Fact::AbortedOffset),
         ("Responses.Partitions.Records", "0+", Fact::Records),
+        ("NodeEndpoints.NodeId", "16+", Fact::NodeId),
+        ("NodeEndpoints.Host", "16+", Fact::Host),
+        ("NodeEndpoints.Port", "16+", Fact::Port),
     ]),
     ("ShareFetchRequest", &[
         ("ShareSessionEpoch", "0+", Fact::SessionEpoch),
@@ -197,6 +213,9 @@ static FIELDS: &[(&str, &[Use])] = &[
         ("Responses.Partitions.AcquiredRecords.FirstOffset", "0+", Fact::FirstOffset),
         ("Responses.Partitions.AcquiredRecords.LastOffset", "0+", Fact::LastOffset),
         ("Responses.Partitions.AcquiredRecords.DeliveryCount", "0+", Fact::Deliveries),
+        ("NodeEndpoints.NodeId", "0+", Fact::NodeId),
+        ("NodeEndpoints.Host", "0+", Fact::Host),
+        ("NodeEndpoints.Port", "0+", Fact::Port),
     ]),
     ("ShareAcknowledgeRequest", &[
         ("Topics.TopicId", "0+", Fact::TopicId),
@@ -209,6 +228,9 @@ static FIELDS: &[(&str, &[Use])] = &[
         ("Responses.TopicId", "0+", Fact::TopicId),
         ("Responses.Partitions.PartitionIndex", "0+", Fact::Partition),
         ("Responses.Partitions.ErrorCode", "0+", Fact::Code),
+        ("NodeEndpoints.NodeId", "0+", Fact::NodeId),
+        ("NodeEndpoints.Host", "0+", Fact::Host),
+        ("NodeEndpoints.Port", "0+", Fact::Port),
     ]),
     ("ListOffsetsRequest", &[
         ("ReplicaId", "0+", Fact::Replica),

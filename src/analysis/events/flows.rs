@@ -108,7 +108,7 @@ impl HeapSize for EndpointPair {
 }
 
 /// The segments of all open connections.
-pub(super) struct Flows {
+pub(in crate::analysis) struct Flows {
     pairs: Table<EndpointPair, Pair>,
     rare: crate::budget::Account,
 }

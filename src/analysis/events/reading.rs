@@ -9,20 +9,33 @@ use super::fields::Fact;
 use super::scan::Value;
 use super::{
     Batches, Committed, Coordinator, Details, Exchange, Fetch, Fetched, Handshake, ListOffsets, Listed,
-    MemberAction, MemberFacts, Membership, Metadata, Node, Offsets, Produce, Produced, Producer, Replicas,
-    Status, TopicMetadata, TransactionAction, TransactionStep, Versions, batches,
+    MemberAction, MemberFacts, Membership, Metadata, Node, Offsets, Produce, Produced, Producer, Refusal,
+    Replicas, Status, TopicMetadata, TransactionAction, TransactionStep, Versions, batches,
 };
-use crate::analysis::cluster::{Cluster, GroupKey, PartitionKey, TopicKey};
+use crate::analysis::keys::{ClusterKey, GroupKey, PartitionKey, TopicKey, TransactionKey};
 use crate::analysis::{Protocol, api_keys as api};
 use crate::capture::TopicNames;
 
 /// The number of partitions up to which a search needs no index.
 const FEW: usize = 16;
 
+/// Gives names their keys.
+pub(in crate::analysis) trait Naming {
+    /// The cluster that a Metadata response describes, by its id and its brokers.
+    fn cluster_described(&mut self, exchange: &Exchange, metadata: &Metadata) -> ClusterKey;
+    fn topic_named(&mut self, cluster: ClusterKey, name: &str) -> TopicKey;
+    fn topic_with_id(&mut self, cluster: ClusterKey, id: [u8; 16], names: &TopicNames) -> TopicKey;
+    fn group_named(&mut self, cluster: ClusterKey, name: &str) -> GroupKey;
+    fn transaction_named(&mut self, cluster: ClusterKey, id: &str) -> TransactionKey;
+}
+
 /// The state of reading one message.
-pub(super) struct Reading<'r> {
-    pub cluster: &'r mut Cluster,
-    pub names: &'r TopicNames,
+pub(in crate::analysis) struct Reading<'r> {
+    naming: &'r mut dyn Naming,
+    cluster: ClusterKey,
+    /// Whether a Metadata response has stated the cluster.
+    is_located: bool,
+    names: &'r TopicNames,
     is_response: bool,
     /// The memory of what was read, and its limit, in bytes.
     pub memory: usize,
@@ -37,6 +50,8 @@ pub(super) struct Reading<'r> {
     offsets: Range<i64>,
     acknowledgment: Option<usize>,
     subtopology: String,
+    /// The number of errors up to the last one that got the reason of a record.
+    explained: usize,
     /// The place of the current partition, member or coordinator.
     row: Option<usize>,
     /// The places of the partitions of the request, if the response has another order.
@@ -45,14 +60,17 @@ pub(super) struct Reading<'r> {
 
 impl Details {
     /// The details of an API before anything is read.
-    pub(super) fn of(key: i16) -> Details {
+    pub(in crate::analysis) fn of(key: i16) -> Details {
         let member = |protocol, action| {
             Details::Membership(Box::new(Membership { protocol, action, ..Membership::default() }))
         };
         match key {
             api::API_VERSIONS => Details::Versions(Box::default()),
             api::SASL_HANDSHAKE => Details::Handshake(Box::default()),
-            api::METADATA | api::DESCRIBE_CLUSTER => Details::Metadata(Box::default()),
+            api::METADATA | api::DESCRIBE_CLUSTER => Details::Metadata(Box::new(Metadata {
+                is_for_all_topics: key == api::METADATA,
+                ..Metadata::default()
+            })),
             api::FIND_COORDINATOR => Details::Coordinators(Vec::new()),
             api::PRODUCE => Details::Produce(Box::default()),
             api::FETCH | api::SHARE_FETCH | api::SHARE_ACKNOWLEDGE => {
@@ -70,17 +88,6 @@ impl Details {
             api::STREAMS_GROUP_HEARTBEAT => member(Protocol::Streams, MemberAction::Heartbeat),
             _ if TransactionStep::of(key).is_some() => Details::Transaction(Vec::new()),
             _ => Details::Other(Vec::new()),
-        }
-    }
-
-    /// Updates the partitions of a request, whose topic ids can have got their names since.
-    pub(super) fn rename(&mut self, cluster: &Cluster) {
-        let rename = |partition: &mut PartitionKey| partition.topic = cluster.canonical(partition.topic);
-        match self {
-            Details::Produce(sent) => sent.partitions.iter_mut().for_each(|row| rename(&mut row.partition)),
-            Details::Fetch(sent) => sent.partitions.iter_mut().for_each(|row| rename(&mut row.partition)),
-            Details::Commit(sent) => sent.partitions.iter_mut().for_each(|row| rename(&mut row.partition)),
-            _ => {}
         }
     }
 }
@@ -101,11 +108,13 @@ impl TransactionStep {
 }
 
 impl<'r> Reading<'r> {
-    pub fn new(cluster: &'r mut Cluster, names: &'r TopicNames, is_response: bool, room: usize) -> Self {
+    pub fn new(naming: &'r mut dyn Naming, exchange: &Exchange, names: &'r TopicNames, room: usize) -> Self {
         Reading {
-            cluster,
+            naming,
+            cluster: exchange.cluster,
+            is_located: false,
             names,
-            is_response,
+            is_response: exchange.response.is_some(),
             memory: 0,
             room,
             topic: TopicKey::OTHERS,
@@ -117,8 +126,31 @@ impl<'r> Reading<'r> {
             offsets: 0..0,
             acknowledgment: None,
             subtopology: String::new(),
+            explained: 0,
             row: None,
             index: None,
+        }
+    }
+
+    pub fn topic_named(&mut self, name: &str) -> TopicKey {
+        self.naming.topic_named(self.cluster, name)
+    }
+
+    pub fn topic_with_id(&mut self, id: [u8; 16]) -> TopicKey {
+        self.naming.topic_with_id(self.cluster, id, self.names)
+    }
+
+    pub fn group_named(&mut self, name: &str) -> GroupKey {
+        self.naming.group_named(self.cluster, name)
+    }
+
+    /// Moves an exchange to the cluster that its Metadata response has described so far.
+    pub fn locate(&mut self, exchange: &mut Exchange) {
+        if let Details::Metadata(metadata) = &exchange.details
+            && !std::mem::replace(&mut self.is_located, true)
+        {
+            self.cluster = self.naming.cluster_described(exchange, metadata);
+            exchange.cluster = self.cluster;
         }
     }
 
@@ -150,22 +182,39 @@ impl<'r> Reading<'r> {
             _ if !self.has_room() => {}
             (Fact::Throttle, _) => exchange.throttle_ms = value.natural().unwrap_or(0),
             (_, Details::Other(_)) => {}
-            (Fact::TopicName, _) => self.topic = self.cluster.topic_named(&value.text()),
+            (Fact::TopicName, _) => self.topic = self.topic_named(&value.text()),
             (Fact::TopicId, _) => {
                 self.topic_id = value.uuid();
                 if let Some(id) = self.topic_id {
-                    self.topic = self.cluster.topic_with_id(id, self.names);
+                    self.topic = self.topic_with_id(id);
                 }
             }
             (Fact::TransactionalId, _) => {
                 let id = Some(value.text()).filter(|id| !id.is_empty());
-                exchange.transactional_id = id.map(|id| self.cluster.transaction_named(&id));
+                exchange.transactional_id = id.map(|id| self.naming.transaction_named(self.cluster, &id));
             }
             (Fact::ProducerId, _) => self.producer_id = value.int(),
             (_, Details::Versions(versions)) => self.versions(versions, fact, value),
             (_, Details::Handshake(handshake)) => self.handshake(handshake, value),
-            (_, Details::Metadata(metadata)) => self.metadata(metadata, fact, value),
+            // An empty list asks for all topics in version 0, and for none since.
+            (Fact::AskedTopics, Details::Metadata(metadata)) => {
+                metadata.is_for_all_topics = exchange.version == 0
+            }
+            (Fact::AskedTopic, Details::Metadata(metadata)) => metadata.is_for_all_topics = false,
+            (_, Details::Metadata(metadata)) => {
+                self.metadata(metadata, fact, value);
+                if fact == Fact::TopicCode || fact == Fact::ClusterId && exchange.api == api::METADATA {
+                    self.locate(exchange);
+                }
+            }
+            (Fact::NodeId | Fact::Host | Fact::Port, Details::Produce(_) | Details::Fetch(_)) => {
+                self.nodes(&mut exchange.node_endpoints, fact, value);
+            }
             (_, Details::Coordinators(coordinators)) => self.coordinators(coordinators, fact, value),
+            (Fact::RecordError, Details::Produce(produce)) => {
+                let partition = self.current(&mut produce.partitions).map(|row| row.partition);
+                self.record_error(&mut exchange.errors, partition.unwrap_or_default(), value);
+            }
             (_, Details::Produce(produce)) => self.produce(produce, fact, value),
             (_, Details::Fetch(fetch)) => self.fetch(fetch, fact, value),
             (_, Details::ListOffsets(list)) => self.list_offsets(list, fact, value),
@@ -246,13 +295,19 @@ impl<'r> Reading<'r> {
         }
     }
 
+    fn nodes(&mut self, nodes: &mut Vec<Node>, fact: Fact, value: Value<'_>) {
+        if fact == Fact::NodeId {
+            self.push(nodes, Node::default());
+        }
+        if let Some(node) = nodes.last_mut() {
+            self.node(node, fact, value);
+        }
+    }
+
     fn metadata(&mut self, metadata: &mut Metadata, fact: Fact, value: Value<'_>) {
-        match (fact, metadata.brokers.last_mut(), metadata.topics.last_mut()) {
+        match (fact, metadata.topics.last_mut()) {
             (Fact::ClusterId, ..) => metadata.cluster_id = Some(self.text(value)),
-            (Fact::NodeId, ..) => {
-                self.push(&mut metadata.brokers, Node { id: value.int() as i32, ..Node::default() });
-            }
-            (Fact::Host | Fact::Port, Some(node), _) => self.node(node, fact, value),
+            (Fact::NodeId | Fact::Host | Fact::Port, _) => self.nodes(&mut metadata.brokers, fact, value),
             (Fact::TopicCode, ..) => {
                 (self.topic_status, self.topic) = (Status::of(value.int()), TopicKey::OTHERS);
             }
@@ -260,10 +315,10 @@ impl<'r> Reading<'r> {
                 let (topic, id, status) = (self.topic, self.topic_id, self.topic_status);
                 self.push(&mut metadata.topics, TopicMetadata { topic, id, status, partitions: Vec::new() });
             }
-            (Fact::Partition, _, Some(topic)) => {
+            (Fact::Partition, Some(topic)) => {
                 self.push(&mut topic.partitions, (value.int() as i32, Replicas::default()));
             }
-            (_, _, Some(topic)) => {
+            (_, Some(topic)) => {
                 let Some((_, replicas)) = topic.partitions.last_mut() else { return };
                 match fact {
                     Fact::Leader => replicas.leader = value.natural(),
@@ -322,11 +377,33 @@ impl<'r> Reading<'r> {
         }
     }
 
+    /// Adds the reason for the first refused record of a partition to its error. Both come in the same order.
+    fn record_error(
+        &mut self,
+        errors: &mut [Refusal],
+        PartitionKey { topic, index }: PartitionKey,
+        reason: Value<'_>,
+    ) {
+        let mut next = errors.iter().skip(self.explained).take(FEW);
+        let Some(skipped) =
+            next.position(|error| (error.topic, error.partition) == (Some(topic), Some(index)))
+        else {
+            return;
+        };
+        self.explained += skipped + 1;
+        let (message, reason) = (&mut errors[self.explained - 1].message, self.text(reason));
+        // Kafka's general message lists the reasons after a long preamble.
+        if !reason.is_empty() {
+            *message = Some(reason.into());
+        }
+    }
+
     fn fetch(&mut self, fetch: &mut Fetch, fact: Fact, value: Value<'_>) {
         let rows = &mut fetch.partitions;
         match (fact, self.current(rows)) {
             (Fact::Replica, _) => fetch.replica = value.natural(),
             (Fact::Timeout, _) => fetch.max_wait_ms = value.int() as i32,
+            (Fact::TotalMaxBytes, _) => fetch.max_bytes = value.natural(),
             (Fact::MinBytes, _) => fetch.min_bytes = value.int() as i32,
             (Fact::Isolation, _) => fetch.is_read_committed = value.int() == 1,
             (Fact::SessionEpoch, _) => {
@@ -402,7 +479,7 @@ impl<'r> Reading<'r> {
     fn offsets(&mut self, offsets: &mut Offsets, fact: Fact, value: Value<'_>) {
         let rows = &mut offsets.partitions;
         match (fact, self.current(rows)) {
-            (Fact::Group, _) => self.group = Some(self.cluster.group_named(&value.text())),
+            (Fact::Group, _) => self.group = Some(self.group_named(&value.text())),
             (Fact::MemberId, _) => offsets.member_id = self.text(value),
             (Fact::ProducerEpoch, _) => offsets.producer = self.producer(value),
             (Fact::Partition, _) => {
@@ -463,7 +540,7 @@ impl<'r> Reading<'r> {
             Fact::Pattern => member.has_pattern = !value.text().is_empty(),
             Fact::Subscription => member.subscription = Some(Vec::new()),
             Fact::Subscribed => {
-                let topic = self.cluster.topic_named(&value.text());
+                let topic = self.topic_named(&value.text());
                 self.push(member.subscription.get_or_insert_default(), topic);
             }
             // Bytes of an unknown format say nothing, unless there are none.
@@ -478,7 +555,9 @@ impl<'r> Reading<'r> {
 
     fn transaction(&mut self, step: &mut TransactionStep, fact: Fact, value: Value<'_>) {
         match fact {
-            Fact::OnBehalfOf => step.on_behalf_of = Some(self.cluster.transaction_named(&value.text())),
+            Fact::OnBehalfOf => {
+                step.on_behalf_of = Some(self.naming.transaction_named(self.cluster, &value.text()))
+            }
             Fact::ProducerEpoch => step.producer = self.producer(value).or(step.producer),
             Fact::Timeout => step.timeout_ms = value.natural(),
             Fact::VerifyOnly if value.int() != 0 => step.action = TransactionAction::Verifies,

@@ -34,7 +34,7 @@ impl Scope {
 }
 
 #[cold]
-pub(super) fn refusals(
+pub(in crate::analysis) fn refusals(
     catalogue: &Catalogue,
     message: &Message<'_>,
     reading: &mut Reading<'_>,
@@ -70,13 +70,13 @@ pub(super) fn refusals(
             }
             (Kind::String, Some(Entity::Other(_)), _) if !topics.contains(&*value.text()) => {}
             (Kind::String, Some(Entity::Topic | Entity::Other(_)), _) => {
-                scope.names.topic = Some(reading.cluster.topic_named(&value.text()));
+                scope.names.topic = Some(reading.topic_named(&value.text()));
             }
             (Kind::Uuid, Some(Entity::TopicId), _) if scope.names.topic.is_none() => {
-                scope.names.topic = value.uuid().map(|id| reading.cluster.topic_with_id(id, reading.names));
+                scope.names.topic = value.uuid().map(|id| reading.topic_with_id(id));
             }
             (Kind::String, Some(Entity::Group), _) => {
-                scope.names.group = Some(reading.cluster.group_named(&value.text()));
+                scope.names.group = Some(reading.group_named(&value.text()));
             }
             _ => {}
         }

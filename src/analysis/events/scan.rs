@@ -15,7 +15,7 @@ use crate::tree::{Data, Severity, Tree};
 /// A field or an element that is not null. A user's definitions can give it any type, so reading it as
 /// another one returns nothing.
 #[derive(Clone, Copy)]
-pub(super) struct Value<'m> {
+pub(in crate::analysis) struct Value<'m> {
     pub tree: &'m Tree,
     pub node: &'m Node,
     frame: &'m [u8],
@@ -77,7 +77,7 @@ impl<'m> Value<'m> {
 type Resolved = (Arc<Layout>, Box<[Option<Fact>]>);
 
 /// Finds the facts in messages.
-pub(super) struct Scanner<'c> {
+pub(in crate::analysis) struct Scanner<'c> {
     pub catalogue: &'c Catalogue,
     resolved: Vec<Resolved>,
     /// The place in `resolved` by the address of the layout.
@@ -111,7 +111,11 @@ impl<'c> Scanner<'c> {
 }
 
 /// Passes on all values of a message that are neither secret nor in its header or its records.
-pub(super) fn values(catalogue: &Catalogue, message: &Message<'_>, mut receive: impl FnMut(Value<'_>)) {
+pub(in crate::analysis) fn values(
+    catalogue: &Catalogue,
+    message: &Message<'_>,
+    mut receive: impl FnMut(Value<'_>),
+) {
     let frame = message.frame;
     if message.tree.section() == (0..message.tree.nodes.len()) {
         return section(message.tree, frame.bytes, &mut receive);
@@ -150,7 +154,7 @@ fn section(tree: &Tree, frame: &[u8], receive: &mut impl FnMut(Value<'_>)) {
 
 /// Whether the values of a message are those that its sender meant. After a wrong length or header they are
 /// arbitrary bytes. Those before a gap are right, and so are those around malformed records or payloads.
-pub(super) fn is_reliable(message: &Message<'_>) -> bool {
+pub(in crate::analysis) fn is_reliable(message: &Message<'_>) -> bool {
     if message.missing > 0 || !message.is_malformed() {
         return true;
     }
@@ -170,7 +174,7 @@ pub(super) fn is_reliable(message: &Message<'_>) -> bool {
 }
 
 /// The user name in a SASL message of a client. Passwords and tokens are secrets, and are not read.
-pub(super) fn user_name(message: &Message<'_>) -> Option<String> {
+pub(in crate::analysis) fn user_name(message: &Message<'_>) -> Option<String> {
     let tree = &*message.tree;
     let node = tree.nodes.iter().find(|node| fields::USER_NAMES.contains(&&*tree.field_of(node).name))?;
     if node.kind() != Kind::Text || node.is_secret() {

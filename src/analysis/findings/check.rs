@@ -2,7 +2,6 @@
 
 use std::io;
 
-use super::aliases::Aliases;
 use super::brokers::Brokers;
 use super::diagnosis::diagnose;
 use super::failures::Failures;
@@ -11,7 +10,8 @@ use super::report::Report;
 use super::rules::{Observer, Rules};
 use super::{Conformance, Findings, Wording, rows};
 use crate::analysis::cluster::{ClientKey, Cluster};
-use crate::analysis::events::{Details, Event, Events, Exchange, Outcome};
+use crate::analysis::events::{Details, Event, Exchange, Outcome};
+use crate::analysis::pipeline::Events;
 use crate::budget::Budget;
 use crate::capture::{CaptureNote, ClosedConnection, Filter, Gap, Message, Segment, TopicNames};
 use crate::layout::Catalogue;
@@ -22,7 +22,10 @@ pub struct Check<'c, L = ()> {
     catalogue: &'c Catalogue,
     budget: Budget,
     events: Events<'c>,
-    judge: Box<Judge<L>>,
+    judge: Box<Judge>,
+    listener: L,
+    /// Whether the captures are being read for the second time. Their bytes have been judged by then.
+    is_repeating: bool,
     /// Receives the inputs that are not captures.
     pub conformance: Conformance<'c>,
     /// The ids of the findings and message rules to leave out.
@@ -34,6 +37,9 @@ pub trait Listener {
     /// Receives each event.
     fn event(&mut self, _event: &Event<'_>, _cluster: &Cluster) {}
 
+    /// Forgets all events, since they will come again.
+    fn restart(&mut self) {}
+
     /// Receives the notes that are not findings.
     fn note(&mut self, _note: &Note) -> io::Result<()> {
         Ok(())
@@ -43,18 +49,16 @@ pub trait Listener {
 impl Listener for () {}
 
 /// The receivers of events.
-struct Judge<L> {
+struct Judge {
     /// Whether connections without a selected message are left out.
     is_filtered: bool,
     messages: u64,
     /// The client of the last message.
     client: ClientKey,
-    aliases: Aliases,
     brokers: Brokers,
     failures: Failures,
     not_judged: NotJudged,
     rules: Rules,
-    listener: L,
 }
 
 impl<'c, L: Listener> Check<'c, L> {
@@ -67,20 +71,19 @@ impl<'c, L: Listener> Check<'c, L> {
         wording: Wording,
         listener: L,
     ) -> Self {
-        let judge = Box::new(Judge {
-            is_filtered: filter.selects_messages(),
-            messages: 0,
-            client: ClientKey::OTHERS,
-            aliases: Aliases::new(budget),
-            brokers: Brokers::new(budget),
-            failures: Failures::new(budget),
-            not_judged: NotJudged::default(),
-            rules: Rules::new(budget),
-            listener,
-        });
+        let judge = Box::new(Judge::new(filter.selects_messages(), budget));
         let (events, conformance) =
             (Events::new(catalogue, budget), Conformance::new(catalogue, budget, wording));
-        Check { catalogue, budget: budget.clone(), events, judge, conformance, ignored: Vec::new() }
+        Check {
+            catalogue,
+            budget: budget.clone(),
+            events,
+            judge,
+            listener,
+            is_repeating: false,
+            conformance,
+            ignored: Vec::new(),
+        }
     }
 
     /// Returns the findings.
@@ -90,14 +93,15 @@ impl<'c, L: Listener> Check<'c, L> {
 
     /// Returns the findings, and what `finish` makes of the listener.
     pub fn finish<T>(mut self, finish: impl FnOnce(L, &Cluster) -> T) -> (Findings, T) {
-        self.events.finish(&mut |event, cluster| self.judge.event(event, cluster));
-        let Judge { messages, aliases, brokers, failures, not_judged, rules, listener, .. } = *self.judge;
+        self.events.finish(&mut self.judge.with(&mut self.listener));
+        let Judge { messages, brokers, failures, not_judged, rules, .. } = *self.judge;
         let cluster = self.events.cluster();
-        let result = finish(listener, cluster);
+        // A listener that cannot take notes any more still gets its result.
+        _ = cluster.doubts().iter().try_for_each(|note| self.listener.note(note));
+        let result = finish(self.listener, cluster);
         let mut report = Report {
             catalogue: self.catalogue,
             cluster,
-            aliases: &aliases.finish(cluster),
             brokers: &brokers,
             failures: failures.finish(cluster),
             findings: Vec::new(),
@@ -121,26 +125,39 @@ impl<'c, L: Listener> Check<'c, L> {
 
 impl<L: Listener> Sink for Check<'_, L> {
     fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
-        self.events.message(message, names, true, &mut |event, cluster| self.judge.event(event, cluster));
-        self.conformance.message(message, self.judge.client);
+        self.events.message(message, names, true, &mut self.judge.with(&mut self.listener));
+        if !self.is_repeating {
+            self.conformance.message(message, self.judge.client);
+        }
         Ok(())
     }
 
     fn skip(&mut self, message: &Message<'_>, names: &TopicNames) {
-        self.events.message(message, names, false, &mut |event, cluster| self.judge.event(event, cluster));
+        self.events.message(message, names, false, &mut self.judge.with(&mut self.listener));
     }
 
     fn note(&mut self, note: &Note) -> io::Result<()> {
-        self.judge.listener.note(note)
+        if self.is_repeating { Ok(()) } else { self.listener.note(note) }
+    }
+
+    fn restart(&mut self, _: u64) -> bool {
+        self.is_repeating = self.events.restart();
+        if self.is_repeating {
+            *self.judge = Judge::new(self.judge.is_filtered, &self.budget);
+            self.listener.restart();
+        }
+        self.is_repeating
     }
 
     fn see_note(&mut self, note: &CaptureNote) -> bool {
-        self.events.note(note, &mut |event, cluster| self.judge.event(event, cluster));
+        self.events.note(note, &mut self.judge.with(&mut self.listener));
         // Notes have no client id or other properties to filter by.
         if !self.judge.is_filtered {
             self.judge.rules.note(note);
         }
-        self.conformance.note(note, self.judge.is_filtered);
+        if !self.is_repeating {
+            self.conformance.note(note, self.judge.is_filtered);
+        }
         // These are findings, or normal at the end of a connection.
         let is_judged = matches!(
             note,
@@ -158,7 +175,7 @@ impl<L: Listener> Sink for Check<'_, L> {
     }
 
     fn see_closed(&mut self, connection: &ClosedConnection) {
-        self.events.closed(connection, &mut |event, cluster| self.judge.event(event, cluster));
+        self.events.closed(connection, &mut self.judge.with(&mut self.listener));
     }
 
     fn skip_closed(&mut self, connection: &ClosedConnection) {
@@ -174,9 +191,28 @@ impl<L: Listener> Sink for Check<'_, L> {
     }
 }
 
-impl<L: Listener> Judge<L> {
+impl Judge {
+    fn new(is_filtered: bool, budget: &Budget) -> Judge {
+        Judge {
+            is_filtered,
+            messages: 0,
+            client: ClientKey::OTHERS,
+            brokers: Brokers::new(budget),
+            failures: Failures::new(budget),
+            not_judged: NotJudged::default(),
+            rules: Rules::new(budget),
+        }
+    }
+
+    /// Passes events to a listener, and judges them.
+    fn with(&mut self, listener: &mut impl Listener) -> impl FnMut(&Event<'_>, &Cluster) {
+        |event, cluster| {
+            listener.event(event, cluster);
+            self.event(event, cluster);
+        }
+    }
+
     fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
-        self.listener.event(event, cluster);
         // Clients that the budget has no room for would look like one, which does strange things.
         let is_judged = |exchange: &Exchange| exchange.is_selected() && exchange.client != ClientKey::OTHERS;
         match *event {
@@ -194,7 +230,6 @@ impl<L: Listener> Judge<L> {
             Event::Completed(exchange, _) => {
                 let turn = self.brokers.completed(exchange, cluster);
                 self.failures.completed(exchange);
-                self.aliases.completed(exchange);
                 if let Details::Metadata(metadata) = &exchange.details
                     && is_whole(exchange)
                 {

@@ -4,7 +4,6 @@
 //! consequences under their causes. Malformed and invalid bytes are findings too; see `conformance`.
 
 mod advice;
-mod aliases;
 mod brokers;
 mod check;
 mod conformance;

@@ -24,7 +24,6 @@ const LISTED: usize = 6;
 pub(super) struct Report<'r> {
     pub catalogue: &'r Catalogue,
     pub cluster: &'r Cluster,
-    pub aliases: &'r foldhash::HashMap<TopicKey, TopicKey>,
     pub brokers: &'r Brokers,
     /// The failures that no rule has reported yet.
     pub failures: Vec<Failure>,
@@ -101,12 +100,9 @@ impl Report<'_> {
             .known("errorMessage", failure.message.clone())
     }
 
-    /// A partition by the name of its topic, if that is known or follows from commits.
+    /// The one key of a partition; see [`Cluster::canonical`].
     pub fn named(&self, key: PartitionKey) -> PartitionKey {
-        PartitionKey {
-            topic: self.aliases.get(&key.topic).copied().unwrap_or(self.cluster.canonical(key.topic)),
-            ..key
-        }
+        self.cluster.canonical_partition(key)
     }
 
     /// The time of the last packet.

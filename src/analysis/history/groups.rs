@@ -210,7 +210,8 @@ impl Group {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::analysis::events::{Event, Events};
+    use crate::analysis::events::Event;
+    use crate::analysis::pipeline::Events;
     use crate::analysis::testing::{CATALOGUE, Conversation};
     use crate::capture::{ClosedConnection, Message, Sink, TopicNames};
     use crate::layout::value::Value;

@@ -25,6 +25,7 @@ const MAX_SERIES: usize = 8 << 20;
 
 /// Collects what the charts of a report show, in bounded memory.
 pub struct Charts {
+    interval: i64,
     timeline: Timeline,
     topics: Topics,
     groups: Groups,
@@ -51,12 +52,18 @@ impl Charts {
     pub fn new(interval: i64, budget: &Budget) -> Charts {
         let memory = MAX_SERIES.min(budget.limit(Share::Tables) / 8);
         Charts {
+            interval,
             timeline: Timeline::new(interval, memory),
             topics: Topics::new(interval, memory, budget),
             groups: Groups::new(budget),
             connections: Connections::new(budget),
             times: None,
         }
+    }
+
+    /// Forgets all events.
+    pub fn restart(&mut self, budget: &Budget) {
+        *self = Charts::new(self.interval, budget);
     }
 
     /// Adds an event.
@@ -81,7 +88,7 @@ impl Charts {
 
     /// Returns at most `top` APIs, topics, groups and clients.
     pub fn finish(self, top: usize, cluster: &Cluster) -> History {
-        let Charts { timeline, topics, groups, connections, times } = self;
+        let Charts { timeline, topics, groups, connections, times, .. } = self;
         History {
             times,
             over_time: timeline.finish(top),

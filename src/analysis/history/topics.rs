@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 
 use crate::analysis::cluster::{Cluster, TopicKey};
 use crate::analysis::events::{Details, Exchange, Stamp};
-use crate::analysis::names::short;
 use crate::analysis::timeline::{Interval, Series, Track};
 use crate::budget::{Budget, Table};
 
@@ -70,13 +69,19 @@ impl Topics {
     }
 
     pub fn finish(mut self, top: usize, cluster: &Cluster) -> Vec<(String, Track<Throughput>)> {
-        let mut named: BTreeMap<&str, Vec<_>> = BTreeMap::new();
+        let mut named: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for (key, track) in self.series.take() {
-            named.entry(cluster.topic_name(*self.keys.at(key as usize).0)).or_default().push(track);
+            let topic = *self.keys.at(key as usize).0;
+            named
+                .entry((cluster.topic_name(topic), cluster.cluster_of_topic(topic)))
+                .or_default()
+                .push(track);
         }
         let mut topics: Vec<_> = named
             .into_iter()
-            .map(|(name, tracks)| (short(name), Track::sum(self.series.interval, tracks.iter())))
+            .map(|((name, scope), tracks)| {
+                (cluster.qualified(name, scope), Track::sum(self.series.interval, tracks.iter()))
+            })
             .collect();
         topics.sort_by_cached_key(|(_, track)| {
             let all = track.all();

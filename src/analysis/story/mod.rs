@@ -18,9 +18,10 @@ use std::net::IpAddr;
 use super::Api;
 use super::api_keys::{JOIN_GROUP, SASL_AUTHENTICATE};
 use super::cluster::{ClientKey, Cluster, GroupKey};
-use super::events::{self, Closed, Details, Events, Exchange, Outcome, Stamp};
+use super::events::{self, Closed, Details, Exchange, Outcome, Stamp};
 use super::names::short;
 use super::omissions::Omissions;
+use super::pipeline::Events;
 use crate::budget::{Budget, HeapSize, Share, Table};
 use crate::capture::tcp::Opening;
 use crate::capture::{CaptureNote, ClosedConnection, Endpoint, Gap, Message, Side, Time, TopicNames};
@@ -224,7 +225,7 @@ impl Teller<'_> {
                 return;
             }
             Outcome::Pending
-                if matches!(exchange.details, Details::Fetch(_)) && exchange.is_waiting(cluster) =>
+                if matches!(exchange.details, Details::Fetch(_)) && exchange.is_waiting(cluster.times()) =>
             {
                 return;
             }
@@ -282,7 +283,7 @@ impl Teller<'_> {
         self.authentications.remove(&number);
         // Without a request there is no client id, so it can be any client on the host.
         if (self.selection.all_failures || self.hosts.get(&from.address).is_some())
-            && let Some(reason) = closed.failure(cluster)
+            && let Some(reason) = closed.failure(cluster.is_broker(broker))
         {
             let node = cluster.node_at(broker).map(|id| format!("broker {id} at ")).unwrap_or_default();
             let text = format!("could not connect to {node}{broker}: {reason}");

@@ -27,9 +27,10 @@ impl Selection {
     }
 
     pub(super) fn wants(&self, exchange: &Exchange, cluster: &Cluster) -> bool {
-        let is_own = self.wants_producer(exchange.transactional_id, exchange.details.producer(), cluster);
+        let is_own =
+            self.wants_producer(exchange, exchange.transactional_id, exchange.details.producer(), cluster);
         let is_named = match &exchange.details {
-            Details::Transaction(steps) => steps.iter().any(|step| self.wants_step(step, cluster)),
+            Details::Transaction(steps) => steps.iter().any(|step| self.wants_step(exchange, step, cluster)),
             Details::Coordinators(all) => {
                 all.iter().any(|one| one.key_type == 1 && self.transactional_ids.contains(&one.key))
             }
@@ -38,17 +39,18 @@ impl Selection {
         exchange.is_selected() && (is_own || is_named)
     }
 
-    pub(super) fn wants_step(&self, step: &TransactionStep, cluster: &Cluster) -> bool {
-        self.wants_producer(step.on_behalf_of, step.producer, cluster)
+    pub(super) fn wants_step(&self, exchange: &Exchange, step: &TransactionStep, cluster: &Cluster) -> bool {
+        self.wants_producer(exchange, step.on_behalf_of, step.producer, cluster)
     }
 
     fn wants_producer(
         &self,
+        exchange: &Exchange,
         id: Option<TransactionKey>,
         producer: Option<Producer>,
         cluster: &Cluster,
     ) -> bool {
-        let ids = [id, producer.and_then(|producer| cluster.transaction_of(producer.id))];
+        let ids = [id, producer.and_then(|producer| cluster.transaction_of(exchange.cluster, producer.id))];
         let is_wanted = |key| self.transactional_ids.iter().any(|id| id == cluster.transactional_id(key));
         !self.is_by_producer()
             || producer.is_some_and(|producer| self.producer_ids.contains(&producer.id))

@@ -72,8 +72,9 @@ impl Sentences<'_> {
             Details::Coordinators(all) => all.first().map(|found| self.coordinator(found)),
             Details::Membership(member) => Some(self.membership(member)),
             Details::Transaction(all) => {
-                let wanted =
-                    all.iter().filter(|step| all.len() == 1 || self.selection.wants_step(step, self.cluster));
+                let wanted = all
+                    .iter()
+                    .filter(|step| all.len() == 1 || self.selection.wants_step(exchange, step, self.cluster));
                 steps.extend(wanted.map(|step| plain(self.transaction(step))));
                 None
             }
@@ -142,7 +143,11 @@ impl Sentences<'_> {
         let has_errors = !self.exchange.errors.is_empty();
         let rows = all.partitions.iter().filter(|row| !has_errors || row.status == Status::Succeeded);
         let rows: Vec<_> = rows.filter(|row| self.wants(row.partition.topic)).collect();
-        let text = offsets(&rows, self.cluster);
+        let text = match (self.exchange.request.is_whole, &rows[..]) {
+            (true, _) => offsets(&rows, self.cluster),
+            (false, []) => "not captured".to_owned(),
+            (false, _) => format!("{} (the rest was not captured)", offsets(&rows, self.cluster)),
+        };
         match self.exchange.transactional_id {
             _ if has_errors && rows.is_empty() => None,
             Some(_) => {

@@ -11,7 +11,7 @@ pub(crate) use series::Interval;
 pub(super) use series::Series;
 
 use super::events::Event;
-use super::table::Api;
+use super::terms::Api;
 use crate::capture::Time;
 
 /// The key of messages without a known API.

@@ -40,6 +40,11 @@ impl Session<'_> {
         self.messages.report_key_log(output);
     }
 
+    /// Takes the secrets at the end of a capture, as if no connection had used them.
+    pub(crate) fn take_key_log(&mut self) -> Option<KeyLog> {
+        self.messages.tls.take().map(|tls| tls.log.rewound())
+    }
+
     /// Adds secrets in the format of key logs, such as those in pcapng files. `name` is the name for notes.
     pub fn add_secrets(&mut self, name: &str, text: &[u8], output: &mut dyn Sink) {
         if self.messages.tls.is_none() {

@@ -207,6 +207,12 @@ impl KeyLog {
         self.sessions.get(random, kind)
     }
 
+    /// The same secrets, as if no connection had used them.
+    pub(crate) fn rewound(mut self) -> KeyLog {
+        self.sessions.set_unused();
+        KeyLog { sources: self.sources, sessions: self.sessions, ..KeyLog::new(&self.budget) }
+    }
+
     /// Records that a connection has the secrets of a session.
     pub(super) fn set_used(&mut self, random: &Random) {
         self.sessions.set_used(random);

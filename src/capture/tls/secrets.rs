@@ -87,6 +87,11 @@ impl Secrets {
         }
     }
 
+    pub fn set_unused(&mut self) {
+        self.sessions.iter_mut().for_each(|(_, session)| session.is_used = false);
+        self.recent = None;
+    }
+
     /// The unused sessions by their distance from the one that was used last, or else from an end of the log.
     pub fn unused(&self, from_end: bool) -> impl Iterator<Item = Random> {
         let near = self.recent.unwrap_or(if from_end { self.len() } else { 0 });

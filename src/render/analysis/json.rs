@@ -90,10 +90,7 @@ impl Json<'_> {
         self.0.open(b'[')?;
         for Row { key, counts } in rows {
             self.0.open(b'{')?;
-            if key.is_none() {
-                self.0.key("others")?;
-                self.0.bool(true)?;
-            }
+            self.mark("others", key.is_none())?;
             write(self, key.as_ref(), counts)?;
             self.0.close(b'}')?;
         }
@@ -115,6 +112,15 @@ impl Json<'_> {
         }
     }
 
+    /// Writes a member only if it is true.
+    fn mark(&mut self, name: &str, is_set: bool) -> io::Result<()> {
+        if is_set { self.0.key(name).and_then(|()| self.0.bool(true)) } else { Ok(()) }
+    }
+
+    fn cluster(&mut self, label: &Option<String>) -> io::Result<()> {
+        if label.is_some() { self.text("cluster", label.as_deref()) } else { Ok(()) }
+    }
+
     fn int(&mut self, name: &str, number: Option<i64>) -> io::Result<()> {
         self.0.key(name)?;
         self.0.optional_int(number)
@@ -129,15 +135,8 @@ impl Json<'_> {
             self.int("apiKey", known.map(|(key, _)| key.into()))?;
             self.text("apiName", known.map(|(key, _)| catalogue.api_name(key)).as_deref())?;
             self.int("apiVersion", known.map(|(_, version)| version.into()))?;
-            let mark = match api {
-                Api::Identified { .. } => Some("identifiedByContent"),
-                Api::Token => Some("saslToken"),
-                Api::Known { .. } | Api::Unidentified => None,
-            };
-            if let Some(mark) = mark {
-                self.0.key(mark)?;
-                self.0.bool(true)?;
-            }
+            self.mark("identifiedByContent", matches!(api, Api::Identified { .. }))?;
+            self.mark("saslToken", *api == Api::Token)?;
         }
         self.numbers([
             ("requests", counts.requests),
@@ -227,6 +226,7 @@ impl Json<'_> {
         if let Some(broker) = broker {
             self.text("broker", Some(&broker.to_string()))?;
             self.int("nodeId", counts.node_id)?;
+            self.cluster(&counts.cluster)?;
         }
         self.numbers([
             ("connections", counts.connections),
@@ -261,6 +261,8 @@ impl Json<'_> {
         if let Some(Partition { topic, index }) = partition {
             self.text("topic", Some(topic))?;
             self.int("partition", Some(*index))?;
+            self.cluster(&counts.cluster)?;
+            self.mark("nameIsInferred", counts.is_name_inferred)?;
         }
         for (name, side) in [("produced", &counts.produced), ("fetched", &counts.fetched)] {
             self.0.key(name)?;
@@ -330,6 +332,8 @@ impl Json<'_> {
             self.text("topic", Some(topic))?;
             self.users(["producers", "firstProducer"], &counts.produced.clients)?;
             self.users(["consumers", "firstConsumer"], &counts.fetched.clients)?;
+            self.cluster(&counts.cluster)?;
+            self.mark("nameIsInferred", counts.is_name_inferred)?;
         }
         self.codecs("producedCompression", counts.produced.codecs)?;
         self.codecs("fetchedCompression", counts.fetched.codecs)?;
@@ -349,6 +353,7 @@ impl Json<'_> {
     fn group(&mut self, group: Option<&String>, counts: &GroupCounts) -> io::Result<()> {
         if let Some(group) = group {
             self.text("group", Some(group))?;
+            self.cluster(&counts.cluster)?;
         }
         self.numbers([("messages", counts.messages), ("errors", counts.errors)])?;
         if group.is_some() {
@@ -383,6 +388,7 @@ impl Json<'_> {
     fn transactional_id(&mut self, id: Option<&String>, counts: &TransactionCounts) -> io::Result<()> {
         if let Some(id) = id {
             self.text("transactionalId", Some(id))?;
+            self.cluster(&counts.cluster)?;
             self.int("producerId", counts.producer.map(|[id, _]| id))?;
             self.int("producerEpoch", counts.producer.map(|[_, epoch]| epoch))?;
         }
@@ -402,6 +408,7 @@ impl Json<'_> {
     fn producer_id(&mut self, id: Option<&i64>, counts: &ProducerCounts) -> io::Result<()> {
         if let Some(id) = id {
             self.int("producerId", Some(*id))?;
+            self.cluster(&counts.cluster)?;
             self.int("producerEpoch", Some(counts.epoch))?;
             self.text("transactionalId", counts.transactional_id.as_deref())?;
             self.users(["clients", "firstClient"], &counts.clients)?;

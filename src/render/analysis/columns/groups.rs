@@ -1,10 +1,10 @@
 //! Groups: members, rebalances and commits.
 
-use super::{key, lag, number, short, some, time};
+use super::{cluster, key, lag, number, short, some, time};
 use crate::analysis::{GroupCounts, Row};
 use crate::render::table::Table;
 
-pub(super) fn groups(rows: &[Row<String, GroupCounts>]) -> Table<10> {
+pub(super) fn groups(rows: &[Row<String, GroupCounts>]) -> Table<11> {
     let mut table = Table::new([
         "group",
         "members",
@@ -16,6 +16,7 @@ pub(super) fn groups(rows: &[Row<String, GroupCounts>]) -> Table<10> {
         "lag",
         "messages",
         "errors",
+        "cluster",
     ]);
     table.rows.extend(rows.iter().map(|Row { key: group, counts }| {
         let rebalances = &counts.rebalances;
@@ -31,6 +32,7 @@ pub(super) fn groups(rows: &[Row<String, GroupCounts>]) -> Table<10> {
             lag(counts.lag),
             number(counts.messages),
             some(counts.errors),
+            cluster(&counts.cluster),
         ]
     }));
     table

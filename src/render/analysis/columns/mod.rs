@@ -49,6 +49,10 @@ pub(super) fn short(name: &str) -> String {
     String::from_utf8_lossy(&text).into_owned()
 }
 
+pub(super) fn cluster(label: &Option<String>) -> Cell {
+    Cell::plain(label.as_deref().map(short).unwrap_or_default())
+}
+
 pub(super) fn number(number: u64) -> Cell {
     Cell::right(number.to_string())
 }

@@ -1,12 +1,12 @@
 //! Who writes and reads records: topics, partitions, and producers.
 
-use super::{key, lag, number, short, some, time};
+use super::{cluster, key, lag, number, short, some, time};
 use crate::analysis::{
     Codecs, Partition, PartitionCounts, ProducerCounts, Row, TopicCounts, TransactionCounts, Users,
 };
 use crate::render::table::{Cell, Table};
 
-pub(super) fn topics(rows: &[Row<String, TopicCounts>]) -> Table<13> {
+pub(super) fn topics(rows: &[Row<String, TopicCounts>]) -> Table<14> {
     let mut table = Table::new([
         "topic",
         "produced by",
@@ -21,6 +21,7 @@ pub(super) fn topics(rows: &[Row<String, TopicCounts>]) -> Table<13> {
         "replicated",
         "bytes",
         "errors",
+        "cluster",
     ]);
     table.rows.extend(rows.iter().map(|Row { key: topic, counts }| {
         let is_one = topic.is_some();
@@ -41,12 +42,13 @@ pub(super) fn topics(rows: &[Row<String, TopicCounts>]) -> Table<13> {
             some(counts.fetched.replicated),
             some(counts.fetched.bytes),
             some(counts.errors),
+            cluster(&counts.cluster),
         ]
     }));
     table
 }
 
-pub(super) fn partitions(rows: &[Row<Partition, PartitionCounts>]) -> Table<14> {
+pub(super) fn partitions(rows: &[Row<Partition, PartitionCounts>]) -> Table<15> {
     let mut table = Table::new([
         "partition",
         "produced by",
@@ -62,6 +64,7 @@ pub(super) fn partitions(rows: &[Row<Partition, PartitionCounts>]) -> Table<14> 
         "replicated",
         "lag",
         "errors",
+        "cluster",
     ]);
     table.rows.extend(rows.iter().map(|Row { key: partition, counts }| {
         let PartitionCounts { produced, fetched, .. } = counts;
@@ -86,12 +89,13 @@ pub(super) fn partitions(rows: &[Row<Partition, PartitionCounts>]) -> Table<14> 
             some(fetched.replicated),
             lag(counts.lag),
             some(counts.errors),
+            cluster(&counts.cluster),
         ]
     }));
     table
 }
 
-pub(super) fn transactional_ids(rows: &[Row<String, TransactionCounts>]) -> Table<11> {
+pub(super) fn transactional_ids(rows: &[Row<String, TransactionCounts>]) -> Table<12> {
     let mut table = Table::new([
         "transactional id",
         "producer id",
@@ -104,6 +108,7 @@ pub(super) fn transactional_ids(rows: &[Row<String, TransactionCounts>]) -> Tabl
         "records",
         "bytes",
         "errors",
+        "cluster",
     ]);
     table.rows.extend(rows.iter().map(|Row { key: id, counts }| {
         let producer = |part: usize| {
@@ -122,12 +127,13 @@ pub(super) fn transactional_ids(rows: &[Row<String, TransactionCounts>]) -> Tabl
             number(counts.records),
             number(counts.bytes),
             some(counts.errors),
+            cluster(&counts.cluster),
         ]
     }));
     table
 }
 
-pub(super) fn producer_ids(rows: &[Row<i64, ProducerCounts>]) -> Table<9> {
+pub(super) fn producer_ids(rows: &[Row<i64, ProducerCounts>]) -> Table<10> {
     let mut table = Table::new([
         "producer id",
         "epoch",
@@ -138,6 +144,7 @@ pub(super) fn producer_ids(rows: &[Row<i64, ProducerCounts>]) -> Table<9> {
         "per batch",
         "bytes",
         "errors",
+        "cluster",
     ]);
     table.rows.extend(rows.iter().map(|Row { key: id, counts }| {
         let is_one = id.is_some();
@@ -151,6 +158,7 @@ pub(super) fn producer_ids(rows: &[Row<i64, ProducerCounts>]) -> Table<9> {
             average(counts.records, counts.batches),
             number(counts.bytes),
             some(counts.errors),
+            cluster(&counts.cluster),
         ]
     }));
     table

@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use super::{key, number, short, some, time};
+use super::{cluster, key, number, short, some, time};
 use crate::analysis::{
     Api, ApiCounts, BrokerCounts, Client, ClientCounts, ConnectionCounts, FailedConnection, Row,
 };
@@ -107,7 +107,7 @@ fn removed(counts: &ClientCounts, catalogue: &Catalogue) -> String {
     }
 }
 
-pub(super) fn brokers(rows: &[Row<SocketAddr, BrokerCounts>]) -> Table<10> {
+pub(super) fn brokers(rows: &[Row<SocketAddr, BrokerCounts>]) -> Table<11> {
     let mut table = Table::new([
         "broker",
         "node id",
@@ -119,6 +119,7 @@ pub(super) fn brokers(rows: &[Row<SocketAddr, BrokerCounts>]) -> Table<10> {
         "p99",
         "max",
         "errors",
+        "cluster",
     ]);
     table.rows.extend(rows.iter().map(|Row { key: broker, counts }| {
         let percentile = |percentage| time(counts.latencies.percentile(percentage));
@@ -133,6 +134,7 @@ pub(super) fn brokers(rows: &[Row<SocketAddr, BrokerCounts>]) -> Table<10> {
             percentile(99.0),
             time(counts.latencies.max()),
             some(counts.errors),
+            cluster(&counts.cluster),
         ]
     }));
     table

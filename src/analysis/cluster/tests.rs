@@ -1,0 +1,122 @@
+//! Identities do not depend on the order in which a capture reveals them.
+
+use crate::analysis::testing::{Conversation, counted, records};
+use crate::analysis::{Statistics, Table, TableKind};
+use crate::layout::value::Value;
+
+/// An exchange with the broker at a host. Each cluster has ten hosts and a client of its own.
+#[derive(Clone, Copy, Debug)]
+enum Step {
+    Metadata { host: u8 },
+    ProduceByName { host: u8, topic: &'static str, count: usize },
+    FetchById { host: u8, count: usize },
+    Commit { host: u8, offset: i64 },
+}
+use Step::*;
+
+impl Step {
+    fn run(self, talk: &mut Conversation<Statistics<'_>>) {
+        let (Metadata { host } | ProduceByName { host, .. } | FetchById { host, .. } | Commit { host, .. }) =
+            self;
+        let (cluster, port) = (host / 10, 50000 + u16::from(host));
+        (talk.broker, talk.client_host) = ((host, 9092), 100 + cluster);
+        let (id, orders) = (Value::Uuid([cluster; 16]), ("Topics.Name", Value::from("orders")));
+        match self {
+            Metadata { .. } => {
+                let response = [
+                    ("ClusterId", Value::from(&*format!("c{cluster}"))),
+                    ("Brokers.Host", Value::from("kafka")),
+                    ("Topics.TopicId", id),
+                    orders,
+                ];
+                talk.exchange(port, ("Metadata", 12), 1, &[], &response);
+            }
+            ProduceByName { topic, count, .. } => {
+                let request = [
+                    ("Acks", Value::Int(-1)),
+                    ("TopicData.Name", Value::from(topic)),
+                    ("TopicData.PartitionData.Records", records(count, 1, |_| {})),
+                ];
+                talk.exchange(port, ("Produce", 9), 1, &request, &[("Responses.Name", Value::from(topic))]);
+            }
+            FetchById { count, .. } => {
+                let response = [
+                    ("Responses.TopicId", id.clone()),
+                    ("Responses.Partitions.Records", records(count, 1, |_| {})),
+                ];
+                talk.exchange(
+                    port,
+                    ("Fetch", 13),
+                    1,
+                    &[("ReplicaId", Value::Int(-1)), ("Topics.TopicId", id)],
+                    &response,
+                );
+            }
+            Commit { offset, .. } => {
+                let request = [orders, ("Topics.Partitions.CommittedOffset", Value::Int(offset))];
+                talk.exchange(port, ("OffsetCommit", 7), 1, &request, &request[..1]);
+            }
+        }
+    }
+}
+
+/// The rows of topics, each with its cluster and its produced and fetched records. `?` marks an inferred name.
+fn topics(steps: &[Step]) -> Vec<String> {
+    let mut talk = counted(TableKind::Topic);
+    steps.iter().for_each(|step| step.run(&mut talk));
+    let Table::Topics(rows) = talk.table() else { panic!("another table") };
+    let mut rows = Vec::from_iter(rows.into_iter().map(|row| {
+        let (mark, cluster) =
+            (if row.counts.is_name_inferred { "?" } else { "" }, row.counts.cluster.unwrap_or_default());
+        format!(
+            "{}{mark}@{cluster} {} {}",
+            row.key.unwrap(),
+            row.counts.produced.records,
+            row.counts.fetched.records
+        )
+    }));
+    rows.sort();
+    rows
+}
+
+#[test]
+fn two_clusters_stay_apart_in_any_order() {
+    let mut steps = [
+        Metadata { host: 11 },
+        ProduceByName { host: 11, topic: "orders", count: 1 },
+        ProduceByName { host: 12, topic: "orders", count: 2 },
+        FetchById { host: 12, count: 4 },
+        Metadata { host: 21 },
+        ProduceByName { host: 22, topic: "orders", count: 8 },
+        FetchById { host: 21, count: 16 },
+    ];
+    let mut random = fastrand::Rng::with_seed(1);
+    for _ in 0..60 {
+        assert_eq!(topics(&steps), ["orders@c1 3 4", "orders@c2 8 16"], "{steps:?}");
+        random.shuffle(&mut steps);
+    }
+}
+
+#[test]
+fn brokers_without_metadata_are_one_cluster() {
+    assert_eq!(
+        topics(&[11, 21].map(|host| ProduceByName { host, topic: "orders", count: 1 })),
+        ["orders@ 2 0"]
+    );
+}
+
+#[test]
+fn only_an_unambiguous_clue_names_a_topic_id() {
+    const UNNAMED: &str = "AQEBAQEBAQEBAQEBAQEBAQ@ 0 3";
+    let (fetch, produce) =
+        (FetchById { host: 11, count: 3 }, |topic, count| ProduceByName { host: 11, topic, count });
+    assert_eq!(topics(&[produce("orders", 3), produce("audit", 2), fetch]), ["audit@ 2 0", "orders?@ 3 3"]);
+    assert_eq!(topics(&[fetch, produce("orders", 3)]), ["orders?@ 3 3"]);
+    assert_eq!(topics(&[produce("orders", 2), fetch]), [UNNAMED, "orders@ 2 0"]);
+    assert_eq!(
+        topics(&[produce("orders", 3), produce("audit", 3), fetch]),
+        [UNNAMED, "audit@ 3 0", "orders@ 3 0"]
+    );
+    assert_eq!(topics(&[fetch, Commit { host: 11, offset: 3 }]), ["orders?@ 0 3"]);
+    assert_eq!(topics(&[fetch, Commit { host: 11, offset: 900 }]), [UNNAMED]);
+}

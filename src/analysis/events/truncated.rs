@@ -1,0 +1,51 @@
+//! A message that the capture has only in part gives only the facts that it has.
+
+use super::{Details, Exchange, Status};
+
+impl Details {
+    /// Removes the rows and lists of a truncated request that could be mistaken for complete ones.
+    pub(in crate::analysis) fn drop_truncated_request(&mut self) {
+        match self {
+            Details::Metadata(metadata) => metadata.is_for_all_topics = false,
+            Details::Commit(offsets) => _ = offsets.partitions.pop_if(|last| last.offset.is_none()),
+            Details::ListOffsets(list) => _ = list.partitions.pop_if(|last| last.timestamp == 0),
+            Details::Membership(membership) => {
+                membership.member.subscription = None;
+                membership.assignors.clear();
+                if let Some(last) = membership.members.last_mut() {
+                    last.assignment = None;
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+impl Exchange {
+    /// Removes the rows and lists of a truncated response that could be mistaken for complete ones.
+    pub(in crate::analysis) fn drop_truncated_response(&mut self) {
+        self.node_endpoints.pop_if(|last| last.port == 0);
+        match &mut self.details {
+            Details::Versions(versions) => versions.is_controller = false,
+            Details::Handshake(handshake) => handshake.offered.clear(),
+            Details::Metadata(metadata) => {
+                let last = metadata.topics.pop();
+                if last.is_none() && metadata.cluster_id.is_none() {
+                    metadata.brokers.clear();
+                }
+            }
+            Details::Coordinators(all) => {
+                let cut = all.iter_mut().filter(|one| one.status == Status::Succeeded && one.node.port == 0);
+                cut.for_each(|one| one.status = Status::Unknown);
+            }
+            Details::CommittedOffsets(offsets) => {
+                offsets.partitions.pop_if(|last| last.status == Status::Unknown);
+            }
+            Details::Membership(membership) => {
+                (membership.member.assignment, membership.tasks) = (None, None);
+                membership.members.clear();
+            }
+            _ => {}
+        }
+    }
+}

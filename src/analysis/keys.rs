@@ -1,0 +1,55 @@
+//! The keys by which events and the state refer to things. A key never changes; a name is a fact about it.
+
+use crate::budget::HeapSize;
+
+macro_rules! keys {
+    ($($(#[$doc:meta])* $name:ident,)*) => {$(
+        $(#[$doc])*
+        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+        pub struct $name(pub(super) u32);
+
+        impl $name {
+            /// All those that have no name, or for whose names the budget had no room.
+            pub const OTHERS: $name = $name(u32::MAX);
+        }
+
+        impl Default for $name {
+            fn default() -> $name {
+                $name::OTHERS
+            }
+        }
+
+        impl HeapSize for $name {}
+    )*};
+}
+
+keys! {
+    /// A cluster.
+    ClusterKey,
+    /// A client id at an address. It can use several clusters, and stand for several processes.
+    ClientKey,
+    /// A topic of a cluster, whether messages refer to it by name or by id.
+    TopicKey,
+    /// A group of a cluster.
+    GroupKey,
+    /// A transactional id of a cluster.
+    TransactionKey,
+}
+
+/// A partition of a topic.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
+pub struct PartitionKey {
+    pub topic: TopicKey,
+    pub index: i32,
+}
+
+impl HeapSize for PartitionKey {}
+
+/// A broker of a cluster.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct NodeKey {
+    pub cluster: ClusterKey,
+    pub id: i32,
+}
+
+impl HeapSize for NodeKey {}
