@@ -3,3 +3,4 @@
 mod capture_reports;
 mod findings;
 mod incidents;
+mod laws;

@@ -1,0 +1,54 @@
+//! What a less perfect capturer would have recorded.
+
+use super::recording::{Packet, Recording};
+
+#[derive(Clone, Copy)]
+pub enum Vantage {
+    /// It misses this percentage of the packets.
+    Drops(u8),
+    /// It misses a quarter of the time, somewhere in the middle.
+    Blackout,
+    SnapLength(usize),
+    Requests,
+    Responses,
+}
+
+impl Vantage {
+    pub fn name(self) -> String {
+        match self {
+            Vantage::Drops(percent) => format!("drop-{percent}"),
+            Vantage::Blackout => "blackout".to_owned(),
+            Vantage::SnapLength(length) => format!("snap-{length}"),
+            Vantage::Requests => "requests".to_owned(),
+            Vantage::Responses => "responses".to_owned(),
+        }
+    }
+
+    /// For each packet, whether it is captured.
+    pub fn captures(self, recording: &Recording) -> Vec<bool> {
+        let seed: u64 = std::env::var("LAWS_SEED").map_or(1, |seed| seed.parse().unwrap());
+        let own = crc32c::crc32c(format!("{} {}", recording.name, self.name()).as_bytes());
+        let mut random = fastrand::Rng::with_seed(seed << 32 | u64::from(own));
+        let [start, end] = recording.times();
+        let dark = start + (end - start) / 100 * random.i64(10..65);
+        let is_captured = |packet: &Packet| match self {
+            Vantage::Drops(percent) => random.u8(..100) >= percent,
+            Vantage::Blackout => !(dark..dark + (end - start) / 4).contains(&packet.captured.time),
+            Vantage::SnapLength(_) => true,
+            // The brokers of the recordings listen below the ephemeral ports.
+            Vantage::Requests => packet.to.port() < packet.from.port(),
+            Vantage::Responses => packet.to.port() > packet.from.port(),
+        };
+        recording.packets.iter().map(is_captured).collect()
+    }
+
+    pub fn packets(self, recording: &Recording) -> Vec<Packet> {
+        let all = recording.packets.iter().zip(self.captures(recording));
+        let mut packets: Vec<_> =
+            all.filter(|(_, is_captured)| *is_captured).map(|(packet, _)| packet.clone()).collect();
+        if let Vantage::SnapLength(length) = self {
+            packets.iter_mut().for_each(|packet| packet.captured.data.truncate(length));
+        }
+        packets
+    }
+}
