@@ -1,129 +1,115 @@
 //! The same key goes to different partitions.
 
-use std::hash::BuildHasher;
+use std::collections::BTreeMap;
 
 use super::prelude::*;
 use crate::analysis::events::keys;
+use crate::analysis::settings::{KeyHash, Library};
 
 pub(super) static KIND: Kind = Kind {
     id: "partitioner-mismatch",
     severity: Warning,
     title: "The same key goes to different partitions",
     when: "Two producers each keep a key in one partition, but not in the same, for three keys or more. The \
-           first 256 keys that each sends to a topic are compared. It is info if partitions were added.",
+           first 256 keys that each sends to a topic are compared, and 256 more when another one connects (up to \
+           32 times for a topic). It is info if partitions were added.",
     why: "The records of a key lose their order, and compaction and joins no longer see them together.",
-    action: "Use the same partitioner everywhere. Java hashes keys with murmur2, librdkafka with CRC32 \
-             unless it has partitioner=murmur2_random.",
+    action: "Use the same partitioner everywhere, but let consumers catch up first: the change moves keys, so new \
+             records can overtake older ones.",
     reference: "Kafka documentation, partitioner.class",
     explains: &[],
 };
 
-/// The number of keys to compare for each producer and topic. Reading keys takes decompression.
+/// The number of keys in a sample of a producer and topic. Reading keys takes decompression.
 const SAMPLE: u32 = 256;
+/// The maximum number of further samples for a topic.
+const RESAMPLES: u32 = 32;
 /// The number of keys from one batch, so that the sample covers many partitions.
 const PER_BATCH: u32 = 32;
 /// The number of keys in two partitions.
-const CONFLICTS: u64 = 3;
-/// The number of different keys that identify a partitioner.
-const IDENTIFYING: u32 = 6;
+const CONFLICTS: usize = 3;
+/// The odds against keys that fit a hash function by chance: six keys in three partitions.
+const IDENTIFYING: u64 = 729;
+/// The highest number of partitions that is tried besides the one in Metadata.
+const MAX_PARTITIONS: u32 = 128;
 
 pub(super) struct State {
-    producers: Rows<(TopicKey, Producer), Sample, 0>,
-    /// The first place of each key, by its hash, and the last other producer with its partition.
-    keys: Rows<(TopicKey, u64), (Place, Option<Place>), 0>,
+    topics: Rows<TopicKey, Arrivals, 0>,
+    samples: Rows<Sender, Sample, 0>,
+    placements: Rows<Placement, Sighting, 0>,
 }
 
-/// A client and the number of partitions that the topic had.
-type Producer = (ClientKey, Option<u32>);
+/// A client that writes to a topic while that has a certain number of partitions.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+struct Sender {
+    topic: TopicKey,
+    client: ClientKey,
+    partition_count: Option<u32>,
+}
+
+/// The senders and connections that have begun to write to a topic.
+#[derive(Default)]
+struct Arrivals {
+    count: u64,
+    newest_connection: u64,
+    resamples: u32,
+}
 
 #[derive(Default)]
 struct Sample {
     size: u32,
-    /// Whether it sends one key to several partitions, so that it does not partition by key.
-    is_spreading: bool,
-    different: u32,
-    /// For murmur2 and CRC32, a bit for each number of partitions from 1 that would put a key elsewhere.
-    excluded: [u128; 2],
+    /// The number of arrivals when its last key was read.
+    arrivals: u64,
 }
 
-impl Sample {
-    fn add(&mut self, key: &[u8], partition: i32) {
-        self.different += 1;
-        for (excluded, hash) in
-            self.excluded.iter_mut().zip([murmur2(key) & 0x7fff_ffff, crc32fast::hash(key)])
-        {
-            for bit in excluded.trailing_ones()..u128::BITS - excluded.leading_ones() {
-                *excluded |= u128::from(hash % (bit + 1) != partition as u32) << bit;
-            }
-        }
-    }
+/// A key, by its hashes in the order of [`KeyHash::ALL`].
+type Hashes = [u32; KeyHash::ALL.len()];
 
-    /// The hash functions that explain all keys, each with its lowest number of partitions.
-    fn fits(&self) -> impl Iterator<Item = (&'static str, u32)> {
-        let all =
-            ["murmur2", "CRC32"].into_iter().zip(self.excluded.map(|bits| (bits | 1).trailing_ones() + 1));
-        all.filter(|(_, count)| *count <= u128::BITS)
-    }
-
-    fn partitioner(&self) -> Option<(&'static str, u32)> {
-        self.fits().next().filter(|_| self.different >= IDENTIFYING)
-    }
-}
-
-/// MurmurHash2 with the seed of the Java client.
-fn murmur2(key: &[u8]) -> u32 {
-    let mix = |value: u32| value.wrapping_mul(0x5bd1_e995);
-    let hash = key.chunks(4).fold(0x9747_b28c ^ key.len() as u32, |hash, chunk| {
-        let word = chunk.iter().rfold(0, |word, byte| word << 8 | u32::from(*byte));
-        if chunk.len() == 4 { mix(hash) ^ mix(mix(word) ^ mix(word) >> 24) } else { mix(hash ^ word) }
-    });
-    let hash = mix(hash ^ hash >> 13);
-    hash ^ hash >> 15
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+struct Placement {
+    sender: Sender,
+    connection: u64,
+    key: Hashes,
+    partition: u32,
 }
 
 #[derive(Clone, Copy)]
-struct Place {
-    producer: Producer,
-    partition: i32,
-    request: Stamp,
+struct Sighting {
+    first: Stamp,
+    is_repeated: bool,
 }
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { producers: Rows::new(budget), keys: Rows::new(budget) }
+        State { topics: Rows::new(budget), samples: Rows::new(budget), placements: Rows::new(budget) }
     }
 
     fn requested(&mut self, exchange: &Exchange, frame: &[u8], cluster: &Cluster) {
         let Details::Produce(produce) = &exchange.details else { return };
+        let Exchange { client, connection, request, .. } = *exchange;
         for sent in &produce.partitions {
             let PartitionKey { topic, index } = sent.partition;
-            let producer = (exchange.client, cluster.topic(topic).and_then(|topic| topic.partition_count));
-            let Some(sample) = self.producers.at((topic, producer)).filter(|sample| sample.size < SAMPLE)
+            let partition_count = cluster.topic(topic).and_then(|topic| topic.partition_count);
+            let sender = Sender { topic, client, partition_count };
+            let (Some(arrivals), Some(sample), Ok(partition)) =
+                (self.topics.at(topic), self.samples.at(sender), u32::try_from(index))
             else {
                 continue;
             };
-            let (place, mut count) = (Place { producer, partition: index, request: exchange.request }, 0);
+            if !sample.is_open(arrivals, connection) {
+                continue;
+            }
+            let mut count = 0;
             keys(frame.get(sent.place.clone()).unwrap_or_default(), |key: &[u8]| {
                 if key.is_empty() || count == PER_BATCH {
                     return;
                 }
                 count += 1;
-                let hash = foldhash::quality::FixedState::default().hash_one(key);
-                let known = self
-                    .keys
-                    .get((topic, hash))
-                    .into_iter()
-                    .flat_map(|(first, other)| [Some(*first), *other]);
-                if known.flatten().all(|known| known.producer != producer) {
-                    sample.add(key, index);
-                }
-                let Some((first, other)) = self.keys.at_or((topic, hash), || (place, None)) else { return };
-                match [Some(*first), *other].into_iter().flatten().find(|known| known.producer == producer) {
-                    Some(own) => sample.is_spreading |= own.partition != index,
-                    None if other.is_none_or(|other| other.partition == first.partition) => {
-                        *other = Some(place)
-                    }
-                    None => {}
+                let placement =
+                    Placement { sender, connection, key: KeyHash::ALL.map(|hash| hash.of(key)), partition };
+                let new = || Sighting { first: request, is_repeated: false };
+                if let Some(sighting) = self.placements.at_or(placement, new) {
+                    sighting.is_repeated |= sighting.first.number != request.number;
                 }
             });
             sample.size += if count == 0 { PER_BATCH } else { count };
@@ -131,76 +117,299 @@ impl Observer for State {
     }
 }
 
-pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    let cluster = report.cluster;
-    let mut topics = std::collections::BTreeMap::new();
-    for ((topic, _), &(first, other)) in state.keys.iter() {
-        let is_by_key = |place: &Place| {
-            state.producers.get((topic, place.producer)).is_some_and(|sample| !sample.is_spreading)
-        };
-        if let Some(other) =
-            other.filter(|other| other.partition != first.partition && is_by_key(other) && is_by_key(&first))
-        {
-            let (evidence, _) = topics.entry(topic).or_insert((Evidence::default(), [first, other]));
-            evidence.cite(first.request.number);
-            evidence.add(other.request);
+impl Sample {
+    /// Whether it takes the keys of a request. It begins again after an arrival, since the keys of long ago may
+    /// have none in common with those of the newcomer.
+    fn is_open(&mut self, arrivals: &mut Arrivals, connection: u64) -> bool {
+        if self.size == 0 || connection > arrivals.newest_connection {
+            arrivals.count += 1;
+            arrivals.newest_connection = arrivals.newest_connection.max(connection);
+        }
+        if self.size >= SAMPLE && self.arrivals < arrivals.count && arrivals.resamples < RESAMPLES {
+            arrivals.resamples += 1;
+            self.size = 0;
+        }
+        self.arrivals = arrivals.count;
+        self.size < SAMPLE
+    }
+}
+
+/// A process that keeps each key in one partition.
+struct KeyedProducer {
+    sender: Sender,
+    places: BTreeMap<Hashes, Place>,
+    partitioner: Option<Partitioner>,
+    /// Whether several keys returned to their partitions.
+    is_steady: bool,
+}
+
+#[derive(Clone, Copy)]
+struct Place {
+    partition: u32,
+    request: Stamp,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Partitioner {
+    hash: KeyHash,
+    partition_count: u32,
+}
+
+impl KeyedProducer {
+    /// `None` if a key is in two partitions.
+    fn of(sample: &[(Placement, &Sighting)]) -> Option<KeyedProducer> {
+        let (mut places, mut repeated) = (BTreeMap::new(), 0);
+        for (Placement { key, partition, .. }, sighting) in sample {
+            let place =
+                places.entry(*key).or_insert(Place { partition: *partition, request: sighting.first });
+            if place.partition != *partition {
+                return None;
+            }
+            repeated += usize::from(sighting.is_repeated || place.request.number != sighting.first.number);
+        }
+        let sender = sample.first()?.0.sender;
+        let mut producer =
+            KeyedProducer { sender, places, partitioner: None, is_steady: repeated >= CONFLICTS };
+        let keys = producer.places.len() as u32;
+        let partitioner = producer.fitting().next();
+        producer.partitioner =
+            partitioner.filter(|one| u64::from(one.partition_count).saturating_pow(keys) >= IDENTIFYING);
+        Some(producer)
+    }
+
+    /// The partitioners that explain all keys, the most likely first.
+    fn fitting(&self) -> impl Iterator<Item = Partitioner> {
+        let counts = self.sender.partition_count.into_iter().chain(2..=MAX_PARTITIONS);
+        let all =
+            counts.flat_map(|partition_count| KeyHash::ALL.map(|hash| Partitioner { hash, partition_count }));
+        all.filter(|one| {
+            let partition = |key: &Hashes| key[one.hash as usize].checked_rem(one.partition_count);
+            self.places.iter().all(|(key, place)| partition(key) == Some(place.partition))
+        })
+    }
+
+    /// Whether it has shown that it goes by keys. One that spreads them also has each in one partition at first.
+    fn is_certain(&self) -> bool {
+        self.is_steady || self.partitioner.is_some()
+    }
+}
+
+/// The producers in the sample of a sender, which is sorted by connection.
+fn producers(sample: &[(Placement, &Sighting)]) -> Vec<KeyedProducer> {
+    if let Some(only) = KeyedProducer::of(sample) {
+        return vec![only];
+    }
+    // Either it does not go by keys, or several processes share its client id and address.
+    let connections = sample.chunk_by(|(one, _), (other, _)| one.connection == other.connection);
+    connections.filter_map(KeyedProducer::of).filter(|one| one.partitioner.is_some()).collect()
+}
+
+/// Two producers that disagree.
+type Pair<'p> = [&'p KeyedProducer; 2];
+
+/// The numbers of partitions that they use, if that is their only difference.
+fn resized(pair: Pair<'_>) -> Option<[u32; 2]> {
+    let by_hash = |known: Partitioner| {
+        let count =
+            |one: &KeyedProducer| Some(one.fitting().find(|fit| fit.hash == known.hash)?.partition_count);
+        Some([count(pair[0])?, count(pair[1])?])
+    };
+    let counts = match pair.iter().filter_map(|one| one.partitioner).find_map(by_hash) {
+        Some(counts) => counts,
+        None if pair.iter().all(|one| one.partitioner.is_some()) => return None,
+        None => [pair[0].sender.partition_count?, pair[1].sender.partition_count?],
+    };
+    (counts[0] != counts[1]).then_some(counts)
+}
+
+/// Whether they have different partitioners, as opposed to one that spreads keys.
+fn is_mismatch(pair: Pair<'_>, cluster: &Cluster) -> bool {
+    if pair[0].sender.client == pair[1].sender.client {
+        return pair.iter().all(|one| one.partitioner.is_some());
+    }
+    // The messages that would show that it spreads keys must not be missing.
+    let never_spreads = |one: &KeyedProducer| cluster.coverage().is_whole(one.sender.client);
+    pair.iter().any(|one| one.is_certain()) && pair.iter().all(|one| one.is_certain() || never_spreads(one))
+}
+
+/// A key in two partitions, the earlier first.
+struct Conflict<'p> {
+    pair: Pair<'p>,
+    places: [Place; 2],
+    resized: Option<[u32; 2]>,
+}
+
+/// The conflicts among the producers of a topic, in the order in which they arose.
+fn conflicts<'p>(producers: &'p [KeyedProducer], cluster: &Cluster) -> Vec<Conflict<'p>> {
+    let mut by_key = BTreeMap::<_, Vec<_>>::new();
+    for (index, producer) in producers.iter().enumerate() {
+        for (key, place) in &producer.places {
+            by_key.entry(key).or_default().push((index, *place));
         }
     }
-    for (topic, (evidence, places)) in
-        topics.into_iter().filter(|(_, (evidence, _))| evidence.count >= CONFLICTS)
-    {
-        let partitioner = |place: Place| state.producers.get((topic, place.producer))?.partitioner();
-        let [first, second] = places.map(|place| {
-            let hash = partitioner(place).map_or(String::new(), |(name, _)| format!(" ({name})"));
-            format!("to partition {} by {}{hash}", place.partition, client_name(cluster, place.producer.0))
-        });
-        let finding = report.add(
-            &KIND,
-            topic,
-            &evidence,
-            format!("{} keys are in two partitions; one is sent {first}, and {second}", evidence.count),
-        );
-        finding.fact("clientIds", places.map(|place| client_name(cluster, place.producer.0)).to_vec());
-        // Without metadata, keys that all fit one hash function show the numbers of partitions.
-        let hash = places.into_iter().find_map(partitioner).map(|(name, _)| name);
-        let fitting = |place: Place| {
-            state.producers.get((topic, place.producer))?.fits().find(|fit| Some(fit.0) == hash)
-        };
-        if let [Some(before), Some(now)] =
-            places.map(|place| place.producer.1.or(fitting(place).map(|(_, count)| count)))
-            && before != now
-        {
-            finding.and(format!("the number of partitions changed from {before} to {now}")).rate(Info, true);
-            finding.advise("Adding partitions moves keys. Where their order matters, let consumers catch up first, or copy to a new topic.");
+    let (mut conflicts, mut sizes) = (Vec::<Conflict<'_>>::new(), BTreeMap::new());
+    for mut all in by_key.into_values() {
+        all.sort_by_key(|(index, place)| (!producers[*index].is_certain(), place.request.number));
+        let of_key = conflicts.len();
+        for other in all.iter().filter(|(_, place)| place.partition != all[0].1.partition) {
+            let mut both = [all[0], *other];
+            both.sort_by_key(|(_, place)| place.request.number);
+            let pair = both.map(|(index, _)| &producers[index]);
+            let resized = *sizes.entry(both.map(|(index, _)| index)).or_insert_with(|| resized(pair));
+            let is_counted = conflicts[of_key..].iter().any(|one| one.resized.is_some() == resized.is_some());
+            if !is_counted && (resized.is_some() || is_mismatch(pair, cluster)) {
+                conflicts.push(Conflict { pair, places: both.map(|(_, place)| place), resized });
+            }
+        }
+    }
+    conflicts.sort_by_key(|conflict| conflict.places[1].request.number);
+    conflicts
+}
+
+pub(super) fn report(state: &State, report: &mut Report<'_>) {
+    let mut all: Vec<_> = state.placements.iter().collect();
+    all.sort_by_key(|(placement, _)| (placement.sender, placement.connection));
+    for of_topic in all.chunk_by(|(one, _), (other, _)| one.sender.topic == other.sender.topic) {
+        let senders = of_topic.chunk_by(|(one, _), (other, _)| one.sender == other.sender);
+        let producers: Vec<_> = senders.flat_map(producers).collect();
+        let (moved, mismatched): (Vec<_>, Vec<_>) =
+            conflicts(&producers, report.cluster).into_iter().partition(|one| one.resized.is_some());
+        for conflicts in [mismatched, moved].iter().filter(|all| all.len() >= CONFLICTS) {
+            add(conflicts, report);
         }
     }
 }
 
+fn add(conflicts: &[Conflict<'_>], report: &mut Report<'_>) {
+    let Conflict { pair, places, resized } = conflicts[0];
+    let mut evidence = Evidence::default();
+    for Conflict { places: [earlier, later], .. } in conflicts {
+        evidence.cite(earlier.request.number);
+        evidence.add(later.request);
+    }
+    let names = pair.map(|one| client_name(report.cluster, one.sender.client));
+    let [first, second] = [0, 1].map(|side| {
+        let hash = pair[side].partitioner.map_or(String::new(), |one| format!(" ({})", one.hash.name()));
+        format!("to partition {} by {}{hash}", places[side].partition, names[side])
+    });
+    let mut changes = pair.map(|one| change(one, report.library(one.sender.client))).to_vec();
+    changes.dedup();
+    let detail = format!("{} keys are in two partitions; one is sent {first}, and {second}", evidence.count);
+    let finding = report.add(&KIND, pair[0].sender.topic, &evidence, detail);
+    finding.fact("clientIds", names.to_vec()).involves(pair.map(|one| Key::Client(one.sender.client)));
+    if let Some([before, now]) = resized {
+        finding.and(format!("the number of partitions changed from {before} to {now}")).rate(Info, true).advise(
+            "Adding partitions moves keys. Where their order matters, let consumers catch up first, or copy to a new \
+             topic.",
+        );
+    } else {
+        finding.advise(KIND.action.to_owned() + &changes.concat());
+    }
+}
+
+/// A sentence on how a producer gets murmur2, which all libraries have. It is empty if there is nothing to say.
+fn change(producer: &KeyedProducer, library: Library) -> String {
+    let hash = producer.partitioner.map(|one| one.hash);
+    let is_possible = |one: &Library| match library {
+        Library::Unknown => hash.is_some_and(|hash| hash.partitioner_in(*one).is_some()),
+        known => *one == known,
+    };
+    let way = |one: Library| Some(format!("{} in {}", KeyHash::Murmur2.partitioner_in(one)?, one.name()?));
+    let ways: Vec<_> = Library::all().filter(is_possible).filter_map(way).collect();
+    if ways.is_empty() || hash == Some(KeyHash::Murmur2) {
+        return String::new();
+    }
+    format!(" For murmur2, the default of Java, use {}.", ways.join(", or "))
+}
+
 #[cfg(test)]
 mod tests {
+    use std::ops::Range;
+
     use crate::analysis::findings::testing::*;
+    use crate::analysis::settings::KeyHash::{self, *};
     use crate::encode::record_values::{Record, Records};
+
+    const ID: &str = "partitioner-mismatch";
+
+    fn send(talk: &mut Talk, port: u16, key: &[u8], partition: u32) {
+        let record = || Record { key: Some(key.to_vec()), ..Record::default() };
+        let batch = records(1, 1, |batch| batch.records = Records::Values(vec![record()]));
+        talk.produce_to(port, partition.into(), batch);
+        talk.wait(10);
+    }
+
+    fn hashed(talk: &mut Talk, port: u16, keys: Range<u32>, hash: KeyHash, partitions: u32) {
+        for key in keys.map(|number| format!("customer-{number}").into_bytes()) {
+            send(talk, port, &key, hash.of(&key) % partitions);
+        }
+    }
+
+    /// After `web` with murmur2 and six partitions, another producer sends the same keys.
+    fn beside_murmur2(client_id: &'static str, hash: KeyHash, partitions: u32) -> Talk {
+        let mut talk = checked();
+        talk.client_id = "web";
+        hashed(&mut talk, 50000, 0..20, Murmur2, 6);
+        talk.client_id = client_id;
+        hashed(&mut talk, 50001, 0..20, hash, partitions);
+        talk
+    }
 
     #[test]
     fn producers_that_disagree_about_keys() {
         // Two producers send three keys twice.
         let talk = |partition: fn(u16) -> u16| {
-            checked().repeat(12, 10, |talk, number| {
+            checked().repeat(12, 0, |talk, number| {
                 talk.client_id = ["web", "batch"][usize::from(number / 6)];
-                let record = || Record { key: Some(vec![(number % 3) as u8]), ..Record::default() };
-                talk.produce_to(
-                    50000 + number / 6,
-                    partition(number).into(),
-                    records(1, 1, |batch| batch.records = Records::Values(vec![record()])),
-                );
+                send(talk, 50000 + number / 6, &[(number % 3) as u8], partition(number).into());
             })
         };
         talk(|number| number % 3 + number / 6).assert_cause(
-            "partitioner-mismatch",
+            ID,
             Warning,
             "partition 0 by web, and to partition 1 by batch",
         );
         assert_eq!(talk(|number| number % 3).found(), []);
         assert_eq!(talk(|number| number % 4).found(), []);
+    }
+
+    #[test]
+    fn each_hash_is_named_even_among_replicas() {
+        for client_id in ["batch", "web"] {
+            for hash in [Crc32, Fnv1a, Fnv1aMasked, KafkajsLegacy] {
+                beside_murmur2(client_id, hash, 6).assert_cause(ID, Warning, &format!("({})", hash.name()));
+            }
+            assert_eq!(beside_murmur2(client_id, Murmur2, 6).found(), []);
+        }
+    }
+
+    #[test]
+    fn the_advice_is_for_the_library_that_differs() {
+        let action = beside_murmur2("sarama", Fnv1a, 6).findings().remove(0).action;
+        assert!(action.contains("NewMurmur2Partitioner") && !action.contains("librdkafka"), "{action}");
+    }
+
+    #[test]
+    fn more_partitions_do_not_excuse_another_hash() {
+        beside_murmur2("batch", Murmur2, 8).assert_cause(ID, Info, "from 6 to 8");
+        beside_murmur2("batch", Crc32, 8).assert_cause(ID, Warning, "CRC32");
+    }
+
+    #[test]
+    fn one_round_of_round_robin_is_no_partitioner() {
+        let talk = checked().repeat(20, 0, |talk, number| {
+            talk.client_id = ["web", "batch"][usize::from(number / 10)];
+            send(talk, 50000 + number / 10, &[(number % 10) as u8], (number % 3).into());
+        });
+        assert_eq!(talk.found(), []);
+    }
+
+    #[test]
+    fn a_late_producer_is_compared_with_recent_keys() {
+        let mut talk = checked();
+        hashed(&mut talk, 50000, 0..300, Murmur2, 6);
+        hashed(&mut talk, 50001, 300..320, Crc32, 6);
+        hashed(&mut talk, 50000, 300..320, Murmur2, 6);
+        assert!(talk.causes().contains(&(ID, Warning)));
     }
 }
