@@ -5,20 +5,22 @@ use std::io::{self, Read};
 use std::sync::LazyLock;
 
 use super::diagnosis::{Key, Link};
+use super::fetched_records::FetchedRecords;
 use super::report::Report;
 use super::rows::Rows;
-use super::{Evidence, Kind, Severity, Subject};
+use super::{Evidence, Kind, Severity, Subject, log_repair};
+use crate::analysis::api_keys::{FETCH, SHARE_FETCH};
 use crate::analysis::cluster::ClientKey;
 use crate::budget::Budget;
 use crate::capture::{CaptureNote, ConversationRule, Endpoint, Identity, Message, Side, Time};
-use crate::decode::Decoder;
+use crate::decode::{Decoder, Frame, Heading};
 use crate::input::conversation::Reason;
-use crate::layout::Catalogue;
+use crate::layout::{self, Catalogue};
 use crate::log::{self, Found, LogFile};
 use crate::reader::Identified;
 use crate::schema::Direction;
 use crate::schema::conformance::Rule;
-use crate::tree::{self, Tree};
+use crate::tree::{self, Limits, Tree};
 
 /// What a receiver does with bytes that it cannot read.
 const DISCONNECTS: &[&str] = &[
@@ -61,8 +63,8 @@ static DAMAGED: Kind = Kind {
     title: "Damaged file in a log directory",
     when: "A segment, an index or another file of a broker is malformed, or contradicts the others.",
     why: "Consumers fail at a damaged batch, and a broker that recovers the log truncates it there.",
-    action: "Stop the broker and copy the directory. Delete a damaged index, which is rebuilt. Restore a segment from \
-             another replica.",
+    action: "Stop the broker and copy the directory. The finding has the repair for its kind of file; deleting \
+             the wrong one loses records, or shows aborted ones to consumers.",
     reference: "Kafka documentation, log",
     explains: &[],
 };
@@ -73,7 +75,8 @@ static UNFINISHED: Kind = Kind {
     title: "Transaction without a marker in the log",
     when: "A partition has transactional records that no commit or abort marker follows.",
     why: "That is normal while a producer is working. If it stays so, read_committed consumers wait at its first offset.",
-    action: "If the records are older than transaction.max.timeout.ms, run kafka-transactions.sh find-hanging.",
+    action: "If the records are older than transaction.max.timeout.ms, run kafka-transactions.sh find-hanging. \
+             Abort only what it lists, since read_committed consumers never get the records of an aborted transaction.",
     reference: "KIP-664",
     explains: &[],
 };
@@ -145,14 +148,20 @@ pub struct Conformance<'c> {
     budget: Budget,
     wording: Wording,
     faults: Rows<FaultKey, Fault, 512>,
-    /// The names of the inputs that are not captures, as far as they have faults.
-    names: Vec<String>,
+    fetched: FetchedRecords<ClientKey>,
+    /// The inputs that are not captures, as far as they have faults.
+    inputs: Vec<Input>,
     /// The number of the last selected message of a capture, and its client.
     last: (u64, ClientKey),
     hints: usize,
     is_malformed: bool,
     pub(super) frames: u64,
     pub(super) files: u64,
+}
+
+struct Input {
+    name: String,
+    log_file: Option<LogFile>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -169,6 +178,8 @@ type FaultKey = (Sender, &'static str, Severity, Option<&'static str>, Option<i1
 struct Fault {
     kind: &'static Kind,
     text: String,
+    /// Whether it is in a fetched batch, which the broker only passes on.
+    is_in_batch: bool,
     evidence: Evidence,
 }
 
@@ -179,11 +190,38 @@ struct Place {
     message: Option<u64>,
     time: Option<Time>,
     api: Option<i16>,
+    is_in_batch: bool,
 }
 
 /// Whether there is certainly nothing to say about a message.
 fn is_plain(tree: &Tree) -> bool {
     tree.diagnostics.is_empty() && !tree.has_next_section()
+}
+
+fn is_in_batch(tree: &Tree, node: usize) -> bool {
+    let batch = tree.nodes.iter().take(node).rposition(|one| one.kind() == layout::Kind::Batch);
+    batch.is_some_and(|batch| node < tree.end(batch))
+}
+
+/// Decodes a message, and passes on the tree of each section.
+fn each_section(
+    catalogue: &Catalogue,
+    frame: Frame<'_>,
+    heading: &Heading,
+    limits: Limits,
+    mut receive: impl FnMut(&Tree),
+) {
+    let Some((api, version)) = heading.api_key.zip(heading.api_version) else { return };
+    let (mut decoder, mut tree) = (Decoder::new(catalogue), Tree::new());
+    decoder.limits = limits;
+    match heading.direction {
+        Direction::Request => decoder.request(frame, &mut tree),
+        Direction::Response => decoder.response(frame, api, version, &mut tree),
+    };
+    receive(&tree);
+    while decoder.next_section(frame, &mut tree) {
+        receive(&tree);
+    }
 }
 
 impl<'c> Conformance<'c> {
@@ -194,7 +232,8 @@ impl<'c> Conformance<'c> {
             budget: budget.clone(),
             wording,
             faults,
-            names: Vec::new(),
+            fetched: FetchedRecords::new(),
+            inputs: Vec::new(),
             last,
             hints: 0,
             is_malformed: false,
@@ -208,11 +247,13 @@ impl<'c> Conformance<'c> {
         self.frames += 1;
 
         let is_unknown = matches!(frame.reason, Reason::Nothing);
-        if is_plain(tree) && frame.unmatched.is_none() && !is_unknown {
+        let has_bad_records = self.has_bad_records(tree, frame.frame, &frame.heading, ClientKey::OTHERS);
+        if is_plain(tree) && !has_bad_records && frame.unmatched.is_none() && !is_unknown {
             return;
         }
-        let place = Place { message: Some(self.frames), api: frame.heading.api_key, ..self.file(input) };
-        self.sections(place, tree, frame);
+        let place =
+            Place { message: Some(self.frames), api: frame.heading.api_key, ..self.file(input, None) };
+        self.sections(place, tree, frame, has_bad_records);
         if is_unknown && tree.is_sound() {
             self.is_malformed = true;
             self.add(place, &MALFORMED, Severity::Error, None, || {
@@ -240,7 +281,7 @@ impl<'c> Conformance<'c> {
     ) -> io::Result<()> {
         self.files += 1;
         check.file(file, read, &mut |found| {
-            let place = self.file(name);
+            let place = self.file(name, Some(file));
             match found {
                 Found::Tree(tree) => self.tree(place, [&DAMAGED; 2], tree, None),
                 Found::Text(text) => {
@@ -268,7 +309,11 @@ impl<'c> Conformance<'c> {
         // A guess about a response, or a message with gaps, says nothing about its sender.
         let is_certain =
             matches!(message.identity, Identity::Request | Identity::Response(_)) && message.missing == 0;
-        if !is_plain(message.tree) && is_certain && (message.is_malformed() || message.tree.is_sound()) {
+        if !is_certain || !message.is_malformed() && !message.tree.is_sound() {
+            return;
+        }
+        let has_bad_records = self.has_bad_records(message.tree, message.frame, message.heading, client);
+        if has_bad_records || !is_plain(message.tree) {
             let sender = match message.direction {
                 Direction::Request => Sender::Client(client, message.to),
                 Direction::Response => Sender::Broker(message.from),
@@ -278,9 +323,10 @@ impl<'c> Conformance<'c> {
                 message: Some(message.number),
                 time: message.last.time,
                 api: message.heading.api_key,
+                is_in_batch: false,
             };
             let frame = Identified::certain(message.frame, message.heading.clone());
-            self.sections(place, message.tree, &frame);
+            self.sections(place, message.tree, &frame, has_bad_records);
         }
     }
 
@@ -294,32 +340,63 @@ impl<'c> Conformance<'c> {
             } else {
                 Sender::Broker(*to)
             };
-            let place = Place { sender, message: Some(violation.message), time: violation.time, api: None };
+            let place = Place {
+                sender,
+                message: Some(violation.message),
+                time: violation.time,
+                api: None,
+                is_in_batch: false,
+            };
             self.add(place, kind, kind.severity, None, || violation.text.clone());
         }
     }
 
-    fn file(&mut self, name: &str) -> Place {
-        if self.names.last().is_none_or(|last| last != name) {
-            self.names.push(name.to_owned());
+    fn file(&mut self, name: &str, log_file: Option<&LogFile>) -> Place {
+        if self.inputs.last().is_none_or(|last| last.name != name) {
+            self.inputs.push(Input { name: name.to_owned(), log_file: log_file.cloned() });
         }
-        Place { sender: Sender::File(self.names.len() - 1), message: None, time: None, api: None }
+        Place {
+            sender: Sender::File(self.inputs.len() - 1),
+            message: None,
+            time: None,
+            api: None,
+            is_in_batch: false,
+        }
     }
 
-    /// Adds a message. Of a very large one, `first` has only the first section.
-    fn sections(&mut self, place: Place, first: &Tree, found: &Identified<'_>) {
-        self.tree(place, [&MALFORMED, &INVALID], first, Some(found));
-        let api = found.heading.api_key.zip(found.heading.api_version);
-        let Some((api, version)) = api.filter(|_| first.has_next_section()) else { return };
-        let (mut decoder, mut tree) = (Decoder::new(self.catalogue), Tree::new());
-        decoder.limits = *first.limits();
-        match found.heading.direction {
-            Direction::Request => decoder.request(found.frame, &mut tree),
-            Direction::Response => decoder.response(found.frame, api, version, &mut tree),
-        };
-        while decoder.next_section(found.frame, &mut tree) {
-            self.tree(place, [&MALFORMED, &INVALID], &tree, None);
+    /// Whether a response that seems well-formed has malformed records, which its tree leaves out.
+    fn has_bad_records(
+        &mut self,
+        first: &Tree,
+        frame: Frame<'_>,
+        heading: &Heading,
+        client: ClientKey,
+    ) -> bool {
+        let is_fetched =
+            heading.direction == Direction::Response && matches!(heading.api_key, Some(FETCH | SHARE_FETCH));
+        if !is_fetched || !first.is_sound() {
+            return false;
         }
+        if !first.has_next_section() {
+            return self.fetched.has_malformed(first, frame.bytes, client);
+        }
+        let mut is_bad = false;
+        each_section(self.catalogue, frame, heading, *first.limits(), |tree| {
+            is_bad = is_bad || self.fetched.has_malformed(tree, frame.bytes, client);
+        });
+        is_bad
+    }
+
+    /// Adds a message. It is decoded again if `first` lacks its further sections or its bad records.
+    fn sections(&mut self, place: Place, first: &Tree, found: &Identified<'_>, has_bad_records: bool) {
+        if !has_bad_records && !first.has_next_section() {
+            return self.tree(place, [&MALFORMED, &INVALID], first, Some(found));
+        }
+        let limits = Limits { records: has_bad_records || first.limits().records, ..*first.limits() };
+        let mut for_hint = Some(found);
+        each_section(self.catalogue, found.frame, &found.heading, limits, |tree| {
+            self.tree(place, [&MALFORMED, &INVALID], tree, for_hint.take());
+        });
     }
 
     fn tree(
@@ -336,7 +413,10 @@ impl<'c> Conformance<'c> {
             let is_request = frame.is_some_and(|frame| frame.heading.direction == Direction::Request);
             let is_ignored = is_request && matches!(first.kind, tree::DiagnosticKind::Trailing { .. });
             let severity = if is_ignored { Severity::Info } else { Severity::Error };
-            self.add(place, malformed, severity, None, || {
+            let is_in_batch = !is_request
+                && matches!(place.api, Some(FETCH | SHARE_FETCH))
+                && is_in_batch(tree, first.node as usize);
+            self.add(Place { is_in_batch, ..place }, malformed, severity, None, || {
                 hints += 1;
                 let hint =
                     frame.filter(|_| hints <= HINTS).and_then(|frame| (wording.hint)(catalogue, frame, tree));
@@ -358,7 +438,8 @@ impl<'c> Conformance<'c> {
         rule: Option<&'static Rule>,
         text: impl FnOnce() -> String,
     ) {
-        let new = || Fault { kind, text: text(), evidence: Evidence::default() };
+        let new =
+            || Fault { kind, text: text(), is_in_batch: place.is_in_batch, evidence: Evidence::default() };
         if let Some(Fault { evidence, .. }) =
             self.faults.at_or((place.sender, kind.id, severity, rule.map(|rule| &*rule.id), place.api), new)
         {
@@ -368,7 +449,15 @@ impl<'c> Conformance<'c> {
     }
 
     pub(super) fn report(&self, report: &mut Report<'_>, ignored: &[String]) {
-        for ((sender, _, severity, rule, api), Fault { kind, text, evidence }) in self.faults.iter() {
+        if self.fetched.skipped > 0 {
+            report.not_judged(format!(
+                "the content of {} of the fetched batches, which were not decompressed",
+                self.fetched.skipped
+            ));
+        }
+        for ((sender, _, severity, rule, api), Fault { kind, text, is_in_batch, evidence }) in
+            self.faults.iter()
+        {
             let finding = match sender {
                 _ if ignored.iter().any(|id| Some(&**id) == rule) => continue,
                 Sender::Client(client, broker) => {
@@ -376,12 +465,23 @@ impl<'c> Conformance<'c> {
                 }
                 Sender::Broker(broker) => report.add(kind, broker, evidence, text),
                 Sender::File(index) => {
-                    report.add(kind, Subject::File(self.names[index].clone()), evidence, text)
+                    let Input { name, log_file } = &self.inputs[index];
+                    let finding = report.add(kind, Subject::File(name.clone()), evidence, text);
+                    match log_file {
+                        Some(file) if **kind == DAMAGED => finding.advise(log_repair::action(file)),
+                        _ => finding,
+                    }
                 }
             };
             finding
                 .known("rule", rule)
                 .known("api", api.map(|api| self.catalogue.api_name(api).into_owned()));
+            if *is_in_batch {
+                finding.advise(
+                    "Brokers send batches as they are stored. Run `kdissect check` on the directory of the partition; if \
+                     that is intact, look at proxies on the way. A consumer that skips the batch loses its records.",
+                );
+            }
             // What Kafka tolerates is not the cause of a refusal.
             if severity < kind.severity {
                 finding.rate(severity, true).keys.clear();

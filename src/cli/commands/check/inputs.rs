@@ -116,7 +116,9 @@ impl Inputs {
             Inputs::Captures(mut source) => {
                 source.rules = true;
                 let (outcome, result) = source.read(definitions, false, check);
-                written(result).map(|()| outcome)
+                // The reader does not look into records.
+                let has_bad_records = outcome == Outcome::Fine && check.conformance.is_malformed();
+                written(result).map(|()| if has_bad_records { Outcome::Malformed } else { outcome })
             }
             Inputs::Others(sources, input) => {
                 read_others(sources, &input, definitions.0, &mut check.conformance)?;

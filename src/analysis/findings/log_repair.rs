@@ -1,0 +1,74 @@
+//! What to do about a damaged file in a log directory. `tests/kafka/advice/files.py` tries the repairs.
+
+use crate::log::{LogFile, LogFileKind, TextKind};
+
+/// The action for a damaged file.
+pub(super) fn action(file: &LogFile) -> String {
+    if let Some(fate) = file.fate {
+        return format!("The file is {fate}. Leave it to the broker, and check the directory again later.");
+    }
+    let repair = match file.kind {
+        LogFileKind::MetadataSnapshot => METADATA,
+        LogFileKind::Segment if file.topic.as_deref() == Some("__cluster_metadata") => METADATA,
+        LogFileKind::Segment => {
+            "If another broker leads the partition and its replica is intact, move this partition's directory out of \
+             log.dirs to have it copied again; without such a replica, that loses all its records. Do not delete the \
+             indexes of this segment: the recovery loses all its records from the damaged batch on."
+        }
+        LogFileKind::OffsetIndex | LogFileKind::TimeIndex | LogFileKind::TransactionIndex => {
+            "Delete the .index, .timeindex and .txnindex files of the segment together, but only if its .log file is \
+             intact: the broker rebuilds them, and loses the records from a damaged batch on. Never delete only the \
+             .txnindex file: it is not rebuilt, and read_committed consumers get aborted records."
+        }
+        LogFileKind::ProducerSnapshot => {
+            return "Leave the file to the broker, which discards a damaged snapshot and reads the state of producers \
+                    from the log. If you delete the snapshots, it can forget open transactions, and read_committed \
+                    consumers get their records."
+                .to_owned();
+        }
+        LogFileKind::Text(TextKind::Offsets) => {
+            "Correct the line, or remove the file, which the broker writes again; without it, deleted records can \
+             reappear, and a recovery reads all segments and loses the records from a damaged batch on."
+        }
+        LogFileKind::Text(TextKind::CleanShutdown) => {
+            "Remove the file, but only if the segments are intact: the broker then recovers its logs, and loses the \
+             records from a damaged batch on."
+        }
+        LogFileKind::Text(TextKind::LeaderEpochs) => {
+            "Compare the file with that of another replica. Do not delete it: without the epochs, replicas can diverge."
+        }
+        LogFileKind::Text(TextKind::PartitionMetadata) => {
+            "Write the topic id that kafka-topics.sh --describe shows; with any other id, the broker sets the \
+             partition and its records aside."
+        }
+        LogFileKind::Text(TextKind::MetaProperties) => {
+            "Restore the ids that this directory had. Do not empty it to format it again, which loses its records."
+        }
+        LogFileKind::Text(TextKind::QuorumState) => {
+            "Compare the file with kafka-metadata-quorum.sh describe --status. Do not delete it on a controller, which \
+             could then vote twice in an election."
+        }
+    };
+    format!("Stop the broker and copy the directory. {repair}")
+}
+
+const METADATA: &str = "Delete nothing until kafka-metadata-quorum.sh describe --replication shows that a majority of \
+                        the controllers has the whole log without this node, or the cluster can lose its topics.";
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_repair_depends_on_the_file() {
+        let of = |directory: &str, suffix: &str| {
+            action(&LogFile::named(format!("{directory}/{:020}.{suffix}", 0).as_ref()).unwrap())
+        };
+        let deletes_indexes =
+            |suffix| of("orders-0", suffix).contains("Delete the .index, .timeindex and .txnindex");
+        assert_eq!(["txnindex", "index", "timeindex"].map(deletes_indexes), [true; 3]);
+        assert_eq!(["log", "snapshot", "index.deleted"].map(deletes_indexes), [false; 3]);
+        let is_moved = |directory| of(directory, "log").contains("move this partition");
+        assert_eq!(["orders-0", "__cluster_metadata-0"].map(is_moved), [true, false]);
+    }
+}
