@@ -1,5 +1,6 @@
 //! Findings of `kdissect check`, and reports.
 
+mod advice;
 mod capture_reports;
 mod findings;
 mod incidents;
