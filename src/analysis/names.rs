@@ -7,10 +7,15 @@ pub(super) const MAX_NAME: usize = 250;
 
 /// Copies a name. The end of a long one is replaced by dots.
 pub(super) fn short(name: &str) -> String {
-    if name.len() <= MAX_NAME {
+    shortened(name, MAX_NAME)
+}
+
+/// Copies a text up to a length in bytes, with dots for the rest.
+pub(super) fn shortened(name: &str, limit: usize) -> String {
+    if name.len() <= limit {
         return name.to_owned();
     }
-    let end = (0..=MAX_NAME).rev().find(|end| name.is_char_boundary(*end)).unwrap_or(0);
+    let end = (0..=limit).rev().find(|end| name.is_char_boundary(*end)).unwrap_or(0);
     format!("{}...", &name[..end])
 }
 

@@ -103,7 +103,7 @@ impl<'c, L: Listener> Check<'c, L> {
             catalogue: self.catalogue,
             cluster,
             brokers: &brokers,
-            failures: failures.finish(cluster),
+            failures: &failures.finish(cluster),
             findings: Vec::new(),
             account: rows::report_account(&self.budget),
             dropped: None,
@@ -229,7 +229,7 @@ impl Judge {
             }
             Event::Completed(exchange, _) => {
                 let turn = self.brokers.completed(exchange, cluster);
-                self.failures.completed(exchange);
+                self.failures.completed(exchange, cluster);
                 if let Details::Metadata(metadata) = &exchange.details
                     && is_whole(exchange)
                 {
@@ -241,6 +241,7 @@ impl Judge {
                 }
             }
             Event::Closed(closed) => {
+                self.failures.closed(closed.connection.number);
                 let is_selected = closed.is_selected || !self.is_filtered;
                 self.brokers.closed(closed, is_selected);
                 if is_selected {
@@ -253,6 +254,9 @@ impl Judge {
     }
 
     fn details(&mut self, exchange: &Exchange, cluster: &Cluster) {
+        if !exchange.errors.is_empty() {
+            self.rules.refused(exchange, cluster);
+        }
         match (&exchange.details, exchange.group()) {
             (Details::Metadata(metadata), _) if is_whole(exchange) => {
                 self.rules.advertised(exchange, metadata)

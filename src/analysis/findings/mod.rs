@@ -15,6 +15,7 @@ mod fetched_records;
 mod finding;
 mod kind;
 mod log_repair;
+mod members;
 mod not_judged;
 mod report;
 mod rows;

@@ -10,7 +10,6 @@ use super::failures::Failure;
 use super::not_judged::NotJudged;
 use super::{Evidence, Finding, Kind, Subject};
 use crate::analysis::cluster::{ClientKey, Cluster, GroupKey, PartitionKey, TopicKey, TransactionKey};
-use crate::analysis::events::error_text;
 use crate::analysis::names::short;
 use crate::budget::Account;
 use crate::capture::{Endpoint, Time};
@@ -25,8 +24,7 @@ pub(super) struct Report<'r> {
     pub catalogue: &'r Catalogue,
     pub cluster: &'r Cluster,
     pub brokers: &'r Brokers,
-    /// The failures that no rule has reported yet.
-    pub failures: Vec<Failure>,
+    pub failures: &'r [Failure],
     pub findings: Vec<Finding>,
     pub account: Account,
     /// The last finding that the budget had no room for.
@@ -57,47 +55,6 @@ impl Report<'_> {
         let index = self.findings.len();
         self.findings.push(finding);
         &mut self.findings[index]
-    }
-
-    /// Takes the failures with these error codes, so that no later rule reports them.
-    pub fn take(&mut self, codes: &[&str]) -> Vec<Failure> {
-        self.take_if(codes, |_| true)
-    }
-
-    /// The same for those that meet a condition.
-    pub fn take_if(&mut self, codes: &[&str], condition: impl Fn(&Failure) -> bool) -> Vec<Failure> {
-        self.failures
-            .extract_if(.., |failure| codes.contains(&failure.name()) && condition(failure))
-            .collect()
-    }
-
-    /// Adds a finding about a failure.
-    pub fn add_failure(&mut self, kind: &'static Kind, failure: &Failure) -> &mut Finding {
-        let Report { cluster, catalogue, .. } = *self;
-        let topic = failure.topic.map(|topic| short(cluster.topic_name(topic)));
-        let group = failure.group.map(|group| short(cluster.group_name(group)));
-        let transaction = failure.transaction.map(|id| short(cluster.transactional_id(id)));
-        let names = [("topic", &topic), ("group", &group), ("transactional id", &transaction)];
-        let names =
-            listed(names.iter().filter_map(|(noun, name)| Some(format!("{noun} {}", name.as_ref()?))));
-        let error = error_text(failure.code);
-        let detail = if names.is_empty() { error.clone() } else { format!("{error} for {names}") };
-        let mut partitions: Vec<i32> = failure.partitions.iter().map(|partition| partition.index).collect();
-        partitions.sort_unstable();
-        partitions.dedup();
-        self.add(kind, failure.client, &failure.evidence, detail)
-            .involves([Key::Broker(failure.broker)])
-            .involves(failure.topic.map(Key::Topic))
-            .involves(failure.group.map(Key::Group))
-            .involves(failure.transaction.map(Key::Transaction))
-            .fact("error", error)
-            .fact("api", &*catalogue.api_name(failure.api))
-            .fact("broker", failure.broker.to_string())
-            .known("topic", topic)
-            .known("partitions", Some(partitions).filter(|all| !all.is_empty()))
-            .known("group", group)
-            .known("transactionalId", transaction)
-            .known("errorMessage", failure.message.clone())
     }
 
     /// The one key of a partition; see [`Cluster::canonical`].

@@ -9,24 +9,47 @@ pub(super) static KIND: Kind = Kind {
     severity: Error,
     title: "Authentication failed",
     when: "A broker refuses the mechanism or the credentials, does not expect SASL, or closes the \
-           connection after a token.",
+           connection after a token. It is info if the client logs in within 10 s.",
     why: "The broker closes the connection, and the client cannot send any other request.",
-    action: "Compare sasl.mechanism and the credentials in sasl.jaas.config with those of the broker.",
+    action: "Compare sasl.mechanism and the credentials of the client with those that the broker knows.",
     reference: "KIP-152",
     explains: &[(Link::Client, &["connection-churn", "reconnect-loop", "no-response"])],
 };
 
+pub(super) const CODES: &[&str] =
+    &["UNSUPPORTED_SASL_MECHANISM", "ILLEGAL_SASL_STATE", "SASL_AUTHENTICATION_FAILED"];
+
 pub(super) struct State {
-    /// The mechanism of each client and those of the broker, and whether it was refused.
-    mechanisms: Rows<ClientKey, (String, String, bool), 256>,
+    /// The handshake of each connection.
+    handshakes: Rows<u64, Mechanisms, 128>,
+    /// The handshake before the first refusal with each code.
+    refused: Rows<(ClientKey, Endpoint, i16), Mechanisms, 256>,
     /// The last token of each connection, until there is another message.
     tokens: Rows<u64, Stamp, 0>,
-    closed: Rows<ClientKey, Evidence>,
+    closed: Rows<ClientKey, Dropped, 256>,
+}
+
+#[derive(Clone)]
+struct Mechanisms {
+    asked: String,
+    offered: String,
+}
+
+/// The connections that were closed after a token, with the broker and the mechanism of the first.
+struct Dropped {
+    evidence: Evidence,
+    broker: Endpoint,
+    mechanism: String,
 }
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { mechanisms: Rows::new(budget), tokens: Rows::new(budget), closed: Rows::new(budget) }
+        State {
+            handshakes: Rows::new(budget),
+            refused: Rows::new(budget),
+            tokens: Rows::new(budget),
+            closed: Rows::new(budget),
+        }
     }
 
     fn sent(&mut self, sent: &Sent) {
@@ -37,48 +60,95 @@ impl Observer for State {
     }
 
     fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Brokers) {
-        if let Details::Handshake(handshake) = &exchange.details
-            && !self.mechanisms.get(exchange.client).is_some_and(|known| known.2)
+        if let Details::Handshake(handshake) = &exchange.details {
+            let mechanisms =
+                Mechanisms { asked: short(&handshake.mechanism), offered: listed(&handshake.offered) };
+            self.handshakes.set(exchange.connection, mechanisms);
+        }
+        if let Some(error) = exchange.errors.first()
+            && matches!(exchange.api, SASL_HANDSHAKE | SASL_AUTHENTICATE)
+            && let Some(mechanisms) = self.handshakes.get(exchange.connection)
         {
-            self.mechanisms.set(
-                exchange.client,
-                (short(&handshake.mechanism), listed(&handshake.offered), !exchange.errors.is_empty()),
-            );
+            self.refused.at_or((exchange.client, exchange.broker, error.code), || mechanisms.clone());
         }
     }
 
-    fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
+    fn closed(&mut self, closed: &Closed<'_>, cluster: &Cluster) {
+        let connection = closed.connection;
+        let mechanism =
+            self.handshakes.remove(connection.number).map(|known| known.asked).unwrap_or_default();
+        let new = || Dropped { evidence: Evidence::default(), broker: connection.broker, mechanism };
         // After a wrong password in a raw token, brokers close the connection without a response.
-        if let Some((token, client)) = self.tokens.remove(closed.connection.number).zip(closed.client)
-            && closed.connection.end.is_some_and(|end| end.by == Side::Broker)
+        if let Some((token, client)) = self.tokens.remove(connection.number).zip(closed.client)
+            && connection.end.is_some_and(|end| end.by == Side::Broker)
+            && cluster.coverage().has_all_messages(connection.number, token.time, closed.time())
+            && let Some(dropped) = self.closed.at_or(client, new)
         {
-            self.closed.update(client, |evidence| evidence.add(token));
+            dropped.evidence.add(token);
         }
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for failure in
-        report.take(&["UNSUPPORTED_SASL_MECHANISM", "ILLEGAL_SASL_STATE", "SASL_AUTHENTICATION_FAILED"])
-    {
-        let (finding, broker) = (report.add_failure(&KIND, &failure), failure.broker);
-        let Some((mechanism, offered, _)) = state.mechanisms.get(failure.client) else { continue };
+    for failure in report.refused(CODES) {
+        let (finding, broker) = (report.add_failure(&KIND, failure), failure.broker);
+        if failure.success.is_none() {
+            finding.standing();
+        }
+        let Some(Mechanisms { asked, offered }) = state.refused.get((failure.client, broker, failure.code))
+        else {
+            continue;
+        };
         match failure.name() {
             "UNSUPPORTED_SASL_MECHANISM" => finding
-                .and(format!("the client asks for {mechanism}, and {broker} offers {offered}"))
+                .and(format!("the client asks for {asked}, and {broker} offers {offered}"))
                 .advise(
-                    "Set sasl.mechanism to one that the broker offers, or add it to sasl.enabled.mechanisms.",
+                    "Set sasl.mechanism to one that the broker offers (PLAIN without TLS exposes the \
+                     password), or add the client's to sasl.enabled.mechanisms.",
                 )
                 .fact("offered", &**offered),
-            "ILLEGAL_SASL_STATE" if failure.api == SASL_HANDSHAKE => finding
-                .and(format!("the client asks for {mechanism}, and {broker} does not expect SASL"))
-                .advise("Set security.protocol=PLAINTEXT or SSL, or connect to a listener with SASL."),
-            _ => finding.and(format!("{broker} refuses the credentials for {mechanism}")),
+            "ILLEGAL_SASL_STATE" if failure.api == SASL_HANDSHAKE => {
+                finding.and(format!("the client asks for {asked}, and {broker} does not expect SASL")).advise(
+                    "Connect to a listener with SASL. Or remove SASL from security.protocol, but then \
+                     the client has no user name, and without TLS its data is unencrypted.",
+                )
+            }
+            "ILLEGAL_SASL_STATE" => finding
+                .and(format!("{broker} does not expect a token for {asked} at this point"))
+                .advise("Send SaslHandshake once, and then SaslAuthenticate until the login is complete."),
+            _ => finding.and(format!("{broker} refuses the credentials for {asked}")).advise(advice(asked)),
         };
-        finding.fact("mechanism", &**mechanism);
+        finding.fact("mechanism", &**asked);
     }
-    for (client, evidence) in state.closed.iter() {
-        report.add(&KIND, client, evidence, "connections closed by the broker after a SASL token");
+    for (client, Dropped { evidence, broker, mechanism }) in state.closed.iter() {
+        report
+            .add(&KIND, client, evidence, "connections closed by the broker after a SASL token")
+            .involves([Key::Broker(*broker)])
+            .standing()
+            .advise(advice(mechanism));
+    }
+}
+
+/// What to check if the credentials for a mechanism are refused.
+fn advice(mechanism: &str) -> &'static str {
+    match mechanism {
+        "PLAIN" => "Check the user name and the password in sasl.jaas.config.",
+        "SCRAM-SHA-256" | "SCRAM-SHA-512" => {
+            "Check the user name and the password in sasl.jaas.config, and that the user has credentials \
+             for this mechanism (kafka-configs.sh --describe --entity-type users)."
+        }
+        "OAUTHBEARER" => {
+            "Compare the expiry, issuer, audience, scope and signature of the token with what the broker \
+             expects, and check the clocks."
+        }
+        "GSSAPI" => {
+            "Check the Kerberos principal and keytab, the service name and host name of the broker, and the \
+             clocks."
+        }
+        "AWS_MSK_IAM" => {
+            "Check the AWS credentials, their IAM policy, and the region and host name that the client signs."
+        }
+        _ => KIND.action,
     }
 }
 
@@ -101,5 +171,32 @@ mod tests {
             talk.exchange(50000, ("SaslHandshake", 1), 1, &[text("Mechanism", "PLAIN")], &response);
             talk.assert_cause("authentication-failed", Error, detail);
         }
+    }
+
+    #[test]
+    fn only_some_mechanisms_have_a_password() {
+        for (mechanism, has_password) in
+            [("PLAIN", true), ("SCRAM-SHA-512", true), ("OAUTHBEARER", false), ("GSSAPI", false)]
+        {
+            let mut talk = checked();
+            talk.exchange(50000, ("SaslHandshake", 1), 1, &[text("Mechanism", mechanism)], &[]);
+            talk.exchange(50000, ("SaslAuthenticate", 1), 1, &[], &[int("ErrorCode", 58)]);
+            assert_eq!(talk.findings()[0].action.contains("password"), has_password, "{mechanism}");
+        }
+    }
+
+    #[test]
+    fn the_first_round_of_a_login_is_no_success() {
+        let causes = |is_served| {
+            let mut talk = checked();
+            talk.exchange(50000, ("SaslAuthenticate", 1), 1, &[], &[int("ErrorCode", 58)]);
+            talk.exchange(50001, ("SaslAuthenticate", 1), 1, &[], &[]);
+            if is_served {
+                talk.produce(50001, 1, 0);
+            }
+            talk.causes()
+        };
+        assert_eq!(causes(false), [("authentication-failed", Error)]);
+        assert_eq!(causes(true), [("authentication-failed", Info)]);
     }
 }

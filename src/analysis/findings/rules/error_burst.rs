@@ -3,21 +3,24 @@
 use std::collections::BTreeMap;
 
 use super::prelude::*;
+use crate::analysis::cluster::ClusterKey;
+use crate::analysis::findings::failures::{Failure, Meaning};
 
 pub(super) static KIND: Kind = Kind {
     id: "error-burst",
     severity: Warning,
     title: "Many errors within a short time",
-    when: "20 responses have errors of more than one kind within 10 s. It is info if they are all about a \
-           new leader or coordinator.",
+    when: "20 responses to a client have errors of more than one kind within 10 s. It is info if they are \
+           all about a new leader or coordinator, or if each operation soon succeeds.",
     why: "Later errors are often consequences of the first one.",
     action: "Look at the first message with an error, and at what happened before it.",
     reference: "Kafka protocol guide, error codes",
     explains: &[],
 };
 
-/// The number of errors that are a burst, and its period.
-const BURST: (u64, i64) = (20, 10 * SECOND);
+const BURST: Threshold = Threshold::times(20).within(10 * SECOND);
+/// The codes of a burst that are counted separately.
+const KINDS: usize = 16;
 /// Codes after which clients just repeat the request.
 const NORMAL: [&str; 6] = [
     "LEADER_NOT_AVAILABLE",
@@ -28,81 +31,66 @@ const NORMAL: [&str; 6] = [
     "UNSTABLE_OFFSET_COMMIT",
 ];
 
-pub(super) struct State {
-    current: Option<Period>,
-    worst: Option<Period>,
-}
+pub(super) struct State(Rows<(ClientKey, ClusterKey), Episodes<Codes>, 512>);
 
-/// Errors within a period, with the client and the code of the first.
-struct Period {
-    client: ClientKey,
-    first: i16,
-    evidence: Evidence,
-    codes: BTreeMap<i16, u64>,
-}
-
-impl Period {
-    /// The number of errors, if it is a burst. Errors of a single kind have no first cause.
-    fn size(&self) -> Option<u64> {
-        Some(self.evidence.count).filter(|count| *count >= BURST.0 && self.codes.len() > 1)
-    }
+#[derive(Default)]
+struct Codes {
+    first: Option<i16>,
+    counts: BTreeMap<i16, u64>,
 }
 
 impl Observer for State {
-    fn new(_: &Budget) -> State {
-        State { current: None, worst: None }
+    fn new(budget: &Budget) -> State {
+        State(Rows::new(budget))
     }
 
     fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Brokers) {
-        let mut codes = exchange.errors.iter().map(|error| error.code);
-        let Some(code) = codes.find(|code| !NORMAL.contains(&error_name(*code).unwrap_or_default())) else {
-            return;
-        };
-        let Some(time) = exchange.last().time.filter(|_| exchange.api != API_VERSIONS) else { return };
-        if let Some(ended) = self.current.take_if(|period| between(period.evidence.first(), time) > BURST.1)
-            && ended.size() > self.worst.as_ref().and_then(Period::size)
+        let error = exchange.errors.iter().find(|error| {
+            exchange.api != API_VERSIONS
+                && !NORMAL.contains(&error_name(error.code).unwrap_or_default())
+                && !Meaning::is_answer(exchange, error)
+        });
+        if let Some(error) = error
+            && let Some(bursts) = self.0.at((exchange.client, exchange.cluster))
         {
-            self.worst = Some(ended);
+            let codes = bursts.add(exchange.last(), &BURST);
+            codes.first.get_or_insert(error.code);
+            if codes.counts.len() < KINDS || codes.counts.contains_key(&error.code) {
+                *codes.counts.entry(error.code).or_default() += 1;
+            }
         }
-        let new = || Period {
-            client: exchange.client,
-            first: code,
-            evidence: Evidence::default(),
-            codes: BTreeMap::new(),
-        };
-        let period = self.current.get_or_insert_with(new);
-        period.evidence.add(exchange.last());
-        *period.codes.entry(code).or_default() += 1;
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    let Some(worst) = state
-        .current
-        .iter()
-        .chain(&state.worst)
-        .filter(|period| period.size().is_some())
-        .max_by_key(|period| period.size())
-    else {
-        return;
-    };
-    let mut codes: Vec<_> = worst.codes.iter().map(|(code, count)| (error_text(*code), *count)).collect();
-    codes.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
-    // If one of these lasts, its own rule reports it.
-    let is_move = codes.iter().all(|(name, _)| {
-        ["LEADER", "COORDINATOR", "UNKNOWN_TOPIC", "OFFSET_NOT_AVAILABLE"]
+    for ((client, cluster), bursts) in state.0.iter() {
+        // Errors of a single kind have no first cause.
+        let mixed =
+            bursts.ongoing().into_iter().chain(bursts.ended()).find(|burst| burst.facts.counts.len() > 1);
+        let Some((burst, first)) = mixed.and_then(|burst| Some((burst, burst.facts.first?))) else {
+            continue;
+        };
+        let mut codes: Vec<_> =
+            burst.facts.counts.iter().map(|(code, count)| (error_text(*code), *count)).collect();
+        codes.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
+        // If one of these lasts, its own rule reports it.
+        let is_move = codes.iter().all(|(name, _)| {
+            ["LEADER", "COORDINATOR", "UNKNOWN_TOPIC", "OFFSET_NOT_AVAILABLE"]
+                .iter()
+                .any(|part| name.contains(part))
+        });
+        let failures: Vec<&Failure> = report
+            .failures_of(client)
             .iter()
-            .any(|part| name.contains(part))
-    });
-    let codes = listed(codes.iter().map(|(name, count)| format!("{name} ({count})")));
-    report
-        .add(
-            &KIND,
-            worst.client,
-            &worst.evidence,
-            format!("the first was {}; {codes}", error_text(worst.first)),
-        )
-        .rate(Info, is_move);
+            .filter(|failure| failure.cluster == cluster && failure.overlaps(&burst.evidence))
+            .collect();
+        let codes = listed(codes.iter().map(|(name, count)| format!("{name} ({count})")));
+        report
+            .add(&KIND, client, &burst.evidence, format!("the first was {}; {codes}", error_text(first)))
+            .may_begin_at(burst.evidence.last())
+            .involves(failures.iter().flat_map(|failure| failure.keys()))
+            .rate(Info, is_move || failures.iter().all(|failure| failure.severity() == Info));
+    }
 }
 
 #[cfg(test)]
@@ -127,5 +115,17 @@ mod tests {
         assert_eq!(burst([25, 25], 25, 100), []);
         // The group rebalances.
         assert_eq!(burst([16, 27], 25, 100), []);
+    }
+
+    #[test]
+    fn errors_of_different_clients_are_no_burst() {
+        let has_burst = |other| {
+            let talk = checked().repeat(30, 10, |talk, number| {
+                talk.client_id = if number % 2 == 0 { "shop" } else { other };
+                talk.produce(50000 + number % 2, 1, 6 + i64::from(number % 2));
+            });
+            talk.found().contains(&("error-burst", 30))
+        };
+        assert!(has_burst("shop") && !has_burst("mailer"));
     }
 }

@@ -3,6 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::prelude::*;
+use crate::analysis::Protocol;
+use crate::analysis::findings::failures::view_since;
+use crate::analysis::findings::members::MemberKey;
 
 pub(super) static KIND: Kind = Kind {
     id: "idle-members",
@@ -11,7 +14,8 @@ pub(super) static KIND: Kind = Kind {
     when: "The last assignment of a consumer is empty for 10 s. From 2 s on it is info, if the group has more \
            members than partitions.",
     why: "Each partition goes to one member, so the others do nothing. That is only useful as a standby.",
-    action: "Add partitions or run fewer members. With several topics, use an assignor other than range.",
+    action: "Run fewer members. Or add partitions, which cannot be undone and moves keys, so that their \
+             records can be read out of order.",
     reference: "Kafka documentation, partition.assignment.strategy",
     explains: &[],
 };
@@ -20,15 +24,32 @@ pub(super) static KIND: Kind = Kind {
 const IDLE: i64 = 10 * SECOND;
 const SURPLUS: i64 = 2 * SECOND;
 
-/// By group and connection.
-pub(super) struct State(Rows<(GroupKey, u64), Idle>);
+pub(super) struct State(Rows<MemberKey, Idle>);
 
 #[derive(Default)]
 struct Idle {
     client: ClientKey,
     evidence: Evidence,
+    /// The generation in which it got its assignment.
+    generation: Option<i32>,
+    /// The connection of its last request.
+    connection: u64,
+    protocol: Protocol,
     members: usize,
+    /// The numbers of topics and partitions that it subscribes to.
+    topics: usize,
     partitions: Option<usize>,
+}
+
+impl Idle {
+    /// Whether the capture can lack an assignment since the last request of the member.
+    fn may_be_assigned(&self, exchange: &Exchange, member: &Membership, cluster: &Cluster) -> bool {
+        if member.protocol == Protocol::Classic {
+            return member.action == MemberAction::Heartbeat && member.sent_generation != self.generation;
+        }
+        let view = view_since(self.connection, exchange);
+        !cluster.coverage().is_complete_since(view, self.evidence.last())
+    }
 }
 
 impl Observer for State {
@@ -37,23 +58,36 @@ impl Observer for State {
     }
 
     fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster) {
-        let key = (group, exchange.connection);
+        if !exchange.succeeded() {
+            return;
+        }
+        let key = MemberKey::new(group, &member.member.id);
         match &member.member.assignment {
-            _ if !exchange.succeeded() => return,
             Some(partitions) if !partitions.is_empty() => _ = self.0.remove(key),
             Some(_) => {
-                _ = self.0.at_or(key, || Idle {
+                let new = || Idle {
                     client: exchange.client,
                     evidence: Evidence::of(exchange.last()),
+                    protocol: member.protocol,
                     ..Idle::default()
-                })
+                };
+                if let Some(idle) = self.0.at_or(key, new) {
+                    idle.generation = member.sent_generation;
+                }
             }
+            None if self.0.get(key).is_some_and(|idle| idle.may_be_assigned(exchange, member, cluster)) => {
+                self.0.remove(key);
+            }
+            // The time of a rebalance only counts if the member is idle after it.
+            None if member.action != MemberAction::Heartbeat => return,
             None => {}
         }
         let Some((idle, known)) = self.0.get_mut(key).zip(cluster.group(group)) else { return };
         idle.evidence.extend_to(exchange.last().time);
+        idle.connection = exchange.connection;
         idle.members = idle.members.max(known.members.len());
         if let Some(topics) = known.members.get(&member.member.id).and_then(|own| own.subscription.as_ref()) {
+            idle.topics = topics.len();
             idle.partitions =
                 topics.iter().map(|topic| Some(cluster.topic(*topic)?.partition_count? as usize)).sum();
         }
@@ -63,7 +97,7 @@ impl Observer for State {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     let mut groups: BTreeMap<_, Vec<&Idle>> = BTreeMap::new();
-    for ((group, _), idle) in state.0.iter() {
+    for (MemberKey { group, .. }, idle) in state.0.iter() {
         let is_surplus = idle.partitions.is_some_and(|partitions| idle.members > partitions);
         if idle.evidence.duration() >= if is_surplus { SURPLUS } else { IDLE } {
             groups.entry(group).or_default().push(idle);
@@ -80,6 +114,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .add(&KIND, group, &evidence, detail)
             .involves(all.iter().map(|idle| Key::Client(idle.client)));
         finding.rate(Info, all.iter().all(|idle| idle.evidence.duration() < IDLE));
+        finding.advise(advice(all[0]));
         if let Idle { members, partitions: Some(partitions), .. } = *all[0] {
             finding.and(format!(
                 "the capture shows {} for {}",
@@ -88,6 +123,31 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             ));
             finding.fact("members", members as i64).fact("partitions", partitions as i64);
         }
+    }
+}
+
+fn advice(idle: &Idle) -> String {
+    let config = if idle.protocol == Protocol::Classic {
+        "partition.assignment.strategy"
+    } else {
+        "group.remote.assignor"
+    };
+    match idle.partitions {
+        Some(partitions) if idle.members > partitions => KIND.action.to_owned(),
+        _ if idle.protocol == Protocol::Share => {
+            "Members of a share group can share a partition. Check that the topics exist, and that \
+             the share coordinator is available."
+                .to_owned()
+        }
+        Some(_) if idle.topics > 1 => format!(
+            "Check {config}: the range assignor spreads each topic by itself, which leaves members \
+             out. Change it in a rolling restart."
+        ),
+        _ => format!(
+            "Check with kafka-consumer-groups.sh --describe --members that the group has more members \
+             than partitions. {}",
+            KIND.action
+        ),
     }
 }
 
@@ -103,5 +163,16 @@ mod tests {
         };
         talk(None).assert_cause("idle-members", Warning, "no partition is assigned to order-service");
         assert_eq!(talk(Some("orders")).found(), []);
+    }
+
+    #[test]
+    fn the_assignment_of_a_later_generation_is_unknown() {
+        let found = |generation| {
+            let heartbeat = [text("MemberId", "member-1"), int("GenerationId", generation)];
+            let talk = checked().repeat(1, 3000, |talk, _| talk.assign(None));
+            talk.repeat(4, 3000, |talk, _| talk.group(50000, ("Heartbeat", 3), &heartbeat, &[])).found()
+        };
+        assert_eq!(found(0), [("idle-members", 1)]);
+        assert_eq!(found(2), []);
     }
 }

@@ -1,38 +1,53 @@
 //! Two members with the same group.instance.id.
 
 use super::prelude::*;
+use crate::analysis::findings::failures::combined;
 
 pub(super) static KIND: Kind = Kind {
     id: "instance-fenced",
     severity: Error,
     title: "Two members with the same group.instance.id",
     when: "A response has FENCED_INSTANCE_ID or UNRELEASED_INSTANCE_ID.",
-    why: "The newer member replaces the older one, which must stop.",
-    action: "Use a different group.instance.id for each member.",
+    why: "Only one member can have an instance id at a time. The other one gets no partitions and stops.",
+    action: "Give each member its own group.instance.id, which stays the same across its restarts.",
     reference: "KIP-345",
     explains: &[(Link::Group, &["rebalance-loop"])],
 };
 
+pub(super) const CODES: &[&str] = &["FENCED_INSTANCE_ID", "UNRELEASED_INSTANCE_ID"];
+
 /// The instance id of each client whose request failed.
-pub(super) struct State(Rows<ClientKey, String, 256>);
+pub(super) struct State(Rows<(ClientKey, GroupKey), String, 256>);
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
         State(Rows::new(budget))
     }
 
-    fn member(&mut self, exchange: &Exchange, _: GroupKey, member: &Membership, _: &Cluster) {
-        if let Some(id) = member.member.instance_id.as_ref().filter(|_| !exchange.errors.is_empty()) {
-            self.0.set(exchange.client, short(id));
+    fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, _: &Cluster) {
+        if let Some(id) = member.member.instance_id.as_ref()
+            && exchange.status().code().and_then(error_name).is_some_and(|name| CODES.contains(&name))
+        {
+            self.0.set((exchange.client, group), short(id));
         }
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for failure in report.take(&["FENCED_INSTANCE_ID", "UNRELEASED_INSTANCE_ID"]) {
+    for failure in combined(report.refused(CODES)) {
         let finding = report.add_failure(&KIND, &failure);
-        if let Some(id) = state.0.get(failure.client) {
+        if let Some(id) = failure.group.and_then(|group| state.0.get((failure.client, group))) {
             finding.and(format!("its instance id is {id}")).fact("instanceId", &**id);
+        }
+        if failure.name() == "UNRELEASED_INSTANCE_ID" {
+            finding.and("this member is refused, and the older one keeps its partitions");
+            finding.action.push_str(
+                " If the older one has crashed, its id is free after the broker's \
+                 group.consumer.session.timeout.ms.",
+            );
+        } else {
+            // A member that joins again only fences the other one in turn.
+            finding.and("a newer member has replaced this one").rate(Error, true).standing();
         }
     }
 }
@@ -44,5 +59,19 @@ mod tests {
     #[test]
     fn one_fenced_heartbeat() {
         assert_reported(("Heartbeat", 4), "ErrorCode", 82, "instance-fenced");
+    }
+
+    #[test]
+    fn the_protocol_decides_which_member_stays() {
+        refused(("Heartbeat", 4), "ErrorCode", 82, 1, 0).assert_cause(
+            "instance-fenced",
+            Error,
+            "replaced this one",
+        );
+        refused(("ConsumerGroupHeartbeat", 0), "ErrorCode", 111, 1, 0).assert_cause(
+            "instance-fenced",
+            Error,
+            "older one keeps",
+        );
     }
 }

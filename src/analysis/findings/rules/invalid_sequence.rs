@@ -1,36 +1,66 @@
 //! Batches out of order or duplicated.
 
 use super::prelude::*;
+use crate::analysis::findings::failures::{Ending, Failure};
 
 pub(super) static KIND: Kind = Kind {
     id: "invalid-sequence",
     severity: Error,
     title: "Batches out of order or duplicated",
-    when: "A broker refuses the sequence number or the id of a producer. It is info if the batch only \
-           followed a refused one, and the producer recovered.",
+    when: "A broker refuses the sequence number or the id of a producer. It is a warning if the producer \
+           recovers, and info if the batch only followed a refused one or was a duplicate.",
     why: "The broker rejects the batches of an idempotent producer, since earlier ones are missing or \
           known.",
-    action: "Keep max.in.flight.requests.per.connection at 5 or less, and check for unclean leader \
-             elections.",
+    action: "Check for unclean leader elections, which lose acknowledged records. Keep \
+             max.in.flight.requests.per.connection at 5 or less.",
     reference: "KIP-98 and KIP-360",
     explains: &[],
 };
 
+pub(super) const CODES: &[&str] =
+    &["OUT_OF_ORDER_SEQUENCE_NUMBER", "DUPLICATE_SEQUENCE_NUMBER", "UNKNOWN_PRODUCER_ID"];
+
 pub(super) fn report(report: &mut Report<'_>) {
-    const CODES: [&str; 3] =
-        ["OUT_OF_ORDER_SEQUENCE_NUMBER", "DUPLICATE_SEQUENCE_NUMBER", "UNKNOWN_PRODUCER_ID"];
-    let failures = report.take(&CODES);
-    let refused: foldhash::HashSet<_> = report
-        .failures
-        .iter()
-        .filter(|other| other.api == PRODUCE)
-        .map(|other| (other.client, other.topic))
-        .collect();
-    for failure in failures {
-        report
-            .add_failure(&KIND, &failure)
-            .rate(Info, failure.is_transient() && refused.contains(&(failure.client, failure.topic)));
+    let (coverage, start) = (report.cluster.coverage(), report.cluster.start());
+    for failure in report.refused(CODES) {
+        let earlier = report.failures_of(failure.client).iter().find(|other| precedes(other, failure));
+        let finding = report.add_failure(&KIND, failure);
+        match (failure.name(), earlier) {
+            ("DUPLICATE_SEQUENCE_NUMBER", _) => finding.rate(Info, !failure.persists()).advise(
+                "The records are in the log already. Treat this as a success: sending them anew \
+                     doubles them.",
+            ),
+            ("UNKNOWN_PRODUCER_ID", _) => finding.advise(
+                "The broker has forgotten the producer. Keep the broker's producer.id.expiration.ms \
+                 and the topic's retention.ms above the longest pause between writes.",
+            ),
+            (_, Some(earlier)) => finding
+                .and(format!("an earlier batch got {}", error_text(earlier.code)))
+                .rate(Info, failure.ending <= Ending::Unknown && !failure.is_lasting())
+                .advise(
+                    "Look at the error of the earlier batch. The broker refuses those behind it to \
+                     keep their order.",
+                ),
+            // A gap without a refused batch means that the broker has lost records.
+            (_, None) => {
+                let first = failure.evidence.first();
+                let before = failure.request.time.map(|time| after(time, -SECOND)).max(start);
+                finding.rate(
+                    Warning,
+                    failure.is_transient() && coverage.has_all_messages(failure.client, before, first),
+                )
+            }
+        };
     }
+}
+
+/// Whether a batch for the same partition was refused for another reason, and was still outstanding.
+fn precedes(other: &Failure, failure: &Failure) -> bool {
+    other.api == PRODUCE
+        && other.topic == failure.topic
+        && !CODES.contains(&other.name())
+        && !other.partitions.is_disjoint(&failure.partitions)
+        && other.overlaps(&failure.evidence)
 }
 
 #[cfg(test)]
@@ -43,5 +73,12 @@ mod tests {
         let talk =
             checked().repeat(3, 10, |talk, number| talk.produce(50000, 1, [6, 45, 0][usize::from(number)]));
         assert_eq!(talk.causes(), [("invalid-sequence", Info)]);
+    }
+
+    #[test]
+    fn a_refusal_that_is_long_over_explains_no_gap() {
+        let talk = checked()
+            .repeat(4, 2000, |talk, number| talk.produce(50000, 1, [6, 0, 45, 0][usize::from(number)]));
+        assert_eq!(talk.causes(), [("invalid-sequence", Warning)]);
     }
 }

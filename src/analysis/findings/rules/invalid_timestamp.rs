@@ -8,15 +8,35 @@ pub(super) static KIND: Kind = Kind {
     title: "Records rejected for their timestamps",
     when: "A response has INVALID_TIMESTAMP.",
     why: "The topic does not accept timestamps that are too far from the clock of the broker.",
-    action: "Synchronize the clocks, or change message.timestamp.before.max.ms and \
-             message.timestamp.after.max.ms.",
+    action: "Synchronize the clocks, and check that the application sets timestamps in milliseconds.",
     reference: "KIP-937",
     explains: &[(Link::Client, &["future-timestamps"])],
 };
 
+pub(super) const CODES: &[&str] = &["INVALID_TIMESTAMP"];
+
 pub(super) fn report(report: &mut Report<'_>) {
-    for failure in report.take(&["INVALID_TIMESTAMP"]) {
-        report.add_failure(&KIND, &failure);
+    for failure in report.refused(CODES) {
+        let finding = report.add_failure(&KIND, failure);
+        let Some((timestamp, sent)) =
+            failure.request.timestamp.filter(|time| *time >= 0).zip(failure.request.time)
+        else {
+            continue;
+        };
+        let ahead = between(sent, Time(timestamp.saturating_mul(MILLISECOND)));
+        if ahead > SECOND {
+            finding.and("the first record is ahead of the capture's clock");
+            finding.action.push_str(
+                " A higher message.timestamp.after.max.ms accepts such records, but they delay the \
+                 deletion of their segments.",
+            );
+        } else if ahead < -SECOND {
+            finding.and(format!("the first record is {} old", duration(ahead.saturating_neg())));
+            finding.action.push_str(
+                " A higher message.timestamp.before.max.ms accepts old records, but retention can \
+                 delete them before they are read.",
+            );
+        }
     }
 }
 

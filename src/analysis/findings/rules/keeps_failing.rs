@@ -1,13 +1,15 @@
 //! Operation keeps failing.
 
 use super::prelude::*;
+use crate::analysis::findings::failures::Meaning;
 
 pub(super) static KIND: Kind = Kind {
     id: "keeps-failing",
     severity: Error,
     title: "Operation keeps failing",
-    when: "An operation gets a retriable error at least three times over 3 s, and does not succeed \
-           afterwards. It is a warning if it succeeds after 10 s or more.",
+    when: "An operation gets a retriable error at least three times over 3 s, or a regular code such as \
+           MEMBER_ID_REQUIRED for 15 s, and does not succeed afterwards. It is a warning if it succeeds \
+           after 10 s or more.",
     why: "Clients retry without telling the application, which only sees a timeout or no progress.",
     action: "See `kdissect errors` for the meaning of the code.",
     reference: "Kafka protocol guide, error codes",
@@ -15,8 +17,15 @@ pub(super) static KIND: Kind = Kind {
 };
 
 pub(super) fn report(report: &mut Report<'_>) {
-    for failure in std::mem::take(&mut report.failures).iter().filter(|failure| failure.is_lasting()) {
-        super::request_refused::add(report, &KIND, failure).rate(Warning, !failure.persists());
+    for failure in report.failures.iter().filter(|failure| !super::request_refused::has_own_rule(failure)) {
+        if failure.meaning != Meaning::Final && failure.is_lasting() {
+            let finding = super::request_refused::add(report, &KIND, failure);
+            if failure.meaning == Meaning::Step {
+                finding.and("this code is normal once, but the client never gets past it");
+                // A busy member has until its rebalance timeout to join.
+                finding.rate(Warning, failure.name() == "REBALANCE_IN_PROGRESS");
+            }
+        }
     }
 }
 

@@ -1,15 +1,16 @@
 //! Heartbeats near the session timeout.
 
 use super::prelude::*;
+use crate::analysis::findings::members::{MemberKey, Members};
 
 pub(super) static KIND: Kind = Kind {
     id: "late-heartbeats",
     severity: Warning,
     title: "Heartbeats near the session timeout",
-    when: "Two heartbeats come after more than 75 % of the session timeout.",
+    when: "Two heartbeats of a member within 10 minutes come after more than 75 % of the session timeout.",
     why: "If the next one is a little later, the coordinator removes the member and the group rebalances.",
-    action: "Look for long pauses of the client, such as garbage collection, or increase \
-             session.timeout.ms.",
+    action: "Look for long pauses of the client, such as garbage collection. A longer session.timeout.ms \
+             also leaves the partitions of a dead member unread for longer.",
     reference: "KIP-62 and KIP-735",
     explains: &[],
 };
@@ -17,45 +18,51 @@ pub(super) static KIND: Kind = Kind {
 /// The part of the session timeout after which a heartbeat is late. By default, clients send one after 7 % of it,
 /// and often use a third.
 const LATE: f64 = 0.75;
-/// The number of late heartbeats. A single one can be missing in the capture.
-const COUNT: u64 = 2;
+const REPEATED: Threshold = Threshold::times(2).pause(600 * SECOND);
 
 pub(super) struct State {
-    /// The session timeout and the last heartbeat of the member on each connection.
-    members: Rows<u64, (i32, Option<Time>), 0>,
-    found: Rows<ClientKey, (Evidence, i32)>,
+    members: Members,
+    late: Rows<MemberKey, Episodes<Late>, 128>,
+}
+
+#[derive(Default)]
+struct Late {
+    client: ClientKey,
+    coordinator: Option<Endpoint>,
+    timeout_ms: i32,
 }
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { members: Rows::new(budget), found: Rows::new(budget) }
+        State { members: Members::new(budget), late: Rows::new(budget) }
     }
 
-    fn member(&mut self, exchange: &Exchange, _: GroupKey, member: &Membership, _: &Cluster) {
-        if let Some(timeout) = member.session_timeout_ms.filter(|timeout| *timeout > 0) {
-            self.members.set(exchange.connection, (timeout, None));
-        } else if exchange.api == HEARTBEAT
-            && let Some((timeout, last)) = self.members.get_mut(exchange.connection)
+    fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster) {
+        let key = MemberKey::new(group, &member.member.id);
+        if exchange.api == HEARTBEAT
+            && let Some(known) = self.members.0.get(key)
+            && let Some(timeout_ms) = known.session_timeout_ms.filter(|timeout| *timeout > 0)
+            && known.silence_before(exchange, cluster) as f64 > LATE * f64::from(timeout_ms) * 1e6
+            && let Some(late) = self.late.at(key)
         {
-            let since = between(std::mem::replace(last, exchange.request.time), exchange.request.time);
-            if since as f64 > LATE * f64::from(*timeout) * 1e6 {
-                self.found.update(exchange.client, |found| {
-                    found.0.add(exchange.request);
-                    found.1 = *timeout;
-                });
-            }
+            *late.add(exchange.request, &REPEATED) =
+                Late { client: exchange.client, coordinator: Some(exchange.broker), timeout_ms };
         }
-    }
-
-    fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
-        self.members.remove(closed.connection.number);
+        self.members.add(exchange, group, member);
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for (client, (evidence, timeout)) in state.found.iter().filter(|(_, found)| found.0.count >= COUNT) {
-        let detail = format!("heartbeats after more than 75% of the session timeout of {timeout} ms");
-        report.add(&KIND, client, evidence, detail).fact("sessionTimeoutMs", *timeout);
+    for (member, episodes) in state.late.iter() {
+        let Some(episode) = episodes.worst() else { continue };
+        let Late { client, coordinator, timeout_ms } = episode.facts;
+        let detail = format!("heartbeats after more than 75% of the session timeout of {timeout_ms} ms");
+        report
+            .add(&KIND, client, &episode.evidence, detail)
+            .may_begin_at(episode.evidence.last())
+            .involves([Key::Group(member.group)])
+            .involves(coordinator.map(Key::Broker))
+            .fact("sessionTimeoutMs", timeout_ms);
     }
 }
 
@@ -67,7 +74,7 @@ mod tests {
     fn heartbeats_that_are_late() {
         let found = |interval: i64| {
             let mut talk = checked();
-            talk.join("", 1);
+            talk.join("member-1", 1);
             for _ in 0..3 {
                 talk.heartbeat(0);
                 talk.wait(interval);

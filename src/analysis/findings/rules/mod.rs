@@ -128,6 +128,9 @@ pub(super) trait Observer {
     /// A request of any API with its outcome. The following methods get those of their APIs afterwards.
     fn completed(&mut self, _: &Exchange, _: &Turn, _: &Brokers) {}
 
+    /// A response with an error code.
+    fn refused(&mut self, _: &Exchange, _: &Cluster) {}
+
     /// A complete Metadata response.
     fn advertised(&mut self, _: &Exchange, _: &Metadata) {}
 
@@ -141,6 +144,32 @@ pub(super) trait Observer {
     fn closed(&mut self, _: &Closed<'_>, _: &Cluster) {}
 
     fn note(&mut self, _: &CaptureNote) {}
+}
+
+impl Rules {
+    /// Lets each rule judge. Their order does not matter.
+    pub fn report(self, report: &mut Report<'_>) {
+        #[cfg(test)]
+        self.assert_any_order(report);
+        JUDGES.iter().for_each(|judge| judge(&self, report));
+    }
+
+    /// Makes the input of every unit test a test of the reverse order too.
+    #[cfg(test)]
+    fn assert_any_order(&self, report: &mut Report<'_>) {
+        let known = report.findings.len();
+        let [backward, forward] = [JUDGES.iter().rev().copied().collect(), JUDGES.to_vec()].map(|judges| {
+            judges.iter().for_each(|judge| judge(self, report));
+            let found = report.findings.drain(known..);
+            let mut found: Vec<_> =
+                found.map(|one| (one.kind.id, one.severity, one.detail, one.action)).collect();
+            found.sort();
+            found
+        });
+        if report.dropped.is_none() {
+            assert_eq!(backward, forward, "a rule depends on the order of rules");
+        }
+    }
 }
 
 fn route(closed: &Closed<'_>) -> Route {
@@ -159,12 +188,10 @@ macro_rules! rules {
             $($($rule: $rule::$state,)?)*
         }
 
-        impl Rules {
-            /// Lets each rule judge, in their order.
-            pub fn report(self, report: &mut Report<'_>) {
-                $($rule::report($(&std::convert::identity::<$rule::$state>(self.$rule),)? report);)*
-            }
-        }
+        /// The `report` function of each rule.
+        const JUDGES: &[fn(&Rules, &mut Report<'_>)] = &[
+            $(|_rules, report| $rule::report($(&_rules.$rule as &$rule::$state,)? report)),*
+        ];
 
         impl Observer for Rules {
             fn new(budget: &Budget) -> Rules {
@@ -175,6 +202,7 @@ macro_rules! rules {
                 sent(sent: &Sent)
                 requested(exchange: &Exchange, frame: &[u8], cluster: &Cluster)
                 completed(exchange: &Exchange, turn: &Turn, brokers: &Brokers)
+                refused(exchange: &Exchange, cluster: &Cluster)
                 advertised(exchange: &Exchange, metadata: &Metadata)
                 produced(exchange: &Exchange, produce: &Produce, cluster: &Cluster)
                 fetched(exchange: &Exchange, fetch: &Fetch, cluster: &Cluster)
@@ -245,8 +273,8 @@ rules! {
     idle_members(State),
     growing_lag(State),
     wrong_broker,
-    // All error codes that no rule above has taken.
-    request_refused(State),
+    // The error codes without a rule of their own.
+    request_refused,
     keeps_failing,
     // Symptoms.
     no_response(State),

@@ -1,6 +1,7 @@
 //! Member shares no assignor with its group.
 
 use super::prelude::*;
+use crate::analysis::Protocol;
 
 pub(super) static KIND: Kind = Kind {
     id: "no-common-assignor",
@@ -8,16 +9,27 @@ pub(super) static KIND: Kind = Kind {
     title: "Member shares no assignor with its group",
     when: "A member is refused with INCONSISTENT_GROUP_PROTOCOL or UNSUPPORTED_ASSIGNOR.",
     why: "It cannot join as long as the other members are in the group.",
-    action: "Give all members a common partition.assignment.strategy, and change it in two rolling \
-             restarts. Different applications need their own group.id.",
+    action: "Give all members a common partition.assignment.strategy, and change it in two rolling restarts.",
     reference: "KIP-429",
     explains: &[(Link::Client, &["connection-churn", "metadata-storm"])],
 };
 
-/// The protocol type and the assignors of each refused member, and those of each group.
-pub(super) struct State(Rows<(GroupKey, Option<ClientKey>), (String, String), 256>);
+pub(super) const CODES: &[&str] = &["INCONSISTENT_GROUP_PROTOCOL", "UNSUPPORTED_ASSIGNOR"];
 
-const CODES: [&str; 2] = ["INCONSISTENT_GROUP_PROTOCOL", "UNSUPPORTED_ASSIGNOR"];
+/// The advice for applications that share a group by mistake.
+pub(super) const OWN_GROUP: &str = "Give each application its own group.id, and copy its offsets first: a new group skips or repeats \
+     records, as auto.offset.reset says.";
+
+pub(super) struct State(Rows<(GroupKey, ClientKey), Mismatch, 512>);
+
+/// The settings of a refused member, and those of its group at that time. Unknown ones are empty.
+#[derive(Default)]
+struct Mismatch {
+    own_type: String,
+    offered: String,
+    group_type: String,
+    assignor: String,
+}
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
@@ -25,38 +37,46 @@ impl Observer for State {
     }
 
     fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster) {
-        if exchange.status().code().and_then(error_name).is_some_and(|name| CODES.contains(&name)) {
-            self.0.set(
-                (group, Some(exchange.client)),
-                (short(&member.protocol_type), listed(&member.assignors)),
-            );
+        if exchange.status().code().and_then(error_name).is_some_and(|name| CODES.contains(&name))
+            && let Some(mismatch) = self.0.at((group, exchange.client))
+        {
+            mismatch.own_type = short(&member.protocol_type);
+            mismatch.offered = listed(&member.assignors);
             if let Some(known) = cluster.group(group).filter(|known| !known.assignor.is_empty()) {
-                self.0.set((group, None), (short(&known.protocol_type), short(&known.assignor)));
+                mismatch.group_type = short(&known.protocol_type);
+                mismatch.assignor = short(&known.assignor);
             }
         }
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for failure in report.take(&CODES) {
-        let finding = report.add_failure(&KIND, &failure);
-        let settings = |client| state.0.get((failure.group?, client));
-        let Some((own_type, offered)) = settings(Some(failure.client)) else { continue };
-        finding.and(format!("it offers {offered}")).fact("offered", &**offered);
-        match settings(None) {
-            _ if failure.name() == CODES[1] => {
-                finding.advise("Set group.remote.assignor to one of group.consumer.assignors of the broker.")
-            }
-            Some((other, _)) if other != own_type && !other.is_empty() => {
-                finding.and(format!("its protocol type is {own_type}, and that of the group {other}"))
-            }
-            Some((_, assignor)) => {
-                finding.and(format!("the group uses {assignor}")).fact("assignor", &**assignor)
-            }
-            None => {
-                finding.and("the assignor of the group is not in the capture (most clients default to range)")
-            }
+    let cluster = report.cluster;
+    for failure in report.refused(CODES) {
+        let finding = report.add_failure(&KIND, failure);
+        let Some(group) = failure.group else { continue };
+        let Some(Mismatch { own_type, offered, group_type, assignor }) = state.0.get((group, failure.client))
+        else {
+            continue;
         };
+        if !offered.is_empty() {
+            finding.and(format!("it offers {offered}"));
+        }
+        finding.fact("offered", &**offered);
+        let protocol = cluster.group(group).and_then(|known| known.protocol);
+        if failure.name() == "UNSUPPORTED_ASSIGNOR" {
+            finding.advise("Set group.remote.assignor to one of the broker's group.consumer.assignors.");
+        } else if let Some(other @ (Protocol::Share | Protocol::Streams)) = protocol {
+            finding.and(format!("the group is a {} group", other.name())).advise(OWN_GROUP);
+        } else if group_type != own_type && !group_type.is_empty() && !own_type.is_empty() {
+            finding
+                .and(format!("its protocol type is {own_type}, and that of the group {group_type}"))
+                .advise(OWN_GROUP);
+        } else if assignor.is_empty() {
+            finding.and("the assignor of the group is not in the capture (most clients default to range)");
+        } else {
+            finding.and(format!("the group uses {assignor}")).fact("assignor", &**assignor);
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 //! No coordinator.
 
 use super::prelude::*;
+use crate::analysis::findings::failures::Failure;
 
 pub(super) static KIND: Kind = Kind {
     id: "no-coordinator",
@@ -9,31 +10,86 @@ pub(super) static KIND: Kind = Kind {
     when: "COORDINATOR_NOT_AVAILABLE lasts for 3 s until the end. It is a warning if it ends after 10 s or \
            more.",
     why: "Consumers cannot join their group or commit, and transactional producers cannot start.",
-    action: "Describe __consumer_offsets. If it is missing, offsets.topic.replication.factor exceeds the \
-             number of brokers. If not, its replicas are down.",
+    action: "Describe the coordinator's internal topic. If it is missing, its replication factor exceeds \
+             the number of brokers. If not, its replicas are down.",
     reference: "KIP-115",
-    explains: &[(Link::Client, &["metadata-storm", "connection-churn", "error-burst", "advertised-unused"])],
+    explains: &[
+        (Link::Client, &["metadata-storm", "connection-churn", "error-burst", "advertised-unused"]),
+        (Link::Group, &["idle-members"]),
+    ],
 };
 
+pub(super) const CODES: &[&str] = &["COORDINATOR_NOT_AVAILABLE"];
+
+/// The topic in which a coordinator keeps its state, and the configs for it.
+struct Log {
+    topic: &'static str,
+    replication_factor: &'static str,
+    min_in_sync: &'static str,
+}
+
+const GROUPS: Log = Log {
+    topic: "__consumer_offsets",
+    replication_factor: "offsets.topic.replication.factor",
+    min_in_sync: "min.insync.replicas",
+};
+const TRANSACTIONS: Log = Log {
+    topic: "__transaction_state",
+    replication_factor: "transaction.state.log.replication.factor",
+    min_in_sync: "transaction.state.log.min.isr",
+};
+const SHARES: Log = Log {
+    topic: "__share_group_state",
+    replication_factor: "share.coordinator.state.topic.replication.factor",
+    min_in_sync: "share.coordinator.state.topic.min.isr",
+};
+
+/// The key types of FindCoordinator besides that of groups.
+const TRANSACTION_KEY: i8 = 1;
+const SHARE_KEY: i8 = 2;
+
 pub(super) fn report(report: &mut Report<'_>) {
-    let brokers = report.brokers.metadata.map(|(_, count)| count as i64);
-    // Some clients wait for seconds before they ask again.
-    let persists = |streak: &Evidence| streak.lasts((2, 3 * SECOND));
-    for failure in report
-        .take_if(&["COORDINATOR_NOT_AVAILABLE"], |failure| failure.is_lasting() || persists(&failure.streak))
-    {
-        let finding = report
-            .add_failure(&KIND, &failure)
-            .rate(Warning, !persists(&failure.streak))
-            .known("brokers", brokers);
+    for failure in report.refused(CODES).filter(|failure| failure.is_lasting()) {
+        let brokers = report.brokers.metadata.map(|(_, count)| count as i64);
+        let Log { topic, replication_factor, min_in_sync } =
+            log_of(failure, &report.catalogue.api_name(failure.api));
+        let finding = report.add_failure(&KIND, failure).known("brokers", brokers);
+        if failure.success.is_none() && failure.api == FIND_COORDINATOR {
+            finding.standing();
+        }
         if let Some(count) = brokers {
             finding.and(format!("the cluster has {}", counted(count, "broker")));
         }
-        if failure.group.is_none() {
-            finding.advise("Describe __transaction_state. If it is missing, transaction.state.log.replication.factor exceeds the number of brokers. If not, fewer replicas than transaction.state.log.min.isr are in sync.");
-        } else if failure.api != FIND_COORDINATOR {
-            finding.advise("The coordinator cannot write to __consumer_offsets. Compare the in-sync replicas of that topic with min.insync.replicas.");
+        finding.advise(if failure.success.is_some() {
+            format!(
+                "The coordinator has returned. Check why a partition of {topic} had no leader or too \
+                 few in-sync replicas."
+            )
+        } else if matches!(failure.api, FIND_COORDINATOR | SHARE_FETCH) {
+            format!(
+                "Describe {topic}. If it exists, start the brokers with its replicas. If not, \
+                 {replication_factor} exceeds the number of brokers: add brokers, or lower it and \
+                 {min_in_sync}, at the risk of losing that topic with a single disk."
+            )
+        } else {
+            format!(
+                "The coordinator cannot write to {topic}. Bring as many of its replicas in sync as \
+                 {min_in_sync} requires."
+            )
+        });
+    }
+}
+
+fn log_of(failure: &Failure, api_name: &str) -> Log {
+    match (failure.request.key_type, failure.api) {
+        (Some(TRANSACTION_KEY), _)
+        | (_, PRODUCE | INIT_PRODUCER_ID | ADD_PARTITIONS_TO_TXN | ADD_OFFSETS_TO_TXN | END_TXN) => {
+            TRANSACTIONS
         }
+        (Some(SHARE_KEY), _) | (_, SHARE_FETCH | SHARE_ACKNOWLEDGE) => SHARES,
+        _ if api_name.contains("ShareGroupState") => SHARES,
+        _ if api_name.ends_with("Transactions") => TRANSACTIONS,
+        _ => GROUPS,
     }
 }
 
@@ -49,5 +105,18 @@ mod tests {
             talk().repeat(1, 0, |talk, _| talk.exchange(50000, ("FindCoordinator", 3), 1, &[], &[])).found(),
             []
         );
+    }
+
+    #[test]
+    fn each_coordinator_has_its_topic() {
+        let topics = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
+        for (key_type, wanted) in (0..).zip(topics) {
+            let request = [text("Key", "billing"), int("KeyType", key_type)];
+            let talk = checked().repeat(5, 1000, |talk, _| {
+                talk.exchange(50000, ("FindCoordinator", 3), 1, &request, &[int("ErrorCode", 15)])
+            });
+            let action = talk.findings().remove(0).action;
+            assert!(topics.iter().all(|topic| action.contains(topic) == (*topic == wanted)), "{action}");
+        }
     }
 }

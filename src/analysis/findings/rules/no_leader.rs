@@ -8,22 +8,40 @@ pub(super) static KIND: Kind = Kind {
     title: "Partition without a leader",
     when: "LEADER_NOT_AVAILABLE lasts for 3 s until the end. It is a warning if it ends after 10 s or more.",
     why: "Nobody can write to the partition or read from it.",
-    action: "Start a broker that has an in-sync replica. With a replication factor of 1, every stop of a \
-             broker has this effect.",
+    action: "Start a broker that has an in-sync replica. An unclean election is the last resort, since it \
+             loses the records that the new leader lacks.",
     reference: "Kafka documentation, replication",
     explains: &[(Link::Client, &["metadata-storm", "error-burst"]), (Link::Topic, &["wrong-broker"])],
 };
 
+pub(super) const CODES: &[&str] = &["LEADER_NOT_AVAILABLE"];
+
 pub(super) fn report(report: &mut Report<'_>) {
     let cluster = report.cluster;
-    for failure in report.take_if(&["LEADER_NOT_AVAILABLE"], |failure| failure.is_lasting()) {
-        let finding = report.add_failure(&KIND, &failure).rate(Warning, !failure.persists());
+    for failure in report.refused(CODES).filter(|failure| failure.is_lasting()) {
+        let finding = report.add_failure(&KIND, failure);
+        if failure.partitions.is_empty() {
+            finding.advise(
+                "The topic has no partitions yet. Look in the controller's log for why its creation \
+                 takes so long.",
+            );
+        } else if failure.success.is_some() {
+            finding.advise(
+                "The partition has a leader again. Check why all its in-sync replicas were down at once.",
+            );
+        }
         if let Some(&partition) = failure.partitions.first()
             && let Some(replicas) = cluster.replicas(partition)
         {
             let nodes = listed(replicas.all.iter().map(|id| node_name(cluster, *id)));
             finding.and(format!("{} has its replicas on {nodes}", cluster.partition_name(partition)));
             finding.fact("replicas", replicas.all.clone()).fact("offline", replicas.offline.clone());
+            if replicas.all.len() == 1 {
+                finding.advise(
+                    "Keep that broker running, and add replicas. With a replication factor of 1, \
+                     every stop of a broker has this effect.",
+                );
+            }
         }
     }
 }

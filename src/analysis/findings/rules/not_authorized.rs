@@ -1,20 +1,21 @@
 //! Access denied.
 
 use super::prelude::*;
+use crate::analysis::findings::failures::Failure;
 
 pub(super) static KIND: Kind = Kind {
     id: "not-authorized",
     severity: Error,
     title: "Access denied",
-    when: "A response has an authorization error.",
+    when: "A response has an authorization error. It is info if the operation succeeds within 10 s.",
     why: "The principal of the client has no ACL for the operation, so its requests fail.",
-    action: "Grant the operation with kafka-acls.sh, or correct the name of the topic, group or \
-             transactional.id.",
+    action: "If the client should have this access, add an ACL with kafka-acls.sh. The broker's authorizer \
+             log names the operation.",
     reference: "KIP-11",
     explains: &[(Link::Client, &["metadata-storm", "connection-churn", "error-burst"])],
 };
 
-const CODES: [&str; 5] = [
+pub(super) const CODES: &[&str] = &[
     "TOPIC_AUTHORIZATION_FAILED",
     "GROUP_AUTHORIZATION_FAILED",
     "CLUSTER_AUTHORIZATION_FAILED",
@@ -24,14 +25,56 @@ const CODES: [&str; 5] = [
 
 pub(super) fn report(report: &mut Report<'_>) {
     let Report { cluster, catalogue, .. } = *report;
-    for failure in report.take(&CODES) {
+    for failure in report.refused(CODES) {
         let principal = cluster.principal(failure.client);
         let user = principal.map_or(String::new(), |name| format!(" as {name}"));
-        report
-            .add_failure(&KIND, &failure)
-            .and(format!("it sent {}{user}", catalogue.api_name(failure.api)))
+        let api = catalogue.api_name(failure.api);
+        let finding = report
+            .add_failure(&KIND, failure)
+            .and(format!("it sent {api}{user}"))
             .known("principal", principal);
+        if failure.success.is_some() {
+            finding.advise(
+                "Access was granted later. Create ACLs before their clients start, and check that the \
+                 application repeated what was refused.",
+            );
+            continue;
+        }
+        finding.standing();
+        if let Some(access) = needed(failure, &api) {
+            finding.advise(format!(
+                "If the name is right and the client should have access, add an ACL for {access} with \
+                 kafka-acls.sh."
+            ));
+        }
     }
+}
+
+/// The operation and the resource that a request needs an ACL for.
+fn needed(failure: &Failure, api: &str) -> Option<&'static str> {
+    let is_member = failure.request.protocol.is_some();
+    Some(match (failure.name().strip_suffix("_AUTHORIZATION_FAILED")?, api) {
+        ("TOPIC", "Produce" | "AddPartitionsToTxn") => "Write on the topic",
+        ("TOPIC", "Fetch" | "ShareFetch" | "OffsetCommit" | "TxnOffsetCommit") => "Read on the topic",
+        ("TOPIC", "Metadata" | "ListOffsets" | "OffsetFetch") => {
+            "Describe on the topic (Read and Write include it)"
+        }
+        ("TOPIC", "CreateTopics") => "Create on the topic",
+        ("TOPIC", "DescribeConfigs") => "DescribeConfigs on the topic",
+        ("TOPIC", _) if is_member => "Read on the subscribed topics",
+        ("GROUP", "FindCoordinator" | "OffsetFetch") => "Read on the group (Describe for a monitoring tool)",
+        ("GROUP", "DescribeGroups" | "ConsumerGroupDescribe") => "Describe on the group",
+        ("GROUP", "OffsetCommit" | "TxnOffsetCommit" | "AddOffsetsToTxn" | "ShareFetch") => {
+            "Read on the group"
+        }
+        ("GROUP", _) if is_member => "Read on the group",
+        ("TRANSACTIONAL_ID", "DescribeTransactions") => "Describe on the transactional id",
+        ("TRANSACTIONAL_ID", _) => "Write on the transactional id",
+        ("CLUSTER", "InitProducerId") => {
+            "Write on its topics (before Kafka 2.8, IdempotentWrite on the cluster)"
+        }
+        _ => return None,
+    })
 }
 
 #[cfg(test)]
@@ -42,5 +85,12 @@ mod tests {
     fn topics_and_groups() {
         assert_reported(("Produce", 9), PRODUCE_ERROR, 29, "not-authorized");
         assert_reported(("FindCoordinator", 3), "ErrorCode", 30, "not-authorized");
+    }
+
+    #[test]
+    fn the_advice_names_the_operation() {
+        let action = |api, path, code| refused(api, path, code, 1, 0).findings().remove(0).action;
+        assert!(action(("Produce", 9), PRODUCE_ERROR, 29).contains("Write on the topic"));
+        assert!(action(("ShareGroupHeartbeat", 1), "ErrorCode", 30).contains("Read on the group"));
     }
 }

@@ -9,13 +9,13 @@ pub(super) static KIND: Kind = Kind {
     title: "Too few in-sync replicas to write",
     when: "A response has NOT_ENOUGH_REPLICAS. It is info if writes succeed again within 10 s.",
     why: "Producers with acks=all cannot write to the partition until more replicas are in sync.",
-    action: "Check the brokers of the partition, and compare min.insync.replicas with the replication \
-             factor.",
+    action: "Bring the replicas of the partition back in sync. A lower min.insync.replicas lets writes \
+             through, but can lose acknowledged records.",
     reference: "Kafka documentation, min.insync.replicas",
     explains: &[(Link::Client, &["metadata-storm", "error-burst"]), (Link::Topic, &["invalid-sequence"])],
 };
 
-const CODES: [&str; 2] = ["NOT_ENOUGH_REPLICAS", "NOT_ENOUGH_REPLICAS_AFTER_APPEND"];
+pub(super) const CODES: &[&str] = &["NOT_ENOUGH_REPLICAS", "NOT_ENOUGH_REPLICAS_AFTER_APPEND"];
 
 /// The replicas of partitions when they were last seen with some out of sync.
 pub(super) struct State(Rows<PartitionKey, Replicas, 128>);
@@ -38,8 +38,11 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
-    for failure in report.take(&CODES) {
-        let finding = report.add_failure(&KIND, &failure).rate(Info, failure.is_transient());
+    for failure in report.refused(CODES) {
+        let finding = report.add_failure(&KIND, failure);
+        if failure.name() == "NOT_ENOUGH_REPLICAS_AFTER_APPEND" {
+            finding.and("the leader has the records, so a retry without idempotence doubles them");
+        }
         let Some(&partition) = failure.partitions.first() else { continue };
         let Some(Replicas { all, in_sync, offline, .. }) =
             state.0.get(partition).or(cluster.replicas(partition))
@@ -56,6 +59,13 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             )
         }));
         finding.and(if missing.is_empty() { "all were in sync in the last metadata" } else { &missing });
+        if missing.is_empty() && failure.success.is_none() {
+            finding.advise(format!(
+                "If min.insync.replicas exceeds the replication factor of {}, add replicas; lowering \
+                 it instead can lose acknowledged records. If not, a replica has fallen behind since.",
+                all.len()
+            ));
+        }
         finding
             .fact("replicas", all.clone())
             .fact("inSync", in_sync.clone())

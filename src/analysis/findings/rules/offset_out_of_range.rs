@@ -1,6 +1,7 @@
 //! Fetch offset out of range.
 
 use super::prelude::*;
+use crate::analysis::findings::failures::{Ending, Meaning, combined, view_since};
 
 pub(super) static KIND: Kind = Kind {
     id: "offset-out-of-range",
@@ -15,10 +16,53 @@ pub(super) static KIND: Kind = Kind {
     explains: &[(Link::Client, &["growing-lag"])],
 };
 
-/// The first refused offset of each consumer and partition, and the offset at which it continued.
-pub(super) struct State(Rows<(ClientKey, PartitionKey), (i64, Option<i64>), 0>);
+pub(super) const CODES: &[&str] = &["OFFSET_OUT_OF_RANGE"];
 
-const CODE: &str = "OFFSET_OUT_OF_RANGE";
+/// The first reset of each consumer and partition.
+pub(super) struct State(Rows<(ClientKey, PartitionKey), Reset, 0>);
+
+struct Reset {
+    from: i64,
+    to: Target,
+    /// The last refusal of that offset.
+    time: Option<Time>,
+    connection: u64,
+    broker: Endpoint,
+}
+
+/// The place at which a consumer continued.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Target {
+    Pending,
+    Offset(i64),
+    /// The capture can lack the next fetch.
+    Unknown,
+}
+
+impl Reset {
+    fn offset(&self) -> Option<i64> {
+        if let Target::Offset(offset) = self.to { Some(offset) } else { None }
+    }
+
+    /// Whether it waits for a fetch like this one. An older connection to the same broker is another consumer's.
+    fn awaits(&self, exchange: &Exchange) -> bool {
+        self.to == Target::Pending
+            && (exchange.connection >= self.connection || exchange.broker != self.broker)
+    }
+
+    fn describe(&self, partition: &str) -> String {
+        let from = self.from;
+        match self.offset() {
+            Some(to) if to > from => format!(
+                "{partition} was reset from offset {from} to {to}, which skips {}",
+                counted(to.abs_diff(from), "record")
+            ),
+            Some(to) if to < from => format!("{partition} was reset from offset {from} back to {to}"),
+            Some(_) => format!("{partition} had offset {from} at a later attempt"),
+            None => format!("{partition} has no offset {from}"),
+        }
+    }
+}
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
@@ -26,20 +70,42 @@ impl Observer for State {
     }
 
     fn fetched(&mut self, exchange: &Exchange, fetch: &Fetch, _: &Cluster) {
-        for fetched in
-            fetch.partitions.iter().filter(|fetched| fetched.status.code().and_then(error_name) == Some(CODE))
-        {
-            if let Some(offset) = fetched.offset {
-                self.0.at_or((exchange.client, fetched.partition), || (offset, None));
+        for fetched in &fetch.partitions {
+            let Some(from) = fetched.offset else { continue };
+            let key = (exchange.client, fetched.partition);
+            if fetched.status.code().and_then(error_name).is_some_and(|name| CODES.contains(&name)) {
+                if self
+                    .0
+                    .get(key)
+                    .is_none_or(|reset| reset.to == Target::Pending || reset.offset() == Some(reset.from))
+                {
+                    let Exchange { connection, broker, .. } = *exchange;
+                    self.0.set(
+                        key,
+                        Reset { from, to: Target::Pending, time: exchange.last().time, connection, broker },
+                    );
+                }
+            } else if let Some(reset) = self.0.get_mut(key)
+                && reset.awaits(exchange)
+                && fetched.is_requested
+                && fetched.status == Status::Succeeded
+                && from == reset.from
+            {
+                reset.to = Target::Offset(from);
             }
         }
     }
 
-    fn requested(&mut self, exchange: &Exchange, _: &[u8], _: &Cluster) {
+    fn requested(&mut self, exchange: &Exchange, _: &[u8], cluster: &Cluster) {
         let Details::Fetch(fetch) = &exchange.details else { return };
         for fetched in &fetch.partitions {
-            if let Some((refused, next @ None)) = self.0.get_mut((exchange.client, fetched.partition)) {
-                *next = fetched.offset.filter(|offset| offset != refused);
+            if let Some(reset) = self.0.get_mut((exchange.client, fetched.partition))
+                && reset.awaits(exchange)
+                && let Some(offset) = fetched.offset.filter(|offset| *offset != reset.from)
+            {
+                let view = view_since(reset.connection, exchange).requests();
+                let is_next = cluster.coverage().is_complete_since(view, reset.time);
+                reset.to = if is_next { Target::Offset(offset) } else { Target::Unknown };
             }
         }
     }
@@ -47,32 +113,38 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
-    for failure in report.take(&[CODE]) {
-        let finding = report.add_failure(&KIND, &failure).rate(Error, failure.persists());
+    for mut failure in combined(report.refused(CODES).filter(|failure| failure.meaning == Meaning::Retriable))
+    {
+        // A fetch that succeeds after a reset does not bring the records back.
+        let ending = std::mem::replace(&mut failure.ending, Ending::Open);
+        let finding = report.add_failure(&KIND, &failure);
+        finding.severity = if ending == Ending::Persists { Error } else { Warning };
         let resets: Vec<_> = failure
             .partitions
             .iter()
-            .filter_map(|key| Some((*key, *state.0.get((failure.client, *key))?)))
+            .filter_map(|key| Some((*key, state.0.get((failure.client, *key))?)))
             .collect();
-        let Some(&(_, (from, to))) = resets.first() else { continue };
-        finding.and(listed(resets.iter().map(|&(partition, (from, to))| {
-            let name = cluster.partition_name(partition);
-            match to {
-                Some(to) if to > from => format!(
-                    "{name} was reset from offset {from} to {to}, which skips {}",
-                    counted(to.abs_diff(from), "record")
-                ),
-                Some(to) => format!("{name} was reset from offset {from} back to {to}"),
-                None => format!("{name} has no offset {from}"),
-            }
-        })));
-        let skipped = resets
-            .iter()
-            .filter_map(|(_, (from, to))| Some(to.as_ref()?.saturating_sub(*from).max(0)))
-            .reduce(i64::saturating_add);
-        finding.fact("offset", from).known("resetTo", to).known("skipped", skipped);
-        if to > Some(from) {
-            finding.advise("Records were deleted before the consumer read them: check retention.ms and retention.bytes. With auto.offset.reset=earliest it skips only those, with latest also all that remain.");
+        let Some((_, first)) = resets.first() else { continue };
+        finding.and(listed(resets.iter().map(|(key, reset)| reset.describe(&cluster.partition_name(*key)))));
+        let moves = || resets.iter().map(|(_, reset)| Some(reset.offset()?.saturating_sub(reset.from)));
+        let skipped = moves().flatten().map(|distance| distance.max(0)).reduce(i64::saturating_add);
+        finding.fact("offset", first.from).known("resetTo", first.offset()).known("skipped", skipped);
+        if skipped > Some(0) {
+            finding.advise(
+                "Records were deleted before the consumer read them: check retention.ms and \
+                 retention.bytes. With auto.offset.reset=earliest it skips only those, with latest \
+                 also all that remain.",
+            );
+        } else if moves().flatten().any(|distance| distance < 0) {
+            finding.advise(
+                "The offset was beyond the end of the log. Check whether the topic was created again \
+                 or truncated, or whether the offset comes from another cluster.",
+            );
+        } else if moves().all(|distance| distance == Some(0)) {
+            finding.rate(Info, ending == Ending::Soon).advise(
+                "The consumer kept its offset. If it reads from a follower, check why that replica \
+                 was behind.",
+            );
         }
     }
 }
@@ -101,5 +173,17 @@ mod tests {
             "from offset 40 to 500, which skips 460 records",
         );
         assert_eq!(talk(0).found(), []);
+    }
+
+    #[test]
+    fn a_missed_fetch_hides_the_target() {
+        let mut talk = checked();
+        talk.fetch(40, 0, 500, &[int("Responses.Partitions.ErrorCode", 1)]);
+        talk.lose(50100, true, 90);
+        talk.repeat(3, 10, |talk, _| talk.fetch(505, 0, 505, &[])).assert_cause(
+            "offset-out-of-range",
+            Warning,
+            "has no offset 40",
+        );
     }
 }

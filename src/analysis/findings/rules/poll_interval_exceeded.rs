@@ -3,6 +3,7 @@
 use std::hash::BuildHasher;
 
 use super::prelude::*;
+use crate::analysis::settings::Library;
 
 pub(super) static KIND: Kind = Kind {
     id: "poll-interval-exceeded",
@@ -12,8 +13,8 @@ pub(super) static KIND: Kind = Kind {
            than its poll interval after joining, and later joins again with the same topics or stays \
            connected for 5 s.",
     why: "The member leaves the group, and other members process its last records again.",
-    action: "Increase max.poll.interval.ms above the time between two polls, or process fewer records for \
-             each (max.poll.records in Java).",
+    action: "Poll more often, or increase max.poll.interval.ms, which also lets a hung member hold its \
+             partitions for longer.",
     reference: "KIP-62",
     explains: &[
         (
@@ -44,7 +45,9 @@ pub(super) struct State {
 
 #[derive(Clone, Copy, Default)]
 struct Member {
-    key: (ClientKey, GroupKey),
+    client: ClientKey,
+    group: GroupKey,
+    connection: u64,
     joined: Option<Time>,
     interval_ms: Option<i32>,
     /// A hash of the subscription.
@@ -58,6 +61,8 @@ struct Exceeded {
     evidence: Evidence,
     interval_ms: Option<i32>,
     is_stated: bool,
+    /// The time at which it was back in the group after it last left.
+    returned: Option<Time>,
 }
 
 impl Observer for State {
@@ -65,12 +70,26 @@ impl Observer for State {
         State { members: Rows::new(budget), found: Rows::new(budget) }
     }
 
-    fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, _: &Cluster) {
+    fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster) {
         if !matches!(member.action, MemberAction::Joins | MemberAction::Leaves) {
+            if let Some(found) = self
+                .found
+                .get_mut((exchange.client, group))
+                .filter(|_| member.action == MemberAction::Heartbeat)
+            {
+                found.returned = found.returned.or(exchange.last().time);
+            }
             return;
         }
         let Some(known) = self.members.at(exchange.connection) else { return };
-        known.key = (exchange.client, group);
+        if known.group != group || known.client != exchange.client {
+            *known = Member {
+                client: exchange.client,
+                group,
+                connection: exchange.connection,
+                ..Member::default()
+            };
+        }
         known.interval_ms = member.rebalance_timeout_ms.filter(|time| *time > 0).or(known.interval_ms);
         let before = *known;
         if member.action == MemberAction::Joins {
@@ -81,11 +100,16 @@ impl Observer for State {
                 .map(|topics| foldhash::fast::FixedState::default().hash_one(topics));
             (known.joined, known.topics, known.left) = (exchange.request.time, topics, None);
             if before.topics.is_none() || before.topics == topics {
-                self.infer(before, exchange.request.time, if before.topics.is_some() { 0 } else { PAUSE });
+                self.infer(
+                    before,
+                    exchange.request.time,
+                    if before.topics.is_some() { 0 } else { PAUSE },
+                    cluster,
+                );
             }
         } else if member.reason.contains("poll") {
             self.add(before, exchange.request, true);
-        } else if member.reason.is_empty() {
+        } else if member.reason.is_empty() && exchange.request.is_whole {
             known.left = Some(exchange.request);
         }
     }
@@ -94,16 +118,20 @@ impl Observer for State {
         if let Some(member) =
             self.members.remove(closed.connection.number).filter(|member| member.joined.is_some())
         {
-            self.infer(member, closed.time().or(cluster.times().map(|[_, end]| end)), CLOSING);
+            self.infer(member, closed.time().or(cluster.times().map(|[_, end]| end)), CLOSING, cluster);
         }
     }
 }
 
 impl State {
     /// Judges a member that left without a reason and was still there at a later time.
-    fn infer(&mut self, member: Member, time: Option<Time>, pause: i64) {
+    fn infer(&mut self, member: Member, time: Option<Time>, pause: i64, cluster: &Cluster) {
         let Some((left, interval)) = member.left.zip(member.interval_ms) else { return };
+        let last_poll = left.time.map(|time| after(time, -i64::from(interval) * MILLISECOND));
+        // The capture must not lack a later join, or the end of the connection.
+        let since = member.joined.and(last_poll).or(left.time);
         if between(left.time, time) >= pause
+            && cluster.coverage().has_all_messages(View::from(member.connection).requests(), since, time)
             && member
                 .joined
                 .is_none_or(|joined| between(joined, left.time) >= i64::from(interval) * MILLISECOND)
@@ -113,17 +141,22 @@ impl State {
     }
 
     fn add(&mut self, member: Member, request: Stamp, is_stated: bool) {
-        self.found.update(member.key, |found| {
+        self.found.update((member.client, member.group), |found| {
             found.evidence.add(request);
             found.interval_ms = member.interval_ms;
+            found.returned = None;
             found.is_stated |= is_stated;
         });
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    let cluster = report.cluster;
+    let (cluster, end) = (report.cluster, report.end());
     for ((client, group), found) in state.found.iter() {
+        let library = report.library(client);
+        if !found.is_stated && library != Library::Unknown && !library.has("max.poll.interval.ms") {
+            continue;
+        }
         let name = cluster.group_name(group);
         let reason = if found.is_stated {
             "because of the poll timeout"
@@ -133,9 +166,16 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let finding = report.add(&KIND, client, &found.evidence, format!("leaves group {name} {reason}"));
         finding
             .involves([Key::Group(group)])
+            .lasts_until(found.returned.or(end))
             .fact("group", name)
             .known("rebalanceTimeoutMs", found.interval_ms);
+        if library.has("max.poll.records") {
+            finding.action.push_str(" A lower max.poll.records shortens the time between two polls.");
+        }
         if let Some(interval) = found.interval_ms {
+            finding.may_begin_at(
+                found.evidence.first().map(|left| after(left, -i64::from(interval) * MILLISECOND)),
+            );
             finding.and(format!("its rebalance timeout, usually max.poll.interval.ms, is {interval} ms"));
         }
         if !found.is_stated {

@@ -1,85 +1,212 @@
 //! Producer fenced.
 
 use super::prelude::*;
-use crate::analysis::events::TransactionAction;
+use crate::analysis::events::{Producer, TransactionAction};
+use crate::analysis::findings::Finding;
+use crate::analysis::findings::failures::{Failure, combined};
 
 pub(super) static KIND: Kind = Kind {
     id: "producer-fenced",
     severity: Error,
     title: "Producer fenced",
-    when: "A response has PRODUCER_FENCED or INVALID_PRODUCER_EPOCH.",
-    why: "Another producer has the same transactional.id, or the transaction timed out. This one must stop.",
-    action: "Use a different transactional.id for each instance, and commit within transaction.timeout.ms.",
+    when: "A response has PRODUCER_FENCED or INVALID_PRODUCER_EPOCH, or refuses a transaction that is older \
+           than its timeout. It is a warning if the producer commits again and no other one has its id.",
+    why: "The coordinator has aborted the transaction, so read_committed consumers never get its records.",
+    action: "Give each instance its own transactional.id, which stays the same across its restarts, and \
+             commit within transaction.timeout.ms.",
     reference: "KIP-98 and KIP-588",
     explains: &[(Link::Transaction, &["transactions-aborted", "transaction-open", "request-refused"])],
 };
 
-pub(super) struct State(Rows<TransactionKey, Story, 0>);
+pub(super) const CODES: &[&str] =
+    &["INVALID_PRODUCER_EPOCH", "PRODUCER_FENCED", "INVALID_TXN_STATE", "TRANSACTION_ABORTABLE"];
+/// Since KIP-890, these can also be the answer after a timeout. They have other causes too.
+const AMBIGUOUS: [&str; 2] = ["INVALID_TXN_STATE", "TRANSACTION_ABORTABLE"];
 
-/// What happened to a transactional id up to the first time that it was fenced.
-#[derive(Default)]
-struct Story {
-    /// The last two clients that initialized it, and whether one did so after it had been used.
-    owners: [Option<ClientKey>; 2],
-    is_taken_over: bool,
-    is_used: bool,
-    began: Option<Time>,
-    fenced: Option<Time>,
+pub(super) struct State {
+    ids: Rows<TransactionKey, Usage, 0>,
+    /// The first refusal of each producer with each code.
+    refusals: Rows<(TransactionKey, ClientKey, i16), Fencing, 0>,
 }
 
-const CODES: [&str; 2] = ["INVALID_PRODUCER_EPOCH", "PRODUCER_FENCED"];
+/// The current use of a transactional id.
+#[derive(Default)]
+struct Usage {
+    /// The last start of a producer.
+    start: Option<Start>,
+    timeout_ms: Option<i32>,
+    /// The first request of the open transaction.
+    began: Option<Time>,
+    /// The epoch of that transaction.
+    producer: Option<Producer>,
+    /// The time of the last commit.
+    committed: Option<Time>,
+}
+
+#[derive(Clone, Copy)]
+struct Start {
+    client: ClientKey,
+    time: Option<Time>,
+    /// `None` while the coordinator aborts the transaction of its predecessor.
+    producer: Option<Producer>,
+    /// Whether the id was in use before.
+    is_takeover: bool,
+}
+
+#[derive(Clone, Copy)]
+enum Fencing {
+    TakenOver(Start),
+    TimedOut { began: Time, age: i64, timeout_ms: i32 },
+    Unknown,
+}
+
+impl Usage {
+    /// The reason for a refusal.
+    fn explain(&self, exchange: &Exchange) -> Fencing {
+        let age = between(self.began, exchange.last().time);
+        // A producer that has the epoch of the last start, or a later one, is the one that started.
+        let is_other = |start: &Start| match start.producer.zip(exchange.details.producer()) {
+            Some((new, own)) if new.id == own.id => own.epoch < new.epoch,
+            _ => start.is_takeover,
+        };
+        match (self.start.filter(is_other), self.began.zip(self.timeout_ms)) {
+            (Some(start), _) => Fencing::TakenOver(start),
+            (_, Some((began, timeout_ms))) if age > i64::from(timeout_ms) * MILLISECOND => {
+                Fencing::TimedOut { began, age, timeout_ms }
+            }
+            _ => Fencing::Unknown,
+        }
+    }
+
+    fn add(&mut self, exchange: &Exchange) {
+        let step = if let Details::Transaction(steps) = &exchange.details { steps.first() } else { None };
+        match step {
+            Some(step) if step.action == TransactionAction::Initializes => {
+                let is_takeover = self.producer.is_some() || self.timeout_ms.is_some();
+                let producer = step.producer.filter(|_| exchange.succeeded());
+                // A request that names its epoch is that of a running producer (KIP-360).
+                if exchange.succeeded() || step.producer.is_none() && exchange.response.is_some() {
+                    self.start = Some(Start {
+                        client: exchange.client,
+                        time: exchange.request.time,
+                        producer,
+                        is_takeover,
+                    });
+                }
+                if exchange.succeeded() {
+                    (self.timeout_ms, self.began) = (step.timeout_ms, None);
+                }
+            }
+            _ if !exchange.succeeded() || exchange.api == FIND_COORDINATOR => {}
+            Some(step) if step.action == TransactionAction::Ends => {
+                self.began = None;
+                if step.is_commit {
+                    self.committed = exchange.last().time;
+                }
+            }
+            _ => {
+                let producer = exchange.details.producer().or(self.producer);
+                if std::mem::replace(&mut self.producer, producer) != producer || self.began.is_none() {
+                    self.began = exchange.request.time;
+                }
+            }
+        }
+    }
+}
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(Rows::new(budget))
+        State { ids: Rows::new(budget), refusals: Rows::new(budget) }
     }
 
     fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Brokers) {
-        let Some(story) =
-            exchange.transactional_id.and_then(|id| self.0.at(id)).filter(|story| story.fenced.is_none())
-        else {
-            return;
-        };
-        if exchange.errors.iter().filter_map(|error| error_name(error.code)).any(|name| CODES.contains(&name))
+        let Some(id) = exchange.transactional_id else { return };
+        let Some(usage) = self.ids.at(id) else { return };
+        match exchange
+            .errors
+            .iter()
+            .find(|error| error_name(error.code).is_some_and(|name| CODES.contains(&name)))
         {
-            story.fenced = exchange.last().time;
-        }
-        match &exchange.details {
-            Details::Transaction(steps)
-                if steps.iter().any(|step| step.action == TransactionAction::Initializes) =>
-            {
-                story.is_taken_over = story.is_used;
-                if story.owners[0] != Some(exchange.client) {
-                    story.owners = [Some(exchange.client), story.owners[0]];
-                }
-                story.is_used |= exchange.succeeded();
+            Some(error) => {
+                _ = self.refusals.at_or((id, exchange.client, error.code), || usage.explain(exchange))
             }
-            _ if !exchange.succeeded() || exchange.api == FIND_COORDINATOR => {}
-            _ if exchange.api == END_TXN => story.began = None,
-            _ => (story.is_used, story.began) = (true, story.began.or(exchange.request.time)),
+            None => usage.add(exchange),
         }
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
-    for failure in report.take(&CODES) {
-        let finding = report.add_failure(&KIND, &failure);
-        let Some((id, story)) = failure.transaction.and_then(|id| Some((id, state.0.get(id)?))) else {
-            continue;
+    for failure in combined(report.refused(CODES)) {
+        let fencing = match failure
+            .transaction
+            .and_then(|id| state.refusals.get((id, failure.client, failure.code)))
+        {
+            // The end of an earlier transaction can be missing.
+            Some(Fencing::TimedOut { began, .. })
+                if !cluster.coverage().has_all_messages(failure.client, *began, failure.evidence.first()) =>
+            {
+                Fencing::Unknown
+            }
+            known => known.copied().unwrap_or(Fencing::Unknown),
         };
-        let (age, timeout) =
-            (between(story.began, story.fenced), cluster.transaction(id).and_then(|state| state.timeout_ms));
-        if story.is_taken_over {
-            let other = story.owners.into_iter().flatten().find(|owner| *owner != failure.client);
-            let other = other.map_or("another producer".to_owned(), |owner| client_name(cluster, owner));
-            finding.and(format!("{other} initialized the same id again"));
-            finding.advise("Use a different transactional.id for each instance that runs at the same time.");
-        } else if let Some(timeout) = timeout.filter(|timeout| age > i64::from(*timeout) * MILLISECOND) {
-            finding
-                .and(format!("the transaction was {} old, and its timeout is {timeout} ms", duration(age)));
-            finding.advise("Commit sooner, or increase transaction.timeout.ms.").fact("timeoutMs", timeout);
+        let finding = if matches!(fencing, Fencing::Unknown) && AMBIGUOUS.contains(&failure.name()) {
+            super::request_refused::add(report, &super::request_refused::KIND, &failure)
+        } else {
+            report.add_failure(&KIND, &failure)
+        };
+        let committed = failure.transaction.and_then(|id| state.ids.get(id)?.committed);
+        match fencing {
+            Fencing::TakenOver(start) => {
+                let other = if start.client == failure.client {
+                    "another producer".to_owned()
+                } else {
+                    client_name(cluster, start.client)
+                };
+                finding
+                    .and(format!("{other} initialized the same id again, so this one must stop"))
+                    .advise(
+                        "Give each instance that runs at the same time its own transactional.id. Keep \
+                         it across restarts, or open transactions block consumers until they time \
+                         out.",
+                    )
+                    .involves([Key::Client(start.client)])
+                    .may_begin_at(start.time)
+                    .rate(Error, true);
+            }
+            Fencing::TimedOut { began, age, timeout_ms } => {
+                finding
+                    .and(format!(
+                        "the transaction was {} old, and its timeout is {timeout_ms} ms",
+                        duration(age)
+                    ))
+                    .advise(
+                        "Send the aborted records again in a new transaction. Commit sooner, or \
+                         increase transaction.timeout.ms up to the broker's \
+                         transaction.max.timeout.ms, which lets a crashed producer block \
+                         read_committed consumers for longer.",
+                    )
+                    .fact("timeoutMs", timeout_ms)
+                    .may_begin_at(began);
+                rate_recovery(finding, &failure, committed);
+            }
+            Fencing::Unknown if failure.transaction.is_none() && failure.api == PRODUCE => {
+                finding.advise(
+                    "The producer has no transactions, and the batch has an outdated epoch. Look at \
+                     the error after which the producer changed its epoch.",
+                );
+            }
+            Fencing::Unknown => rate_recovery(finding, &failure, committed),
         }
+    }
+}
+
+/// A producer has recovered when it commits again. Its aborted transaction is still worth a warning.
+fn rate_recovery(finding: &mut Finding, failure: &Failure, committed: Option<Time>) {
+    finding.severity = finding.severity.max(Warning);
+    // After PRODUCER_FENCED, the commit can be that of the successor.
+    if committed > failure.evidence.last() && failure.name() != "PRODUCER_FENCED" {
+        finding.and("a later transaction was committed").rate(Warning, true);
     }
 }
 
@@ -92,18 +219,47 @@ mod tests {
         assert_reported(("EndTxn", 3), "ErrorCode", 90, "producer-fenced");
         for (starts, detail) in [(1, "its timeout is 5000 ms"), (2, "initialized the same id again")] {
             let id = text("TransactionalId", "payments-1");
-            let mut talk = checked().repeat(starts, 6000, |talk, _| {
+            let mut talk = checked().repeat(starts, 6000, |talk, epoch| {
                 talk.exchange(
                     50000,
                     ("InitProducerId", 3),
                     1,
                     &[id.clone(), int("TransactionTimeoutMs", 5000)],
-                    &[],
+                    &[int("ProducerId", 0), int("ProducerEpoch", epoch.into())],
                 );
                 talk.exchange(50000, ("AddOffsetsToTxn", 3), 1, std::slice::from_ref(&id), &[]);
             });
             talk.exchange(50000, ("EndTxn", 3), 1, &[id], &[int("ErrorCode", 90)]);
             talk.assert_cause("producer-fenced", Error, detail);
         }
+    }
+
+    #[test]
+    fn kafka_4_has_another_code_for_a_late_commit() {
+        let talk = |age, codes: &[i64]| {
+            let (mut talk, id) = (checked(), text("TransactionalId", "payments-1"));
+            talk.exchange(
+                50000,
+                ("InitProducerId", 3),
+                1,
+                &[id.clone(), int("TransactionTimeoutMs", 1500)],
+                &[],
+            );
+            talk.exchange(50000, ("AddOffsetsToTxn", 3), 1, std::slice::from_ref(&id), &[]);
+            talk.wait(age);
+            for code in codes {
+                talk.exchange(
+                    50000,
+                    ("EndTxn", 3),
+                    1,
+                    &[id.clone(), ("Committed", Value::Bool(true))],
+                    &[int("ErrorCode", *code)],
+                );
+            }
+            talk
+        };
+        talk(4000, &[48]).assert_cause("producer-fenced", Error, "its timeout is 1500 ms");
+        talk(4000, &[47, 0]).assert_cause("producer-fenced", Warning, "later transaction was committed");
+        assert_eq!(talk(1000, &[48]).causes(), [("request-refused", Error)]);
     }
 }

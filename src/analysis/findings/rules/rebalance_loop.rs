@@ -8,14 +8,15 @@ pub(super) static KIND: Kind = Kind {
     title: "Group rebalances again and again",
     when: "A group has ten rebalances within 10 minutes, besides those for members that start or stop.",
     why: "During a rebalance, members stop consuming, at least from the partitions that move.",
-    action: "Keep members running, process records within max.poll.interval.ms, and use group.instance.id.",
+    action: "Look for the reason in the coordinator's log. With group.instance.id a restart needs no \
+             rebalance, but its partitions stay unread meanwhile.",
     reference: "KIP-345 and KIP-848",
     explains: &[(Link::Group, &["growing-lag", "consumer-stuck", "keeps-failing"])],
 };
 
 /// The number of rebalances that are a loop, and their period. The capture may lack the connections of members that
 /// start or stop, so there can be several when a group is deployed.
-const LOOP: (u64, i64) = (10, 600 * SECOND);
+const LOOP: Threshold = Threshold::times(10).within(600 * SECOND);
 /// With cooperative assignors, members join again right after a rebalance that moves partitions.
 const FOLLOW_UP: i64 = 2 * SECOND;
 
@@ -35,20 +36,40 @@ enum Cause {
     Rejoined,
 }
 
-const CAUSES: [(Cause, &str); 3] = [
-    (Cause::Returned, "a member left and joined again"),
-    (Cause::TimedOut, "the session of a member timed out"),
-    (Cause::Rejoined, "a member joined again, for example since its topics changed"),
+struct Reason {
+    cause: Cause,
+    text: &'static str,
+    action: &'static str,
+}
+
+const REASONS: [Reason; 3] = [
+    Reason {
+        cause: Cause::Returned,
+        text: "a member left and joined again",
+        action: "Keep members subscribed, and process records within max.poll.interval.ms.",
+    },
+    Reason {
+        cause: Cause::TimedOut,
+        text: "the session of a member timed out",
+        action: "Look for pauses of the members or their network, and for processing that blocks heartbeats.",
+    },
+    Reason {
+        cause: Cause::Rejoined,
+        text: "a member joined again, for example since its topics changed",
+        action: "Subscribe only once, and look for topics that come and go under a subscribed pattern. The \
+                 coordinator's log has the reason for each rebalance.",
+    },
 ];
 
 #[derive(Default)]
 struct Group {
     generation: i32,
-    rebalances: Burst,
+    /// Each episode has the number of rebalances with each cause.
+    rebalances: Episodes<[u64; 4]>,
+    coordinator: Option<Endpoint>,
     last: Option<Time>,
     /// The first thing that happened since the last rebalance. Other members join again after it.
     cause: Option<Cause>,
-    causes: [u64; 4],
 }
 
 impl Observer for State {
@@ -73,7 +94,7 @@ impl Observer for State {
         self.members.set(exchange.connection, member.action == MemberAction::Leaves);
     }
 
-    fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, _: &Cluster) {
+    fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster) {
         let Some(group) = self.groups.get_mut(group) else { return };
         if exchange.status().code().and_then(error_name) == Some("UNKNOWN_MEMBER_ID") {
             group.cause = Some(Cause::TimedOut);
@@ -85,13 +106,24 @@ impl Observer for State {
         };
         // The first one may have begun before the capture.
         if std::mem::replace(&mut group.generation, generation) > 0 {
-            group.last = exchange.last().time;
+            let before = std::mem::replace(&mut group.last, exchange.last().time);
             let cause = group.cause.take();
-            if cause != Some(Cause::Expected) {
-                group.rebalances.add(exchange.last().number, group.last, LOOP);
-            }
-            if let Some(cause) = cause {
-                group.causes[cause as usize] += 1;
+            let is_unexpected = match cause {
+                Some(Cause::Expected) => false,
+                Some(Cause::Returned | Cause::TimedOut) => true,
+                // The request of a member that starts or stops can be missing.
+                Some(Cause::Rejoined) | None => cluster.coverage().has_all_messages(
+                    View::from(exchange.broker).requests(),
+                    before.or(exchange.request.time),
+                    group.last,
+                ),
+            };
+            if is_unexpected {
+                group.coordinator = Some(exchange.broker);
+                let causes = group.rebalances.add(exchange.last(), &LOOP);
+                if let Some(cause) = cause {
+                    causes[cause as usize] += 1;
+                }
             }
         }
     }
@@ -103,16 +135,16 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (key, group) in state.groups.iter() {
-        let Some(evidence) = &group.rebalances.found else { continue };
-        let finding =
-            report.add(&KIND, key, evidence, format!("rebalances, up to generation {}", group.generation));
-        let count = |cause: Cause| group.causes[cause as usize];
-        if let Some((_, text)) =
-            CAUSES.iter().filter(|(cause, _)| count(*cause) > 0).max_by_key(|(cause, _)| count(*cause))
-        {
-            finding.and(format!("most often because {text}"));
+        let Some(episode) = group.rebalances.worst() else { continue };
+        let finding = report
+            .add(&KIND, key, &episode.evidence, format!("rebalances, up to generation {}", group.generation))
+            .may_begin_at(episode.evidence.last())
+            .involves(group.coordinator.map(Key::Broker))
+            .fact("generation", group.generation);
+        let count = |reason: &&Reason| episode.facts[reason.cause as usize];
+        if let Some(reason) = REASONS.iter().max_by_key(count).filter(|reason| count(reason) > 0) {
+            finding.and(format!("most often because {}", reason.text)).advise(reason.action);
         }
-        finding.fact("generation", group.generation);
     }
 }
 

@@ -1,27 +1,37 @@
 //! Records too large for the topic.
 
 use super::prelude::*;
+use crate::analysis::findings::failures::combined;
 
 pub(super) static KIND: Kind = Kind {
     id: "records-too-large",
     severity: Error,
     title: "Records too large for the topic",
-    when: "A response has MESSAGE_TOO_LARGE or RECORD_LIST_TOO_LARGE.",
+    when: "A response has MESSAGE_TOO_LARGE or RECORD_LIST_TOO_LARGE. It is a warning if the batch is then \
+           accepted, whole or split.",
     why: "The broker rejects the batch. A batch with a single record is lost unless the application handles \
           the error.",
-    action: "Increase max.message.bytes of the topic, or make the records smaller. For a batch of several \
-             records, reduce batch.size.",
+    action: "Make the records smaller, or increase max.message.bytes of the topic, which can stall \
+             consumers with a hard limit on the size of a fetch.",
     reference: "KIP-126",
     explains: &[(Link::Topic, &["invalid-sequence"]), (Link::Transaction, &["transactions-aborted"])],
 };
 
+pub(super) const CODES: &[&str] = &["MESSAGE_TOO_LARGE", "RECORD_LIST_TOO_LARGE"];
+
 pub(super) fn report(report: &mut Report<'_>) {
-    for failure in report.take(&["MESSAGE_TOO_LARGE", "RECORD_LIST_TOO_LARGE"]) {
-        let finding = report.add_failure(&KIND, &failure);
-        if let Some(sent) = failure.sent.filter(|sent| sent.count > 0) {
+    for failure in combined(report.refused(CODES)) {
+        // Only the first part of a split batch is known to have arrived.
+        let finding = report.add_failure(&KIND, &failure).rate(Warning, failure.is_transient());
+        if let Some(sent) = failure.request.sent.filter(|sent| sent.count > 0) {
             finding
                 .and(format!("{} in {} bytes", counted(sent.records, "record"), sent.bytes))
                 .fact("bytes", i64::from(sent.largest));
+            if sent.records > 1 {
+                finding
+                    .action
+                    .insert_str(0, "Keep batch.size below the limit, which applies to a whole batch. ");
+            }
         }
         if failure.name() == "RECORD_LIST_TOO_LARGE" {
             finding.advise("Increase segment.bytes of the topic above the size of a batch.");

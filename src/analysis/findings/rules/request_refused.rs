@@ -1,15 +1,17 @@
 //! Requests refused.
 
 use super::prelude::*;
-use crate::analysis::findings::{Finding, failures::Failure};
-use crate::schema::error_codes::ErrorCode;
+use crate::analysis::Protocol;
+use crate::analysis::findings::Finding;
+use crate::analysis::findings::failures::{Failure, Meaning, described};
 
 pub(super) static KIND: Kind = Kind {
     id: "request-refused",
     severity: Error,
     title: "Requests refused",
-    when: "A response has an error that clients do not retry, and no other rule is about it. Regular \
-           answers such as MEMBER_ID_REQUIRED and TOPIC_ALREADY_EXISTS do not count.",
+    when: "A response has an error that clients do not retry, or refuses an admin operation, and no other \
+           rule is about it. Answers such as TOPIC_ALREADY_EXISTS, or SECURITY_DISABLED for DescribeAcls, \
+           do not count. It is info if the request succeeds within 10 s.",
     why: "The operation fails, and the application gets the error. Refused records are lost unless it \
           handles that.",
     action: "See `kdissect errors` for the meaning of the code.",
@@ -21,57 +23,49 @@ pub(super) static KIND: Kind = Kind {
     ],
 };
 
-/// Codes after which a member joins again and continues, although they are not retriable.
-const REJOIN: [&str; 5] = [
-    "REBALANCE_IN_PROGRESS",
-    "UNKNOWN_MEMBER_ID",
-    "ILLEGAL_GENERATION",
-    "FENCED_MEMBER_EPOCH",
-    "STALE_MEMBER_EPOCH",
+/// The codes that other rules judge, whatever the request.
+const OF_OTHER_RULES: [&[&str]; 14] = [
+    super::authentication_failed::CODES,
+    super::instance_fenced::CODES,
+    super::invalid_sequence::CODES,
+    super::invalid_timestamp::CODES,
+    super::no_common_assignor::CODES,
+    super::no_coordinator::CODES,
+    super::no_leader::CODES,
+    super::not_authorized::CODES,
+    super::not_enough_replicas::CODES,
+    super::producer_fenced::CODES,
+    super::records_too_large::CODES,
+    super::throttled::CODES,
+    super::unsupported_version::CODES,
+    &super::wrong_broker::CODES,
 ];
 
-/// The timeout that each client asked for in a refused request, in milliseconds.
-pub(super) struct State(Rows<(ClientKey, i16), i32, 0>);
-
-impl Observer for State {
-    fn new(budget: &Budget) -> State {
-        State(Rows::new(budget))
-    }
-
-    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Brokers) {
-        let Some(error) = exchange.errors.first() else { return };
-        let timeout = match (&exchange.details, error_name(error.code)) {
-            (Details::Membership(member), Some("INVALID_SESSION_TIMEOUT")) => member.session_timeout_ms,
-            (Details::Transaction(steps), Some("INVALID_TRANSACTION_TIMEOUT")) => {
-                steps.first().and_then(|step| step.timeout_ms)
-            }
-            _ => None,
-        };
-        if let Some(timeout) = timeout {
-            self.0.set((exchange.client, error.code), timeout);
-        }
+pub(super) fn report(report: &mut Report<'_>) {
+    for failure in
+        report.failures.iter().filter(|failure| failure.meaning == Meaning::Final && !has_own_rule(failure))
+    {
+        // Scripts delete what may be left of an earlier run.
+        let is_gone = matches!(
+            (&*report.catalogue.api_name(failure.api), failure.name()),
+            ("DeleteTopics", "UNKNOWN_TOPIC_OR_PARTITION" | "UNKNOWN_TOPIC_ID")
+                | ("DeleteGroups", "GROUP_ID_NOT_FOUND")
+        );
+        add(report, &KIND, failure).rate(Info, is_gone);
     }
 }
 
-pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    let is_final = |failure: &mut Failure| {
-        !code(failure).is_some_and(|code| code.retriable || REJOIN.contains(&code.name))
-    };
-    for failure in report.failures.extract_if(.., is_final).collect::<Vec<_>>() {
-        let finding = add(report, &KIND, &failure);
-        if let Some(timeout) = state.0.get((failure.client, failure.code)) {
-            finding.and(format!("it asks for {timeout} ms")).fact("timeoutMs", *timeout);
-        }
-    }
-}
-
-fn code(failure: &Failure) -> Option<&'static ErrorCode> {
-    ErrorCode::all().iter().find(|known| known.code == failure.code)
+/// Whether a rule about its error code judges a failure.
+pub(super) fn has_own_rule(failure: &Failure) -> bool {
+    let has_code = |codes: &&[&str]| codes.contains(&failure.name());
+    OF_OTHER_RULES.iter().any(has_code)
+        || failure.meaning == Meaning::Retriable
+            && [super::offset_out_of_range::CODES, super::unknown_topic::CODES].iter().any(has_code)
 }
 
 /// Adds a finding about any error code, with the advice for that code.
 pub(super) fn add<'r>(report: &'r mut Report<'_>, kind: &'static Kind, failure: &Failure) -> &'r mut Finding {
-    let codecs = failure.sent.map_or(0, |sent| sent.codecs);
+    let codecs = failure.request.sent.map_or(0, |sent| sent.codecs);
     let codecs = listed(
         ["gzip", "snappy", "lz4", "zstd"]
             .iter()
@@ -83,13 +77,102 @@ pub(super) fn add<'r>(report: &'r mut Report<'_>, kind: &'static Kind, failure: 
     let request =
         format!("it sent {}{compression} to {}", report.catalogue.api_name(failure.api), failure.broker);
     let finding = report.add_failure(kind, failure).and(request);
-    if let Some(message) = &failure.message {
-        finding.and(format!("the broker says: {message}"));
+    if let Some(timeout) = failure.request.timeout_ms
+        && matches!(failure.name(), "INVALID_SESSION_TIMEOUT" | "INVALID_TRANSACTION_TIMEOUT")
+    {
+        finding.and(format!("it asks for {timeout} ms")).fact("timeoutMs", timeout);
     }
-    if let Some(code) = code(failure) {
+    if let Some(action) = advice(failure) {
+        finding.advise(action);
+    } else if let Some(code) = described(failure.code) {
         finding.advise(format!("{} {}", code.about, code.action));
     }
     finding
+}
+
+/// The advice for a code whose remedy depends on the request, or has a risk.
+fn advice(failure: &Failure) -> Option<&'static str> {
+    let request = &failure.request;
+    Some(match failure.name() {
+        "GROUP_MAX_SIZE_REACHED" => match request.protocol? {
+            Protocol::Classic => "Run fewer members, or increase the broker's group.max.size.",
+            Protocol::Consumer => "Run fewer members, or increase the broker's group.consumer.max.size.",
+            Protocol::Share => "Run fewer members, or increase the broker's group.share.max.size.",
+            Protocol::Streams => "Run fewer members, or increase the broker's group.streams.max.size.",
+        },
+        "GROUP_ID_NOT_FOUND" if request.protocol.is_some() => {
+            "The group was deleted, or has another type: check with kafka-groups.sh --list. Another \
+             group.id has no offsets, so it skips or repeats records."
+        }
+        "UNKNOWN_MEMBER_ID" if request.is_admin && failure.api == LEAVE_GROUP => {
+            "The group has no member with this instance id. List them with kafka-consumer-groups.sh \
+             --describe --members."
+        }
+        "UNKNOWN_MEMBER_ID" | "ILLEGAL_GENERATION" | "STALE_MEMBER_EPOCH" if request.is_admin => {
+            "The group has members, and the sender is not one of them. To reset its offsets, stop all \
+             members first; they will then skip or repeat the records between the old and the new offsets."
+        }
+        "NON_EMPTY_GROUP" | "GROUP_SUBSCRIBED_TO_TOPIC" => {
+            "The group is in use. If it is the right one, stop its members and try again; without their \
+             offsets they will skip or repeat records."
+        }
+        "OFFSET_OUT_OF_RANGE" if request.is_admin => {
+            "The offset is beyond the high watermark. Check the partition and the offset before trying \
+             again: all records before it are deleted for good."
+        }
+        "OFFSET_OUT_OF_RANGE" => {
+            "The fetcher should move to an offset that the leader has. Look for the reason in the broker's \
+             log."
+        }
+        "UNKNOWN_TOPIC_OR_PARTITION" | "UNKNOWN_TOPIC_ID" => {
+            "The topic or the partition does not exist. Check the name, the number and the cluster."
+        }
+        "MEMBER_ID_REQUIRED" => {
+            "The client must repeat JoinGroup with the member id of the response. Upgrade its library, and \
+             check that it is not restarted in between."
+        }
+        "REBALANCE_IN_PROGRESS" if failure.api == HEARTBEAT => {
+            "The member must join again, which most clients do at their next poll. Let it poll sooner."
+        }
+        "REPLICA_NOT_AVAILABLE" => {
+            "The broker has no usable replica of the partition. Check its log directories and any \
+             reassignment, and that the client refreshes its metadata."
+        }
+        "INVALID_TXN_STATE" | "TRANSACTION_ABORTABLE" => {
+            "Abort the transaction, which discards its records, and send them again in a new one. Check \
+             whether it outlasted transaction.timeout.ms, or had ended already."
+        }
+        "INVALID_TRANSACTION_TIMEOUT" => {
+            "Lower transaction.timeout.ms, which aborts transactions that take longer. Or increase the \
+             broker's transaction.max.timeout.ms, which lets a crashed producer block read_committed \
+             consumers for longer."
+        }
+        "INVALID_REPLICATION_FACTOR" => {
+            "Start or add brokers. A lower replication factor also works, but with fewer copies a failed \
+             disk can lose records."
+        }
+        "TOPIC_DELETION_DISABLED" => {
+            "Keep the topic, or set the broker's delete.topic.enable, after which a deletion loses all its \
+             records for good."
+        }
+        "REQUEST_TIMED_OUT" if failure.api == PRODUCE => {
+            "Look for a slow follower. The leader may have the records, so a retry without idempotence \
+             doubles them."
+        }
+        "INVALID_RECORD" if failure.says("without key") => {
+            "The topic is compacted, so give each record a key; of the records with the same key, \
+             compaction deletes all but the last."
+        }
+        "INVALID_RECORD" if failure.message.is_none() => {
+            "Look for the reason in the broker's log. The usual one is a record without a key for a \
+             compacted topic."
+        }
+        "CORRUPT_MESSAGE" if failure.api == PRODUCE && failure.message.is_none() => {
+            "Look for the reason in the broker's log: a damaged batch or, before Kafka 2.4, a record \
+             without a key for a compacted topic."
+        }
+        _ => return None,
+    })
 }
 
 #[cfg(test)]
@@ -102,5 +185,16 @@ mod tests {
         assert_eq!(refused(("JoinGroup", 5), "ErrorCode", 79, 1, 0).found(), []);
         assert_eq!(refused(("CreateTopics", 5), "Topics.ErrorCode", 36, 1, 0).found(), []);
         assert_eq!(refused(("OffsetCommit", 7), "Topics.Partitions.ErrorCode", 27, 1, 0).found(), []);
+    }
+
+    #[test]
+    fn each_group_protocol_has_its_limit() {
+        for (api, config) in [
+            (("JoinGroup", 5), "group.max.size"),
+            (("ConsumerGroupHeartbeat", 0), "group.consumer.max.size"),
+            (("ShareGroupHeartbeat", 1), "group.share.max.size"),
+        ] {
+            assert!(refused(api, "ErrorCode", 81, 1, 0).findings()[0].action.contains(config), "{config}");
+        }
     }
 }

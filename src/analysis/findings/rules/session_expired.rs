@@ -1,6 +1,9 @@
 //! Member removed for missing heartbeats.
 
 use super::prelude::*;
+use crate::analysis::Protocol;
+use crate::analysis::findings::members::{MemberKey, Members, Presence, session_timeout_config};
+use crate::analysis::settings::Library;
 
 pub(super) static KIND: Kind = Kind {
     id: "session-expired",
@@ -9,8 +12,7 @@ pub(super) static KIND: Kind = Kind {
     when: "A member is silent for longer than its session timeout, and then learns that the group no longer \
            knows it.",
     why: "The group rebalances, the commits of the member fail, and its last records are processed again.",
-    action: "Look for a pause of the client, or processing that blocks its heartbeats. Keep \
-             heartbeat.interval.ms below a third of session.timeout.ms.",
+    action: "Look for a pause of the client, or processing that blocks its heartbeats.",
     reference: "KIP-62",
     explains: &[
         (
@@ -25,65 +27,91 @@ pub(super) static KIND: Kind = Kind {
 const SHORTEST_MS: i32 = 6000;
 
 pub(super) struct State {
-    /// The last sign of life on each connection to a coordinator, and the session timeout.
-    members: Rows<u64, (Option<Time>, Option<i32>), 0>,
-    /// The refusals, the longest silence and the session timeout.
-    found: Rows<(ClientKey, GroupKey), (Evidence, i64, Option<i32>)>,
+    members: Members,
+    found: Rows<(ClientKey, GroupKey), Expired>,
+}
+
+struct Expired {
+    evidence: Evidence,
+    /// The member before its first silence.
+    member: Presence,
+    coordinator: Endpoint,
+    /// The longest silence.
+    silence: i64,
 }
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { members: Rows::new(budget), found: Rows::new(budget) }
+        State { members: Members::new(budget), found: Rows::new(budget) }
     }
 
-    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Brokers) {
-        let member = match &exchange.details {
-            Details::Membership(member) => Some(member),
-            Details::Commit(_) => None,
-            _ => return,
-        };
-        let Some((group, (seen, timeout))) = exchange.group().zip(self.members.at(exchange.connection))
-        else {
+    fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster) {
+        self.judge(exchange, MemberKey::new(group, &member.member.id), cluster);
+        self.members.add(exchange, group, member);
+    }
+
+    fn refused(&mut self, exchange: &Exchange, cluster: &Cluster) {
+        if let (Details::Commit(offsets), Some(group)) = (&exchange.details, exchange.group()) {
+            self.judge(exchange, MemberKey::new(group, &offsets.member_id), cluster);
+        }
+    }
+}
+
+impl State {
+    fn judge(&mut self, exchange: &Exchange, key: MemberKey, cluster: &Cluster) {
+        if exchange.status().code().and_then(error_name) != Some("UNKNOWN_MEMBER_ID") {
             return;
-        };
-        *timeout = member.and_then(|member| member.session_timeout_ms).or(*timeout);
-        let silence = between(*seen, exchange.request.time);
-        let is_unknown = exchange.status().code().and_then(error_name) == Some("UNKNOWN_MEMBER_ID");
-        if is_unknown && silence > i64::from(timeout.unwrap_or(SHORTEST_MS)) * MILLISECOND {
-            self.found.update((exchange.client, group), |found| {
-                found.0.add(exchange.last());
-                (found.1, found.2) = (found.1.max(silence), *timeout);
-            });
         }
-        if is_unknown || member.is_some_and(|member| member.action == MemberAction::Leaves) {
-            *seen = None;
-        } else if member.is_some() {
-            *seen = exchange.last().time;
+        let Some(member) = self.members.0.remove(key) else { return };
+        let silence = member.silence_before(exchange, cluster);
+        let new = || Expired { evidence: Evidence::default(), member, coordinator: exchange.broker, silence };
+        if silence > i64::from(member.session_timeout_ms.unwrap_or(SHORTEST_MS)) * MILLISECOND
+            && let Some(found) = self.found.at_or((exchange.client, key.group), new)
+        {
+            found.evidence.add(exchange.last());
+            found.silence = found.silence.max(silence);
+            found.member.session_timeout_ms = member.session_timeout_ms;
         }
-    }
-
-    fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
-        self.members.remove(closed.connection.number);
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for ((client, group), (evidence, silence, timeout)) in state.found.iter() {
+    for ((client, group), Expired { evidence, member, coordinator, silence }) in state.found.iter() {
         let detail = format!(
             "sent no heartbeat for {}, and was removed from group {}",
             duration(*silence),
             report.cluster.group_name(group)
         );
+        let action = advice(report.library(client), member.protocol);
         let finding = report
             .add(&KIND, client, evidence, detail)
-            .involves([Key::Group(group)])
+            .advise(action)
+            .may_begin_at(member.seen.time)
+            .involves([Key::Group(group), Key::Broker(*coordinator)])
             .fact("silenceMs", silence / MILLISECOND);
-        if let Some(timeout) = timeout {
-            finding.and(format!("its session timeout is {timeout} ms")).fact("sessionTimeoutMs", *timeout);
-        } else {
-            finding.action.push_str(" With group.protocol=consumer, both are settings of the broker.");
+        if let Some(timeout) = member.session_timeout_ms {
+            finding.and(format!("its session timeout is {timeout} ms")).fact("sessionTimeoutMs", timeout);
         }
     }
+}
+
+fn advice(library: Library, protocol: Protocol) -> String {
+    let cause = match library {
+        Library::Kafkajs => "Call heartbeat() during long processing, and do not block the event loop.",
+        Library::Aiokafka => "Move blocking work off the event loop, which also sends the heartbeats.",
+        Library::KafkaPython | Library::Unknown => KIND.action,
+        _ => {
+            "This client sends heartbeats in the background, so look for a pause of the whole process or \
+             its network."
+        }
+    };
+    let interval =
+        if protocol == Protocol::Classic { " Keep heartbeat.interval.ms below a third of it." } else { "" };
+    let timeout = session_timeout_config(protocol);
+    format!(
+        "{cause} Or increase {timeout}, which leaves the partitions of a dead member unread for \
+         longer.{interval}"
+    )
 }
 
 #[cfg(test)]
@@ -99,5 +127,16 @@ mod tests {
         };
         talk(12_000).assert_cause("session-expired", Warning, "no heartbeat for 12.00 s");
         assert_eq!(talk(3000).found(), []);
+    }
+
+    #[test]
+    fn a_member_is_known_by_its_id() {
+        let found = |member| {
+            let mut talk = checked().repeat(1, 12_000, |talk, _| talk.join("member-1", 1));
+            talk.group(50001, ("Heartbeat", 3), &[text("MemberId", member)], &[int("ErrorCode", 25)]);
+            talk.found()
+        };
+        assert_eq!(found("member-1"), [("session-expired", 1)]);
+        assert_eq!(found("member-2"), []);
     }
 }

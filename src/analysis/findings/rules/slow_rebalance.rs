@@ -1,73 +1,227 @@
 //! Rebalance waits for a member.
 
+use std::collections::BTreeMap;
+
 use super::prelude::*;
+use crate::analysis::Protocol;
+use crate::analysis::findings::members::{MemberKey, Members, Presence, session_timeout_config};
 
 pub(super) static KIND: Kind = Kind {
     id: "slow-rebalance",
     severity: Warning,
     title: "Rebalance waits for a member",
-    when: "A JoinGroup request waits for 15 s.",
+    when: "A JoinGroup request waits for 15 s. Or a member waits for 5 s, to join or for its first \
+           partitions, until the session of a silent member expires.",
     why: "The coordinator waits until every known member has joined again or timed out. With eager \
           assignors, nobody consumes meanwhile.",
-    action: "A member that still sends heartbeats is busy: let it poll sooner. A silent one has died: close \
-             consumers on exit, or reduce session.timeout.ms.",
+    action: "Look for a member that is busy and must poll sooner, or one that stopped without leaving the \
+             group and holds it up until its session expires.",
     reference: "KIP-62 and KIP-848",
-    explains: &[(Link::Group, &["growing-lag", "keeps-failing"])],
+    explains: &[(Link::Group, &["growing-lag", "keeps-failing", "idle-members"])],
 };
 
 /// Members learn of a rebalance by their next heartbeat, and a new group waits a few times 3 s for more of them.
 const SLOW: i64 = 15 * SECOND;
+/// The wait that counts if a silent member explains it.
+const NOTICEABLE: i64 = 5 * SECOND;
+/// The time between the expiry of a session and the responses to the waiting members.
+const PRECISION: i64 = 2 * SECOND;
+/// The silence of a member whose session timeout is unknown: from two missed heartbeats to the highest timeout that
+/// brokers allow by default since KIP-848, with one more heartbeat to learn of it.
+const SILENT: std::ops::RangeInclusive<i64> = 11 * SECOND..=65 * SECOND;
+/// The members that were heard last before the end of a wait, among which the silent one is looked for.
+const CANDIDATES: usize = 256;
 
 pub(super) struct State {
-    /// The slow joins of each group, and the longest time.
-    found: Rows<GroupKey, (Evidence, i64)>,
-    /// The heartbeats of each connection that were told to join again, since it last did.
-    told: Rows<u64, Evidence>,
-    busy: Rows<GroupKey, ClientKey, 0>,
+    members: Members,
+    /// By the number of their first request.
+    waits: Rows<u64, Wait, 0>,
+    /// The new members of the newer protocols that have no partitions yet.
+    unassigned: Rows<MemberKey, Wait, 0>,
+    /// The first heartbeat of each member that was told to join again, since it last did.
+    told: Rows<MemberKey, Option<Time>, 0>,
+    /// The last member of each group that was told so for long, and the time of its last heartbeat.
+    busy: Rows<GroupKey, (ClientKey, Option<Time>), 0>,
+}
+
+#[derive(Clone, Copy)]
+struct Wait {
+    group: GroupKey,
+    client: ClientKey,
+    coordinator: Endpoint,
+    request: Stamp,
+    start: Time,
+    end: Time,
+    /// Whether it ended with the rebalance, and not with the capture or the patience of the client.
+    is_over: bool,
+    is_join: bool,
+    busy: Option<ClientKey>,
+}
+
+impl Wait {
+    fn new(exchange: &Exchange, group: GroupKey, [start, end]: [Time; 2]) -> Wait {
+        let Exchange { client, broker, request, .. } = *exchange;
+        let is_join = exchange.api == JOIN_GROUP;
+        let is_over = is_join && exchange.response.is_some();
+        Wait { group, client, coordinator: broker, request, start, end, is_over, is_join, busy: None }
+    }
+
+    fn length(&self) -> i64 {
+        between(self.start, self.end)
+    }
+
+    /// Whether it waits for the session of a member that is never heard again.
+    fn is_for(&self, member: &Presence, cluster: &Cluster) -> bool {
+        let silence = between(member.seen.time, self.end);
+        let fits = match member.session_timeout_ms.map(|timeout| i64::from(timeout) * MILLISECOND) {
+            // Commits keep a session alive too, so it can expire up to a heartbeat later.
+            Some(timeout) if self.is_over => {
+                (timeout - PRECISION..=timeout + timeout / 3 + PRECISION).contains(&silence)
+            }
+            Some(timeout) => self.length() >= SLOW && (SLOW..=timeout + PRECISION).contains(&silence),
+            None => SILENT.contains(&silence) && self.length() >= *SILENT.start(),
+        };
+        // A member that was without partitions beside the living one is a standby.
+        let is_standby = !self.is_join && between(self.start, member.seen.time) > NOTICEABLE;
+        fits && !is_standby && cluster.coverage().has_all_messages(member.client, member.seen.time, self.end)
+    }
 }
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { found: Rows::new(budget), told: Rows::new(budget), busy: Rows::new(budget) }
-    }
-
-    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Brokers) {
-        let Some(group) = exchange.group() else { return };
-        if exchange.api == HEARTBEAT
-            && exchange.status().code().and_then(error_name) == Some("REBALANCE_IN_PROGRESS")
-        {
-            let Some(told) = self.told.at(exchange.connection) else { return };
-            told.add_time(exchange.request.time);
-            if told.duration() >= SLOW / 2 {
-                self.busy.set(group, exchange.client);
-            }
-        } else if exchange.api == JOIN_GROUP {
-            self.told.remove(exchange.connection);
-            let Some([start, end]) = turn.times.filter(|[start, end]| between(*start, *end) >= SLOW) else {
-                return;
-            };
-            self.found.update(group, |(evidence, longest)| {
-                evidence.add(exchange.request);
-                evidence.extend_to(Some(end));
-                *longest = between(start, end).max(*longest);
-            });
+        State {
+            members: Members::new(budget),
+            waits: Rows::new(budget),
+            unassigned: Rows::new(budget),
+            told: Rows::new(budget),
+            busy: Rows::new(budget),
         }
     }
 
-    fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
-        self.told.remove(closed.connection.number);
+    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Brokers) {
+        if exchange.api == JOIN_GROUP
+            && let Some((group, times)) = exchange.group().zip(turn.times)
+        {
+            let busy = self.busy.get(group).filter(|(_, time)| *time >= exchange.request.time);
+            self.add(Wait { busy: busy.map(|(client, _)| *client), ..Wait::new(exchange, group, times) });
+        }
+    }
+
+    fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster) {
+        self.members.add(exchange, group, member);
+        let (key, now) = (MemberKey::new(group, &member.member.id), exchange.request.time);
+        if matches!(member.protocol, Protocol::Consumer | Protocol::Streams) {
+            self.follow_assignment(exchange, key, member, cluster);
+        } else if exchange.api != HEARTBEAT
+            || exchange.status().code().and_then(error_name) != Some("REBALANCE_IN_PROGRESS")
+        {
+            self.told.remove(key);
+        } else if self.told.at_or(key, || now).is_some_and(|first| between(*first, now) >= SLOW / 2) {
+            self.busy.set(group, (exchange.client, now));
+        }
+    }
+}
+
+impl State {
+    fn add(&mut self, wait: Wait) {
+        if wait.length() >= NOTICEABLE {
+            self.waits.set(wait.request.number, wait);
+        }
+    }
+
+    /// Since KIP-848, a member joins at once, and then waits for partitions that others must release.
+    fn follow_assignment(
+        &mut self,
+        exchange: &Exchange,
+        key: MemberKey,
+        member: &Membership,
+        cluster: &Cluster,
+    ) {
+        let Some(times @ [_, now]) = exchange.times().filter(|_| exchange.succeeded()) else { return };
+        let known = self
+            .unassigned
+            .remove(key)
+            .filter(|wait| cluster.coverage().is_complete(exchange.connection, wait.end, now));
+        let Some(wait) = known.or(member.is_new.then(|| Wait::new(exchange, key.group, times))) else {
+            return;
+        };
+        let wait = Wait { end: now, is_over: member.assigned() > Some(0), ..wait };
+        if wait.is_over || member.action == MemberAction::Leaves {
+            self.add(wait);
+        } else {
+            self.unassigned.set(key, wait);
+        }
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for (group, (evidence, longest)) in state.found.iter() {
-        let busy = state.busy.get(group).map(|client| client_name(report.cluster, *client));
-        let finding =
-            report.add(&KIND, group, evidence, format!("members wait up to {} to join", duration(*longest)));
-        if let Some(name) = &busy {
-            finding.and(format!("{name} sends heartbeats meanwhile, but does not join"));
+    let cluster = report.cluster;
+    let mut members: Vec<_> = state.members.0.iter().map(|(key, member)| (key.group, member)).collect();
+    members.sort_by_key(|(group, member)| (*group, member.seen.time));
+    let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for wait in state.waits.iter().map(|(_, wait)| wait).chain(state.unassigned.iter().map(|(_, wait)| wait))
+    {
+        let latest = (wait.group, Some(after(wait.end, -NOTICEABLE)));
+        let silent = members
+            [..members.partition_point(|(group, member)| (*group, member.seen.time) <= latest)]
+            .iter()
+            .rev()
+            .take(CANDIDATES)
+            .find(|(group, member)| {
+                *group == wait.group && wait.busy.is_none() && wait.is_for(member, cluster)
+            })
+            .map(|(_, member)| *member);
+        if silent.is_some() || wait.is_join && wait.length() >= SLOW {
+            groups.entry(wait.group).or_default().push((wait, silent));
         }
-        finding.fact("longestMs", longest / MILLISECOND).known("busyClientId", busy);
+    }
+    groups.values().for_each(|waits| report_group(waits, report));
+}
+
+/// Reports the waits of a group, each with its silent member, and explains the longest.
+fn report_group(waits: &[(&Wait, Option<&Presence>)], report: &mut Report<'_>) {
+    let cluster = report.cluster;
+    let Some((longest, silent)) = waits.iter().max_by_key(|(wait, _)| wait.length()) else { return };
+    let mut evidence = Evidence::default();
+    for (wait, _) in waits {
+        evidence.add(wait.request);
+        evidence.extend_to(Some(wait.end));
+    }
+    let goal = if longest.is_join { "to join" } else { "for partitions" };
+    let finding = report
+        .add(
+            &KIND,
+            longest.group,
+            &evidence,
+            format!("members wait up to {} {goal}", duration(longest.length())),
+        )
+        .involves(silent.map(|member| member.client).or(longest.busy).map(Key::Client))
+        .involves(
+            waits.iter().flat_map(|(wait, _)| [Key::Client(wait.client), Key::Broker(wait.coordinator)]),
+        )
+        .fact("longestMs", longest.length() / MILLISECOND);
+    if let Some(name) = longest.busy.map(|client| client_name(cluster, client)) {
+        finding
+            .and(format!("{name} sends heartbeats meanwhile, but does not join"))
+            .advise(
+                "That member is busy with its records. Let it poll sooner, or take fewer records at a time.",
+            )
+            .fact("busyClientId", name);
+    } else if let Some(member) = silent {
+        let (name, config) = (client_name(cluster, member.client), session_timeout_config(member.protocol));
+        let timeout = member.session_timeout_ms.map_or(String::new(), |timeout| format!(" of {timeout} ms"));
+        finding
+            .and(format!(
+                "an earlier member ({name}) fell silent without leaving, and the group waits for its \
+                 session timeout{timeout}"
+            ))
+            .advise(format!(
+                "Close consumers on exit, so that they leave the group. Or reduce {config}, which \
+                 also removes members that only pause, so that their records are processed twice."
+            ))
+            .may_begin_at(member.seen.time.min(evidence.first()))
+            .fact("silentClientId", name)
+            .known("sessionTimeoutMs", member.session_timeout_ms);
     }
 }
 
@@ -84,5 +238,41 @@ mod tests {
         };
         talk(45_000).assert_cause("slow-rebalance", Warning, "45.00 s");
         assert_eq!(talk(6000).found(), []);
+    }
+
+    #[test]
+    fn a_member_that_stops_without_leaving() {
+        let talk = |leaves: bool| {
+            let mut talk = checked().repeat(1, 1000, |talk, _| talk.join("member-1", 1));
+            if leaves {
+                talk.group(50000, ("LeaveGroup", 1), &[text("MemberId", "member-1")], &[]);
+            }
+            talk.close(50000, true);
+            talk.exchange(50001, ("JoinGroup", 5), 9000, &[text("GroupId", "billing")], &[]);
+            talk
+        };
+        talk(false).assert_cause("slow-rebalance", Warning, "session timeout of 10000 ms");
+        assert_eq!(talk(true).found(), []);
+    }
+
+    #[test]
+    fn with_the_consumer_protocol_the_successor_waits_for_partitions() {
+        let findings = |last_epoch| {
+            let beat = |talk: &mut Talk, port, id, epoch| {
+                let request = [text("MemberId", id), int("MemberEpoch", epoch)];
+                talk.group(
+                    port,
+                    ("ConsumerGroupHeartbeat", 0),
+                    &request,
+                    &[int("MemberEpoch", 1), ("Assignment", Value::Null)],
+                );
+            };
+            checked()
+                .repeat(1, 1000, |talk, _| beat(talk, 50000, "old", last_epoch))
+                .repeat(6, 5000, |talk, round| beat(talk, 50001, "new", i64::from(round > 0)))
+                .findings()
+        };
+        assert!(findings(1)[0].action.contains("group.consumer.session.timeout.ms"));
+        assert!(findings(-1).is_empty());
     }
 }

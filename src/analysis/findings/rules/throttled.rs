@@ -1,6 +1,7 @@
 //! Client throttled by a quota.
 
 use super::prelude::*;
+use crate::analysis::cluster::ClusterKey;
 
 pub(super) static KIND: Kind = Kind {
     id: "throttled",
@@ -8,7 +9,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Client throttled by a quota",
     when: "A response has a throttle time.",
     why: "The client waits before it sends the next request.",
-    action: "Increase producer_byte_rate, consumer_byte_rate or request_percentage with kafka-configs.sh.",
+    action: "Send less, or increase the quota with kafka-configs.sh, which leaves less of the broker to \
+             other clients.",
     reference: "KIP-13 and KIP-219",
     explains: &[
         (
@@ -19,12 +21,24 @@ pub(super) static KIND: Kind = Kind {
     ],
 };
 
-/// The responses to each client, and the longest wait.
-pub(super) struct State(Rows<ClientKey, (Evidence, Wait)>);
+pub(super) const CODES: &[&str] = &["THROTTLING_QUOTA_EXCEEDED"];
 
-/// A time in milliseconds, with its API key and broker.
-type Wait = (i32, i16, Option<Endpoint>);
+pub(super) struct State(Rows<(ClientKey, ClusterKey), Throttled, 256>);
 
+#[derive(Default)]
+struct Throttled {
+    evidence: Evidence,
+    /// From the first throttled request to the end of the last wait.
+    start: Option<Time>,
+    end: Option<Time>,
+    /// The longest wait, and its API key.
+    longest_ms: i32,
+    api: i16,
+    /// The first [`BROKERS`] that throttled it.
+    brokers: Vec<Endpoint>,
+}
+
+const BROKERS: usize = 8;
 /// CreateTopics, DeleteTopics and CreatePartitions.
 const MUTATIONS: [i16; 3] = [19, 20, 37];
 
@@ -35,16 +49,24 @@ impl Observer for State {
 
     fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Brokers) {
         if exchange.throttle_ms > 0 {
-            self.0.update(exchange.client, |(evidence, longest)| {
-                evidence.add(exchange.last());
-                *longest = (exchange.throttle_ms, exchange.api, Some(exchange.broker)).max(*longest);
+            self.0.update((exchange.client, exchange.cluster), |throttled| {
+                let wait = i64::from(exchange.throttle_ms) * MILLISECOND;
+                throttled.evidence.add(exchange.last());
+                throttled.start = throttled.start.or(exchange.request.time);
+                throttled.end = throttled.end.max(exchange.last().time.map(|time| after(time, wait)));
+                if exchange.throttle_ms > throttled.longest_ms {
+                    (throttled.longest_ms, throttled.api) = (exchange.throttle_ms, exchange.api);
+                }
+                if throttled.brokers.len() < BROKERS && !throttled.brokers.contains(&exchange.broker) {
+                    throttled.brokers.push(exchange.broker);
+                }
             });
         }
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for (client, (evidence, (time, api, broker))) in state.0.iter() {
+    for ((client, _), Throttled { evidence, start, end, longest_ms, api, brokers }) in state.0.iter() {
         let quota = match *api {
             PRODUCE => "producer_byte_rate or request_percentage",
             FETCH | SHARE_FETCH => "consumer_byte_rate or request_percentage",
@@ -52,12 +74,23 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             _ => "request_percentage",
         };
         report
-            .add(&KIND, client, evidence, format!("responses with up to {time} ms to wait"))
-            .advise(format!("Increase the quota {quota} with kafka-configs.sh."))
-            .involves(broker.map(Key::Broker))
-            .fact("throttleMs", *time);
+            .add(&KIND, client, evidence, format!("responses with up to {longest_ms} ms to wait"))
+            .advise(format!(
+                "Increase the quota {quota} with kafka-configs.sh, which leaves less of the broker to \
+                 other clients."
+            ))
+            .involves(brokers.iter().copied().map(Key::Broker))
+            .may_begin_at(*start)
+            .lasts_until(*end)
+            .fact("throttleMs", *longest_ms);
     }
-    report.take_if(&["THROTTLING_QUOTA_EXCEEDED"], |failure| state.0.get(failure.client).is_some());
+    for failure in report.refused(CODES) {
+        if failure.success.is_none() || state.0.get((failure.client, failure.cluster)).is_none() {
+            report.add_failure(&KIND, failure).advise(
+                "Repeat the request after the throttle time, or increase the quota controller_mutation_rate.",
+            );
+        }
+    }
 }
 
 #[cfg(test)]

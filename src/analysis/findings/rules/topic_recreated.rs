@@ -3,6 +3,7 @@
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 
 use super::prelude::*;
+use crate::analysis::cluster::ClusterKey;
 
 pub(super) static KIND: Kind = Kind {
     id: "topic-recreated",
@@ -12,42 +13,62 @@ pub(super) static KIND: Kind = Kind {
            old offset, and info if none was reading.",
     why: "The old records are gone and offsets start at 0. A consumer that keeps its offset skips the first \
           records of the new topic.",
-    action: "Stop consumers before a topic is created again, and reset their offsets. If nobody meant to \
-             create it, check auto.create.topics.enable.",
+    action: "Stop the consumers and reset their offsets to the earliest, which repeats what they have read \
+             of the new topic; the latest would skip records.",
     reference: "KIP-516",
-    explains: &[
-        (
-            Link::Topic,
-            &[
-                "unknown-topic",
-                "offset-out-of-range",
-                "log-truncated",
-                "invalid-sequence",
-                "wrong-broker",
-                "keeps-failing",
-            ],
-        ),
-        (Link::Time, &["error-burst"]),
-    ],
+    explains: &[(
+        Link::Topic,
+        &[
+            "unknown-topic",
+            "offset-out-of-range",
+            "log-truncated",
+            "invalid-sequence",
+            "wrong-broker",
+            "keeps-failing",
+            "error-burst",
+        ],
+    )],
 };
 
 pub(super) struct State {
-    /// The id of each topic in each cluster.
-    ids: Rows<(Option<u64>, TopicKey), [u8; 16], 0>,
+    /// The id of each topic, and the time at which it was last seen.
+    ids: Rows<TopicKey, ([u8; 16], Option<Time>), 0>,
     changes: Rows<TopicKey, Change, 128>,
-    /// The offset at which a consumer was told that its topic is gone, by partition index.
-    interrupted: Rows<(ClientKey, i32), (TopicKey, i64, Stamp), 0>,
-    /// The unnamed topic id that a producer was refused, by partition index, and the timestamp of its batch.
-    refused: Rows<(ClientKey, i32), (TopicKey, i64, Stamp), 0>,
+    /// The consumers that were told that their topic is gone.
+    interrupted: Rows<Slot, Interruption, 0>,
+    /// The producers whose unnamed topic id was refused.
+    refused: Rows<Slot, Interruption, 0>,
+}
+
+/// A client and a partition index. The topic can have another key after it was created again.
+type Slot = (ClientKey, ClusterKey, i32);
+
+#[derive(Clone, Copy)]
+struct Interruption {
+    topic: TopicKey,
+    /// The offset of a consumer, or the timestamp of a producer's batch.
+    position: i64,
+    refusal: Stamp,
 }
 
 #[derive(Default)]
 struct Change {
     ids: [String; 2],
     evidence: Evidence,
-    /// The first consumer that kept its offset, with the partition and the offset.
-    kept: Option<(ClientKey, PartitionKey, i64)>,
+    /// The last time at which it had the old id.
+    before: Option<Time>,
+    /// The key of the old id, if that never got its name.
+    former: Option<TopicKey>,
+    /// The first consumer that kept its offset.
+    kept: Option<Kept>,
     was_read: bool,
+}
+
+#[derive(Clone, Copy)]
+struct Kept {
+    client: ClientKey,
+    partition: PartitionKey,
+    offset: i64,
 }
 
 impl Observer for State {
@@ -61,18 +82,23 @@ impl Observer for State {
     }
 
     fn advertised(&mut self, exchange: &Exchange, metadata: &Metadata) {
-        let key = super::two_clusters::cluster_key(metadata);
+        let now = exchange.last().time;
         for (topic, id) in metadata
             .topics
             .iter()
             .filter(|topic| topic.status == Status::Succeeded)
             .filter_map(|topic| Some((topic.topic, topic.id?)))
         {
-            let Some(known) = self.ids.at_or((key, topic), || id).filter(|known| **known != id) else {
-                continue;
+            let Some(known) = self.ids.at_or(topic, || (id, now)) else { continue };
+            let (old, before) = std::mem::replace(known, (id, now));
+            let new = || Change {
+                ids: [old, id].map(|id| URL_SAFE_NO_PAD.encode(id)),
+                before,
+                ..Change::default()
             };
-            let ids = [std::mem::replace(known, id), id].map(|id| URL_SAFE_NO_PAD.encode(id));
-            if let Some(change) = self.changes.at_or(topic, || Change { ids, ..Change::default() }) {
+            if old != id
+                && let Some(change) = self.changes.at_or(topic, new)
+            {
                 change.evidence.add(exchange.last());
             }
         }
@@ -81,39 +107,54 @@ impl Observer for State {
     // In a capture that begins midstream, the retry of a batch links the old id to the name.
     fn produced(&mut self, exchange: &Exchange, produce: &Produce, cluster: &Cluster) {
         for sent in &produce.partitions {
-            let (key, topic) = ((exchange.client, sent.partition.index), sent.partition.topic);
+            let (key, topic) =
+                ((exchange.client, exchange.cluster, sent.partition.index), sent.partition.topic);
             let Some((id, batch)) = sent.topic_id.zip(sent.batch.as_ref()) else { continue };
             if sent.status.code().and_then(error_name) == Some("UNKNOWN_TOPIC_ID") {
                 if cluster.topic(topic).is_some_and(|topic| !topic.is_named) {
-                    self.refused.at_or(key, || (topic, batch.base_timestamp, exchange.last()));
+                    self.refused.at_or(key, || Interruption {
+                        topic,
+                        position: batch.base_timestamp,
+                        refusal: exchange.last(),
+                    });
                 }
-            } else if let Some(&(old, timestamp, refusal)) = self.refused.get(key)
+            } else if let Some(&Interruption { topic: old, position: timestamp, refusal }) =
+                self.refused.get(key)
                 && timestamp == batch.base_timestamp
-                && cluster.canonical(old) != topic
+                && cluster.topic_name(old) != cluster.topic_name(topic)
             {
                 let (ids, mut evidence) =
                     ([cluster.topic_name(old).to_owned(), URL_SAFE_NO_PAD.encode(id)], Evidence::of(refusal));
                 evidence.cite(exchange.request.number);
-                self.changes.at_or(topic, || Change { ids, evidence, ..Change::default() });
+                self.changes.at_or(topic, || Change {
+                    ids,
+                    evidence,
+                    former: Some(old),
+                    ..Change::default()
+                });
             }
         }
     }
 
     fn fetched(&mut self, exchange: &Exchange, fetch: &Fetch, cluster: &Cluster) {
         for fetched in &fetch.partitions {
-            let (key, topic) = ((exchange.client, fetched.partition.index), fetched.partition.topic);
+            let (key, topic) =
+                ((exchange.client, exchange.cluster, fetched.partition.index), fetched.partition.topic);
             let Some(offset) = fetched.offset else { continue };
             if let Some("UNKNOWN_TOPIC_ID" | "UNKNOWN_TOPIC_OR_PARTITION" | "INCONSISTENT_TOPIC_ID") =
                 fetched.status.code().and_then(error_name)
             {
-                self.interrupted.at_or(key, || (topic, offset, exchange.last()));
+                self.interrupted.at_or(key, || Interruption {
+                    topic,
+                    position: offset,
+                    refusal: exchange.last(),
+                });
                 continue;
             }
             let before = self.interrupted.get(key).copied();
-            let continues = offset > 0 && before.is_some_and(|(_, old, _)| old == offset);
+            let continues = offset > 0 && before.is_some_and(|before| before.position == offset);
             // In a capture that begins midstream, only the offset links the old id to the name.
-            if let Some((old, ..)) =
-                before.filter(|(old, ..)| continues && cluster.canonical(*old) != cluster.canonical(topic))
+            if let Some(old) = before.map(|before| before.topic).filter(|old| continues && *old != topic)
                 && cluster.topic(old).is_some_and(|old| !old.is_named)
                 && let Some(id) = cluster.topic(topic).and_then(|new| new.id)
             {
@@ -121,21 +162,26 @@ impl Observer for State {
                 self.changes.at_or(topic, || Change {
                     ids,
                     evidence: Evidence::of(exchange.request),
+                    former: Some(old),
                     ..Change::default()
                 });
             }
             let Some(change) = self.changes.get_mut(topic) else { continue };
             change.was_read = true;
-            if let Some((_, _, refusal)) = self.interrupted.remove(key) {
+            if let Some(Interruption { refusal, .. }) = self.interrupted.remove(key) {
                 change.evidence.cite(refusal.number);
                 change.evidence.extend_to(refusal.time);
             }
             // A client that detects the truncation goes back.
-            _ = change
-                .kept
-                .take_if(|kept| (kept.0, kept.1) == (exchange.client, fetched.partition) && offset < kept.2);
+            _ = change.kept.take_if(|kept| {
+                (kept.client, kept.partition) == (exchange.client, fetched.partition) && offset < kept.offset
+            });
             if continues && fetched.status == Status::Succeeded && fetched.high_watermark >= Some(offset) {
-                change.kept.get_or_insert((exchange.client, fetched.partition, offset));
+                change.kept.get_or_insert(Kept {
+                    client: exchange.client,
+                    partition: fetched.partition,
+                    offset,
+                });
                 change.evidence.cite(exchange.request.number);
             }
         }
@@ -143,11 +189,21 @@ impl Observer for State {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    let cluster = report.cluster;
-    for (topic, Change { ids: [old, new], evidence, kept, was_read }) in state.changes.iter() {
+    let (cluster, end) = (report.cluster, report.end());
+    for (topic, Change { ids: [old, new], evidence, before, former, kept, was_read }) in state.changes.iter()
+    {
         let finding = report.add(&KIND, topic, evidence, format!("its topic id changed from {old} to {new}"));
         finding.fact("oldTopicId", &**old).fact("newTopicId", &**new).rate(Info, !was_read);
-        if let Some((client, partition, offset)) = *kept {
+        // A client meets the new topic whenever it next uses it.
+        finding.may_begin_at(*before).lasts_until(end).involves(former.map(Key::Topic));
+        if kept.is_none() {
+            finding.advise(
+                "Check that no group has kept offsets of the old topic, with which it would skip \
+                 records. If nobody meant to create it, check auto.create.topics.enable.",
+            );
+        }
+        if let Some(Kept { client, partition, offset }) = *kept {
+            finding.involves([Key::Client(client)]);
             let (client, partition) = (client_name(cluster, client), cluster.partition_name(partition));
             finding
                 .and(format!("{client} kept offset {offset} of {partition}, and skips the records before it"))

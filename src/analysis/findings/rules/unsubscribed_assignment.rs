@@ -1,6 +1,7 @@
 //! Member assigned a topic that it did not subscribe to.
 
 use super::prelude::*;
+use crate::analysis::findings::members::MemberKey;
 
 pub(super) static KIND: Kind = Kind {
     id: "unsubscribed-assignment",
@@ -9,57 +10,98 @@ pub(super) static KIND: Kind = Kind {
     when: "A SyncGroup response has partitions of a topic that is not in the subscription of the member.",
     why: "The member ignores these partitions or joins again, so nobody reads them. Some assignors only \
           look at the topics of the leader.",
-    action: "Let all members of a group subscribe to the same topics, or use a different group.id for each \
-             set of topics.",
+    action: "Let all members of a group subscribe to the same topics.",
     reference: "Kafka documentation, group.id",
     explains: &[(Link::Group, &["rebalance-loop", "idle-members"])],
 };
 
-/// The responses to each member, the topic, and its subscription.
-pub(super) struct State(Rows<(GroupKey, ClientKey), (Evidence, TopicKey, String), 256>);
+pub(super) struct State {
+    /// The last complete JoinGroup request of each connection.
+    joins: Rows<u64, Option<Time>, 0>,
+    found: Rows<(GroupKey, ClientKey), Foreign, 256>,
+}
+
+struct Foreign {
+    evidence: Evidence,
+    topic: TopicKey,
+    subscription: String,
+    /// The member that last got such an assignment, and the time at which it got a proper one.
+    member: MemberKey,
+    corrected: Option<Time>,
+}
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(Rows::new(budget))
+        State { joins: Rows::new(budget), found: Rows::new(budget) }
     }
 
     fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster) {
+        if exchange.api == JOIN_GROUP && exchange.request.is_whole && exchange.succeeded() {
+            self.joins.set(exchange.connection, exchange.request.time);
+        }
         let Some(assignment) = member.member.assignment.as_ref().filter(|_| exchange.api == SYNC_GROUP)
         else {
             return;
         };
+        // A join that the capture lacks can have changed the subscription.
+        let has_join = self.joins.remove(exchange.connection).is_some_and(|time| {
+            cluster.coverage().has_all_messages(exchange.connection, time, exchange.request.time)
+        });
         // Kafka Streams also assigns its internal topics.
         let known = cluster
             .group(group)
-            .filter(|known| known.assignor != "stream")
+            .filter(|known| {
+                known.assignor != "stream" && (has_join || known.generation == member.sent_generation)
+            })
             .and_then(|known| known.members.get(&member.member.id));
         let Some(topics) = known.and_then(|known| known.subscription.as_ref()) else { return };
         let subscribed: foldhash::HashSet<_> = topics.iter().collect();
-        let Some(other) = assignment.iter().find(|partition| !subscribed.contains(&partition.topic)) else {
-            return;
-        };
-        let new = || {
-            (Evidence::default(), other.topic, listed(topics.iter().map(|topic| cluster.topic_name(*topic))))
-        };
-        if let Some(found) = self.0.at_or((group, exchange.client), new) {
-            found.0.add(exchange.last());
+        let (key, member) = ((group, exchange.client), MemberKey::new(group, &member.member.id));
+        if let Some(other) = assignment.iter().find(|partition| !subscribed.contains(&partition.topic)) {
+            let subscription = listed(topics.iter().map(|topic| cluster.topic_name(*topic)));
+            let new = || Foreign {
+                evidence: Evidence::default(),
+                topic: other.topic,
+                subscription,
+                member,
+                corrected: None,
+            };
+            if let Some(found) = self.found.at_or(key, new) {
+                found.evidence.add(exchange.last());
+                (found.member, found.corrected) = (member, None);
+            }
+        } else if let Some(found) =
+            self.found.get_mut(key).filter(|found| found.member == member && !assignment.is_empty())
+        {
+            found.corrected = found.corrected.or(exchange.last().time);
         }
+    }
+
+    fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
+        self.joins.remove(closed.connection.number);
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    let cluster = report.cluster;
-    for ((group, client), (evidence, topic, subscription)) in state.0.iter() {
+    let (cluster, end) = (report.cluster, report.end());
+    for ((group, client), Foreign { evidence, topic, subscription, corrected, .. }) in state.found.iter() {
+        let keys = [Key::Client(client), Key::Topic(*topic)];
         let (client, topic) = (client_name(cluster, client), cluster.topic_name(*topic));
-        report
+        let finding = report
             .add(
                 &KIND,
                 group,
                 evidence,
                 format!("{client} subscribes to {subscription}, but is assigned {topic}"),
             )
+            .advise(format!("{} {}", KIND.action, super::no_common_assignor::OWN_GROUP))
+            .involves(keys)
+            .lasts_until(corrected.or(end))
             .fact("clientId", client)
             .fact("topic", topic);
+        if corrected.is_some() {
+            finding.and("a later assignment has only its own topics").rate(Warning, true);
+        }
     }
 }
 

@@ -1,22 +1,38 @@
 //! API version not supported by the broker.
 
 use super::prelude::*;
+use crate::analysis::Protocol;
 
 pub(super) static KIND: Kind = Kind {
     id: "unsupported-version",
     severity: Error,
     title: "API version not supported by the broker",
-    when: "A response other than ApiVersions has UNSUPPORTED_VERSION.",
+    when: "A response has UNSUPPORTED_VERSION. For ApiVersions it counts if the client gets no further for \
+           15 s. It is info if the client succeeds within 10 s.",
     why: "The broker rejects the request, and the client cannot use the API.",
     action: "Upgrade the client or the broker. Clients that send ApiVersions first select a common version.",
     reference: "KIP-35",
     explains: &[(Link::Client, &["connection-churn"])],
 };
 
+pub(super) const CODES: &[&str] = &["UNSUPPORTED_VERSION"];
+
 pub(super) fn report(report: &mut Report<'_>) {
     let catalogue = report.catalogue;
-    for failure in report.take(&["UNSUPPORTED_VERSION"]) {
-        report.add_failure(&KIND, &failure).and(format!("it sent {}", catalogue.api_name(failure.api)));
+    for failure in report.refused(CODES) {
+        let request = format!("it sent {} v{}", catalogue.api_name(failure.api), failure.request.version);
+        let finding = report.add_failure(&KIND, failure).and(request);
+        if let Some(protocol) = failure.request.protocol.filter(|protocol| *protocol != Protocol::Classic) {
+            finding.advise(format!(
+                "Check with kafka-features.sh describe that the cluster has enabled the {} group protocol.",
+                protocol.name()
+            ));
+        } else if failure.api == API_VERSIONS {
+            finding.advise(
+                "The client must repeat ApiVersions with a version that the response lists. Configure \
+                 it for this broker's release, or upgrade the broker.",
+            );
+        }
     }
 }
 

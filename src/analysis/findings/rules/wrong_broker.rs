@@ -1,6 +1,7 @@
 //! Requests sent to the wrong broker repeatedly.
 
 use super::prelude::*;
+use crate::analysis::findings::failures::{Ending, combined};
 
 pub(super) static KIND: Kind = Kind {
     id: "wrong-broker",
@@ -20,19 +21,30 @@ pub(super) const CODES: [&str; 4] =
     ["NOT_LEADER_OR_FOLLOWER", "NOT_COORDINATOR", "FENCED_LEADER_EPOCH", "REBOOTSTRAP_REQUIRED"];
 /// Clients learn of a new leader or coordinator by one such error for each connection, and need a metadata
 /// update, which takes less than a second.
-const REPEATED: (u64, i64) = (5, SECOND);
+const REPEATED: u64 = 5;
 
 pub(super) fn report(report: &mut Report<'_>) {
-    for failure in
-        report.take(&CODES).iter().filter(|failure| failure.evidence.lasts(REPEATED) || failure.persists())
-    {
-        // The last attempt of a client can fail just before it stops, or loses the partition to another member.
-        let has_recovered = !failure.is_lasting() && failure.streak.count < REPEATED.0;
-        report
-            .add_failure(&KIND, failure)
-            .and(format!("first from {}", failure.broker))
-            .rate(Info, has_recovered)
-            .rate(Error, failure.persists());
+    let is_repeated = |evidence: &Evidence| evidence.count >= REPEATED && evidence.duration() >= SECOND;
+    // The last attempt of a client can fail just before it stops, or loses the partition to another member.
+    let (harmful, passing): (Vec<_>, Vec<_>) = report.refused(&CODES).partition(|failure| {
+        failure.is_lasting()
+            || failure.ending == Ending::Open
+                && failure.attempts >= REPEATED
+                && is_repeated(&failure.evidence)
+    });
+    let harmful = combined(harmful)
+        .into_iter()
+        .map(|failure| (if failure.persists() { Error } else { Warning }, failure));
+    let passing = combined(passing).into_iter().filter(|failure| is_repeated(&failure.evidence));
+    for (severity, failure) in harmful.chain(passing.map(|failure| (Info, failure))) {
+        let finding = report.add_failure(&KIND, &failure).and(format!("first from {}", failure.broker));
+        finding.severity = severity;
+        if severity == Info {
+            finding.advise(
+                "This is normal while leaders or coordinators move. Without a restart or a \
+                 reassignment, check why they do.",
+            );
+        }
     }
 }
 

@@ -1,0 +1,154 @@
+//! One episode: the attempts at an operation that get the same error code, up to its success.
+//!
+//! Replicas of a service can share a client id and an address, so a success on another connection can be that of
+//! another process. And a capture can lack the success, so only the time that it shows completely counts.
+
+use super::{Ending, Failure, Meaning};
+use crate::analysis::api_keys::METADATA;
+use crate::analysis::cluster::Cluster;
+use crate::analysis::coverage::View;
+use crate::analysis::events::{Exchange, Produced, Stamp};
+use crate::analysis::findings::time::{SECOND, after, between};
+use crate::capture::Endpoint;
+
+/// The attempts in a row, and their duration, from which on an operation keeps failing.
+const ATTEMPTS: u64 = 3;
+const PERSISTENT: i64 = 3 * SECOND;
+/// The duration from which on a regular step of the protocol does not end.
+const ENDLESS: i64 = 15 * SECOND;
+/// The duration from which on a success is late.
+pub(super) const LONG: i64 = 10 * SECOND;
+/// Clients that try again do so within this time.
+const BACKOFF: i64 = 5 * SECOND;
+
+pub(super) struct Attempts {
+    pub failure: Failure,
+    last: Option<Attempt>,
+    /// The time between attempts in which no success can be missing from the capture.
+    observed: i64,
+    /// The number of times that a connection was refused again after another one had succeeded.
+    relapses: u64,
+    /// Whether the connection that was refused last has succeeded since.
+    has_recovered: bool,
+}
+
+#[derive(Clone, Copy)]
+struct Attempt {
+    response: Stamp,
+    connection: u64,
+    broker: Endpoint,
+    /// The highest number of any connection at that time.
+    newest: u64,
+}
+
+impl Attempts {
+    pub fn new(failure: Failure) -> Attempts {
+        Attempts { failure, last: None, observed: 0, relapses: 0, has_recovered: false }
+    }
+
+    /// Whether a refusal belongs to this episode rather than to a new one.
+    pub fn continues_with(&self, exchange: &Exchange) -> bool {
+        self.failure.success.is_none()
+            || self.last.is_some_and(|last| {
+                !self.has_recovered
+                    && last.connection == exchange.connection
+                    && between(last.response.time, exchange.last().time) <= BACKOFF
+            })
+    }
+
+    /// Whether a request uses a connection to the same listener that is newer than the last refusal.
+    pub fn has_reconnected(&self, exchange: &Exchange) -> bool {
+        self.last
+            .is_some_and(|last| exchange.connection > last.newest && exchange.broker.port == last.broker.port)
+    }
+
+    /// Adds a refusal. `unclear` is the number of the client's last request that may have succeeded.
+    pub fn refused(&mut self, exchange: &Exchange, newest: u64, unclear: u64, cluster: &Cluster) {
+        let (response, connection) = (exchange.last(), exchange.connection);
+        if let Some(last) = self.last {
+            if last.response.number == response.number {
+                return;
+            }
+            let view = view_since(last.connection, exchange);
+            if unclear < last.response.number
+                && cluster.coverage().has_all_messages(view, last.response.time, response.time)
+            {
+                self.observed = self.observed.saturating_add(between(last.response.time, response.time));
+            }
+        }
+        self.last = Some(Attempt { response, connection, broker: exchange.broker, newest });
+        self.relapses += u64::from(self.failure.success.take().is_some());
+        self.failure.ending = Ending::Unknown;
+        self.failure.evidence.add(response);
+        self.failure.attempts += 1;
+        self.failure.is_long = self.lasts(LONG);
+    }
+
+    /// Adds a success of the operation. Returns whether the episode is certainly over.
+    pub fn succeeded(&mut self, exchange: &Exchange, sent: Option<&Produced>, cluster: &Cluster) -> bool {
+        let Some(last) = self.last else { return true };
+        let (failure, now) = (&mut self.failure, exchange.last().time);
+        let is_final = failure.meaning == Meaning::Final;
+        let is_elsewhere = exchange.connection != last.connection;
+        // A process sends an operation to a broker over one connection at a time. Only Metadata takes any.
+        let is_parallel =
+            is_elsewhere && exchange.broker == last.broker && exchange.connection <= last.newest;
+        if is_final && is_parallel && exchange.api != METADATA {
+            return false;
+        }
+        if failure.success.is_none() {
+            failure.success = Some(exchange.last());
+            // After a final error, the application has failed until it succeeds, however seldom it tries.
+            failure.is_long |= is_final
+                && cluster.coverage().longest_observed(failure.client, failure.evidence.first(), now) >= LONG;
+            failure.ending = Ending::Replaced;
+        }
+        if !is_final || failure.is_repeated_by(exchange, sent) {
+            failure.ending = if failure.is_long { Ending::Late } else { Ending::Soon };
+        }
+        // Other batches can be in flight before the refused one is sent again.
+        let may_change = is_elsewhere || failure.ending == Ending::Replaced;
+        self.has_recovered |= !is_elsewhere;
+        !may_change || between(last.response.time, now) > BACKOFF
+    }
+
+    /// The episode with its outcome at the end of the capture.
+    pub fn at_end(&self, unclear: u64, cluster: &Cluster) -> Failure {
+        let mut failure = self.failure.clone();
+        let (last, end) = (failure.evidence.last(), cluster.times().map(|[_, end]| end));
+        // The next attempt is due within twice the usual pause.
+        let pauses = failure.evidence.count.saturating_sub(1).max(1) as i64;
+        let due = (failure.evidence.duration() / pauses).saturating_mul(2);
+        let goes_on = between(last, end) <= due;
+        if failure.success.is_some() && !(goes_on && self.relapses >= ATTEMPTS) {
+            return failure;
+        }
+        let until = last.map(|last| after(last, due.max(BACKOFF))).min(end);
+        let is_observed = self.last.is_some_and(|attempt| unclear < attempt.response.number)
+            && cluster.coverage().has_all_messages(failure.client, last, until);
+        // A pipe is read once, so the success for a topic id can come under the key of its name.
+        let is_renamed = failure.topic.is_some_and(|topic| cluster.canonical(topic) != topic);
+        failure.success = None;
+        failure.ending = if is_renamed || !goes_on && !is_observed {
+            Ending::Unknown
+        } else if self.lasts(if failure.meaning == Meaning::Step { ENDLESS } else { PERSISTENT }) {
+            Ending::Persists
+        } else {
+            Ending::Open
+        };
+        failure
+    }
+
+    /// Whether enough attempts in a row failed for a time. Short episodes whose successes are missing do not add up.
+    fn lasts(&self, duration: i64) -> bool {
+        let evidence = &self.failure.evidence;
+        // Some clients wait for seconds before they look for a coordinator again.
+        let attempts = if self.failure.name() == "COORDINATOR_NOT_AVAILABLE" { 2 } else { ATTEMPTS };
+        evidence.count >= attempts && self.observed >= duration.max(evidence.duration() / 2)
+    }
+}
+
+/// The part of the capture that has what the sender of a request did since it used a connection.
+pub(in crate::analysis::findings) fn view_since(connection: u64, exchange: &Exchange) -> View {
+    if exchange.connection == connection { connection.into() } else { exchange.client.into() }
+}

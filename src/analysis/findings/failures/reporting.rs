@@ -1,0 +1,79 @@
+//! The part of a finding that all failures have in common.
+
+use super::failure::Explanation;
+use super::{Ending, Failure};
+use crate::analysis::api_keys::PRODUCE;
+use crate::analysis::cluster::ClientKey;
+use crate::analysis::events::error_text;
+use crate::analysis::findings::report::{Report, listed};
+use crate::analysis::findings::time::between;
+use crate::analysis::findings::{Finding, Kind};
+use crate::analysis::names::short;
+use crate::capture::duration;
+
+impl<'r> Report<'r> {
+    /// The failures with these error codes.
+    pub fn refused(&self, codes: &'static [&'static str]) -> impl Iterator<Item = &'r Failure> + use<'r> {
+        self.failures.iter().filter(move |failure| codes.contains(&failure.name()))
+    }
+
+    pub fn failures_of(&self, client: ClientKey) -> &'r [Failure] {
+        let rest = &self.failures[self.failures.partition_point(|failure| failure.client < client)..];
+        &rest[..rest.partition_point(|failure| failure.client == client)]
+    }
+
+    /// Adds a finding about a failure, with the broker's message and the severity of its outcome.
+    pub fn add_failure(&mut self, kind: &'static Kind, failure: &Failure) -> &mut Finding {
+        let Report { cluster, catalogue, .. } = *self;
+        let topic = failure.topic.map(|topic| short(cluster.topic_name(topic)));
+        let group = failure.group.map(|group| short(cluster.group_name(group)));
+        let transaction = failure.transaction.map(|id| short(cluster.transactional_id(id)));
+        let names = [("topic", &topic), ("group", &group), ("transactional id", &transaction)];
+        let names =
+            listed(names.iter().filter_map(|(noun, name)| Some(format!("{noun} {}", name.as_ref()?))));
+        let error = error_text(failure.code);
+        let detail = if names.is_empty() { error.clone() } else { format!("{error} for {names}") };
+        let partitions: Vec<i32> = failure.partitions.iter().map(|partition| partition.index).collect();
+        let end = failure.success.map_or(self.end(), |success| success.time);
+        let finding = self
+            .add(kind, failure.client, &failure.evidence, detail)
+            .may_begin_at(failure.request.time)
+            .lasts_until(end)
+            .involves(failure.keys())
+            .fact("error", error)
+            .fact("api", &*catalogue.api_name(failure.api))
+            .fact("broker", failure.broker.to_string())
+            .known("topic", topic)
+            .known("partitions", Some(partitions).filter(|all| !all.is_empty()))
+            .known("group", group)
+            .known("transactionalId", transaction);
+        finding.severity = failure.severity().min(kind.severity);
+        match &failure.message {
+            Some(Explanation::Text(text)) => {
+                finding.and(format!("the broker says: \"{text}\"")).fact("errorMessage", &**text);
+            }
+            Some(Explanation::Hidden) => {
+                finding.and("the broker's message is hidden, since it can quote a secret");
+            }
+            None => {}
+        }
+        if let Some(outcome) = outcome(failure) {
+            finding.and(outcome);
+        }
+        finding
+    }
+}
+
+fn outcome(failure: &Failure) -> Option<String> {
+    let wait = between(failure.evidence.last(), failure.success.and_then(|success| success.time));
+    Some(match failure.ending {
+        Ending::Soon | Ending::Late if wait > 0 => {
+            format!("a request succeeded {} after the last refusal", duration(wait))
+        }
+        Ending::Soon | Ending::Late => "a later request succeeded".to_owned(),
+        Ending::Replaced if failure.api == PRODUCE => "other records were accepted afterwards".to_owned(),
+        Ending::Replaced => "a different request succeeded afterwards".to_owned(),
+        Ending::Unknown => "the capture does not show whether it succeeded later".to_owned(),
+        Ending::Open | Ending::Persists => return None,
+    })
+}
