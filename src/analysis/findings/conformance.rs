@@ -39,7 +39,8 @@ static MALFORMED: Kind = Kind {
     title: "Malformed message",
     when: "A message that was captured completely does not have the layout of its API and version. Extra bytes \
            after a request are info, since Kafka ignores them.",
-    why: "The receiver cannot read it, and usually closes the connection. Its values are not used for other findings.",
+    why: "The receiver cannot read it, and usually closes the connection. Its values are not used for other findings, \
+          unless only the content of a fetched batch is wrong.",
     action: "Correct the sender. If it has newer or private messages, pass their definitions with --schemas.",
     reference: "Kafka protocol guide",
     explains: &[(Link::Broker, DISCONNECTS), (Link::Client, &["request-refused", "keeps-failing"])],
