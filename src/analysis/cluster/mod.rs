@@ -23,7 +23,7 @@ pub(super) use clusters::Placement;
 pub use groups::{Group, Lag};
 use naming::Scoped;
 pub use topics::Topic;
-pub(crate) use transactions::Transaction;
+pub(crate) use transactions::{Fate, Transaction};
 
 use super::coverage::Coverage;
 use super::events::{Details, Exchange, Stamp};

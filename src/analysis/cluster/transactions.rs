@@ -1,11 +1,15 @@
 //! Transactional ids, their open transactions, and the offsets that these will commit.
 
-use super::{Cluster, ClusterKey, GroupKey, Known, PartitionKey, TransactionKey, UNKNOWN, table};
-use crate::analysis::api_keys::INIT_PRODUCER_ID;
+use super::{ClientKey, Cluster, ClusterKey, GroupKey, Known, PartitionKey, TransactionKey, UNKNOWN, table};
+use crate::analysis::api_keys::{END_TXN, INIT_PRODUCER_ID};
 use crate::analysis::events::{
     Details, Exchange, Producer, Stamp, Status, TransactionAction, TransactionStep,
 };
 use crate::budget::Table;
+use crate::capture::Time;
+
+/// From this version on, each transaction has an epoch of its own (KIP-890).
+const END_TXN_BUMPS_EPOCH: i16 = 5;
 
 /// The state of a transactional id.
 #[derive(Debug)]
@@ -16,7 +20,14 @@ pub struct Transaction {
     pub open: Option<Stamp>,
     /// The first offset of the open transaction in each of its partitions.
     pub first_offsets: Table<PartitionKey, i64>,
-
+    /// The last request that belongs to a transaction.
+    pub last_write: Write,
+    /// The last transaction that is known to have been aborted after its timeout.
+    timed_out: Option<Stamp>,
+    /// Whether the open transaction has an EndTxn request with an unknown result.
+    is_ending: bool,
+    /// The producer in the response to the last EndTxn request.
+    successor: Option<Producer>,
     /// The number of the last message that ended a transaction by its markers.
     marked: u64,
     /// Whether a producer has asked to start since the last write. The abort markers precede its success.
@@ -24,16 +35,71 @@ pub struct Transaction {
     offsets: Table<(GroupKey, PartitionKey), i64>,
 }
 
+/// A request in a transaction, with the time of its response.
+#[derive(Clone, Copy, Default, Debug)]
+pub struct Write {
+    pub client: ClientKey,
+    pub time: Option<Time>,
+}
+
+/// The state of a transaction for which neither EndTxn nor a marker was seen.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Fate {
+    Open,
+    /// The coordinator has aborted it after its timeout.
+    TimedOut,
+    /// It has ended in an unknown way, or the capture lacks packets in which it may have.
+    Unknown,
+}
+
 /// A transaction that has ended.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::analysis) struct Ended {
     /// Its first request, if that was captured.
     pub began: Option<Stamp>,
+    /// Whether it is certain to have lasted from then until now. A missed EndTxn joins two transactions.
+    pub has_duration: bool,
     pub key: TransactionKey,
     /// `None` if it is unknown: its producer started again, or continues with another epoch.
     pub is_commit: Option<bool>,
     /// Whether its producer started again.
     pub is_abandoned: bool,
+}
+
+impl Transaction {
+    /// The fate of the open transaction, if there is one.
+    pub fn fate(&self, cluster: &Cluster) -> Option<Fate> {
+        self.open?;
+        let passed = self.first_offsets.iter().filter_map(|(partition, first)| {
+            cluster.last_stable_offset(*partition).filter(|stable| stable.value > *first)
+        });
+        let Write { client, time } = self.last_write;
+        Some(match passed.map(|stable| stable.time).min() {
+            Some(time) if self.has_expired(time, cluster) => Fate::TimedOut,
+            None if !self.is_ending && cluster.coverage().has_all_messages(client, time, None::<Time>) => {
+                Fate::Open
+            }
+            _ => Fate::Unknown,
+        })
+    }
+
+    /// The first request of the last transaction that the coordinator has aborted after its timeout.
+    pub fn timed_out(&self, cluster: &Cluster) -> Option<Stamp> {
+        self.open.filter(|_| self.fate(cluster) == Some(Fate::TimedOut)).or(self.timed_out)
+    }
+
+    /// Whether the open transaction had outlasted its timeout at a time, and its producer had not tried to end it.
+    /// The timeout is only known from a request to the coordinator, so EndTxn would be in the capture too.
+    fn has_expired(&self, time: Option<Time>, cluster: &Cluster) -> bool {
+        let (Some(began), Some(time), Some(timeout_ms)) =
+            (self.open.and_then(|open| open.time), time, self.timeout_ms)
+        else {
+            return false;
+        };
+        time.0.saturating_sub(began.0) / 1_000_000 >= timeout_ms.into()
+            && !self.is_ending
+            && cluster.coverage().has_all_messages(self.last_write.client, began, time)
+    }
 }
 
 impl Cluster {
@@ -67,6 +133,10 @@ impl Cluster {
                 timeout_ms: None,
                 open: None,
                 first_offsets,
+                last_write: Write::default(),
+                timed_out: None,
+                is_ending: false,
+                successor: None,
                 marked: 0,
                 is_restarting: false,
                 offsets,
@@ -94,6 +164,13 @@ impl Cluster {
             }
             (Details::Transaction(steps), _) if exchange.succeeded() && exchange.request.is_whole => {
                 steps.iter().for_each(|step| self.add_step(step, exchange));
+            }
+            (_, Some(key)) if exchange.api == END_TXN && exchange.errors.is_empty() => {
+                if exchange.succeeded() && self.transaction(key).is_some_and(|state| state.open.is_some()) {
+                    self.end(key, None, exchange);
+                } else if let Some(state) = self.transactions.get_mut(key.0) {
+                    state.is_ending = state.open.is_some_and(|open| open.number < exchange.request.number);
+                }
             }
             // EndTxn goes to the coordinator, which need not be in the capture.
             (Details::Fetch(fetch), _) => {
@@ -125,15 +202,22 @@ impl Cluster {
         let request = exchange.request.number;
         match step.action {
             TransactionAction::Initializes => {
-                state.timeout_ms = step.timeout_ms;
                 if state.open.is_some() {
                     self.end(key, None, exchange);
+                }
+                if let Some(state) = self.transactions.get_mut(key.0) {
+                    state.timeout_ms = step.timeout_ms;
                 }
                 self.set_producer(key, step.producer);
             }
             TransactionAction::Ends => {
+                let before = std::mem::replace(&mut state.successor, step.producer);
+                let is_retry = exchange.version >= END_TXN_BUMPS_EPOCH
+                    && state.open.is_none()
+                    && before.is_some()
+                    && before == step.producer;
                 // Its markers can overtake the response.
-                if state.marked < request {
+                if state.marked < request && !is_retry {
                     self.end(key, Some(step.is_commit), exchange);
                 }
                 self.set_producer(key, step.producer);
@@ -157,22 +241,42 @@ impl Cluster {
     /// Opens a transaction unless one is open. Since KIP-890, any write does that.
     fn begin(&mut self, key: TransactionKey, exchange: &Exchange) -> Option<&mut Transaction> {
         let (state, producer) = (self.transaction(key)?, exchange.details.producer());
-        if state.open.is_some() && state.producer.zip(producer).is_some_and(|(known, new)| known != new) {
+        let is_next =
+            state.is_ending || state.producer.zip(producer).is_some_and(|(known, new)| known != new);
+        if state.open.is_some() && is_next {
             self.end(key, None, exchange);
         }
         self.set_producer(key, producer);
         let state = self.transactions.get_mut(key.0)?;
         state.is_restarting = false;
+        state.last_write = Write { client: exchange.client, time: exchange.last().time };
         state.open.get_or_insert(exchange.request);
         Some(state)
     }
 
     fn end(&mut self, key: TransactionKey, is_commit: Option<bool>, exchange: &Exchange) {
+        let Some(state) = self.transaction(key) else { return };
+        let now = exchange.last().time;
+        let fate = if is_commit.is_none() && exchange.api != END_TXN { state.fate(self) } else { None };
+        let is_abort_marker = is_commit == Some(false) && exchange.transactional_id.is_none();
+        let has_timed_out = !state.is_restarting
+            && (fate == Some(Fate::TimedOut) || is_abort_marker && state.has_expired(now, self));
+        let is_observed = |from| self.coverage().has_all_messages(state.last_write.client, from, now);
+        let is_abandoned = (exchange.api == INIT_PRODUCER_ID || state.is_restarting && is_abort_marker)
+            && !state.is_ending
+            && is_observed(state.last_write.time);
+        let is_commit = if has_timed_out {
+            Some(false)
+        } else {
+            is_commit.filter(|_| !(state.is_restarting && is_abort_marker))
+        };
+        let has_duration =
+            fate.is_none() && !state.is_ending && state.open.is_some_and(|open| is_observed(open.time));
         let Some(state) = self.transactions.get_mut(key.0) else { return };
-        let is_abandoned = exchange.api == INIT_PRODUCER_ID
-            || state.is_restarting && is_commit == Some(false) && exchange.transactional_id.is_none();
-        let is_commit = is_commit.filter(|_| !is_abandoned);
-        self.ended.push(Ended { key, began: state.open.take(), is_commit, is_abandoned });
+        let began = state.open.take();
+        self.ended.push(Ended { key, began, has_duration, is_commit, is_abandoned });
+        state.timed_out = began.filter(|_| has_timed_out).or(state.timed_out);
+        state.is_ending = false;
         state.first_offsets.take();
         if exchange.transactional_id.is_none() {
             state.marked = exchange.last().number;

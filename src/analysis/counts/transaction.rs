@@ -3,7 +3,7 @@
 use super::Counter;
 use crate::analysis::Table;
 use crate::analysis::api_keys::INIT_PRODUCER_ID;
-use crate::analysis::cluster::{Cluster, TransactionKey};
+use crate::analysis::cluster::{Cluster, Fate, TransactionKey};
 use crate::analysis::events::{Details, Event};
 use crate::analysis::rows::{Counts, Rows};
 use crate::budget::Budget;
@@ -20,11 +20,11 @@ pub struct TransactionCounts {
     pub starts: u64,
     /// The number of committed transactions.
     pub committed: u64,
-    /// The number of transactions that were aborted.
+    /// The number of transactions that were aborted, by their producer or after their timeout.
     pub aborted: u64,
     /// The number of transactions that were still open when the producer started again, or at the end.
     pub open: u64,
-    /// The number of transactions that have ended without the capture showing how.
+    /// The number of transactions whose outcome the capture does not show.
     pub unknown: u64,
     /// The duration of the longest transaction, in nanoseconds: from its first request to the one that ends it.
     pub longest: Option<i64>,
@@ -81,7 +81,11 @@ impl Counter for Transactions {
             }
             let end =
                 if let Details::Fetch(_) = exchange.details { exchange.last() } else { exchange.request };
-            let times = ended.is_commit.and(ended.began).and_then(|began| began.time.zip(end.time));
+            let times = ended
+                .is_commit
+                .and(ended.began)
+                .filter(|_| ended.has_duration)
+                .and_then(|began| began.time.zip(end.time));
             counts.longest = counts.longest.max(times.map(|(begin, end)| end.0.saturating_sub(begin.0)));
         }
         let Some(counts) = key.map(|key| self.0.counts(&key)) else { return };
@@ -102,8 +106,13 @@ impl Counter for Transactions {
 
     fn finish(&mut self, top: usize, cluster: &Cluster) -> Table {
         Table::TransactionalIds(self.0.take(top, |key, counts| {
-            counts.open += u64::from(cluster.transaction(*key)?.open.is_some());
             counts.cluster = cluster.cluster_label(cluster.cluster_of_transaction(*key));
+            match cluster.transaction(*key)?.fate(cluster) {
+                Some(Fate::Open) => counts.open += 1,
+                Some(Fate::TimedOut) => counts.aborted += 1,
+                Some(Fate::Unknown) => counts.unknown += 1,
+                None => {}
+            }
             Some(cluster.transactional_id(*key).to_owned())
         }))
     }

@@ -83,11 +83,6 @@ impl Evidence {
         self.count >= count && self.duration() >= duration
     }
 
-    /// Whether it happened at least `count` times, and `rate` times per second.
-    pub(super) fn is_frequent(&self, (count, rate): (u64, f64)) -> bool {
-        self.count >= count && self.rate() >= rate
-    }
-
     /// The time between the first and the last one, in nanoseconds.
     pub(super) fn duration(&self) -> i64 {
         self.times.map_or(0, |[first, last]| last.0.saturating_sub(first.0))

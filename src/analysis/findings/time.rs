@@ -73,7 +73,7 @@ impl Periods {
 }
 
 /// An offset over time: the first value, the last one, and evenly spread ones in between.
-#[derive(Default, Debug)]
+#[derive(Clone, Default, Debug)]
 pub(super) struct Samples {
     points: Vec<(Time, i64)>,
     step: i64,
@@ -81,6 +81,11 @@ pub(super) struct Samples {
 
 impl Samples {
     const KEPT: usize = 16;
+
+    /// Samples with all of these points, which are in the order of time.
+    pub fn of(points: Vec<(Time, i64)>) -> Samples {
+        Samples { points, step: 0 }
+    }
 
     pub fn add(&mut self, time: Option<Time>, value: i64) {
         let Some(time) = time.filter(|time| self.points.last().is_none_or(|last| last.0 <= *time)) else {

@@ -8,7 +8,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Records acknowledged by the leader only",
     when: "A producer without idempotence sends 100 requests with acks=1.",
     why: "Records are lost if the leader fails before another replica has them.",
-    action: "Set acks=all and enable.idempotence=true.",
+    action: "Set acks=all with enable.idempotence=true, since retries without idempotence can duplicate and \
+             reorder records. Each write then waits for the replicas.",
     reference: "KIP-679",
     explains: &[],
 };

@@ -8,7 +8,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Records sent without acknowledgment",
     when: "A Produce request has acks=0.",
     why: "The broker sends no response. Records are lost without notice if it fails or rejects them.",
-    action: "Set acks=all, the default since Kafka 3.0.",
+    action: "Set acks=all with enable.idempotence=true, since retries without idempotence can duplicate and \
+             reorder records. Each write then waits for the replicas.",
     reference: "KIP-679",
     explains: &[],
 };

@@ -1,44 +1,76 @@
 //! Consumer fetches the same records again and again.
 
 use super::prelude::*;
+use crate::analysis::events::Fetched;
 
 pub(super) static KIND: Kind = Kind {
     id: "consumer-stuck",
     severity: Error,
     title: "Consumer fetches the same records again and again",
     when: "A consumer goes back to the same offset four times over 2 s, although it got records there. It \
-           is info if it then moves on.",
+           is info if it then commits past the offset or moves on.",
     why: "It makes no progress in the partition. Usually it cannot deserialize or process the record, and \
           seeks back or restarts.",
-    action: "Look at the record at this offset and at the log of the application. Handle the error, or move \
-             the offset of the group past the record.",
+    action: "Look at the record and at the application's log, and handle the error. Moving the stopped \
+             group's offset past the record loses it, so copy it first.",
     reference: "KIP-334",
     explains: &[(Link::Client, &["growing-lag", "small-fetches", "connection-churn", "rebalance-loop"])],
 };
 
-/// The number of returns to an offset, and their duration.
-const RETURNS: (u64, i64) = (4, 2 * SECOND);
+const STUCK: i64 = 2 * SECOND;
+const RETURNS: Threshold = Threshold::times(4).lasting(STUCK);
+/// The number of rounds that must fail to come before a loop is over.
+const MISSED_ROUNDS: i64 = 3;
 
-pub(super) struct State(Rows<(ClientKey, PartitionKey), Reader>);
+pub(super) struct State(Rows<(ClientKey, PartitionKey), Reader, 128>);
 
 #[derive(Default)]
 struct Reader {
-    /// The connection and the offset of the last fetch that returned data.
-    last: Option<(u64, i64)>,
+    /// The last fetches that returned data, the latest connection first. Consumers of different groups can have the
+    /// same client id.
+    positions: [Option<Position>; 4],
     group: Option<GroupKey>,
+    has_several_groups: bool,
     /// Whether it has looked up the offset of the same group again, as after a restart.
     has_resumed: bool,
-    /// The offset that it last went back to.
-    offset: i64,
-    returns: Evidence,
-    /// Whether the batch there has no record for it.
-    is_empty: bool,
-    /// The last time that it fetched beyond the offset, and whether it has committed beyond it.
-    beyond: Option<Time>,
-    has_committed: bool,
-    /// Whether the offset is only that of the first batch.
-    is_rounded: bool,
     committed: Option<i64>,
+    committed_since: Option<Time>,
+    loops: Option<Box<Episodes<Loop>>>,
+    /// The last time since the last return that it fetched beyond the offset.
+    beyond: Option<Time>,
+}
+
+#[derive(Clone, Copy)]
+struct Position {
+    connection: u64,
+    offset: i64,
+}
+
+#[derive(Default)]
+struct Loop {
+    /// The offset that the consumer goes back to, and whether that is only the start of its batch.
+    offset: i64,
+    is_rounded: bool,
+    /// The lowest committed offset that is certainly past the record.
+    past: i64,
+    /// Whether it has gone back in spite of such a commit, as with automatic commits.
+    ignores_commits: bool,
+    connection: u64,
+    /// The newest connection that had read the partition. Those in use at the same time are other consumers.
+    newest_connection: u64,
+    broker: Option<Endpoint>,
+    obstacle: Obstacle,
+}
+
+/// The content of the response at the offset.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+enum Obstacle {
+    #[default]
+    Record,
+    /// Whole batches without a record for the application.
+    EmptyBatch,
+    /// The start of a batch of this size, which old versions of Fetch cut at the limit.
+    OversizedBatch(u32),
 }
 
 impl Observer for State {
@@ -46,32 +78,18 @@ impl Observer for State {
         State(Rows::new(budget))
     }
 
-    fn fetched(&mut self, exchange: &Exchange, fetch: &Fetch, _: &Cluster) {
+    fn fetched(&mut self, exchange: &Exchange, fetch: &Fetch, cluster: &Cluster) {
         for fetched in &fetch.partitions {
-            // A session from before the capture does not repeat an offset that stays the same.
+            // A session does not repeat an offset that stays the same, and the capture can lack the request with it.
             let first =
                 fetched.next_offset.map(|next| next.saturating_sub_unsigned(fetched.received.records));
-            let Some(offset) = fetched.offset.or(first) else { continue };
-            let Some(reader) = self.0.at((exchange.client, fetched.partition)) else { return };
-            if offset > reader.offset {
-                reader.beyond = exchange.last().time;
-            }
-            if fetched.first_batch_size == 0 || fetched.high_watermark <= Some(offset) {
-                continue;
-            }
-            let has_resumed = std::mem::take(&mut reader.has_resumed);
-            // Consumers of different groups can have the same client id.
-            let last = reader.last.replace((exchange.connection, offset));
-            if last.is_some_and(|(connection, last)| {
-                offset <= last && (connection == exchange.connection || has_resumed)
-            }) {
-                if offset != reader.offset {
-                    (reader.offset, reader.returns) = (offset, Evidence::default());
-                }
-                reader.returns.add(exchange.last());
-                reader.is_rounded = fetched.offset.is_none();
-                (reader.is_empty, reader.has_committed) = (fetched.delivered == 0, false);
-            }
+            let is_stale = !fetched.is_requested
+                && first > fetched.offset
+                && !cluster.coverage().is_whole(exchange.connection);
+            let Some(offset) = fetched.offset.filter(|_| !is_stale).or(first) else { continue };
+            self.0.update((exchange.client, fetched.partition), |reader| {
+                reader.fetched(exchange, fetched, offset)
+            });
         }
     }
 
@@ -79,52 +97,156 @@ impl Observer for State {
         let (Details::Commit(offsets) | Details::CommittedOffsets(offsets)) = &exchange.details else {
             return;
         };
-        for one in offsets.partitions.iter().filter(|one| one.status == Status::Succeeded) {
+        // A commit whose response was missed still shows how far the application has come.
+        let is_accepted = |status| {
+            status == Status::Succeeded
+                || status == Status::Unknown && exchange.api != OFFSET_FETCH && exchange.request.is_whole
+        };
+        for one in offsets.partitions.iter().filter(|one| is_accepted(one.status)) {
             self.0.update((exchange.client, one.partition), |reader| {
-                let is_same = reader.group.replace(one.group) == Some(one.group);
-                reader.has_resumed |= is_same && exchange.api == OFFSET_FETCH;
-                reader.committed = one.offset;
-                reader.has_committed |= one.offset > Some(reader.offset);
+                let before = reader.group.replace(one.group);
+                reader.has_several_groups |= before.is_some_and(|group| group != one.group);
+                reader.has_resumed |= before == Some(one.group) && exchange.api == OFFSET_FETCH;
+                if reader.committed != one.offset {
+                    reader.committed_since = exchange.request.time;
+                }
+                reader.committed = one.offset.filter(|_| !reader.has_several_groups);
             });
         }
     }
 }
 
+impl Reader {
+    fn fetched(&mut self, exchange: &Exchange, fetched: &Fetched, offset: i64) {
+        let (connection, response) = (exchange.connection, exchange.last());
+        if let Some(Episode { facts, .. }) = self.loops.as_ref().and_then(|loops| loops.current())
+            && offset > facts.offset
+            && (connection == facts.connection
+                || connection > facts.newest_connection
+                || Some(exchange.broker) != facts.broker)
+        {
+            self.beyond = response.time;
+        }
+        if fetched.first_batch_size == 0 || fetched.high_watermark <= Some(offset) {
+            return;
+        }
+        if self.replace(Position { connection, offset }).is_none_or(|last| offset > last.offset) {
+            return;
+        }
+        let loops = self.loops.get_or_insert_default();
+        match loops.current().map(|episode| episode.facts.offset) {
+            Some(before) if offset > before => loops.end(End::Recovered(response.time)),
+            Some(before) if offset < before => loops.end(End::Lapsed),
+            _ => {}
+        }
+        let is_rounded = fetched.offset != Some(offset);
+        let past = fetched.next_offset.filter(|_| is_rounded).unwrap_or(offset.saturating_add(1));
+        let obstacle = if fetched.delivered > 0 || !response.is_whole {
+            Obstacle::Record
+        } else if fetched.received.count == 0 {
+            Obstacle::OversizedBatch(fetched.first_batch_size)
+        } else {
+            Obstacle::EmptyBatch
+        };
+        let facts = loops.add(response, &RETURNS);
+        *facts = Loop {
+            offset,
+            is_rounded,
+            past,
+            ignores_commits: facts.ignores_commits || self.committed >= Some(past),
+            connection,
+            newest_connection: self.positions.iter().flatten().map(|last| last.connection).fold(0, u64::max),
+            broker: Some(exchange.broker),
+            obstacle,
+        };
+        self.beyond = None;
+    }
+
+    /// Returns the position from which the same consumer has come to a new one.
+    fn replace(&mut self, new: Position) -> Option<Position> {
+        let own =
+            self.positions.iter().position(|last| last.is_some_and(|last| last.connection == new.connection));
+        let has_resumed = std::mem::take(&mut self.has_resumed);
+        let before = own.or(has_resumed.then_some(0)).and_then(|place| self.positions[place]);
+        let dropped = own.unwrap_or(self.positions.len() - 1);
+        self.positions[..=dropped].rotate_right(1);
+        self.positions[0] = Some(new);
+        before
+    }
+
+    /// A clause about the end of a loop. `None` if the consumer has not got past the offset.
+    fn outcome(
+        &self,
+        episode: &Episode<Loop>,
+        commits: &Reader,
+        client: ClientKey,
+        report: &Report<'_>,
+    ) -> Option<&'static str> {
+        let Episode { evidence: returns, facts, .. } = episode;
+        let interval = returns.duration() / returns.count as i64;
+        let has_stopped = between(returns.last(), report.end()) / MISSED_ROUNDS > interval;
+        let is_new = commits.committed_since >= returns.last() && !facts.ignores_commits;
+        let has_committed = commits.committed >= Some(facts.past) && (has_stopped || is_new);
+        // Consumers fetch ahead while they process, so one fetch beyond the offset is no progress yet.
+        let reads_on = between(returns.last(), self.beyond) / MISSED_ROUNDS > interval.max(SECOND);
+        if episode.has_recovered() || has_committed || reads_on {
+            return Some("then it moved on");
+        }
+        let is_unknown =
+            has_stopped && !report.cluster.coverage().is_complete(client, returns.last(), report.end());
+        is_unknown.then_some("the capture lacks packets that would show whether it then moved on")
+    }
+}
+
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
-    for ((client, partition), reader) in state.0.iter().filter(|(_, reader)| reader.returns.lasts(RETURNS)) {
-        let Reader { offset, returns, .. } = reader;
+    for ((client, partition), reader) in state.0.iter() {
+        let Some(loops) = &reader.loops else { continue };
+        let Some(episode) = loops.worst() else {
+            report.too_short("stuck consumers", 4 * STUCK);
+            continue;
+        };
+        let Loop { offset, is_rounded, obstacle, .. } = episode.facts;
+        // It can fetch by topic id and commit by name.
+        let commits = state.0.get((client, report.named(partition))).unwrap_or(reader);
+        let outcome = reader.outcome(episode, commits, client, report);
         let (end, partition) = (cluster.high_watermark(partition), report.named(partition));
-        let place = if reader.is_rounded { "batch, at offset" } else { "offset," };
+        let place = if is_rounded { "batch, at offset" } else { "offset," };
         let detail =
             format!("keeps going back to the same {place} {offset} of {}", cluster.partition_name(partition));
+        // The first attempt precedes the first return by a round, and the restart before it by up to another.
+        let round = episode.evidence.duration() / (episode.evidence.count as i64 - 1);
         let finding = report
-            .add(&KIND, client, returns, detail)
-            .involves([Key::Topic(partition.topic)])
-            .involves(reader.group.map(Key::Group));
-        finding
+            .add(&KIND, client, &episode.evidence, detail)
+            .may_begin_at(episode.evidence.first().map(|first| after(first, round.saturating_mul(-2))))
+            .involves([Key::Partition(partition)])
+            .involves(commits.group.filter(|_| !commits.has_several_groups).map(Key::Group))
             .fact("topic", cluster.topic_name(partition.topic))
             .fact("partition", partition.index)
-            .fact("offset", *offset);
-        if let Some(committed) = reader.committed {
+            .fact("offset", offset);
+        if let Some(committed) = commits.committed {
             finding.and(format!("the committed offset is {committed}")).fact("committed", committed);
         }
         if let Some(end) = end {
             finding.and(format!("the high watermark is {}", end.value)).fact("highWatermark", end.value);
         }
-        finding.record = Some(*offset).filter(|_| !reader.is_empty && !reader.is_rounded);
-        if reader.is_empty {
-            finding.and("the response has no whole record from that offset on");
-            finding.advise("The client does not skip a compacted, aborted or oversized batch. Upgrade it, or move its offset past the batch.");
+        match obstacle {
+            Obstacle::Record => finding.record = Some(offset).filter(|_| !is_rounded),
+            Obstacle::EmptyBatch => {
+                finding.and("the response has no whole record from that offset on").advise(
+                    "The client does not skip a compacted or aborted batch. Upgrade it, or move its offset \
+                     to the end of that batch and no further, since later records would be lost.",
+                );
+            }
+            Obstacle::OversizedBatch(size) => {
+                finding.and(format!("the response has only a part of a batch of {size} bytes"));
+                finding.advise(format!("Increase max.partition.fetch.bytes to at least {size}."));
+            }
         }
-        // Consumers fetch ahead while they process, so one fetch beyond the offset is no progress yet.
-        let interval = returns.duration() / returns.count as i64;
-        let quiet = between(returns.last(), reader.beyond);
-        if quiet / 3 > interval.max(SECOND)
-            || reader.has_committed
-                && between(returns.last(), cluster.times().map(|[_, end]| end)) / 3 > interval
-        {
-            finding.and("then it moved on").rate(Info, true);
+        if let Some(outcome) = outcome {
+            finding.and(outcome).rate(Info, true).advise(
+                "Check in the application's log whether the record was processed in the end or skipped.",
+            );
         }
     }
 }
@@ -148,5 +270,49 @@ mod tests {
             "moved on",
         );
         assert_eq!(rounds(2).repeat(9, 1000, |talk, _| talk.fetch(43, 0, 43, &[])).found(), []);
+    }
+
+    #[test]
+    fn a_commit_past_the_record_ends_the_loop_unless_the_consumer_ignores_it() {
+        let talk = |during: i64, after: i64| {
+            let mut talk = checked().repeat(6, 1000, |talk, _| {
+                talk.fetch(37, 3, 43, &[]);
+                talk.commit(during);
+            });
+            talk.commit(after);
+            talk
+        };
+        talk(37, 38).assert_cause("consumer-stuck", Info, "moved on");
+        talk(37, 37).assert_cause("consumer-stuck", Error, "37 of orders-0");
+        talk(38, 38).assert_cause("consumer-stuck", Error, "37 of orders-0");
+    }
+
+    #[test]
+    fn a_healthy_replica_does_not_hide_a_loop() {
+        let talk = checked().repeat(6, 1000, |talk, round| {
+            let offset = 40 + i64::from(round);
+            talk.fetch(37, 3, 50, &[]);
+            let request = [
+                int("ReplicaId", -1),
+                text("Topics.Topic", "orders"),
+                int("Topics.Partitions.FetchOffset", offset),
+            ];
+            let response = [
+                text("Responses.Topic", "orders"),
+                int("Responses.Partitions.HighWatermark", 50),
+                ("Responses.Partitions.Records", records(1, 1, |batch| batch.base_offset = offset)),
+            ];
+            talk.exchange(50200, ("Fetch", 11), 1, &request, &response);
+        });
+        talk.assert_cause("consumer-stuck", Error, "37 of orders-0");
+    }
+
+    #[test]
+    fn an_oversized_batch_is_never_to_be_skipped() {
+        let Value::Bytes(batch) = records(1, 500, |batch| batch.base_offset = 37) else { panic!("no bytes") };
+        let part = [("Responses.Partitions.Records", Value::Bytes(batch[..100].to_vec()))];
+        let findings = checked().repeat(6, 1000, |talk, _| talk.fetch(37, 0, 43, &part)).findings();
+        let stuck = findings.iter().find(|found| found.kind.id == "consumer-stuck").unwrap();
+        assert!(stuck.action.ends_with(&format!("at least {}.", batch.len())), "{}", stuck.action);
     }
 }

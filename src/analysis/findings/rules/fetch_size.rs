@@ -8,7 +8,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Fetch limit below the size of a batch",
     when: "Ten times, the first batch of a partition is larger than the limit of the consumer.",
     why: "Each response then has a single batch of the partition.",
-    action: "Increase max.partition.fetch.bytes above the size of batches.",
+    action: "Increase max.partition.fetch.bytes above the size of batches. The consumer can need that much \
+             memory for each partition.",
     reference: "KIP-74",
     explains: &[],
 };

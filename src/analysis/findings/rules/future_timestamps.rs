@@ -8,16 +8,25 @@ pub(super) static KIND: Kind = Kind {
     title: "Record timestamps in the future",
     when: "A batch has a timestamp more than a minute after the time of capture.",
     why: "Segments are kept longer than retention.ms, and brokers can reject the records.",
-    action: "Synchronize the clocks of producers, and check that timestamps are in milliseconds.",
+    action: "Compare the clocks of the producer and of the capturing host, and check the timestamps that \
+             the application sets.",
     reference: "KIP-937",
     explains: &[],
 };
 
 /// The difference between the clocks of a client and the capturing host that is not reported.
 const CLOCK_SKEW_MS: i64 = 60_000;
+/// A timestamp that is beyond the year 5000 has a smaller unit than milliseconds.
+const MAX_MILLISECONDS: i64 = 100_000_000_000_000;
 
-/// The batches, and the largest difference in milliseconds.
-pub(super) struct State(Rows<ClientKey, (Evidence, i64)>);
+pub(super) struct State(Rows<ClientKey, Ahead>);
+
+#[derive(Default)]
+struct Ahead {
+    batches: Evidence,
+    most_ms: i64,
+    has_wrong_unit: bool,
+}
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
@@ -30,8 +39,9 @@ impl Observer for State {
             let ahead = batch.max_timestamp.saturating_sub(now.0 / MILLISECOND);
             if ahead > CLOCK_SKEW_MS {
                 self.0.update(exchange.client, |found| {
-                    found.0.add(exchange.request);
-                    found.1 = found.1.max(ahead);
+                    found.batches.add(exchange.request);
+                    found.most_ms = found.most_ms.max(ahead);
+                    found.has_wrong_unit |= batch.max_timestamp > MAX_MILLISECONDS;
                 });
             }
         }
@@ -39,15 +49,12 @@ impl Observer for State {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for (client, (evidence, ahead)) in state.0.iter() {
-        report
-            .add(
-                &KIND,
-                client,
-                evidence,
-                format!("batches up to {} s ahead of the time of capture", ahead / 1000),
-            )
-            .fact("aheadMs", *ahead);
+    for (client, ahead) in state.0.iter() {
+        let detail = format!("batches up to {} s ahead of the time of capture", ahead.most_ms / 1000);
+        let finding = report.add(&KIND, client, &ahead.batches, detail).fact("aheadMs", ahead.most_ms);
+        if ahead.has_wrong_unit {
+            finding.advise("Set timestamps in milliseconds. These look like microseconds or nanoseconds.");
+        }
     }
 }
 
@@ -64,5 +71,20 @@ mod tests {
         assert_eq!(found(|now| now * 1000), [("future-timestamps", 1)]);
         assert_eq!(found(|now| now - 3_600_000), []);
         assert_eq!(found(|now| now + 50_000), []);
+    }
+
+    #[test]
+    fn the_advice_tells_a_unit_from_a_clock() {
+        let action = |change: fn(i64) -> i64| {
+            let mut talk = checked();
+            talk.produce_to(
+                50000,
+                0,
+                records(1, 10, |batch| batch.max_timestamp = change(batch.max_timestamp)),
+            );
+            talk.findings().remove(0).action
+        };
+        assert!(action(|now| now * 1000).contains("microseconds"));
+        assert!(action(|now| now + 3_600_000).contains("clocks"));
     }
 }

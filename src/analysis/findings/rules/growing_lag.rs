@@ -1,6 +1,10 @@
 //! Consumer lag grows.
 
-use std::collections::BTreeMap;
+mod progress;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use progress::{IDLE, Progress, TREND, Trend};
 
 use super::prelude::*;
 
@@ -8,25 +12,31 @@ pub(super) static KIND: Kind = Kind {
     id: "growing-lag",
     severity: Warning,
     title: "Consumer lag grows",
-    when: "Over at least 8 s, and in both halves of that time, records arrive 20 % faster than a group \
-           commits or a consumer fetches them. The size of the lag does not matter.",
+    when: "Over at least 8 s, and in both halves of that time, records arrive in a partition 20 % faster \
+           than a group commits or a consumer fetches them. It is info if the consumer then catches up.",
     why: "Records are processed later and later, and are lost once retention deletes them.",
-    action: "Make processing faster, or add consumers, up to the number of partitions. If the offsets do \
-             not move at all, look for a blocked or paused consumer.",
+    action: "Make processing faster, or add consumers, up to the number of partitions.",
     reference: "Kafka documentation, monitoring, records-lag-max",
     explains: &[],
 };
 
-/// The number of positions, and their duration, that show a trend.
-const TREND: (u64, i64) = (3, 8 * SECOND);
-/// The factor by which records must arrive faster than they are consumed.
-const FASTER: f64 = 1.2;
-/// A healthy consumer is behind by the records of a moment. This is their number, and the moment in seconds.
-const BEHIND: (f64, f64) = (20.0, 3.0);
+/// A lag below this number of records, in all lagging partitions of a topic, is no finding.
+const BEHIND: f64 = 20.0;
+/// A consumer has stalled if records arrive this many times faster than it consumes them.
+const STALLED: f64 = 50.0;
+/// The timestamp with which ListOffsets asks for the end of a partition.
+const LATEST: i64 = -1;
 
 pub(super) struct State {
-    high_watermarks: Rows<PartitionKey, Samples, 256>,
-    positions: Rows<(Reader, PartitionKey), Progress, 320>,
+    logs: Rows<PartitionKey, Log, 256>,
+    positions: Rows<(Reader, PartitionKey), Position, 640>,
+}
+
+#[derive(Default)]
+struct Log {
+    ends: Samples,
+    /// The last stable offset at which an open transaction holds a read_committed consumer.
+    held_at: Option<i64>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -36,35 +46,50 @@ enum Reader {
 }
 
 #[derive(Default)]
-struct Progress {
+struct Position {
     client: ClientKey,
-    offsets: Samples,
-    evidence: Evidence,
+    /// It tells members with the same client id apart.
+    connection: u64,
+    progress: Progress,
 }
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { high_watermarks: Rows::new(budget), positions: Rows::new(budget) }
+        State { logs: Rows::new(budget), positions: Rows::new(budget) }
     }
 
     fn produced(&mut self, exchange: &Exchange, produce: &Produce, _: &Cluster) {
         for sent in produce.partitions.iter().filter(|sent| sent.status == Status::Succeeded) {
-            if let Some((samples, base)) = self.high_watermarks.get_mut(sent.partition).zip(sent.base_offset)
-            {
-                samples.add(exchange.last().time, base.saturating_add_unsigned(sent.sent.records));
+            if let Some((log, base)) = self.logs.get_mut(sent.partition).zip(sent.base_offset) {
+                log.ends.add(exchange.last().time, base.saturating_add_unsigned(sent.sent.records));
             }
         }
     }
 
     fn fetched(&mut self, exchange: &Exchange, fetch: &Fetch, _: &Cluster) {
+        let (reader, response) = (Reader::Client(exchange.client), exchange.last());
         for fetched in fetch.partitions.iter().filter(|fetched| fetched.status == Status::Succeeded) {
             let Some(end) = fetched.high_watermark else { continue };
-            self.high_watermarks.update(fetched.partition, |samples| samples.add(exchange.last().time, end));
-            // A consumer that has reached the end has no trend, and most need no state.
-            let reader = Reader::Client(exchange.client);
-            match fetched.next_offset {
-                Some(next) if next >= end => _ = self.positions.remove((reader, fetched.partition)),
-                next => self.advance(reader, fetched.partition, next, exchange),
+            let Some(log) = self.logs.at(fetched.partition) else { return };
+            let readable = fetched.last_stable_offset.filter(|_| fetch.is_read_committed).unwrap_or(end);
+            log.ends.add(response.time, end);
+            if fetch.is_read_committed {
+                log.held_at = (readable < end).then_some(readable);
+            }
+            let key = (reader, fetched.partition);
+            let is_another_consumer = self.positions.get(key).is_some_and(|known| {
+                known.connection != exchange.connection
+                    && known.progress.offset() != fetched.offset
+                    && between(known.progress.evidence.last(), response.time) < IDLE
+            });
+            if is_another_consumer {
+                continue;
+            }
+            if fetched.next_offset.or(fetched.offset) >= Some(readable) {
+                // A consumer that has reached the end has no trend, and most need no state.
+                self.positions.remove(key);
+            } else if let Some(next) = fetched.next_offset.filter(|_| response.is_whole) {
+                self.advance(reader, fetched.partition, next, exchange);
             }
         }
     }
@@ -72,19 +97,17 @@ impl Observer for State {
     fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Brokers) {
         match &exchange.details {
             Details::Commit(offsets) => {
-                for one in offsets.partitions.iter().filter(|one| one.status == Status::Succeeded) {
-                    self.high_watermarks.at(one.partition);
-                    self.advance(Reader::Group(one.group), one.partition, one.offset, exchange);
+                for one in &offsets.partitions {
+                    if let (Status::Succeeded, Some(offset)) = (one.status, one.offset) {
+                        self.advance(Reader::Group(one.group), one.partition, offset, exchange);
+                    }
                 }
             }
             Details::ListOffsets(list) => {
-                for (partition, end) in list
-                    .partitions
-                    .iter()
-                    .filter(|one| one.timestamp == -1)
-                    .filter_map(|one| Some((one.partition, one.offset?)))
-                {
-                    self.high_watermarks.update(partition, |samples| samples.add(exchange.last().time, end));
+                for one in &list.partitions {
+                    if let (LATEST, Some(end)) = (one.timestamp, one.offset) {
+                        self.logs.update(one.partition, |log| log.ends.add(exchange.last().time, end));
+                    }
                 }
             }
             _ => {}
@@ -93,98 +116,251 @@ impl Observer for State {
 }
 
 impl State {
-    fn advance(&mut self, reader: Reader, partition: PartitionKey, offset: Option<i64>, exchange: &Exchange) {
-        let Some(offset) = offset else { return };
-        self.positions.update((reader, partition), |progress| {
-            // After a seek, a new trend begins.
-            if progress.offsets.points().last().is_some_and(|last| last.1 > offset) {
-                *progress = Progress::default();
+    fn advance(&mut self, reader: Reader, partition: PartitionKey, offset: i64, exchange: &Exchange) {
+        let Some(log) = self.logs.at(partition) else { return };
+        self.positions.update((reader, partition), |position| {
+            (position.client, position.connection) = (exchange.client, exchange.connection);
+            if log.holds(offset) {
+                position.progress.restart(&log.ends);
             }
-            progress.client = exchange.client;
-            progress.offsets.add(exchange.last().time, offset);
-            progress.evidence.add(exchange.request);
+            position.progress.advance(
+                Stamp { time: exchange.last().time, ..exchange.request },
+                offset,
+                &log.ends,
+            );
         });
+    }
+}
+
+impl Log {
+    /// Whether a reader has all that is stable. Its offset can be before the marker of the last transaction.
+    fn holds(&self, offset: i64) -> bool {
+        self.held_at.is_some_and(|stable| (0..=1).contains(&stable.saturating_sub(offset)))
+    }
+
+    fn known_for(&self) -> i64 {
+        self.ends.times().map_or(0, |[start, end]| between(start, end))
+    }
+
+    fn end(&self) -> Option<i64> {
+        self.ends.points().last().map(|(_, end)| *end)
+    }
+}
+
+/// A partition of a reader at the end of the input.
+#[derive(Clone, Copy)]
+struct Read<'s> {
+    partition: PartitionKey,
+    position: &'s Position,
+    log: &'s Log,
+}
+
+/// The partitions that one connection reads or commits in a topic.
+#[derive(Default)]
+struct Member {
+    last_position: Option<Time>,
+    /// The number of those that get records.
+    busy: usize,
+}
+
+impl Read<'_> {
+    /// The current trend, or else the last one.
+    fn trend(&self, reader: Reader, member: &Member, cluster: &Cluster) -> Option<Trend> {
+        let progress = &self.position.progress;
+        let offset = progress.offset().filter(|offset| !self.log.holds(*offset))?;
+        let unchanged_until = member.last_position.filter(|until| self.is_left_out(reader, *until, cluster));
+        progress.trend(&self.log.ends, unchanged_until).or_else(|| {
+            let ended = Trend::clone(progress.ended.as_ref()?);
+            let lag = self.log.ends.at(progress.evidence.last()?) - offset as f64;
+            Some(Trend { has_recovered: ended.has_recovered || lag < ended.behind / 2.0, ..ended })
+        })
+    }
+
+    /// Whether its member still has it, but commits only other partitions. Many clients omit unchanged offsets.
+    fn is_left_out(&self, reader: Reader, until: Time, cluster: &Cluster) -> bool {
+        let Position { client, progress, .. } = self.position;
+        let since = progress.evidence.last();
+        let Reader::Group(group) = reader else { return false };
+        let Some(group) = cluster.group(group).filter(|_| between(since, until) >= TREND) else {
+            return false;
+        };
+        // Without a rebalance in the capture, assignments are unknown and have not changed.
+        let mut assignments = cluster
+            .live_members(group)
+            .filter(|(_, member)| member.client == Some(*client))
+            .filter_map(|(_, member)| member.assignment.as_ref())
+            .peekable();
+        (assignments.peek().is_none() || assignments.any(|assigned| assigned.contains(&self.partition)))
+            && cluster.coverage().is_complete(*client, since, until)
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
-    let canonical = |key: PartitionKey| report.named(key);
     // A partition can be known by its id and by its name. The longer history counts.
-    let mut ends: Vec<_> = state.high_watermarks.iter().filter(|(_, ends)| ends.points().len() > 1).collect();
-    ends.sort_by_key(|(_, ends)| ends.times().map(|[start, end]| between(start, end)));
-    let ends: BTreeMap<_, _> = ends.into_iter().map(|(key, ends)| (canonical(key), ends)).collect();
-    let mut topics: BTreeMap<_, BTreeMap<_, _>> = BTreeMap::new();
-    for ((reader, partition), progress) in state.positions.iter() {
-        let partition = canonical(partition);
-        topics
-            .entry((reader, partition.topic))
-            .or_default()
-            .extend(ends.get(&partition).map(|ends| (partition.index, (progress, *ends))));
+    let mut logs: Vec<_> = state.logs.iter().collect();
+    logs.sort_by_key(|(_, log)| (log.known_for(), log.end()));
+    let logs: BTreeMap<_, _> = logs.into_iter().map(|(key, log)| (report.named(key), log)).collect();
+    let mut topics: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for ((reader, partition), position) in state.positions.iter() {
+        let partition = report.named(partition);
+        let read = logs.get(&partition).map(|log| Read { partition, position, log });
+        topics.entry((reader, partition.topic)).or_default().extend(read);
     }
     // Groups come first, and their members are not reported again.
-    let mut reported = foldhash::HashSet::default();
-    for ((reader, topic), partitions) in topics {
-        let partitions: Vec<_> = partitions.into_values().collect();
-        let Some(Trend { evidence, arriving, consumed, lags }) = trend(&partitions) else { continue };
-        let (name, most) = (cluster.topic_name(topic), lags.iter().map(|lag| lag.1).max().unwrap_or(0));
-        let detail =
-            |verb| format!("{arriving:.0} records per second arrive in {name}, and {consumed:.0} are {verb}");
-        let finding = match reader {
-            Reader::Group(group) => report.add(&KIND, group, &evidence, detail("committed")),
-            Reader::Client(client) if reported.contains(&(client, topic)) => continue,
-            Reader::Client(client) => report.add(&KIND, client, &evidence, detail("fetched")),
+    let mut reported = BTreeSet::new();
+    let mut unknown = BTreeSet::new();
+    for ((reader, topic), mut all) in topics {
+        report.too_short("growing lag", TREND);
+        all.sort_by_key(|read| read.partition);
+        let lacks_end = |read: &Read<'_>| {
+            let progress = &read.position.progress;
+            read.log.known_for() < TREND / 4 && progress.has_moved() && progress.evidence.duration() >= TREND
         };
-        reported.extend(partitions.iter().map(|(progress, _)| (progress.client, topic)));
-        finding.and(format!("the lag had reached about {most} when the end of the log was last seen"));
-        finding
-            .involves(partitions.iter().map(|(progress, _)| Key::Client(progress.client)))
-            .involves([Key::Topic(topic)]);
-        finding.fact("topic", name).fact("lag", most).series = Some(("lag in records", lags));
+        match reader {
+            Reader::Group(group) if all.iter().any(lacks_end) => {
+                _ = unknown.insert(cluster.group_name(group))
+            }
+            Reader::Client(client) if reported.contains(&(client, topic)) => continue,
+            _ => {}
+        }
+        let members = members(&all);
+        let trends = all.iter().filter_map(|read| {
+            Some((*read, read.trend(reader, &members[&read.position.connection], cluster)?))
+        });
+        let (recovered, growing): (Vec<_>, Vec<_>) = trends.partition(|(_, trend)| trend.has_recovered);
+        let Some(lagging) = [growing, recovered]
+            .into_iter()
+            .map(Lagging)
+            .find(|lagging| lagging.sum(|trend| trend.behind) >= BEHIND)
+        else {
+            continue;
+        };
+        reported.extend(lagging.0.iter().map(|(read, _)| (read.position.client, topic)));
+        let can_spread = lagging.0.iter().any(|(read, _)| members[&read.position.connection].busy > 1);
+        lagging.report(reader, &all, can_spread, report);
+    }
+    if !unknown.is_empty() {
+        report.not_judged(format!(
+            "the lag of {}, since the capture does not show how the ends of all partitions move",
+            listed(unknown.iter().map(|name| format!("group {name}")))
+        ));
     }
 }
 
-struct Trend {
-    evidence: Evidence,
-    /// Records per second.
-    arriving: f64,
-    consumed: f64,
-    lags: Vec<(Time, i64)>,
+/// The members by their connections.
+fn members(all: &[Read<'_>]) -> BTreeMap<u64, Member> {
+    let mut members: BTreeMap<_, Member> = BTreeMap::new();
+    for Read { position, log, .. } in all {
+        let member = members.entry(position.connection).or_default();
+        member.last_position = member.last_position.max(position.progress.evidence.last());
+        member.busy += usize::from(
+            position.progress.has_moved() || log.ends.points().first().map(|(_, end)| *end) < log.end(),
+        );
+    }
+    members
 }
 
-/// The trend of the positions and high watermarks of a topic, if the lag grows. A slow consumer seldom fetches, so
-/// its high watermarks end long before its commits do. Hence this compares rates, each over its own time.
-fn trend(partitions: &[(&Progress, &Samples)]) -> Option<Trend> {
-    let mut evidence = partitions
-        .iter()
-        .map(|(progress, _)| &progress.evidence)
-        .max_by_key(|evidence| evidence.count)?
-        .clone();
-    partitions
-        .iter()
-        .flat_map(|(progress, _)| progress.evidence.times)
-        .flatten()
-        .for_each(|time| evidence.extend_to(Some(time)));
-    let [first, last] = evidence.times.filter(|_| evidence.lasts(TREND))?;
-    let known = partitions.iter().flat_map(|(_, ends)| ends.times()).flatten();
-    let end = known.clone().max()?.min(last);
-    let start = known.min()?.max(first.min(after(end, -TREND.1)));
-    let written = |time| partitions.iter().map(|(_, ends)| ends.at(time)).sum::<f64>();
-    let read = |time| partitions.iter().map(|(progress, _)| progress.offsets.at(time)).sum::<f64>();
-    let rate =
-        |offset: &dyn Fn(Time) -> f64, from, to| (offset(to) - offset(from)) * 1e9 / between(from, to) as f64;
-    let (middle, consumed) = (after(start, between(start, end) / 2), rate(&read, first, last));
-    // A partition may have gone to a member outside of the capture, so only the lag at its last position counts.
-    let lag_at_last = |(progress, ends): &(&Progress, &Samples)| {
-        progress.offsets.points().last().map(|last| ends.at(last.0) - last.1 as f64)
-    };
-    let grows = between(start, end) >= TREND.1 / 4
-        && rate(&written, start, middle).min(rate(&written, middle, end)) > FASTER * consumed
-        && partitions.iter().filter_map(lag_at_last).sum::<f64>() >= BEHIND.0.max(BEHIND.1 * consumed);
-    let lags = (0..=20)
-        .map(|step| after(start, between(start, end) / 20 * step))
-        .map(|time| (time, (written(time) - read(time)).max(0.0).round() as i64));
-    grows.then(|| Trend { evidence, arriving: rate(&written, start, end), consumed, lags: lags.collect() })
+/// The partitions of a topic in which the lag of a reader grew, with the same outcome.
+struct Lagging<'s>(Vec<(Read<'s>, Trend)>);
+
+impl Lagging<'_> {
+    fn sum(&self, value: impl Fn(&Trend) -> f64) -> f64 {
+        self.0.iter().map(|(_, trend)| value(trend)).sum()
+    }
+
+    /// The records per second. A consumer serves its partitions in turn, so only rates of the same time add up.
+    fn consumed(&self) -> f64 {
+        let periods = self.0.iter().filter_map(|(_, trend)| trend.evidence.times);
+        match periods.reduce(|[start, end], [first, last]| [start.max(first), end.min(last)]) {
+            Some([start, end]) if between(start, end) >= TREND / 2 => {
+                self.sum(|trend| trend.consumed_in([start, end]))
+            }
+            _ => self.sum(|trend| trend.consumed),
+        }
+    }
+
+    fn series(&self) -> Vec<(Time, i64)> {
+        let times = self.0.iter().filter_map(|(_, trend)| trend.lags.times()).flatten();
+        let Some((start, end)) = times.clone().min().zip(times.max()) else { return Vec::new() };
+        let times = (0..=20).map(|step| after(start, between(start, end) / 20 * step));
+        times.map(|time| (time, self.sum(|trend| trend.lags.at(time)).round() as i64)).collect()
+    }
+
+    /// Whether its members work off more of a backlog in other partitions, and these only wait for their turn.
+    fn awaits_turn(&self, all: &[Read<'_>], evidence: &Evidence) -> bool {
+        let members: BTreeSet<_> = self.0.iter().map(|(read, _)| read.position.connection).collect();
+        let gains = all
+            .iter()
+            .filter(|read| members.contains(&read.position.connection))
+            .filter_map(|read| read.position.progress.gain);
+        let gain: f64 =
+            gains.filter(|(time, _)| between(*time, evidence.last()) < TREND).map(|(_, rate)| rate).sum();
+        evidence.duration() < IDLE && gain > self.sum(|trend| trend.arriving - trend.consumed)
+    }
+
+    fn report(&self, reader: Reader, all: &[Read<'_>], can_spread: bool, report: &mut Report<'_>) {
+        let cluster = report.cluster;
+        let Some((read, longest)) = self.0.iter().max_by_key(|(_, trend)| trend.evidence.count) else {
+            return;
+        };
+        let mut evidence = longest.evidence.clone();
+        self.0
+            .iter()
+            .filter_map(|(_, trend)| trend.evidence.times)
+            .flatten()
+            .for_each(|time| evidence.extend_to(Some(time)));
+        let partitions = || self.0.iter().map(|(read, _)| read.partition);
+        let topic = cluster.topic_name(read.partition.topic);
+        let is_whole_topic = self.0.len() == all.len()
+            && cluster
+                .topic(read.partition.topic)
+                .and_then(|topic| topic.partition_count)
+                .is_none_or(|count| count as usize == all.len());
+        let place = if is_whole_topic {
+            topic.to_owned()
+        } else {
+            listed(partitions().map(|partition| cluster.partition_name(partition)))
+        };
+        let (arriving, consumed) = (self.sum(|trend| trend.arriving), self.consumed());
+        let digits = usize::from(arriving < 5.0);
+        let detail = |verb| {
+            format!(
+                "{arriving:.digits$} records per second arrive in {place}, and {consumed:.digits$} are {verb}"
+            )
+        };
+        let finding = match reader {
+            Reader::Group(group) => report.add(&KIND, group, &evidence, detail("committed")),
+            Reader::Client(client) => report.add(&KIND, client, &evidence, detail("fetched")),
+        };
+        let series = self.series();
+        let most = series.iter().map(|(_, lag)| *lag).max().unwrap_or(0);
+        finding
+            .and(format!("the lag reached about {most}"))
+            // The first position is the last healthy one.
+            .may_begin_at(evidence.first().map(|first| after(first, TREND)))
+            .involves(self.0.iter().map(|(read, _)| Key::Client(read.position.client)))
+            .involves(partitions().map(Key::Partition))
+            .fact("topic", topic)
+            .fact("lag", most)
+            .fact("partitions", partitions().map(|partition| partition.index).collect::<Vec<_>>());
+        finding.series = Some(("lag in records", series));
+        if longest.has_recovered {
+            finding
+                .and("then it shrank")
+                .rate(Info, true)
+                .advise("If the delay matters, find out what held up the consumer at that time.");
+        } else if self.awaits_turn(all, &evidence) {
+            finding.and("the consumer is catching up in other partitions").rate(Info, true);
+        } else if consumed * STALLED < arriving {
+            finding.advise("The consumer has stalled. Look for a blocked thread, a paused partition, or a record that it cannot process.");
+        } else if !can_spread && matches!(reader, Reader::Group(_)) {
+            finding.advise(
+                "Make processing faster. More consumers cannot help, since only one reads a partition. More \
+                 partitions or other keys spread the load, but reorder the records of each key that moves.",
+            );
+        }
+    }
 }
 
 #[cfg(test)]
@@ -209,5 +385,77 @@ mod tests {
         assert_eq!(talk(|second| 90_000 + 5 * second).found(), []);
         assert_eq!(talk(|second| 90_000 + 10 * second).found(), []);
         assert_eq!(talk(|second| if second < 3 { 30 } else { 5000 }).found(), []);
+    }
+
+    /// Ten records per second arrive in each partition. `committed` has the offset by partition and second, if any.
+    fn group(partitions: i64, seconds: u16, committed: impl Fn(i64, i64) -> Option<i64>) -> Talk {
+        checked().repeat(seconds / 2, 2000 - 2 * partitions, |talk, step| {
+            let second = 2 * i64::from(step);
+            for index in 0..partitions {
+                let with = |path, value| {
+                    [
+                        text("Topics.Name", "orders"),
+                        int("Topics.Partitions.PartitionIndex", index),
+                        int(path, value),
+                    ]
+                };
+                let (latest, end) = (
+                    with("Topics.Partitions.Timestamp", -1),
+                    with("Topics.Partitions.Offset", 10_000 + 10 * second),
+                );
+                talk.exchange(50100, ("ListOffsets", 5), 1, &latest, &end);
+                if let Some(offset) = committed(index, second) {
+                    let request = with("Topics.Partitions.CommittedOffset", 10_000 + offset);
+                    talk.group(50000, ("OffsetCommit", 7), &request, &request[..2]);
+                }
+            }
+        })
+    }
+
+    #[test]
+    fn healthy_partitions_and_minutes_do_not_hide_a_stall() {
+        for (partitions, healthy, backlog) in [(2, 4, 0), (8, 4, 0), (2, 600, 0), (2, 600, 5000)] {
+            for repeats_offsets in [true, false] {
+                let talk = group(partitions, healthy + 30, |index, second| {
+                    let done = if index == 0 { second.min(healthy.into()) } else { second };
+                    (repeats_offsets || done == second).then_some(10 * done - backlog)
+                });
+                talk.assert_cause("growing-lag", Warning, "10 records per second arrive in orders-0, and 0");
+            }
+        }
+        assert_eq!(group(8, 30, |_, second| Some(10 * second)).found(), []);
+    }
+
+    #[test]
+    fn the_outcome_decides_the_severity() {
+        let after_a_stall =
+            |lag: i64| group(1, 200, |_, second| Some(if second < 20 { 0 } else { 10 * second - lag }));
+        after_a_stall(0).assert_cause("growing-lag", Info, "then it shrank");
+        after_a_stall(180).assert_cause("growing-lag", Warning, "about 180");
+    }
+
+    #[test]
+    fn a_backlog_is_worked_off_one_partition_after_the_other() {
+        group(2, 30, |index, second| Some(100 * index * second - 5000)).assert_cause(
+            "growing-lag",
+            Info,
+            "catching up",
+        );
+    }
+
+    #[test]
+    fn more_consumers_need_more_partitions() {
+        let action =
+            |partitions| group(partitions, 30, |_, second| Some(3 * second)).findings().remove(0).action;
+        assert!(action(2).contains("add consumers") && action(1).contains("cannot help"));
+    }
+
+    #[test]
+    fn commits_alone_are_not_judged() {
+        let is_named = |talk: Talk| {
+            talk.finish().findings().not_judged.iter().any(|part| part.contains("lag of group billing"))
+        };
+        assert!(is_named(checked().repeat(12, 1000, |talk, second| talk.commit(second.into()))));
+        assert!(!is_named(group(1, 12, |_, second| Some(10 * second))));
     }
 }

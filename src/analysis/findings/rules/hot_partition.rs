@@ -8,34 +8,54 @@ pub(super) static KIND: Kind = Kind {
     id: "hot-partition",
     severity: Info,
     title: "Most data goes to one partition",
-    when: "Of at least 1000 batches for a topic, one of three or more partitions gets 80 % of the bytes. \
+    when: "For 1000 of its batches, one of three or more partitions gets 80 % of the bytes of its topic. \
            Partitions without data count if their leader is in the capture.",
     why: "Its leader and its consumer do most of the work.",
-    action: "Use keys with more different values, or no key if the order does not matter.",
+    action: "Use keys with more different values, or no key, but only if the order does not matter: records \
+             that share a key today are then consumed in any order.",
     reference: "KIP-794",
     explains: &[],
 };
 
-/// The number of partitions, and of batches. Producers without keys fill one partition after the other.
 const PARTITIONS: usize = 3;
-const BATCHES: u64 = 1000;
-/// The part of the bytes that makes a partition hot.
-const HOT: f64 = 0.8;
+/// The batches of a partition, each of which is weighed against the data for the others, in percent of its average
+/// batch. It takes many, since producers without keys fill one partition after the other.
+const HOT: Threshold = Threshold::times(1000).others_each(25.0);
 
-/// The batches for each partition, and their bytes.
-pub(super) struct State(Rows<PartitionKey, (Evidence, u64)>);
+pub(super) struct State {
+    topic_bytes: Rows<TopicKey, u64, 0>,
+    partitions: Rows<PartitionKey, Written>,
+}
+
+#[derive(Default)]
+struct Written {
+    /// The bytes of the topic after the last batch of this partition.
+    topic_bytes: u64,
+    /// The facts of an episode are the bytes of the partition.
+    episodes: Episodes<u64>,
+}
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(Rows::new(budget))
+        State { topic_bytes: Rows::new(budget), partitions: Rows::new(budget) }
     }
 
     fn produced(&mut self, exchange: &Exchange, produce: &Produce, _: &Cluster) {
+        let request = exchange.request;
         for sent in &produce.partitions {
-            self.0.update(sent.partition, |(batches, bytes)| {
-                batches.add(exchange.request);
-                *bytes += sent.sent.bytes;
-            });
+            let Some(total) = self.topic_bytes.at(sent.partition.topic) else { return };
+            let Some(written) = self.partitions.at(sent.partition) else { return };
+            if let Some(episode) = written.episodes.current() {
+                let average = (episode.facts / episode.evidence.count).max(1);
+                written.episodes.healthy(request.time, (*total - written.topic_bytes) * 100 / average);
+            }
+            *written.episodes.add(request, &HOT) += sent.sent.bytes;
+            *total += sent.sent.bytes;
+            written.topic_bytes = *total;
+            if !request.is_whole {
+                // The part that the capturer cut off can be for other partitions.
+                *total += u64::from(request.size).saturating_sub(sent.sent.bytes);
+            }
         }
     }
 }
@@ -43,17 +63,14 @@ impl Observer for State {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let Report { cluster, brokers, .. } = *report;
     let mut topics: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    state.0.iter().for_each(|(key, (batches, bytes))| {
-        topics.entry(key.topic).or_default().push((key, batches, *bytes))
-    });
+    for (partition, written) in state.partitions.iter() {
+        topics.entry(partition.topic).or_default().push((partition, written.episodes.worst()));
+    }
     for (topic, written) in topics {
-        let Some(&(hot, evidence, most)) = written.iter().max_by_key(|(_, _, bytes)| *bytes) else {
-            continue;
-        };
-        let share = most as f64 / written.iter().map(|(_, _, bytes)| bytes).sum::<u64>().max(1) as f64;
-        if share < HOT || written.iter().map(|(_, batches, _)| batches.count).sum::<u64>() < BATCHES {
-            continue;
-        }
+        let mut episodes = written.iter().filter_map(|(partition, episode)| Some((*partition, (*episode)?)));
+        // Partitions that take turns share the work.
+        let (Some((hot, episode)), None) = (episodes.next(), episodes.next()) else { continue };
+        let share = 100.0 / (100.0 + episode.others_each());
         let leader = |index| cluster.replicas(PartitionKey { topic, index })?.leader;
         let is_captured = |node: &i32| {
             Some(*node) == leader(hot.index) || cluster.endpoints_of(*node).any(|at| brokers.has_answered(at))
@@ -66,7 +83,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 hot.index,
                 share * 100.0
             );
-            report.add(&KIND, topic, evidence, detail).fact("partition", hot.index);
+            report
+                .add(&KIND, topic, &episode.evidence, detail)
+                .involves([Key::Partition(hot)])
+                .fact("partition", hot.index);
         }
     }
 }
@@ -89,5 +109,9 @@ mod tests {
         assert_eq!(found(|number| number % 4, 1200), []);
         assert_eq!(found(|number| number % 2, 1200), []);
         assert_eq!(found(skewed, 900), []);
+        assert_eq!(
+            found(|number| if number < 600 { number % 4 } else { 0 }, 1600),
+            [("hot-partition", 1000)]
+        );
     }
 }

@@ -1,56 +1,64 @@
 //! Offsets committed for almost each record.
 
 use super::prelude::*;
+use crate::analysis::findings::episodes::ConnectionEpisodes;
 
 pub(super) static KIND: Kind = Kind {
     id: "many-commits",
     severity: Info,
     title: "Offsets committed for almost each record",
-    when: "A consumer commits 500 times, ten times per second, with at most two records for each commit.",
+    when: "A consumer commits 500 times, ten times per second, and its offsets advance by at most two \
+           records for each commit.",
     why: "Each commit is a request and a record in __consumer_offsets.",
-    action: "Commit after each poll or every few seconds, or set enable.auto.commit=true.",
+    action: "Commit every few seconds, after processing; a crash then repeats the records since the last \
+             commit, so processing must tolerate that.",
     reference: "Kafka documentation, auto.commit.interval.ms",
     explains: &[],
 };
 
-/// The number of OffsetCommit requests of a client, and their rate per second.
-const COMMITS: (u64, f64) = (500, 10.0);
-const RECORDS_PER_COMMIT: f64 = 2.0;
+/// OffsetCommit requests, each of which is weighed against the records that it commits.
+const COMMITS: Threshold = Threshold::times(500).per_second(10).others_each(2.0);
 
-/// The commits of each client, and the number of records that it fetched.
-pub(super) struct State(Rows<ClientKey, (Evidence, u64)>);
+/// The offsets tell the number of records. Fetch responses come far ahead, and from brokers that may not be captured.
+pub(super) struct State {
+    commits: ConnectionEpisodes,
+    offsets: Rows<(GroupKey, PartitionKey), i64, 0>,
+}
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(Rows::new(budget))
+        State { commits: ConnectionEpisodes::new(budget), offsets: Rows::new(budget) }
     }
 
     fn requested(&mut self, exchange: &Exchange, _: &[u8], _: &Cluster) {
-        if exchange.api == OFFSET_COMMIT {
-            self.0.update(exchange.client, |(commits, _)| commits.add(exchange.request));
+        let Details::Commit(commit) = &exchange.details else { return };
+        if exchange.api != OFFSET_COMMIT || !exchange.request.is_whole {
+            return;
+        }
+        let advances = commit.partitions.iter().filter_map(|one| {
+            let offset = one.offset?;
+            let before =
+                std::mem::replace(self.offsets.at_or((one.group, one.partition), || offset)?, offset);
+            u64::try_from(offset.saturating_sub(before)).ok()
+        });
+        let records = advances.fold(0, u64::saturating_add);
+        if let Some(episodes) = self.commits.of(exchange) {
+            episodes.healthy(exchange.request.time, records);
+            episodes.add(exchange.request, &COMMITS);
         }
     }
 
-    fn fetched(&mut self, exchange: &Exchange, fetch: &Fetch, _: &Cluster) {
-        self.0.update(exchange.client, |(_, records)| {
-            *records += fetch.partitions.iter().map(|fetched| fetched.delivered).sum::<u64>()
-        });
+    fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
+        self.commits.close(closed);
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for (client, (commits, records)) in
-        state.0.iter().filter(|(_, (commits, _))| commits.is_frequent(COMMITS))
-    {
-        let average = *records as f64 / commits.count as f64;
-        // Without any record, the capture does not have the connections that fetch.
-        if *records > 0 && average <= RECORDS_PER_COMMIT {
-            report.add(
-                &KIND,
-                client,
-                commits,
-                format!("OffsetCommit requests, {average:.1} records for each"),
-            );
+    for (client, longest, evidence) in state.commits.clients() {
+        let detail = format!("OffsetCommit requests, {:.1} records for each", longest.others_each());
+        let finding = report.add(&KIND, client, &evidence, detail);
+        if longest.others == 0 {
+            finding.advise("Commit only when an offset has changed.");
         }
     }
 }
@@ -59,19 +67,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
 mod tests {
     use crate::analysis::findings::testing::*;
 
-    const RECORDS: &str = "Responses.Partitions.Records";
-
     #[test]
     fn a_commit_for_each_record() {
-        let found = |count: usize, records_each: usize, interval: i64| {
-            let mut talk = checked();
-            for _ in 0..count {
-                let records = records(records_each, 10, |_| {});
-                talk.exchange(50000, ("Fetch", 11), 1, &[int("ReplicaId", -1)], &[(RECORDS, records)]);
-                talk.exchange(50001, ("OffsetCommit", 7), 1, &[], &[]);
-                talk.wait(interval);
-            }
-            talk.found()
+        let found = |count, records_each: i64, interval| {
+            checked()
+                .repeat(count, interval, |talk, number| talk.commit(records_each * i64::from(number)))
+                .found()
         };
         assert_eq!(found(500, 1, 20), [("many-commits", 500)]);
         assert_eq!(found(500, 10, 20), []);

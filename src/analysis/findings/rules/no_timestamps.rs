@@ -9,7 +9,8 @@ pub(super) static KIND: Kind = Kind {
     when: "A batch has neither a base timestamp nor a maximum one. Brokers compute a missing maximum.",
     why: "Searches by time do not find them, and retention uses the time at which the segment was last \
           modified.",
-    action: "Let the producer set timestamps, or set message.timestamp.type=LogAppendTime for the topic.",
+    action: "Let the producer set timestamps. The topic's message.timestamp.type=LogAppendTime also helps, \
+             but overwrites the timestamps of all its producers.",
     reference: "KIP-32",
     explains: &[],
 };

@@ -1,85 +1,77 @@
 //! Producer waits for each response.
 
 use super::prelude::*;
+use crate::analysis::findings::episodes::ConnectionEpisodes;
 
 pub(super) static KIND: Kind = Kind {
     id: "producer-waits",
     severity: Info,
     title: "Producer waits for each response",
-    when: "Of at least 500 Produce requests of a connection, 90 % follow a response at once with none in \
-           flight, and responses take 5 ms.",
+    when: "On a connection, 500 Produce requests, 90 % of all in that time, follow a response at once with \
+           none in flight, and responses take 5 ms.",
     why: "The latency of the broker limits the throughput.",
-    action: "Do not wait for each record, increase batch.size and linger.ms, and allow 5 requests in \
-             flight.",
+    action: "Send without waiting for each record, but check each result and flush before exiting, or \
+             records are lost unnoticed. Increase batch.size and linger.ms.",
     reference: "Kafka documentation, max.in.flight.requests.per.connection",
     explains: &[],
 };
 
-/// The number of Produce requests of a connection, and the part of them that must have waited.
-const WAITING: (u64, f64) = (500, 0.9);
+const WAITING: Threshold = Threshold::times(500).percent(90);
 /// A request that follows a response within this time was waiting for it.
 const IMMEDIATELY: i64 = MILLISECOND;
-/// Waiting for faster responses costs little.
+/// Waiting for faster responses costs little. This is their average; single ones count from half of it.
 const SLOW: i64 = 5 * MILLISECOND;
 
-pub(super) struct State {
-    connections: Rows<u64, Waiting>,
-    /// The requests of each client, and the highest average latency.
-    found: Rows<ClientKey, (Evidence, i64)>,
-}
+pub(super) struct State(ConnectionEpisodes<Waiting>);
 
 #[derive(Default)]
 struct Waiting {
-    requests: u64,
-    waited: Evidence,
-    latencies: i64,
+    total_latency: i64,
+    broker: Option<Endpoint>,
+    is_idempotent: bool,
 }
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { connections: Rows::new(budget), found: Rows::new(budget) }
+        State(ConnectionEpisodes::new(budget))
     }
 
     fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Brokers) {
-        if exchange.api == PRODUCE
-            && let Some(latency) = exchange.latency()
-        {
-            self.connections.update(exchange.connection, |state| {
-                state.requests += 1;
-                state.latencies = state.latencies.saturating_add(latency);
-                if exchange.in_flight == 0 && turn.idle.is_some_and(|idle| idle <= IMMEDIATELY) {
-                    state.waited.add(exchange.request);
-                }
-            });
+        let (PRODUCE, Some(latency)) = (exchange.api, exchange.latency()) else { return };
+        let has_waited = exchange.in_flight == 0 && turn.idle.is_some_and(|idle| idle <= IMMEDIATELY);
+        if !has_waited || latency < SLOW / 2 {
+            self.0.healthy(exchange);
+        } else if let Some(episodes) = self.0.of(exchange) {
+            let waiting = episodes.add(exchange.request, &WAITING);
+            waiting.total_latency = waiting.total_latency.saturating_add(latency);
+            waiting.broker = Some(exchange.broker);
+            waiting.is_idempotent |= exchange.details.producer().is_some();
         }
     }
 
     fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
-        let Some((state, client)) = self.connections.remove(closed.connection.number).zip(closed.client)
-        else {
-            return;
-        };
-        let latency = state.latencies / state.requests as i64;
-        if state.requests >= WAITING.0
-            && state.waited.count as f64 >= WAITING.1 * state.requests as f64
-            && latency >= SLOW
-        {
-            self.found.update(client, |found| {
-                found.0.merge(&state.waited);
-                found.1 = found.1.max(latency);
-            });
-        }
+        self.0.close(closed);
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for (client, (evidence, latency)) in state.found.iter() {
-        report.add(
-            &KIND,
-            client,
-            evidence,
-            format!("Produce requests sent right after a response; these take {}", duration(*latency)),
-        );
+    for (client, longest, evidence) in state.0.clients() {
+        let latency = longest.facts.total_latency / longest.evidence.count as i64;
+        if latency < SLOW {
+            continue;
+        }
+        let detail =
+            format!("Produce requests sent right after a response; these take {}", duration(latency));
+        let in_flight = if longest.facts.is_idempotent {
+            "The producer is idempotent, so up to 5 requests in flight keep their order."
+        } else {
+            "First set enable.idempotence=true and acks=all: without idempotence, a retry reorders records \
+             as soon as several requests are in flight."
+        };
+        report
+            .add(&KIND, client, &evidence, detail)
+            .involves(longest.facts.broker.map(Key::Broker))
+            .advise(format!("{in_flight} {}", KIND.action));
     }
 }
 
@@ -94,5 +86,16 @@ mod tests {
         assert_eq!(batches(600, (10, 10), 12, 10), []);
         assert_eq!(batches(600, (10, 10), 2, 2), []);
         assert_eq!(batches(400, (10, 10), 10, 10), []);
+    }
+
+    #[test]
+    fn more_requests_in_flight_need_idempotence() {
+        let action = |id: i64| {
+            let request = [int("Acks", -1), (RECORDS, records(3, 1, |batch| batch.producer_id = id))];
+            let talk =
+                checked().repeat(510, 0, |talk, _| talk.exchange(50000, ("Produce", 9), 10, &request, &[]));
+            talk.findings().remove(0).action
+        };
+        assert!(action(-1).contains("reorders") && !action(7).contains("reorders"));
     }
 }

@@ -3,13 +3,17 @@
 use std::{collections::VecDeque, hash::BuildHasher};
 
 use super::prelude::*;
+use crate::analysis::events::Batch;
+use crate::budget::{Account, Share};
+use crate::codec::record_batch::RECORD_BATCH_OVERHEAD;
+use crate::compression::Codec;
 
 pub(super) static KIND: Kind = Kind {
     id: "retry-duplicates",
     severity: Error,
     title: "Retries without idempotence duplicate records",
-    when: "A batch without a producer id is sent again while it has no response, or after it timed out. It is \
-           a warning if the offsets do not show whether the first one was written.",
+    when: "The same records are sent again without a producer id while they have no response, or after they \
+           timed out. It is a warning if the offsets do not show whether the first attempt was written.",
     why: "The broker cannot recognize the retry. If it wrote the first attempt, consumers get the records twice.",
     action: "Set enable.idempotence=true and acks=all, and find out why the response did not come in time.",
     reference: "KIP-98",
@@ -18,22 +22,33 @@ pub(super) static KIND: Kind = Kind {
 
 /// The number of batches that can wait for a retry, for each producer and partition. Five are in flight by default.
 const WINDOW: usize = 8;
-/// The time after which the same records are a retry: on a new connection, and on the same one.
-const PATIENCE: [i64; 2] = [20 * MILLISECOND, SECOND];
+/// The time after which the same records on a new connection are a retry.
+const RECONNECT: i64 = 20 * MILLISECOND;
+/// The shortest time that a client waits for a response on a connection that works.
+const PATIENCE: i64 = SECOND;
+/// The bytes before the key of a message with magic 0. With magic 1, a timestamp follows.
+const MESSAGE_OVERHEAD: usize = 18;
+/// The largest compressed records that are kept until their response, and their largest decompressed size. Larger
+/// ones are recognized only if the retry has the same bytes.
+const MAX_COPY: usize = 16 << 10;
+const MAX_DECOMPRESSED: usize = 1 << 20;
 
 pub(super) struct State {
-    writers: Rows<(ClientKey, PartitionKey), Writer, 512>,
-    found: Rows<(ClientKey, TopicKey), Duplicates>,
+    writers: Rows<(ClientKey, PartitionKey), Writer, 768>,
+    copies: Copies,
+    found: Rows<(ClientKey, TopicKey), Duplicates, 320>,
 }
 
 #[derive(Default)]
 struct Writer {
     /// The batches without a certain outcome.
     doubtful: VecDeque<Attempt>,
-    /// The offset after the last acknowledged batch.
+    /// The offset after the last acknowledged batch, and the time of that response.
     end: Option<i64>,
-    /// The hash of that batch. If the application sends equal records anyway, only their time identifies a retry.
-    tail: u64,
+    end_time: Option<Time>,
+    /// The hash of that batch. If the application sends equal records anyway, a retry must also have their time.
+    last_hash: u64,
+    newest_connection: u64,
 }
 
 #[derive(Clone, Copy)]
@@ -41,63 +56,102 @@ struct Attempt {
     request: u64,
     time: Option<Time>,
     connection: u64,
+    broker: Endpoint,
+    /// The newest connection that had written to the partition. Those in use at the same time are other producers.
+    newest_connection: u64,
     records: u32,
-    /// The time of the first record, and a hash of the size and the last bytes. For a retry, librdkafka appends newer
-    /// records to the batch, and other clients set new times.
-    timestamp: i64,
-    tail: u64,
+    content: Content,
     /// The earlier request with the same records.
     repeats: Option<u64>,
     has_timed_out: bool,
-    /// The request with the same records that has been acknowledged, and their offset.
-    twin: Option<(u64, i64)>,
+    /// The attempt with the same records that has been acknowledged.
+    twin: Option<Twin>,
+}
+
+/// The other one of two attempts with the same records.
+#[derive(Clone, Copy)]
+struct Twin {
+    request: u64,
+    records: u32,
+    /// `None` if it may not have been written.
+    offset: Option<i64>,
+}
+
+/// The identity of the records of a batch.
+#[derive(Clone, Copy)]
+struct Content {
+    /// The hash of the bytes after the header, in which some clients set new times for a retry.
+    hash: u64,
+    length: usize,
+    timestamp: i64,
+}
+
+/// The compressed records of the latest requests. For a retry, librdkafka appends newer records to the batch, which
+/// changes all compressed bytes. A copy is cheaper than decompressing each batch in case it is retried.
+struct Copies {
+    /// By [`Content::hash`], the oldest first.
+    waiting: VecDeque<(u64, Box<[u8]>)>,
+    room: usize,
+    account: Account,
 }
 
 #[derive(Default)]
 struct Duplicates {
     evidence: Evidence,
     records: i64,
+    involved: Vec<Key>,
     /// The partition and the two offsets of the first duplicate.
     offsets: Option<(PartitionKey, i64, i64)>,
 }
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { writers: Rows::new(budget), found: Rows::new(budget) }
+        State { writers: Rows::new(budget), copies: Copies::new(budget), found: Rows::new(budget) }
     }
 
     fn requested(&mut self, exchange: &Exchange, frame: &[u8], _: &Cluster) {
         let Details::Produce(produce) = &exchange.details else { return };
         for sent in produce.partitions.iter().filter(|_| produce.acks != Some(0)) {
-            let Some((batch, bytes)) =
-                sent.batch.filter(|batch| batch.producer.is_none()).zip(frame.get(sent.place.clone()))
-            else {
-                continue;
-            };
+            let Some(batch) = sent.batch.filter(|batch| batch.producer.is_none()) else { continue };
             let Some(writer) = self.writers.at((exchange.client, sent.partition)) else { return };
-            let tail = &bytes[bytes.len().saturating_sub(256).max(BATCH_HEADER).min(bytes.len())..];
-            let tail = foldhash::fast::FixedState::default().hash_one((batch.size, tail));
-            let earlier = writer.doubtful.iter().filter(|earlier| earlier.twin.is_none()).find(|earlier| {
-                let is_same = earlier.connection == exchange.connection;
-                let is_overdue = earlier.connection <= exchange.connection
-                    && between(earlier.time, exchange.request.time) >= PATIENCE[usize::from(is_same)];
-                (earlier.has_timed_out || is_overdue)
-                    && (earlier.tail == tail && tail != writer.tail
-                        || (!is_same || earlier.has_timed_out)
-                            && earlier.timestamp == batch.base_timestamp
-                            && earlier.timestamp > 0)
-            });
+            let records = frame.get(sent.place.clone()).and_then(|bytes| records_of(&batch, bytes));
+            let content = Content {
+                // The checksum stands in for records that the capturer cut off.
+                hash: records.map_or_else(|| hash((batch.crc, batch.size)), hash),
+                length: records.map_or(0, <[u8]>::len),
+                timestamp: batch.base_timestamp,
+            };
+            let is_repeated = |earlier: Content| {
+                let has_same_time = earlier.timestamp == content.timestamp && content.timestamp > 0;
+                if earlier.hash == content.hash {
+                    return has_same_time || content.hash != writer.last_hash;
+                }
+                has_same_time
+                    && records.is_some_and(|records| match batch.codec {
+                        0 => earlier.is_start_of(records),
+                        codec => self.copies.is_start_of(earlier, codec, records),
+                    })
+            };
+            let earlier = writer
+                .doubtful
+                .iter()
+                .find(|earlier| earlier.is_given_up_by(exchange) && is_repeated(earlier.content));
+            writer.newest_connection = writer.newest_connection.max(exchange.connection);
             let attempt = Attempt {
                 request: exchange.request.number,
+                time: exchange.request.time,
                 connection: exchange.connection,
+                broker: exchange.broker,
+                newest_connection: writer.newest_connection,
                 records: batch.records,
-                timestamp: batch.base_timestamp,
-                tail,
+                content,
                 repeats: earlier.map(|earlier| earlier.request),
                 has_timed_out: false,
-                time: exchange.request.time,
                 twin: None,
             };
+            if let Some(records) = records.filter(|_| batch.codec != 0 && batch.magic == 2) {
+                self.copies.add(content.hash, records);
+            }
             // The oldest batch is retried first, so it is the one to keep.
             if writer.doubtful.len() == WINDOW {
                 writer.doubtful.remove(if attempt.repeats.is_some() { WINDOW / 2 } else { 1 });
@@ -107,62 +161,156 @@ impl Observer for State {
         }
     }
 
-    fn produced(&mut self, exchange: &Exchange, produce: &Produce, _: &Cluster) {
-        for sent in produce
-            .partitions
-            .iter()
-            .filter(|_| exchange.response.is_some() || exchange.outcome == Outcome::Unknown)
-        {
-            let key = (exchange.client, sent.partition.topic);
-
+    fn produced(&mut self, exchange: &Exchange, produce: &Produce, cluster: &Cluster) {
+        if exchange.response.is_none() && exchange.outcome != Outcome::Unknown {
+            return;
+        }
+        let now = exchange.last().time;
+        for sent in &produce.partitions {
             let Some(writer) = self.writers.get_mut((exchange.client, sent.partition)) else { continue };
-            let end = writer.end;
-            writer.end = sent
-                .base_offset
-                .filter(|_| sent.status == Status::Succeeded)
-                .map(|base| base.saturating_add_unsigned(sent.sent.records))
-                .or(end);
+            let (end, end_time) = (writer.end, writer.end_time);
+            let base = sent.base_offset.filter(|_| sent.status == Status::Succeeded);
+            if let Some(base) = base {
+                writer.end = sent.batch.map(|_| base.saturating_add_unsigned(sent.sent.records));
+                writer.end_time = now;
+            }
             let Some(attempt) = writer.take(exchange.request.number) else { continue };
             if let Some("REQUEST_TIMED_OUT" | "NOT_ENOUGH_REPLICAS_AFTER_APPEND") =
                 sent.status.code().and_then(error_name)
             {
                 writer.doubtful.push_back(Attempt { has_timed_out: true, ..attempt });
+                continue;
             }
-            let Some(base) = sent.base_offset.filter(|_| sent.status == Status::Succeeded) else { continue };
-            let Some((other, records, offset)) = writer.acknowledged(&attempt, base, end) else { continue };
-            self.found.update(key, |found| {
-                found.evidence.cite(other);
+            if sent.batch.is_some_and(|batch| batch.codec != 0) {
+                self.copies.remove(attempt.content.hash);
+            }
+            let Some(base) = base else { continue };
+            let Some(twin) = writer.acknowledged(&attempt, now, base, end) else { continue };
+            // A batch that the capturer missed leaves the same gap in the offsets.
+            let is_certain =
+                attempt.twin.is_some() || cluster.coverage().has_all_messages(exchange.client, end_time, now);
+            self.found.update((exchange.client, sent.partition.topic), |found| {
+                found.evidence.cite(twin.request);
                 found.evidence.add(exchange.request);
-                found.records += i64::from(records);
-                found.offsets = found
-                    .offsets
-                    .or(offset.map(|offset| (sent.partition, offset.min(base), offset.max(base))));
+                found.records += i64::from(twin.records);
+                if found.involved.is_empty() {
+                    found.involved = vec![Key::Partition(sent.partition), Key::Broker(exchange.broker)];
+                }
+                if let Some(offset) = twin.offset.filter(|_| is_certain) {
+                    found.offsets.get_or_insert((sent.partition, offset.min(base), offset.max(base)));
+                }
             });
         }
     }
 }
 
-/// The bytes of a batch before its records.
-const BATCH_HEADER: usize = 61;
+fn hash(value: impl std::hash::Hash) -> u64 {
+    foldhash::fast::FixedState::default().hash_one(value)
+}
+
+/// The bytes of a batch after its header, if all were captured.
+fn records_of<'b>(batch: &Batch, bytes: &'b [u8]) -> Option<&'b [u8]> {
+    let header = match batch.magic {
+        0 => MESSAGE_OVERHEAD,
+        1 => MESSAGE_OVERHEAD + size_of::<i64>(),
+        _ => RECORD_BATCH_OVERHEAD,
+    };
+    bytes.get(header..).filter(|_| bytes.len() >= batch.size as usize)
+}
+
+impl Attempt {
+    /// Whether its producer can have given it up and sent this request instead.
+    fn is_given_up_by(&self, exchange: &Exchange) -> bool {
+        let waited = between(self.time, exchange.request.time);
+        let has_moved = exchange.connection > self.newest_connection || exchange.broker != self.broker;
+        let is_overdue =
+            has_moved && waited >= RECONNECT || exchange.connection == self.connection && waited >= PATIENCE;
+        self.twin.is_none() && (self.has_timed_out || is_overdue)
+    }
+}
+
+impl Copies {
+    const MAX_COUNT: usize = 64;
+
+    fn new(budget: &Budget) -> Copies {
+        Copies {
+            waiting: VecDeque::new(),
+            room: budget.limit(Share::Tables) / 32,
+            account: budget.account(Share::Tables, "findings can be missing"),
+        }
+    }
+
+    fn add(&mut self, hash: u64, records: &[u8]) {
+        if records.len() > MAX_COPY {
+            return;
+        }
+        while (self.waiting.len() == Self::MAX_COUNT || self.room < records.len())
+            && let Some((oldest, _)) = self.waiting.front()
+        {
+            self.remove(*oldest);
+        }
+        if records.len() <= self.room && self.account.take(records.len()) {
+            self.room -= records.len();
+            self.waiting.push_back((hash, records.into()));
+        }
+    }
+
+    fn place(&self, hash: u64) -> Option<usize> {
+        self.waiting.iter().position(|(known, _)| *known == hash)
+    }
+
+    fn remove(&mut self, hash: u64) {
+        if let Some((_, copy)) = self.place(hash).and_then(|place| self.waiting.remove(place)) {
+            self.room += copy.len();
+            self.account.release(copy.len());
+        }
+    }
+
+    /// Whether compressed `records` begin with earlier ones.
+    fn is_start_of(&self, earlier: Content, codec: u8, records: &[u8]) -> bool {
+        let decompress = |compressed: &[u8]| {
+            let mut plain = Vec::new();
+            let outcome = Codec::numbered(codec)?.decompress(compressed, MAX_DECOMPRESSED, &mut plain);
+            outcome.error.is_none().then_some(plain)
+        };
+        let Some(plain) = decompress(records) else { return false };
+        match self.place(earlier.hash) {
+            Some(place) => decompress(&self.waiting[place].1).is_some_and(|first| plain.starts_with(&first)),
+            // librdkafka sends a batch uncompressed while it is too small to shrink.
+            None => earlier.is_start_of(&plain),
+        }
+    }
+}
+
+impl Content {
+    fn is_start_of(&self, records: &[u8]) -> bool {
+        records.get(..self.length).map(hash) == Some(self.hash)
+    }
+}
 
 impl Writer {
-    /// Notes that an attempt was written at `base`, when the log was known up to `end`. If another one may have been
-    /// written too, returns its request, the number of records, and their offset if it is certain.
+    /// Notes that an attempt was written at `base`, when the log was known up to `end`. Returns the other attempt, if
+    /// that may have been written too.
     fn acknowledged(
         &mut self,
         attempt: &Attempt,
+        now: Option<Time>,
         base: i64,
         end: Option<i64>,
-    ) -> Option<(u64, u32, Option<i64>)> {
-        self.tail = attempt.tail;
+    ) -> Option<Twin> {
+        self.last_hash = attempt.content.hash;
+        let is_late = between(attempt.time, now) >= PATIENCE;
         for other in &mut self.doubtful {
-            if other.repeats == Some(attempt.request) || attempt.repeats == Some(other.request) {
-                (other.twin, other.records) =
-                    (Some((attempt.request, base)), other.records.min(attempt.records));
+            // After a prompt response, equal records with another time are those of another producer.
+            let is_retry = other.repeats == Some(attempt.request)
+                && (is_late || other.content.timestamp == attempt.content.timestamp);
+            if is_retry || attempt.repeats == Some(other.request) {
+                let records = other.records.min(attempt.records);
+                other.twin = Some(Twin { request: attempt.request, records, offset: Some(base) });
             }
         }
-        if let Some((request, offset)) = attempt.twin {
-            return Some((request, attempt.records, Some(offset)));
+        if attempt.twin.is_some() {
+            return attempt.twin;
         }
         let first = *self.doubtful.iter().find(|first| Some(first.request) == attempt.repeats)?;
         let (gap, records) = (end.map(|end| base.saturating_sub(end)), i64::from(first.records));
@@ -171,7 +319,11 @@ impl Writer {
             return None;
         }
         self.take(first.request);
-        Some((first.request, first.records, end.filter(|_| gap == Some(records))))
+        Some(Twin {
+            request: first.request,
+            records: first.records,
+            offset: end.filter(|_| gap == Some(records)),
+        })
     }
 
     fn take(&mut self, request: u64) -> Option<Attempt> {
@@ -189,6 +341,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         );
         let finding = report
             .add(&KIND, client, &found.evidence, detail)
+            .involves(found.involved.iter().copied())
             .fact("topic", name)
             .fact("records", found.records);
         match found.offsets {
@@ -225,5 +378,34 @@ mod tests {
         assert!(talk(-1, 3).details()[0].1.ends_with("offsets 1 and 3 of orders-0"));
         assert_eq!(talk(-1, 1).found(), [("request-timeout", 1)]);
         assert_eq!(talk(7, 3).found(), [("request-timeout", 1)]);
+    }
+
+    #[test]
+    fn a_retry_begins_with_the_same_records_in_any_codec() {
+        let is_found = |codecs: [i16; 2], count, size| {
+            let mut talk = checked();
+            talk.send_records(50000, &[(RECORDS, records(2, 20, |batch| batch.attributes = codecs[0]))]);
+            talk.wait(3000);
+            talk.produce_to(50001, 0, records(count, size, |batch| batch.attributes = codecs[1]));
+            talk.found().contains(&("retry-duplicates", 1))
+        };
+        for codecs in [[0, 0], [1, 1], [2, 2], [3, 3], [0, 3]] {
+            assert!(is_found(codecs, 2, 20) && is_found(codecs, 5, 20), "{codecs:?}");
+            assert!(!is_found(codecs, 2, 21), "{codecs:?}");
+        }
+    }
+
+    #[test]
+    fn replicas_that_send_equal_records_do_not_retry() {
+        let talk = checked().repeat(4, 500, |talk, round| {
+            let sent = [50000, 50001].map(|port| {
+                let batch = records(1, round.into(), |batch| batch.base_timestamp -= i64::from(port));
+                let id = talk.send_records(port, &[(RECORDS, batch)]);
+                talk.wait(30);
+                (port, id)
+            });
+            sent.into_iter().for_each(|(port, id)| talk.confirm(port, id, &[]));
+        });
+        assert_eq!(talk.found(), []);
     }
 }

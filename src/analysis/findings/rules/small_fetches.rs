@@ -1,6 +1,7 @@
 //! Many Fetch responses with few records.
 
 use super::prelude::*;
+use crate::analysis::findings::episodes::ConnectionEpisodes;
 
 pub(super) static KIND: Kind = Kind {
     id: "small-fetches",
@@ -14,55 +15,40 @@ pub(super) static KIND: Kind = Kind {
     explains: &[],
 };
 
-/// The number of responses of a connection, and their rate per second.
-const RESPONSES: (u64, f64) = (1000, 100.0);
-const BYTES: u64 = 1 << 10;
+/// Responses with records, each of which is weighed against its bytes.
+const SMALL: Threshold = Threshold::times(1000).per_second(100).others_each(1024.0);
 
-/// Responses with records, and the bytes of these.
-pub(super) struct State {
-    connections: Rows<u64, (Evidence, u64)>,
-    found: Rows<ClientKey, (Evidence, u64)>,
-}
+pub(super) struct State(ConnectionEpisodes);
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { connections: Rows::new(budget), found: Rows::new(budget) }
+        State(ConnectionEpisodes::new(budget))
     }
 
     fn fetched(&mut self, exchange: &Exchange, fetch: &Fetch, _: &Cluster) {
+        let response = exchange.last();
         let bytes: u64 = fetch.partitions.iter().map(|fetched| fetched.received.bytes).sum();
-        if bytes > 0 && fetch.min_bytes <= 1 {
-            self.connections.update(exchange.connection, |state| {
-                state.0.add(exchange.last());
-                state.1 += bytes;
-            });
+        if bytes > 0
+            && fetch.min_bytes <= 1
+            && let Some(episodes) = self.0.of(exchange)
+        {
+            // The part that the capturer cut off can have more batches.
+            let bytes = if response.is_whole { bytes } else { response.size.into() };
+            episodes.add(response, &SMALL);
+            episodes.healthy(response.time, bytes);
         }
     }
 
     fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
-        let Some(((responses, bytes), client)) =
-            self.connections.remove(closed.connection.number).zip(closed.client)
-        else {
-            return;
-        };
-        if responses.is_frequent(RESPONSES) && bytes / responses.count <= BYTES {
-            self.found.update(client, |found| {
-                found.0.merge(&responses);
-                found.1 += bytes;
-            });
-        }
+        self.0.close(closed);
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for (client, (responses, bytes)) in state.found.iter() {
-        let (rate, size) = (responses.rate(), bytes / responses.count);
-        report.add(
-            &KIND,
-            client,
-            responses,
-            format!("{rate:.0} responses per second with {size} bytes of records on average"),
-        );
+    for (client, longest, evidence) in state.0.clients() {
+        let (rate, size) = (longest.evidence.rate(), longest.others_each());
+        let detail = format!("{rate:.0} responses per second with {size:.0} bytes of records on average");
+        report.add(&KIND, client, &evidence, detail);
     }
 }
 

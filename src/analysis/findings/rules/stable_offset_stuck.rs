@@ -1,28 +1,32 @@
 //! An open transaction blocks consumers.
 
 use super::prelude::*;
+use crate::analysis::cluster::Transaction;
+use crate::analysis::findings::Finding;
 
 pub(super) static KIND: Kind = Kind {
     id: "stable-offset-stuck",
     severity: Warning,
     title: "An open transaction blocks consumers",
     when: "For 8 s, a read_committed consumer waits at a last stable offset below the high watermark. It is \
-           info if the offset then moves.",
+           info if the offset then moves, or while the transaction is still being written to and is far \
+           from its timeout.",
     why: "With isolation.level=read_committed, nothing after the first record of an open transaction is \
           delivered, whoever wrote it.",
-    action: "Commit sooner, or reduce transaction.timeout.ms. If it outlasts that timeout, it hangs: find \
-             and abort it with kafka-transactions.sh.",
+    action: "Find out why the producer does not commit. Abort a transaction only if `kafka-transactions.sh \
+             find-hanging` lists it, since that discards its records.",
     reference: "KIP-98 and KIP-664",
     explains: &[(Link::Topic, &["growing-lag"]), (Link::Transaction, &["transaction-open"])],
 };
 
 const STUCK: i64 = 8 * SECOND;
+const WAITING: Threshold = Threshold::times(2).lasting(STUCK);
+/// The longest wait for a working producer whose timeout is unknown: the default of transaction.timeout.ms.
+const USUAL_LIMIT: i64 = 60 * SECOND;
+const COMMIT_SOONER: &str = "If the delay matters, commit more often. A shorter transaction.timeout.ms is no \
+                             remedy: it aborts the transaction and discards its records.";
 
-pub(super) struct State {
-    waiting: Rows<PartitionKey, Wait, 320>,
-    /// The last long wait of each partition that has ended.
-    ended: Rows<PartitionKey, Wait, 320>,
-}
+pub(super) struct State(Rows<PartitionKey, Episodes<Wait>, 640>);
 
 #[derive(Default)]
 struct Wait {
@@ -30,15 +34,15 @@ struct Wait {
     offset: i64,
     high_watermark: i64,
     held_back: Samples,
-    evidence: Evidence,
 }
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { waiting: Rows::new(budget), ended: Rows::new(budget) }
+        State(Rows::new(budget))
     }
 
     fn fetched(&mut self, exchange: &Exchange, fetch: &Fetch, _: &Cluster) {
+        let response = exchange.last();
         for fetched in fetch
             .partitions
             .iter()
@@ -47,75 +51,127 @@ impl Observer for State {
             let (Some(offset), Some(end)) = (fetched.last_stable_offset, fetched.high_watermark) else {
                 continue;
             };
-            if self.waiting.get(fetched.partition).is_some_and(|wait| wait.offset != offset)
-                && let Some(wait) =
-                    self.waiting.remove(fetched.partition).filter(|wait| wait.evidence.duration() >= STUCK)
+            if let Some(waits) = self.0.get_mut(fetched.partition)
+                && waits.current().is_some_and(|wait| wait.facts.offset != offset)
             {
-                self.ended.set(fetched.partition, wait);
+                waits.end(End::Recovered(response.time));
             }
             if offset < end
                 && fetched.next_offset.or(fetched.offset).is_none_or(|position| position >= offset)
+                && let Some(waits) = self.0.at(fetched.partition)
             {
-                self.waiting.update(fetched.partition, |wait| {
-                    (wait.client, wait.offset, wait.high_watermark) = (exchange.client, offset, end);
-                    wait.held_back.add(exchange.last().time, end.saturating_sub(offset));
-                    wait.evidence.add(exchange.last());
-                });
+                let wait = waits.add(response, &WAITING);
+                (wait.client, wait.offset, wait.high_watermark) = (exchange.client, offset, end);
+                wait.held_back.add(response.time, end.saturating_sub(offset));
             }
         }
     }
 }
 
+/// An open transaction in a partition.
+#[derive(Clone, Copy)]
+struct Open<'c> {
+    id: TransactionKey,
+    first_offset: i64,
+    state: &'c Transaction,
+}
+
+impl Open<'_> {
+    /// Whether it explains a wait as the interval between the commits of a working producer.
+    fn is_at_work(&self, offset: i64, wait: &Evidence, cluster: &Cluster) -> bool {
+        let (write, began) = (self.state.last_write, self.state.open.and_then(|open| open.time));
+        let coverage = cluster.coverage();
+        let may_lack_first_write = !coverage.is_whole(write.client) || !coverage.has_beginning(write.client);
+        let is_holder = self.first_offset == offset
+            || may_lack_first_write && between(wait.first(), began) < wait.duration() / 2;
+        let limit = self.state.timeout_ms.map_or(USUAL_LIMIT, |timeout| i64::from(timeout) * MILLISECOND / 2);
+        is_holder && between(write.time, wait.last()) < wait.duration() / 2 && wait.duration() < limit
+    }
+}
+
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
-    let open = cluster.transactions().flat_map(|(id, state)| {
-        state.first_offsets.iter().map(move |(at, offset)| ((*at, *offset), (id, state.timeout_ms)))
-    });
-    let open: foldhash::HashMap<_, _> = open.collect();
-    for ((partition, wait), has_ended) in
-        state.waiting.iter().map(|row| (row, false)).chain(state.ended.iter().map(|row| (row, true)))
-    {
-        let Wait { client, offset, high_watermark, .. } = *wait;
-        let mut evidence = wait.evidence.clone();
-        // A fetch session omits a partition as long as nothing changes.
-        evidence.extend_to(
-            cluster
-                .high_watermark(partition)
-                .filter(|known| !has_ended && known.value == high_watermark)
-                .and_then(|known| known.time),
-        );
-        if evidence.duration() < STUCK {
-            continue;
-        }
-        let (transaction, partition) = (open.get(&(partition, offset)), report.named(partition));
-        let (name, time) = (cluster.partition_name(partition), duration(evidence.duration()));
-        let finding = report.add(
-            &KIND,
-            client,
-            &evidence,
-            format!("waits with read_committed at the last stable offset {offset} of {name} for {time}"),
-        );
-        finding
-            .and(format!("the high watermark is {high_watermark}"))
-            .involves([Key::Topic(partition.topic)]);
-        finding
-            .fact("topic", cluster.topic_name(partition.topic))
-            .fact("partition", partition.index)
-            .fact("lastStableOffset", offset)
-            .fact("highWatermark", high_watermark);
-        finding.series = Some(("records held back", wait.held_back.points().to_vec()));
-        if has_ended {
-            finding.and("then the transaction ended").rate(Info, true);
-        } else if let Some(&(id, timeout)) = transaction.or(open.get(&(partition, offset))) {
-            let (name, limit) =
-                (cluster.transactional_id(id), timeout.map(|time| format!(", with a timeout of {time} ms")));
-            finding.and(format!("the transaction is that of {name}{}", limit.unwrap_or_default()));
-            finding
-                .involves([Key::Transaction(id)])
-                .fact("transactionalId", name)
-                .known("timeoutMs", timeout);
+    let mut open: foldhash::HashMap<_, Vec<_>> = Default::default();
+    for (id, state) in cluster.transactions() {
+        for (partition, first) in state.first_offsets.iter() {
+            open.entry(report.named(*partition)).or_default().push(Open { id, first_offset: *first, state });
         }
     }
+    for (partition, waits) in state.0.iter() {
+        let current = waits.current().map(|wait| (&wait.facts, confirmed(wait, partition, cluster)));
+        if current.is_some() {
+            report.too_short("transactions that block consumers", STUCK);
+        }
+        let Some((wait, evidence)) = current.filter(|(_, evidence)| evidence.duration() >= STUCK) else {
+            if let Some(ended) = waits.ended() {
+                add(partition, &ended.facts, &ended.evidence, report)
+                    .and("then the transaction ended")
+                    .rate(Info, true)
+                    .advise(COMMIT_SOONER);
+            }
+            continue;
+        };
+        let open = open.get(&report.named(partition)).map_or(&[][..], Vec::as_slice);
+        let holder = open.iter().find(|open| open.first_offset == wait.offset);
+        let candidates = holder.map_or(open, std::slice::from_ref);
+        let finding = add(partition, wait, &evidence, report);
+        if let Some(Open { id, state, .. }) = holder {
+            let name = cluster.transactional_id(*id);
+            let limit =
+                state.timeout_ms.map(|time| format!(", with a timeout of {time} ms")).unwrap_or_default();
+            finding
+                .and(format!("the transaction is that of {name}{limit}"))
+                .involves([Key::Transaction(*id)])
+                .fact("transactionalId", name)
+                .known("timeoutMs", state.timeout_ms);
+        }
+        let is_usual = |earlier: &Episode<Wait>| {
+            evidence.duration() < earlier.evidence.duration().min(USUAL_LIMIT) * 5 / 4
+        };
+        let outcome =
+            if cluster.last_stable_offset(partition).is_some_and(|stable| stable.value > wait.offset) {
+                "then the transaction ended"
+            } else if candidates.iter().any(|open| open.is_at_work(wait.offset, &evidence, cluster)) {
+                "its producer is still writing"
+            } else if waits.ended().is_some_and(is_usual) {
+                "an earlier transaction took as long and ended"
+            } else {
+                continue;
+            };
+        finding.and(outcome).rate(Info, true).advise(COMMIT_SOONER);
+    }
+}
+
+/// The evidence of a wait, with the time in which a fetch session has omitted the partition as unchanged.
+fn confirmed(wait: &Episode<Wait>, partition: PartitionKey, cluster: &Cluster) -> Evidence {
+    let mut evidence = wait.evidence.clone();
+    let unchanged = cluster.last_stable_offset(partition).filter(|stable| stable.value == wait.facts.offset);
+    let until = unchanged.and_then(|stable| stable.time);
+    if cluster.coverage().is_complete(wait.facts.client, evidence.last(), until) {
+        evidence.extend_to(until);
+    }
+    evidence
+}
+
+fn add<'r>(
+    partition: PartitionKey,
+    wait: &Wait,
+    evidence: &Evidence,
+    report: &'r mut Report<'_>,
+) -> &'r mut Finding {
+    let Wait { client, offset, high_watermark, .. } = *wait;
+    let (cluster, partition) = (report.cluster, report.named(partition));
+    let (name, time) = (cluster.partition_name(partition), duration(evidence.duration()));
+    let detail = format!("waits with read_committed at the last stable offset {offset} of {name} for {time}");
+    let finding = report.add(&KIND, client, evidence, detail);
+    finding.series = Some(("records held back", wait.held_back.points().to_vec()));
+    finding
+        .and(format!("the high watermark is {high_watermark}"))
+        .involves([Key::Partition(partition)])
+        .fact("topic", cluster.topic_name(partition.topic))
+        .fact("partition", partition.index)
+        .fact("lastStableOffset", offset)
+        .fact("highWatermark", high_watermark)
 }
 
 #[cfg(test)]
@@ -137,5 +193,21 @@ mod tests {
         };
         talk(0).assert_cause("stable-offset-stuck", Warning, "offset 15 of orders-0");
         assert_eq!(talk(1).found(), []);
+    }
+
+    #[test]
+    fn a_producer_that_keeps_writing_is_not_stuck_yet() {
+        let talk = |seconds, writes| {
+            checked().repeat(seconds, 1000, |talk, second| {
+                if second < writes {
+                    let id = talk.send_records(50000, &[text("TransactionalId", "payments-1")]);
+                    talk.confirm(50000, id, &[int("Responses.PartitionResponses.BaseOffset", second.into())]);
+                }
+                talk.fetch(0, 0, i64::from(second) + 1, &[int("Responses.Partitions.LastStableOffset", 0)]);
+            })
+        };
+        talk(20, 20).assert_cause("stable-offset-stuck", Info, "still writing");
+        talk(20, 2).assert_cause("stable-offset-stuck", Warning, "payments-1");
+        talk(70, 70).assert_cause("stable-offset-stuck", Warning, "payments-1");
     }
 }

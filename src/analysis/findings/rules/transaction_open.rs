@@ -1,15 +1,18 @@
 //! Transaction left open.
 
 use super::prelude::*;
+use crate::analysis::cluster::Fate;
 
 pub(super) static KIND: Kind = Kind {
     id: "transaction-open",
     severity: Warning,
     title: "Transaction left open",
-    when: "At the end of the capture, a transaction is older than its timeout, or than 60 s if that is \
-           unknown. The capture must have the requests to its coordinator.",
-    why: "Consumers with isolation.level=read_committed wait at its first record.",
-    action: "Commit or abort each transaction, also after errors. Reduce transaction.timeout.ms.",
+    when: "A producer does not end a transaction within its timeout, or within 60 s of its last write if \
+           the timeout is unknown. The capture must have the requests to its coordinator.",
+    why: "Consumers with isolation.level=read_committed wait at its first record, until the coordinator \
+          aborts it and discards its records.",
+    action: "Commit or abort each transaction, also after errors. If it needs more time, increase \
+             transaction.timeout.ms, which blocks consumers longer after a crash.",
     reference: "KIP-98 and KIP-664",
     explains: &[],
 };
@@ -33,13 +36,42 @@ impl Observer for State {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for (id, transaction) in report.cluster.transactions().filter(|(id, _)| state.0.get(*id).is_some()) {
-        let Some(first) = transaction.open else { continue };
-        let age = between(first.time, report.end());
-        if age > i64::from(transaction.timeout_ms.unwrap_or(TIMEOUT_MS)) * MILLISECOND {
-            let detail = format!("open transaction, {} old at the end of the capture", duration(age));
-            report.add(&KIND, id, &Evidence::of(first), detail).known("timeoutMs", transaction.timeout_ms);
-        }
+    let (cluster, end) = (report.cluster, report.end());
+    for (id, transaction) in cluster.transactions().filter(|(id, _)| state.0.get(*id).is_some()) {
+        let (write, timeout_ms) = (transaction.last_write, transaction.timeout_ms);
+        let timeout = i64::from(timeout_ms.unwrap_or(TIMEOUT_MS)) * MILLISECOND;
+        let (first, detail) = if let Some(first) = transaction.timed_out(cluster) {
+            (
+                first,
+                format!("the coordinator aborted a transaction after its timeout of {}", duration(timeout)),
+            )
+        } else if let Some(first) = transaction.open.filter(|_| transaction.fate(cluster) == Some(Fate::Open))
+        {
+            // An accepted write shows that an unknown timeout had not passed, and may follow a missed EndTxn.
+            let is_known =
+                timeout_ms.is_some() && cluster.coverage().has_all_messages(write.client, first.time, end);
+            let age = between(if is_known { first.time } else { write.time }, end);
+            if age <= timeout {
+                continue;
+            }
+            (
+                first,
+                format!(
+                    "transaction without a commit or an abort in the last {} of the capture",
+                    duration(age)
+                ),
+            )
+        } else {
+            continue;
+        };
+        report
+            .add(&KIND, id, &Evidence::of(first), detail)
+            // A transaction is normal until its producer should have ended it.
+            .may_begin_at(end)
+            .lasts_until(end)
+            .involves([Key::Client(write.client)])
+            .involves(transaction.first_offsets.iter().map(|(partition, _)| Key::Partition(*partition)))
+            .known("timeoutMs", timeout_ms);
     }
 }
 
@@ -66,5 +98,42 @@ mod tests {
         assert_eq!(found(false, 61_000), [("transaction-open", 1)]);
         assert_eq!(found(true, 61_000), []);
         assert_eq!(found(false, 50_000), []);
+    }
+
+    /// A transaction with a timeout of 3 s writes offset 0. The last stable offset is seen 15 s later.
+    fn expired(stable: i64, meanwhile: fn(&mut Talk)) -> Talk {
+        let mut talk = checked();
+        talk.exchange(
+            50000,
+            ("InitProducerId", 2),
+            1,
+            &[text(ID.0, ID.1), int("TransactionTimeoutMs", 3000)],
+            &[],
+        );
+        let id = talk.send_records(50000, &[text(ID.0, ID.1)]);
+        talk.confirm(50000, id, &[]);
+        talk.wait(1000);
+        meanwhile(&mut talk);
+        talk.wait(14_000);
+        talk.fetch(stable, 0, 2, &[int("Responses.Partitions.LastStableOffset", stable)]);
+        talk
+    }
+
+    #[test]
+    fn the_last_stable_offset_shows_an_abort_by_the_coordinator() {
+        expired(2, |_| {}).assert_cause("transaction-open", Warning, "the coordinator aborted");
+        expired(0, |_| {}).assert_cause("transaction-open", Warning, "without a commit");
+    }
+
+    #[test]
+    fn missed_packets_can_have_the_commit() {
+        for stable in [0, 2] {
+            let talk = expired(stable, |talk| {
+                talk.lose(50000, true, 50);
+                talk.lose(50000, false, 16);
+                talk.ping(50000);
+            });
+            assert_eq!(talk.found(), []);
+        }
     }
 }

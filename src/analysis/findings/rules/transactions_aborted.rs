@@ -6,18 +6,19 @@ pub(super) static KIND: Kind = Kind {
     id: "transactions-aborted",
     severity: Warning,
     title: "Transactions aborted often",
-    when: "A producer aborts at least five transactions, and a fifth of all.",
+    when: "A producer aborts at least five transactions, and a fifth of all in that time. It is info if it \
+           then keeps committing.",
     why: "The work of each aborted transaction is repeated.",
     action: "Look at the errors before the EndTxn requests, and at the log of the application.",
     reference: "KIP-98",
     explains: &[],
 };
 
-/// The number of aborted transactions, and their part of all. Applications abort a few after errors.
-const ABORTED: (u64, f64) = (5, 0.2);
+/// Applications abort a few transactions after errors.
+const ABORTED: Threshold = Threshold::times(5).percent(20);
 
-/// The aborted transactions, and the number of all.
-pub(super) struct State(Rows<TransactionKey, (Evidence, u64)>);
+/// The facts of an episode are its producer.
+pub(super) struct State(Rows<TransactionKey, Episodes<ClientKey>, 320>);
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
@@ -27,22 +28,40 @@ impl Observer for State {
     fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Brokers) {
         if let (END_TXN, Details::Transaction(steps), Some(id)) =
             (exchange.api, &exchange.details, exchange.transactional_id)
-            && exchange.succeeded()
+            && exchange.request.is_whole
         {
-            self.0.update(id, |(aborted, all)| {
-                *all += 1;
-                if steps.iter().any(|step| !step.is_commit) {
-                    aborted.add(exchange.request);
+            if steps.iter().any(|step| !step.is_commit) {
+                if exchange.succeeded() {
+                    self.0.update(id, |aborts| *aborts.add(exchange.request, &ABORTED) = exchange.client);
                 }
-            });
+            } else if exchange.errors.is_empty()
+                && let Some(aborts) = self.0.get_mut(id)
+            {
+                aborts.healthy(exchange.request.time, 1);
+            }
         }
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for (id, (aborted, all)) in state.0.iter() {
-        if aborted.count >= ABORTED.0 && aborted.count as f64 >= ABORTED.1 * *all as f64 {
-            report.add(&KIND, id, aborted, format!("aborted transactions of {all}"));
+    for (id, episodes) in state.0.iter() {
+        let Some(episode) = episodes.worst() else { continue };
+        let Episode { evidence: aborted, others: committed, facts: client, .. } = episode;
+        let is_complete =
+            report.cluster.coverage().has_all_messages(*client, aborted.first(), aborted.last());
+        // Near the threshold, a few missed commits decide.
+        if !is_complete && *committed > 2 * aborted.count {
+            continue;
+        }
+        let has_errors = report.failures.iter().any(|failure| failure.client == *client);
+        let detail = format!("aborted transactions of {}", aborted.count + committed);
+        let finding = report.add(&KIND, id, aborted, detail).involves([Key::Client(*client)]);
+        if !has_errors {
+            finding
+                .advise("The capture shows no error that forces the aborts. Look at the application's log.");
+        }
+        if episode.has_recovered() {
+            finding.and("then the producer kept committing").rate(Info, true);
         }
     }
 }
@@ -55,17 +74,17 @@ mod tests {
 
     #[test]
     fn transactions_that_are_aborted() {
-        let found = |committed: usize, aborted: usize| {
-            let mut talk = checked();
-            for number in 0..committed + aborted {
-                let is_committed = Value::Bool(number < committed);
-                let request = [(ID.0, Value::from(ID.1)), ("Committed", is_committed)];
+        let causes = |count, aborts: fn(u16) -> bool| {
+            let end = |talk: &mut Talk, number| {
+                let request = [(ID.0, Value::from(ID.1)), ("Committed", Value::Bool(!aborts(number)))];
                 talk.exchange(50000, ("EndTxn", 3), 1, &request, &[]);
-            }
-            talk.found()
+            };
+            checked().repeat(count, 100, end).causes()
         };
-        assert_eq!(found(10, 5), [("transactions-aborted", 5)]);
-        assert_eq!(found(30, 5), []);
-        assert_eq!(found(0, 4), []);
+        assert_eq!(causes(15, |number| number % 3 == 0), [("transactions-aborted", Warning)]);
+        assert_eq!(causes(105, |number| number >= 100), [("transactions-aborted", Warning)]);
+        assert_eq!(causes(105, |number| number < 5), [("transactions-aborted", Info)]);
+        assert_eq!(causes(70, |number| number % 7 == 0), []);
+        assert_eq!(causes(4, |_| true), []);
     }
 }

@@ -6,14 +6,15 @@ pub(super) static KIND: Kind = Kind {
     id: "uncompressed",
     severity: Info,
     title: "Records sent without compression",
-    when: "A producer sends 10 MiB in uncompressed batches of at least 1 KiB on average.",
+    when: "A producer sends 10 MiB in uncompressed batches of at least 1 KiB.",
     why: "They take more of the network, and more space on each replica.",
-    action: "Set compression.type=lz4 or zstd, unless the values are compressed already.",
+    action: "Set compression.type=lz4 if all consumers have that codec, since one without it stops at the \
+             first such batch. Values that are compressed already gain nothing.",
     reference: "Kafka documentation, compression.type",
     explains: &[],
 };
 
-/// The size of all batches from which on compression is worth it, and the average size that compresses well.
+/// The size of all batches from which on compression is worth it, and the size of one that compresses well.
 const TOTAL: u64 = 10 << 20;
 const COMPRESSIBLE: u64 = 1 << 10;
 
@@ -26,8 +27,8 @@ impl Observer for State {
     }
 
     fn produced(&mut self, exchange: &Exchange, produce: &Produce, _: &Cluster) {
-        for sent in produce.partitions.iter().filter(|sent| sent.batch.is_some_and(|batch| batch.codec == 0))
-        {
+        let large = produce.partitions.iter().filter(|sent| sent.sent.bytes >= COMPRESSIBLE);
+        for sent in large.filter(|sent| sent.batch.is_some_and(|batch| batch.codec == 0)) {
             self.0.update(exchange.client, |(batches, bytes)| {
                 batches.add(exchange.request);
                 *bytes += sent.sent.bytes;
@@ -38,7 +39,7 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (client, (batches, bytes)) in state.0.iter() {
-        if *bytes >= TOTAL && bytes / batches.count >= COMPRESSIBLE {
+        if *bytes >= TOTAL {
             report.add(&KIND, client, batches, format!("{} MB in uncompressed batches", bytes / 1_000_000));
         }
     }

@@ -1,0 +1,180 @@
+//! The progress of one reader in one partition, compared with the end of the log.
+
+use super::super::prelude::*;
+
+/// The number of positions, and their duration, that show a trend.
+const POSITIONS: u64 = 3;
+pub(super) const TREND: i64 = 8 * SECOND;
+/// The factor by which records must arrive faster than they are consumed.
+const FASTER: f64 = 1.2;
+/// A healthy consumer is behind by the records of this many seconds.
+const HEALTHY_DELAY: f64 = 3.0;
+/// A reader without a position for this time is idle or gone.
+pub(super) const IDLE: i64 = 60 * SECOND;
+
+/// The positions since the reader last kept pace. Earlier ones are forgotten, so they cannot dilute a trend.
+#[derive(Default)]
+pub(super) struct Progress {
+    offsets: Samples,
+    /// The ends of the log that were known at these positions.
+    ends: Samples,
+    pub evidence: Evidence,
+    /// The surplus at the start. The episode lasts while the surplus is higher.
+    base: Option<f64>,
+    /// The last trend that has ended.
+    pub ended: Option<Box<Trend>>,
+    /// The last time that it worked off a backlog, and the records per second by which that shrank.
+    pub gain: Option<(Time, f64)>,
+}
+
+/// A stretch in which the lag grew.
+#[derive(Clone)]
+pub(super) struct Trend {
+    pub evidence: Evidence,
+    /// Records per second.
+    pub arriving: f64,
+    pub consumed: f64,
+    pub offsets: Samples,
+    pub lags: Samples,
+    /// The lag of the last position, at least.
+    pub behind: f64,
+    /// Whether the reader has since made up a good part of it.
+    pub has_recovered: bool,
+}
+
+/// The lead of the log over a reader, who is credited with more than it reads.
+fn surplus(end: f64, offset: f64) -> f64 {
+    end - FASTER * offset
+}
+
+fn rate(samples: &Samples, from: Time, to: Time) -> f64 {
+    (samples.at(to) - samples.at(from)) * SECOND as f64 / between(from, to).max(1) as f64
+}
+
+fn last(samples: &Samples) -> Option<(Time, i64)> {
+    samples.points().last().copied()
+}
+
+impl Trend {
+    /// The records per second that were consumed in a part of it.
+    pub fn consumed_in(&self, [start, end]: [Time; 2]) -> f64 {
+        rate(&self.offsets, start, end)
+    }
+}
+
+impl Progress {
+    pub fn offset(&self) -> Option<i64> {
+        last(&self.offsets).map(|(_, offset)| offset)
+    }
+
+    pub fn has_moved(&self) -> bool {
+        self.offsets.points().first().map(|(_, offset)| *offset) != self.offset()
+    }
+
+    /// Adds a position. `log` has the ends of the partition so far.
+    pub fn advance(&mut self, message: Stamp, offset: i64, log: &Samples) {
+        if let Some((time, before)) = last(&self.offsets) {
+            let was_at_end = last(&self.ends).is_some_and(|(_, end)| before >= end);
+            let was_idle = was_at_end && (offset == before || between(time, message.time) > IDLE);
+            // After a seek, a new trend begins.
+            if offset < before || was_idle {
+                self.restart(log);
+            }
+        }
+        self.offsets.add(message.time, offset);
+        self.evidence.add(message);
+        // A slow consumer seldom fetches, and only seems to gain on an end that is not brought up to date.
+        let known = last(&self.ends);
+        let Some((time, end)) = last(log).filter(|newest| Some(*newest) != known) else { return };
+        self.ends.add(Some(time), end);
+        let surplus = surplus(end as f64, self.offsets.at(time));
+        if let Some((before, _)) = known.filter(|_| self.base.is_some_and(|base| surplus <= base)) {
+            let arriving = rate(&self.ends, before, time);
+            if self.ends.at(before) - self.offsets.at(before) > HEALTHY_DELAY * arriving {
+                self.gain = Some((time, rate(&self.offsets, before, time) - arriving));
+            }
+            self.restart(log);
+            self.offsets.add(message.time, offset);
+            self.ends.add(Some(time), end);
+            self.evidence.add(message);
+        }
+        self.base.get_or_insert(surplus);
+    }
+
+    /// Ends the current episode.
+    pub fn restart(&mut self, log: &Samples) {
+        let ended = self.trend(log, None).map(Box::new).or(self.ended.take());
+        *self = Progress { ended, gain: self.gain, ..Progress::default() };
+    }
+
+    /// The trend of the current episode, if the lag grew. `unchanged_until` extends the last position.
+    pub fn trend(&self, log: &Samples, unchanged_until: Option<Time>) -> Option<Trend> {
+        let offset = self.offset()?;
+        // A reader that has stopped at the end of the log falls behind only when more records arrive.
+        let at_end = log.points().iter().rfind(|(_, end)| unchanged_until.is_some() && *end == offset);
+        let first = self.evidence.first().max(at_end.map(|(time, _)| *time))?;
+        let latest = self.evidence.last().max(unchanged_until)?;
+        if between(first, latest) < TREND || self.evidence.count < POSITIONS && unchanged_until.is_none() {
+            return None;
+        }
+        let ends = self.ends_with(log, first);
+        let [known_from, known_until] = ends.times()?;
+        let known_until = known_until.min(latest);
+        let lag = |time| (ends.at(time) - self.offsets.at(time)).max(0.0);
+        // Between two ends, a late burst looks like steady growth. So the reader must have been seen behind early,
+        // and one that stands still must have seen records arrive meanwhile.
+        let was_behind = |(time, _): &(Time, i64)| between(*time, latest) >= TREND / 2 && lag(*time) > 0.0;
+        if !ends.points().iter().any(was_behind)
+            || !self.has_moved() && between(first, known_until) < TREND / 2
+        {
+            return None;
+        }
+        let grows = |[start, end]: [Time; 2], read_until: Time| {
+            let (middle, consumed) =
+                (after(start, between(start, end) / 2), rate(&self.offsets, first, read_until));
+            // One burst is no trend, so records must arrive faster in both halves.
+            let slower_half = rate(&ends, start, middle).min(rate(&ends, middle, end));
+            if between(start, end) < TREND / 4
+                || slower_half <= FASTER * consumed
+                || lag(end) < HEALTHY_DELAY * consumed
+            {
+                return None;
+            }
+            let mut lags = Samples::default();
+            for time in (0..=15).map(|step| after(start, between(start, end) / 15 * step)) {
+                lags.add(Some(time), lag(time).round() as i64);
+            }
+            let evidence = Evidence { times: Some([first, read_until]), ..self.evidence.clone() };
+            Some(Trend {
+                evidence,
+                arriving: rate(&ends, start, end),
+                consumed,
+                offsets: self.offsets.clone(),
+                lags,
+                behind: lag(read_until),
+                has_recovered: false,
+            })
+        };
+        let times =
+            ends.points().iter().map(|(time, _)| *time).filter(|time| (first..=latest).contains(time));
+        let surplus = |time: &Time| surplus(ends.at(*time), self.offsets.at(*time));
+        let peak = times.rev().max_by(|a, b| surplus(a).total_cmp(&surplus(b))).unwrap_or(known_until);
+        let has_recovered = lag(known_until) < lag(peak) / 2.0
+            || between(peak, known_until) >= TREND && FASTER * lag(known_until) < lag(peak);
+        // The ends can stop long before the commits do. Hence this compares rates, each over its own time.
+        let start = known_from.max(first.min(after(known_until, -TREND)));
+        grows([start, known_until], latest).filter(|_| !has_recovered).or_else(|| {
+            let trend = grows([start, peak], peak).filter(|_| between(first, peak) >= TREND)?;
+            Some(Trend { has_recovered: has_recovered || lag(latest) == 0.0, ..trend })
+        })
+    }
+
+    /// The ends of the episode. Those of the log are coarser, but reach before the first position and after the last.
+    fn ends_with(&self, log: &Samples, first: Time) -> Samples {
+        let from = log.points().partition_point(|(time, _)| *time < after(first, -TREND)).saturating_sub(1);
+        let mut points = [self.ends.points(), &log.points()[from..]].concat();
+        points.sort_unstable();
+        points.dedup();
+        Samples::of(points)
+    }
+}
