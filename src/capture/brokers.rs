@@ -39,13 +39,17 @@ impl Brokers {
             || [end, Endpoint { address: ANY, ..end }].iter().any(|end| self.0.get(end).is_some())
     }
 
-    /// Whether a tunnel to `host:port` is probably for a broker. `ports` are those that the user has named.
-    pub fn is_expected_behind(&self, server: &str, ports: &[u16]) -> bool {
+    /// Whether a tunnel to `host:port` is probably for a broker. `ports` are those that the user has named. A proxy
+    /// that has carried Kafka can carry web traffic, too.
+    pub fn is_expected_behind(&self, proxy: Endpoint, server: &str, ports: &[u16]) -> bool {
+        const WEB_PORTS: [u16; 4] = [80, 443, 8080, 8443];
         let Some((host, Ok(port))) = server.rsplit_once(':').map(|(host, port)| (host, port.parse())) else {
             return false;
         };
         let address = host.trim_matches(['[', ']']).parse().unwrap_or(ANY);
-        ports.contains(&port) || self.is_expected_at(Endpoint { address, port })
+        ports.contains(&port)
+            || self.is_expected_at(Endpoint { address, port })
+            || self.contains(&proxy) && !WEB_PORTS.contains(&port)
     }
 
     /// Adds the brokers that a well-formed response advertises.

@@ -128,6 +128,8 @@ struct Messages<'c> {
     /// The time of the last data that was passed to a framer.
     framed: Option<Time>,
     silences: Silences,
+    /// Whether the capture tool is known to have missed packets.
+    has_missed: bool,
     /// Whether a truncated packet has been reported.
     has_snap_length: bool,
     /// The number of the last packet read.
@@ -185,6 +187,7 @@ impl<'c> Session<'c> {
                 translations: Translations::default(),
                 time: None,
                 framed: None,
+                has_missed: false,
                 silences: Silences::default(),
                 has_snap_length: false,
                 read: 0,
@@ -360,6 +363,10 @@ impl Receiver for StreamHandler<'_, '_> {
         let Some(mut conn) = self.messages.connections.take(connection) else { return };
         self.recognize_beyond_gap(&mut conn, flow, bytes);
         self.messages.put(connection, conn);
+    }
+
+    fn unacknowledged(&mut self, connection: ConnectionId, flow: Flow, sent: Time) {
+        self.enqueue_event(connection, self.messages.read, Event::Unacknowledged(flow, sent));
     }
 
     fn not_captured(&mut self, connection: ConnectionId, flow: Flow) {

@@ -69,7 +69,26 @@ fn a_cut_message_is_missing_only_if_its_header_is() {
 
 #[test]
 fn a_blackout_concerns_all_connections() {
-    let coverage = covered(|talk| [true, false].into_iter().for_each(|side| talk.lose(50001, side, 40)));
+    let coverage = covered(|talk| {
+        talk.snap_length = 0;
+        talk.exchange(50001, ("Metadata", 9), 1, &[], &[]);
+        talk.snap_length = usize::MAX;
+    });
     assert_eq!(coverage.blackouts().len(), 1);
     assert!(!coverage.has_all_messages(2, at(5), at(6)) && coverage.is_complete_since(2, at(7)));
+}
+
+#[test]
+fn a_request_that_is_neither_acknowledged_nor_repeated_can_have_a_missed_response() {
+    let has_all_responses = |then: fn(&mut Conversation<Coverage>)| {
+        let coverage = covered(|talk| {
+            talk.lose(50001, true, 40);
+            talk.request(50009, "Metadata", 9, &[]);
+            then(talk);
+        });
+        coverage.is_whole(View::from(3).responses())
+    };
+    assert!(!has_all_responses(|_| {}));
+    assert!(has_all_responses(|talk| talk.acknowledge(50009, false, 512)));
+    assert!(has_all_responses(|talk| talk.send_again(50009, true, 20)));
 }

@@ -22,6 +22,8 @@ pub(super) enum Event {
     Gap(StreamPosition, u64, Stretch),
     /// A direction has waited for missing data since a packet.
     Waiting { flow: Flow, since: u64 },
+    /// The last data of a direction, sent at this time, was neither acknowledged nor repeated.
+    Unacknowledged(Flow, Time),
     /// A direction has not been captured up to a time.
     NotCaptured(Flow, Option<Time>),
     /// A segment with FIN or RST.

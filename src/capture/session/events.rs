@@ -116,6 +116,7 @@ impl StreamHandler<'_, '_> {
             },
             Event::Data(position, bytes, packet) => self.process_data(&mut conn, position, &bytes, packet),
             Event::Gap(position, length, stretch) => self.process_gap(&mut conn, position, length, stretch),
+            Event::Unacknowledged(flow, sent) => self.process_unacknowledged(&mut conn, flow, sent),
             Event::NotCaptured(flow, until) => {
                 let stretch = Stretch::new(conn.opening().packet.time, until);
                 self.messages.report_gap(&conn, flow, GapKind::Messages, stretch, self.output);
@@ -208,7 +209,9 @@ impl StreamHandler<'_, '_> {
         conn.lacks_response |= conn.end.is_none() && self.messages.silences.has_blackout_since(asked);
         let Messages { brokers, settings, .. } = &*self.messages;
         let is_for_broker = match conn.tunnel_server() {
-            Some(server) => brokers.is_expected_behind(server, &settings.ports),
+            // The content of an open tunnel speaks for itself.
+            Some(_) if conn.proxy_refusal().is_none() && !conn.is_encrypted => false,
+            Some(server) => brokers.is_expected_behind(conn.broker(), server, &settings.ports),
             None => conn.is_forced || brokers.is_expected_at(conn.broker()),
         };
         let closed = conn.closed(broker, is_for_broker || brokers.is_expected_at(conn.broker()));

@@ -5,7 +5,10 @@ use super::recognition::Reason;
 use super::{Messages, Sink, StreamHandler};
 use crate::capture::connection::Connection;
 use crate::capture::tcp::{ConnectionId, Flow, GapReason, StreamPosition};
-use crate::capture::{Gap, GapKind, Side, Stretch};
+use crate::capture::{Gap, GapKind, Side, Stretch, Time};
+
+/// The time within which data is acknowledged or repeated, in nanoseconds (RFC 6298).
+const RETRANSMISSION_TIMEOUT: i64 = 1_000_000_000;
 
 impl Messages<'_> {
     /// Tells the output that a direction lacks data.
@@ -59,6 +62,7 @@ impl StreamHandler<'_, '_> {
             self.messages.skipped_early(conn, flow);
         }
         if !matches!(reason, GapReason::Truncated(_)) {
+            self.messages.has_missed = true;
             conn.skipped_at[flow.index()] = self.messages.read;
             self.messages.events.let_overtake(connection);
             if let Some(blackout) = self.messages.silences.blackout(connection, flow, stretch) {
@@ -93,6 +97,23 @@ impl StreamHandler<'_, '_> {
         // The data after the gap can belong to an earlier packet than the last one.
         let (connection, event) = (position.connection, Event::Gap(position, length, stretch));
         self.messages.events.add(Queued { connection, packet: 0, event });
+    }
+
+    /// A request that was not repeated has been acknowledged, possibly by its response. If the capture has missed
+    /// nothing else, it has more likely left out the segments without data.
+    pub(super) fn process_unacknowledged(&mut self, conn: &mut Connection, flow: Flow, sent: Time) {
+        let due = Time(sent.0.saturating_add(RETRANSMISSION_TIMEOUT));
+        let is_asking = conn.side(flow) == Side::Client && conn.exchange.waiting() > 0 && conn.end.is_none();
+        if self.messages.has_missed && is_asking && self.messages.time >= Some(due) {
+            conn.lacks_response = true;
+            self.messages.report_gap(
+                conn,
+                flow.other(),
+                GapKind::Messages,
+                Stretch { from: sent, to: due },
+                self.output,
+            );
+        }
     }
 
     /// Passes a gap to the framer.

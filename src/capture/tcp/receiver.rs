@@ -209,6 +209,11 @@ pub trait Receiver {
         _ = (connection, flow);
     }
 
+    /// The connection is about to be closed, and the last data of a direction was neither acknowledged nor repeated.
+    fn unacknowledged(&mut self, connection: ConnectionId, flow: Flow, sent: Time) {
+        _ = (connection, flow, sent);
+    }
+
     /// All data up to FIN has been delivered.
     fn end(&mut self, position: StreamPosition) {
         _ = position;

@@ -100,6 +100,8 @@ pub(super) struct Stream {
     // The rest is only needed for some segments.
     /// The highest position of a segment, other than of data in order.
     sent: i64,
+    /// The end of the data that was repeated.
+    repeated: i64,
     /// The time of the last acknowledgment of more missing data.
     acknowledged_at: Option<Time>,
     buffer: ReorderBuffer,
@@ -133,6 +135,7 @@ impl Stream {
             is_waiting: false,
             complete_at: None,
             sent: i64::MIN,
+            repeated: i64::MIN,
             acknowledged_at: None,
         }
     }
@@ -227,6 +230,7 @@ impl Stream {
             Start::Settled => return,
         }
         let first = self.position(sequence.wrapping_add(1));
+        self.acknowledged = self.acknowledged.max(Some(first));
         self.set_start(first, Beginning::Handshake, cx);
         self.advance(cx);
     }
@@ -355,6 +359,7 @@ impl Stream {
             // 3.8.4).
             let is_probe = end == self.next && end - at == 1;
             if !is_probe {
+                self.repeated = self.repeated.max(end);
                 self.check_retransmission(at, &bytes[..known], cx);
             }
             bytes = &bytes[known..];
@@ -480,6 +485,11 @@ impl Stream {
         self.finish(cx);
         if let Some(end) = self.acknowledged.filter(|_| self.lacks_acknowledged()) {
             self.report_gap(end, GapReason::End, cx);
+        }
+        let is_unacknowledged =
+            self.acknowledged.is_some_and(|end| (self.repeated..self.next).contains(&end));
+        if let Some(sent) = self.complete_at.filter(|_| is_unacknowledged) {
+            cx.receiver.unacknowledged(cx.connection, cx.flow, sent);
         }
         (self.skipped, self.evidence) = (Vec::new(), None);
         self.account(cx);

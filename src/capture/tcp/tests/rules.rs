@@ -82,6 +82,20 @@ fn an_acknowledged_gap_is_not_waited_for_longer_than_a_second() {
 }
 
 #[test]
+fn missed_data_is_skipped_on_a_silent_connection_once_both_sides_are_past_it() {
+    let text = |next_of_sender: u32| {
+        let mut segments =
+            vec![syn(request(99, b"")), request(100, b"abc"), acknowledge(106), request(next_of_sender, b"")];
+        segments.extend((0..200).map(|index| Segment { source: endpoint(1000), ..request(index, b"x") }));
+        segments.push(request(103, b"def"));
+        reassemble(&segments).text(1, Forward)
+    };
+    assert_eq!(text(106), "abc...");
+    // This direction only lags behind the other.
+    assert_eq!(text(103), "abcdef");
+}
+
+#[test]
 fn buffered_segments_are_bounded() {
     let limits = Limits { stream_bytes: 1000, total_bytes: 1500, ..Limits::default() };
     let mut segments = vec![syn(request(99, b""))];
