@@ -82,9 +82,11 @@ impl PendingFile {
     /// Gives the file its name. Its writers must have been flushed.
     ///
     /// # Errors
-    /// If it cannot be renamed.
+    /// If it cannot be synced or renamed.
     pub fn commit(self, access: Access) -> io::Result<()> {
         let Some(temporary) = &self.temporary else { return Ok(()) };
+        // Otherwise the name can reach the disk first, and a crash leaves an empty file in place of the old one.
+        sync(&File::options().write(true).open(temporary)?)?;
         let replaced = fs::metadata(&self.target).ok();
         #[cfg(unix)]
         if let Some(replaced) = &replaced {
@@ -106,7 +108,9 @@ impl PendingFile {
                 if access == Access::Private {
                     fs::set_permissions(&self.target, fs::metadata(temporary)?.permissions())?;
                 }
-                io::copy(&mut File::open(temporary)?, &mut File::create(&self.target)?).map(drop)
+                let (mut content, mut target) = (File::open(temporary)?, File::create(&self.target)?);
+                io::copy(&mut content, &mut target)?;
+                sync(&target)
             }
             result => result,
         }
@@ -123,6 +127,14 @@ impl Drop for PendingFile {
         {
             list.remove(index);
         }
+    }
+}
+
+/// Waits until a file is on the disk, if its file system supports that.
+fn sync(file: &File) -> io::Result<()> {
+    match file.sync_all() {
+        Err(error) if matches!(error.kind(), ErrorKind::Unsupported | ErrorKind::InvalidInput) => Ok(()),
+        result => result,
     }
 }
 
