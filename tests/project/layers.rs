@@ -128,8 +128,7 @@ fn uses(text: &str, module: &str, depth: usize) -> BTreeSet<Use> {
 }
 
 fn source_files(folder: &Path) -> Vec<PathBuf> {
-    let entries = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
-    let files = entries.flat_map(|path| if path.is_dir() { source_files(&path) } else { vec![path] });
+    let files = crate::common::files_below(folder).into_iter();
     files.filter(|path| path.extension().is_some_and(|extension| extension == "rs")).collect()
 }
 
