@@ -62,6 +62,9 @@ pub struct Options {
 const STEP: Duration = Duration::from_millis(30);
 /// The time between two looks at further messages and signals.
 const PAUSE: Duration = Duration::from_millis(200);
+/// The shortest wait for a key. With `use-dev-tty`, crossterm does not read the terminal at all if the timeout has
+/// passed before it looks, as one of zero always has.
+const GLANCE: Duration = Duration::from_millis(1);
 /// The time for opening an input, after which the screen is shown even without a message.
 const PATIENCE: Duration = Duration::from_secs(1);
 
@@ -144,19 +147,19 @@ fn run(
         if let Some(text) = explorer.clipboard.take() {
             screen.copy(&text)?;
         }
-        let mut wait = if is_idle { PAUSE } else { Duration::ZERO };
+        let mut wait = if is_idle { PAUSE } else { GLANCE };
         // Keys that have been pressed meanwhile are processed together.
         while !explorer.is_over && event::poll(wait)? {
             match event::read()? {
                 Event::Key(key) if key.kind != KeyEventKind::Release => explorer.key(key),
                 Event::Mouse(mouse) if mouse.kind == MouseEventKind::Moved => {
-                    wait = Duration::ZERO;
+                    wait = GLANCE;
                     continue;
                 }
                 Event::Mouse(mouse) => explorer.mouse(mouse),
                 _ => {}
             }
-            (has_events, wait) = (true, Duration::ZERO);
+            (has_events, wait) = (true, GLANCE);
         }
     }
     Ok(())
