@@ -9,7 +9,7 @@ use super::{
     Time,
 };
 use crate::decode::{Frame, Heading};
-use crate::query::{Captured, Known, Moment, Query};
+use crate::query::{Captured, Known, Moment, Query, RowQuery};
 use crate::schema::Direction;
 use crate::tree::Tree;
 
@@ -127,6 +127,12 @@ impl Filter {
                     message.tree,
                 )
             })
+    }
+
+    /// The expression for the rows of a message.
+    pub(crate) fn row_query(&self, message: &Message<'_>, request: Option<&Summary>) -> Option<RowQuery<'_>> {
+        let query = self.query.as_ref()?;
+        Some(query.of_message(&known(message, request), &self.captured(message), message.frame, message.tree))
     }
 
     /// Whether a note matches. Only notes about connections or requests can fail to match.

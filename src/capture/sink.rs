@@ -44,10 +44,6 @@ pub trait Sink {
     #[doc(hidden)]
     fn connection(&mut self, _number: u64, _opening: &Opening) {}
 
-    /// Called when a capture contains secrets of TLS sessions.
-    #[doc(hidden)]
-    fn secrets(&mut self) {}
-
     /// Sees every note that matches the filter. Returns whether its text is to be passed to [`Sink::note`].
     #[doc(hidden)]
     fn see_note(&mut self, _note: &CaptureNote) -> bool {

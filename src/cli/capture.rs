@@ -8,6 +8,7 @@ use super::key_log::key_log;
 use super::progress::{self, Progress};
 use super::streams::say;
 use super::{budget, output_files, pager, signals};
+use kdissect::capture::tls::KeyLog;
 use kdissect::layout::Catalogue;
 pub use kdissect::reader::NODES;
 use kdissect::{CaptureInput, Note, Outcome, Reader, Sink};
@@ -17,38 +18,53 @@ use kdissect::{CaptureInput, Note, Outcome, Reader, Sink};
 /// # Errors
 /// If a key log cannot be read.
 pub fn reader<'c>(catalogue: &'c Catalogue, options: &FilterArgs) -> Result<Reader<'c>, Error> {
-    Ok(Reader::with_catalogue(catalogue)
-        .budget(budget::get())
-        .max_decompressed(budget::decompressed())
-        .ports(&options.port)
-        .keys(key_log(&options.keylog)?))
+    Ok(reader_with(catalogue, &options.port, key_log(&options.keylog)?))
 }
 
-/// Reads several captures as one.
-///
-/// # Errors
-/// The first error of the sink.
+/// A reader with these ports and secrets.
+pub fn reader_with<'c>(catalogue: &'c Catalogue, ports: &[u16], keys: KeyLog) -> Reader<'c> {
+    Reader::with_catalogue(catalogue)
+        .budget(budget::get())
+        .max_decompressed(budget::decompressed())
+        .ports(ports)
+        .keys(keys)
+}
+
+/// Reads several captures as one, and explains a result that is empty or may lack matches. Also returns the first
+/// error of the sink.
 pub fn read(
     reader: Reader<'_>,
     mut inputs: Vec<CaptureInput>,
     sink: &mut (dyn Sink + Send),
-) -> io::Result<Outcome> {
-    let _progress = Progress::new(&mut inputs);
+) -> (Outcome, io::Result<()>) {
+    let progress = Progress::new(&mut inputs);
     // A pipe may be a live capture, so its messages are shown immediately.
-    if inputs.iter().any(|input| input.size.is_none()) {
-        pager::leave()?;
-    }
-    let outcome = reader.read(inputs, sink);
+    let is_live = inputs.iter().any(|input| input.size.is_none());
+    let left = if is_live { pager::leave() } else { Ok(()) };
+    let (outcome, result) = reader.read_until_error(inputs, sink);
+    drop(progress);
     // Ctrl-C also ends the program that writes to the pipe, which must not look like the end of the capture.
     signals::handle();
-    let outcome = outcome?;
     if outcome.has_secrets {
         output_files::keep_private();
     }
-    if outcome.failed_inputs > 0 && outcome.messages == 0 {
+    // Findings and statistics also describe connections without messages.
+    let has_connections = outcome.failed_inputs == 0 && outcome.has_segments;
+    if outcome.messages == 0 && !has_connections {
         output_files::keep_existing();
     }
-    Ok(outcome)
+    if result.is_ok() {
+        if outcome.is_filtered_out {
+            say("no message matches");
+        }
+        say_notes(&outcome.filter_notes);
+    }
+    (outcome, left.and(result))
+}
+
+/// Shows notes on standard error.
+pub fn say_notes(notes: impl IntoIterator<Item = impl std::fmt::Display>) {
+    notes.into_iter().for_each(|note| say(format!("note: {note}")));
 }
 
 /// Shows a note on standard error. It returns a result for use as [`Sink::note`].

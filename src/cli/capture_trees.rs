@@ -4,7 +4,7 @@ use std::io::{self, Write};
 use std::sync::Arc;
 use std::thread;
 
-use super::capture::{read, reader};
+use super::capture::{read, reader, say_notes};
 use super::dissect::{Diagnostics, Dissector, RunError};
 use super::inputs::CaptureInput;
 use super::streams::say;
@@ -62,7 +62,7 @@ impl Dissector<'_> {
                 "hint: for an overview, use kdissect list, kdissect check or kdissect explore",
             )?;
         }
-        let is_malformed = thread::scope(|scope| {
+        let (read, result) = thread::scope(|scope| {
             let printer = self.printer;
             let mut trees = Trees {
                 clock: Clock::new(args.filter.time_form()),
@@ -71,16 +71,16 @@ impl Dissector<'_> {
                 batch: Batch::new(printer),
                 spare: Spare::default(),
             };
-            read(reader, inputs, &mut trees).map(|read| {
-                if read.matched == 0 && printer.form == Form::Raw {
-                    say("no message matches");
-                }
-                read.is_malformed
-            })
-        })?;
-        if is_malformed {
+            read(reader, inputs, &mut trees)
+        });
+        if read.is_malformed {
             self.set_malformed();
         }
+        if read.messages == 0 {
+            super::output_files::keep_existing();
+        }
+        result?;
+        say_notes(read.looseness);
         Ok(())
     }
 }

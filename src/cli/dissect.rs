@@ -5,6 +5,7 @@ use std::path::Path;
 
 use super::args::{Args, ColorArg, ViewArg};
 use super::at::At;
+use super::capture::say_notes;
 use super::exit::{Error, Outcome};
 use super::inputs::{Source, sources};
 use super::output_files;
@@ -206,6 +207,7 @@ pub(super) struct Dissector<'a> {
 impl Dissector<'_> {
     fn all(&mut self, inputs: Vec<Source>) -> Result<(), RunError> {
         let several = inputs.len() > 1;
+        let has_logs = inputs.iter().any(|input| matches!(input, Source::Log(_)));
         let mut captures = Vec::new();
         for source in inputs {
             let input = match source {
@@ -239,8 +241,22 @@ impl Dissector<'_> {
                 }
             }
         }
+        if let Some(query) = self.query.as_ref().filter(|_| has_logs || self.frames > 0) {
+            self.out.flush()?;
+            if !query.has_matched() && captures.is_empty() {
+                say(if has_logs { "no record matches" } else { "no message matches" });
+                say_notes(query.absences());
+            }
+            say_notes(query.unsearched());
+        }
+        let has_read = has_logs || self.frames > 0;
+        if has_read {
+            output_files::replace_existing();
+        }
         if !captures.is_empty() {
             self.captures(captures)?;
+        } else if !has_read {
+            output_files::keep_existing();
         }
         Ok(self.out.flush()?)
     }

@@ -4,7 +4,7 @@ use std::io;
 use std::path::PathBuf;
 
 use super::budget;
-use super::capture::{read, reader, tell};
+use super::capture::{read, reader, say_notes, tell};
 use super::exit::Error;
 use super::filter::FilterArgs;
 use super::inputs::captures;
@@ -13,7 +13,7 @@ use kdissect::budget::{Account, Share};
 use kdissect::capture::tcp::Opening;
 use kdissect::capture::{Filter, Message, SelectedConnections, Selection, TopicNames};
 use kdissect::layout::Catalogue;
-use kdissect::{Note, Sink};
+use kdissect::{Note, Outcome, Sink};
 
 /// The memory that a connection takes in a [`Selection`], and a packet with a comment, in bytes.
 const CONNECTION: usize = 200;
@@ -53,22 +53,29 @@ impl Found {
             connections: Selection::default(),
             packets: Vec::new(),
             numbers: Numbers::default(),
-            has_secrets: false,
+            topics: &filter.topics,
+            with_other_topics: 0,
             has_credentials: false,
             for_connections: account("later connections cannot be selected"),
             for_packets: needs_packets.then(|| account("later packets have no comments")),
         };
-        let is_malformed = read_messages(files, filter, options.first, options, catalogue, &mut search)?;
+        let read = read_messages(files, filter, options.first, options, catalogue, &mut search)?;
         if search.numbers.0.is_empty() {
-            return Err(Error("no message matches".to_owned()).into());
+            // The reasons of a filter have been shown.
+            let text = if read.is_filtered_out { "" } else { "no message matches" };
+            return Err(Error(text.to_owned()).into());
         }
+        if let count @ 1.. = search.with_other_topics {
+            say_notes([format!("messages are copied whole, and some ({count}) also name other topics")]);
+        }
+        say_notes(read.looseness);
         search.packets.sort_unstable();
         Ok(Found {
             connections: search.connections.finish(),
             packets: search.packets,
-            has_secrets: search.has_secrets,
+            has_secrets: read.has_secrets,
             has_credentials: search.has_credentials,
-            is_malformed,
+            is_malformed: read.is_malformed,
             numbers: search.numbers,
         })
     }
@@ -80,7 +87,7 @@ impl Found {
     }
 }
 
-/// Reads the messages that match. Returns whether any of them is malformed.
+/// Reads the messages that match.
 ///
 /// # Errors
 /// If an input cannot be read, or `shown` fails.
@@ -91,23 +98,27 @@ pub fn read_messages(
     options: &FilterArgs,
     catalogue: &'static Catalogue,
     shown: &mut (dyn Sink + Send),
-) -> Result<bool, Failure> {
+) -> Result<Outcome, Failure> {
     let reader = reader(catalogue, options)?.filter(filter).first(first).without_records();
-    Ok(read(reader, captures(files)?, shown)?.is_malformed)
+    let (outcome, result) = read(reader, captures(files)?, shown);
+    result?;
+    Ok(outcome)
 }
 
 /// Collects what matches.
-struct Search {
+struct Search<'f> {
     connections: Selection,
     packets: Vec<(u64, u64)>,
     numbers: Numbers,
-    has_secrets: bool,
+    /// The topics of the filter, and the number of matching messages that also name others.
+    topics: &'f [String],
+    with_other_topics: u64,
     has_credentials: bool,
     for_connections: Account,
     for_packets: Option<Account>,
 }
 
-impl Sink for Search {
+impl Sink for Search<'_> {
     fn connection(&mut self, _: u64, opening: &Opening) {
         if self.for_connections.take(CONNECTION) {
             self.connections.open(opening);
@@ -119,11 +130,9 @@ impl Sink for Search {
             self.has_credentials || !message.tree.nodes.is_empty() && message.tree.holds_secret(0);
     }
 
-    fn secrets(&mut self) {
-        self.has_secrets = true;
-    }
-
     fn message(&mut self, message: &mut Message<'_>, _: &TopicNames) -> io::Result<()> {
+        let is_other = |topic| !self.topics.is_empty() && !self.topics.contains(topic);
+        self.with_other_topics += u64::from(message.summary.topics.iter().any(is_other));
         self.connections.select(message.connection);
         self.numbers.add(message.number);
         if let Some(request) = message.response_to {

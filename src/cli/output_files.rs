@@ -15,6 +15,7 @@ use clap::ArgMatches;
 use super::exit::{Error, Outcome};
 use super::key_log;
 use super::log_files::files_in;
+use super::streams::say;
 use kdissect::escape;
 use kdissect::output_file::{self, Access, FileId, PendingFile};
 use kdissect::text_file::has_extension;
@@ -28,6 +29,7 @@ const SCHEMAS: [&str; 6] = ["json", "avsc", "proto", "desc", "pb", "binpb"];
 static INPUTS: OnceLock<HashMap<FileId, String>> = OnceLock::new();
 static PENDING: Mutex<Vec<PendingFile>> = Mutex::new(Vec::new());
 static KEEPS_EXISTING: AtomicBool = AtomicBool::new(false);
+static HAS_READ: AtomicBool = AtomicBool::new(false);
 static IS_PRIVATE: AtomicBool = AtomicBool::new(false);
 
 /// Collects the inputs of the run.
@@ -85,6 +87,11 @@ pub fn keep_existing() {
     KEEPS_EXISTING.store(true, Relaxed);
 }
 
+/// Records that some input was read, which overrides [`keep_existing`] for the others.
+pub fn replace_existing() {
+    HAS_READ.store(true, Relaxed);
+}
+
 /// Who may read the outputs.
 pub fn access() -> Access {
     if IS_PRIVATE.load(Relaxed) { Access::Private } else { Access::Usual }
@@ -104,14 +111,16 @@ pub fn finish(result: Result<Outcome, Error>) -> Result<Outcome, Error> {
             // Nothing of the input could be read.
             Outcome::Malformed => {
                 file.target().exists()
-                    && (KEEPS_EXISTING.load(Relaxed)
+                    && (KEEPS_EXISTING.load(Relaxed) && !HAS_READ.load(Relaxed)
                         || fs::metadata(file.path()).is_ok_and(|new| new.len() == 0))
             }
             Outcome::Refused => true,
         };
+        let name = escape::file_name(file.target());
         if !has_failed {
-            let name = escape::file_name(file.target());
             file.commit(access()).map_err(|error| Error(format!("{name}: {error}")))?;
+        } else if outcome == Outcome::Malformed && file.path() != file.target() {
+            say(format!("note: {name} is unchanged, since there is nothing to write"));
         }
     }
     Ok(outcome)

@@ -43,6 +43,7 @@ impl Dissector<'_> {
         let LogInput { name, file, .. } = input;
         let mut segment = file.segment(read, &mut self.decoder);
         segment.follow_transactions(file, &mut self.transactions, super::budget::get());
+        segment.find_aborted(file, super::budget::get());
         let mut tree = std::mem::take(&mut self.tree);
         let mut wanted = self.query.clone().map(|query| {
             let decoder = self.another_decoder(file, Limits::default());

@@ -2,17 +2,17 @@
 
 use std::io;
 
-use super::capture::read;
+use super::capture::{read, reader_with, say_notes};
 use super::exit::{Error, Outcome};
 use super::filter::CaptureArgs;
 use super::inputs::{CaptureInput, captures};
 use super::key_log::key_log;
 use super::streams::say;
-use super::{budget, settings, signals};
+use super::{output_files, settings, signals};
+use kdissect::Sink;
 use kdissect::capture::tls::KeyLog;
 use kdissect::capture::{Filter, KeptSummaries};
 use kdissect::layout::Catalogue;
-use kdissect::{Reader, Sink};
 
 /// The definitions and the filter that the arguments name.
 ///
@@ -32,6 +32,10 @@ pub struct Source {
     pub first: Option<u64>,
     /// Whether messages are checked against the rules beyond their layout.
     pub rules: bool,
+    /// Whether the sink applies the filter to the rows of messages.
+    pub has_rows: bool,
+    /// Whether the sink has no result for connections without messages.
+    pub needs_messages: bool,
 }
 
 impl Source {
@@ -49,7 +53,15 @@ impl Source {
     /// If the secrets cannot be read.
     pub fn of(args: &CaptureArgs, inputs: Vec<CaptureInput>) -> Result<Source, Error> {
         let keys = key_log(&args.filter.keylog)?;
-        Ok(Source { inputs, keys, ports: args.filter.port.clone(), first: args.filter.first, rules: false })
+        Ok(Source {
+            inputs,
+            keys,
+            ports: args.filter.port.clone(),
+            first: args.filter.first,
+            rules: false,
+            has_rows: false,
+            needs_messages: false,
+        })
     }
 
     /// Whether all captures are files, which can be read again and do not grow.
@@ -67,11 +79,7 @@ impl Source {
         sink: &mut (dyn Sink + Send),
     ) -> (Outcome, io::Result<()>) {
         let is_live = !self.is_files();
-        let mut reader = Reader::with_catalogue(catalogue)
-            .budget(budget::get())
-            .max_decompressed(budget::decompressed())
-            .ports(&self.ports)
-            .keys(self.keys);
+        let mut reader = reader_with(catalogue, &self.ports, self.keys);
         reader = reader.filter(filter).first(self.first).without_records().rules(self.rules);
         if needs_groups {
             reader = reader.keep_summaries(KeptSummaries::Groups);
@@ -79,16 +87,14 @@ impl Source {
         if is_live {
             reader = reader.stop_on(signals::stop_flag());
         }
-        let read = match read(reader, self.inputs, sink) {
-            Ok(read) => read,
-            Err(error) => return (Outcome::Fine, Err(error)),
-        };
+        let (read, result) = read(reader, self.inputs, sink);
+        if self.needs_messages && read.messages == 0 {
+            output_files::keep_existing();
+        }
         if signals::has_stopped() {
             say(format!("interrupted after {} messages; this is the result so far", read.messages));
         }
-        if read.matched == 0 && self.first != Some(0) && *filter != Filter::default() {
-            say("no message matches");
-        }
-        (if read.is_malformed { Outcome::Malformed } else { Outcome::Fine }, Ok(()))
+        say_notes(read.looseness.filter(|_| !self.has_rows && result.is_ok()));
+        (if read.is_malformed { Outcome::Malformed } else { Outcome::Fine }, result)
     }
 }

@@ -13,3 +13,4 @@ pub mod record;
 pub mod record_batch;
 pub(crate) mod scalar;
 pub mod text;
+pub(crate) mod transaction;

@@ -58,6 +58,8 @@ pub struct DataSet {
     access: Access,
     /// Whether each file is added as soon as it is complete, because the input may have no end.
     pub is_live: bool,
+    /// Whether the rows can be only some of those of their messages.
+    pub has_selected_rows: bool,
     complete: Vec<NewFile>,
     open: Vec<OpenFile>,
     /// The files of this export, and whether they are in the data set.
@@ -118,6 +120,7 @@ impl DataSet {
             memory: budget.limit(Share::Tables),
             access: Access::Usual,
             is_live: false,
+            has_selected_rows: false,
             complete: Vec::new(),
             open: Vec::new(),
             names: HashMap::new(),
@@ -155,7 +158,10 @@ impl DataSet {
     fn publish(&mut self) -> io::Result<()> {
         // Two exports at once would not see each other's files. Not every system can lock a folder.
         let _lock = File::open(&self.folder).inspect(|folder| _ = folder.lock());
-        let (mut files, mut overlap) = (std::mem::take(&mut self.complete), Overlap::default());
+        let (mut files, mut overlap) = (
+            std::mem::take(&mut self.complete),
+            Overlap { has_selected_rows: self.has_selected_rows, ..Overlap::default() },
+        );
         files.sort_by(|a, b| a.pending.target().cmp(b.pending.target()));
         for folder in files.chunk_by(|a, b| a.pending.target().parent() == b.pending.target().parent()) {
             overlap.add(folder, self.format, |path| self.names.get(path) == Some(&true), self.memory)?;
@@ -257,10 +263,11 @@ impl RowReceiver for DataSet {
             self.message = (origin.segment, origin.number);
             self.rows = [0; Table::ALL.len()];
         }
+        let has_schemas = self.shape.has_schemas;
         let file = self.file(origin, table)?;
         let cells = common.iter().chain(own);
         let result = match &mut file.rows {
-            Writer::Parquet(file) => file.row(cells),
+            Writer::Parquet(file) => file.row(table.present(has_schemas, cells)),
             Writer::Text(text) => text.write(cells),
         };
         result.map_err(|error| about(file.new.pending.target(), &error))?;

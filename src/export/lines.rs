@@ -9,7 +9,7 @@ use crate::escape;
 use crate::render::dates::Dates;
 
 /// The letters after `%`, with their columns in the table of records.
-const PLACEHOLDERS: [(char, &str); 12] = [
+const PLACEHOLDERS: [(char, &str); 13] = [
     ('t', "topic"),
     ('p', "partition"),
     ('o', "log_offset"),
@@ -22,6 +22,7 @@ const PLACEHOLDERS: [(char, &str); 12] = [
     ('h', "headers"),
     ('m', "message_number"),
     ('c', "client_id"),
+    ('a', "is_aborted"),
 ];
 
 /// A format string.
@@ -73,6 +74,13 @@ impl FromStr for RecordFormat {
     }
 }
 
+impl RecordFormat {
+    /// Whether it shows which records were aborted.
+    pub fn marks_aborted(&self) -> bool {
+        self.0.iter().any(|part| matches!(part, Part::Column('a', _)))
+    }
+}
+
 fn column(name: &str) -> usize {
     Table::Records.columns(true).take_while(|column| column.name != name).count()
 }
@@ -84,10 +92,8 @@ pub struct RecordLines<W> {
     /// Whether the format is the default one, which is for people.
     is_default: bool,
     is_escaped: bool,
-    /// The topics to show; all if it is empty.
-    pub topics: Vec<String>,
     /// The indexes of the columns that decide how a record is shown.
-    columns: [usize; 6],
+    columns: [usize; 5],
     dates: Dates,
     line: Vec<u8>,
 }
@@ -97,19 +103,10 @@ impl<W: Write> RecordLines<W> {
     pub fn new(out: W, format: Option<RecordFormat>, is_terminal: bool) -> RecordLines<W> {
         let is_default = format.is_none();
         let format =
-            format.unwrap_or_else(|| "#%m %d %t-%p %o %k %s%h".parse().expect("all placeholders exist"));
-        let columns = ["topic", "is_control", "key_size", "value_size", "key_json", "value_json"].map(column);
-        let (topics, dates, line) = Default::default();
-        RecordLines {
-            out,
-            format,
-            is_default,
-            is_escaped: is_default || is_terminal,
-            topics,
-            columns,
-            dates,
-            line,
-        }
+            format.unwrap_or_else(|| "#%m %d %t-%p %o %k %s%h%a".parse().expect("all placeholders exist"));
+        let columns = ["is_control", "key_size", "value_size", "key_json", "value_json"].map(column);
+        let (dates, line) = Default::default();
+        RecordLines { out, format, is_default, is_escaped: is_default || is_terminal, columns, dates, line }
     }
 
     fn bytes(&mut self, bytes: &[u8]) {
@@ -124,6 +121,10 @@ impl<W: Write> RecordLines<W> {
 
     fn cell(&mut self, letter: char, cell: Cell<'_>) {
         match (letter, cell) {
+            ('a', Cell::Bool(true)) if self.is_default => self.line.extend(b" (aborted)"),
+            ('a', _) if self.is_default => {}
+            ('a', Cell::Bool(true)) => self.line.extend(b"aborted"),
+            ('a', Cell::Null) => self.line.extend(b"unknown"),
             ('d', Cell::Int(time)) => _ = self.dates.append(&mut self.line, time / 1000),
             ('T', Cell::Int(time)) => self.cell('o', Cell::Int(time / 1000)),
             (_, Cell::Int(number)) => self.line.extend(itoa::Buffer::new().format(number).as_bytes()),
@@ -149,12 +150,10 @@ impl<W: Write> RecordLines<W> {
 impl<W: Write> RowReceiver for RecordLines<W> {
     fn row(&mut self, _: &Origin<'_>, _: Table, common: &[Cell<'_>], own: &[Cell<'_>]) -> io::Result<()> {
         let get = |index: usize| common.iter().chain(own).nth(index).copied().unwrap_or(Cell::Null);
-        let [topic, is_control, key_size, value_size, key_json, value_json] = self.columns.map(get);
+        let [is_control, key_size, value_size, key_json, value_json] = self.columns.map(get);
         let is_control = is_control == Cell::Bool(true);
-        let is_wanted =
-            self.topics.is_empty() || self.topics.iter().any(|wanted| Cell::Text(wanted) == topic);
         // Consumers do not see control records either.
-        if !is_wanted || is_control && !self.is_default {
+        if is_control && !self.is_default {
             return Ok(());
         }
         self.line.clear();
@@ -191,12 +190,12 @@ mod tests {
     #[test]
     fn any_text_is_a_format_of_existing_columns_or_an_error() {
         let (mut random, letters) =
-            (fastrand::Rng::with_seed(1), Vec::from_iter("%%%\\tpoksKSTdhmcnü".chars()));
+            (fastrand::Rng::with_seed(1), Vec::from_iter("%%%\\tpoksKSTdhmcanü".chars()));
         let texts =
             (0..2000).map(|_| String::from_iter((0..4).map(|_| letters[random.usize(..letters.len())])));
         let formats = Vec::from_iter(texts.filter_map(|text| text.parse::<RecordFormat>().ok()));
         assert!((1000..1900).contains(&formats.len()));
-        let count = Table::Records.columns(false).count();
+        let count = Table::Records.columns(true).count();
         let mut parts = formats.iter().flat_map(|format| &format.0);
         assert!(!parts.any(|part| matches!(part, Part::Column(_, index) if *index >= count)));
     }

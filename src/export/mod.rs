@@ -14,6 +14,7 @@ mod partitions;
 mod records;
 mod rows;
 mod segments;
+mod selection;
 mod stored;
 mod table;
 mod text;
@@ -22,6 +23,7 @@ mod walk;
 pub use data_set::{DataSet, FileFormat, Written};
 pub use lines::{RecordFormat, RecordLines};
 pub use rows::{Origin, RowReceiver, Rows};
+pub use selection::{RowCounts, RowSelection};
 pub use table::{Cell, Column, ColumnType, Header, Table};
 pub use text::{Shape, TextFormat, TextRows};
 

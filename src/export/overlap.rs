@@ -27,6 +27,7 @@ const COLUMNS: [&str; 12] = [
     "value",
 ];
 const MESSAGE: usize = 7;
+const PARTITION: usize = 9;
 const PLACE: usize = 10;
 
 /// A complete file that is not in the data set yet.
@@ -39,6 +40,9 @@ pub(super) struct NewFile {
 /// What new files have in common with a data set.
 #[derive(Default)]
 pub(super) struct Overlap {
+    /// Whether the new rows can be only some of those of their messages. Counting the rows of a message then does
+    /// not identify them.
+    pub has_selected_rows: bool,
     /// The files all of whose rows are in the new ones.
     pub superseded: Vec<PathBuf>,
     /// A file with some of the new rows, and with others.
@@ -72,10 +76,14 @@ impl Overlap {
             return Ok(());
         }
         let has_new_name = |path: &PathBuf| new.iter().any(|file| file.pending.target() == path);
+        let (has_selected_rows, with_path) =
+            (self.has_selected_rows, [&COLUMNS[..MESSAGE], &["path"]].concat());
         let columns = match new[0].table {
             // The filters are the same, but secrets can be shown in one file and hidden in the other.
             Table::Records if old.iter().any(has_new_name) => &COLUMNS[..PLACE],
             Table::Records => &COLUMNS[..],
+            Table::Partitions if has_selected_rows => &COLUMNS[..PARTITION],
+            Table::Errors if has_selected_rows => &with_path,
             _ => &COLUMNS[..MESSAGE],
         };
         let rows: u64 = new.iter().map(|file| file.rows).sum();
@@ -85,7 +93,9 @@ impl Overlap {
         for pass in 0..passes {
             let keys = |path: &Path, receive: &mut dyn FnMut(u64)| {
                 let mut row = |cells: &[Vec<u8>]| {
-                    Some(key(cells)).filter(|key| key % passes == pass).map_or((), &mut *receive)
+                    Some(key(cells, has_selected_rows))
+                        .filter(|key| key % passes == pass)
+                        .map_or((), &mut *receive)
                 };
                 stored::read(path, format, columns, &mut row).map_err(|error| about(path, &error))
             };
@@ -142,7 +152,7 @@ fn neighbors(new: &[NewFile], format: FileFormat) -> io::Result<Vec<PathBuf>> {
 }
 
 /// Stands for a row, whatever part of a capture it was exported with.
-fn key(cells: &[Vec<u8>]) -> u64 {
+fn key(cells: &[Vec<u8>], has_selected_rows: bool) -> u64 {
     let mut hasher = DefaultHasher::new();
     let (time, client, broker, direction, record) =
         (&cells[0], &cells[1..3], &cells[3..5], &cells[5], &cells[MESSAGE..]);
@@ -153,6 +163,9 @@ fn key(cells: &[Vec<u8>]) -> u64 {
         // A part of a capture can lack what identifies the client, and the name of a topic id.
         b"request" => (time, client, broker, &cells[6], record.get(1..)).hash(&mut hasher),
         _ => (time, broker, client, &cells[6], record.get(1..)).hash(&mut hasher),
+    }
+    if has_selected_rows {
+        record.first().hash(&mut hasher);
     }
     hasher.finish()
 }

@@ -10,7 +10,6 @@ use crate::compression::Compression;
 use crate::decode::Decoder;
 use crate::decode::records::{Ending, Entry};
 use crate::layout::{Catalogue, Kind, LayoutId, Node, builtin};
-use crate::query::Query;
 use crate::render::message::json::value_as_json;
 use crate::schema::{Direction, Payload};
 use crate::tree::{Data, Tree};
@@ -22,8 +21,8 @@ pub(super) struct Records<'t> {
     pub direction: Direction,
     pub show_secrets: bool,
     pub catalogue: &'t Catalogue,
-    /// The expression that selects the records.
-    pub query: Option<&'t Query>,
+    /// Whether the batch with these bytes has data of an aborted transaction, if that is known.
+    pub is_aborted: &'t dyn Fn(&[u8]) -> Option<bool>,
     pub budget: &'t Budget,
 }
 
@@ -37,6 +36,7 @@ struct Batch {
     base_sequence: i64,
     is_transactional: bool,
     is_control: bool,
+    is_aborted: Option<bool>,
 }
 
 impl Default for Batch {
@@ -49,6 +49,7 @@ impl Default for Batch {
             base_sequence: -1,
             is_transactional: false,
             is_control: false,
+            is_aborted: None,
         }
     }
 }
@@ -56,28 +57,31 @@ impl Default for Batch {
 type Cells<'c> = [Cell<'c>; RECORDS.len()];
 
 impl<'t> Records<'t> {
-    /// Passes the cells of each record below a node that belongs to the section.
+    /// Passes the cells of each record below a node that belongs to the section and is wanted. `is_wanted`
+    /// also gets whether the record was aborted.
     pub fn each(
         &self,
         field: usize,
         place: &Place<'_>,
+        is_wanted: &mut dyn FnMut(&Entry<'_>, Option<bool>) -> bool,
         receive: &mut dyn FnMut(&Cells<'_>) -> io::Result<()>,
     ) -> io::Result<()> {
         let section = self.tree.section();
         let (mut batch, mut headers) = (Batch::default(), Vec::new());
         let entries = Entry::within(self.tree, self.data, field + 1..self.tree.end(field));
-        let is_wanted = |entry: &Entry<'_>| {
-            section.contains(&entry.index)
-                && self.query.is_none_or(|query| query.shows(entry, self.direction))
-        };
-        for entry in entries.filter(is_wanted) {
+        for entry in entries.filter(|entry| section.contains(&entry.index)) {
             let Some(node) = entry.batch else {
-                let json = self.json(entry.index, place);
-                receive(&self.message(&entry, place, &json))?;
+                if is_wanted(&entry, Some(false)) {
+                    let json = self.json(entry.index, place);
+                    receive(&self.message(&entry, place, &json))?;
+                }
                 continue;
             };
             if batch.node != node {
                 batch = self.batch(node);
+            }
+            if !is_wanted(&entry, batch.is_aborted) {
+                continue;
             }
             headers.clear();
             self.record(&entry, place, &batch, &mut headers, receive)?;
@@ -94,7 +98,8 @@ impl<'t> Records<'t> {
     }
 
     fn batch(&self, index: usize) -> Batch {
-        let mut batch = Batch { node: index, ..Batch::default() };
+        let is_aborted = (self.is_aborted)(self.tree.nodes[index].bytes(self.data));
+        let mut batch = Batch { node: index, is_aborted, ..Batch::default() };
         for node in &self.tree.nodes[index + 1..self.tree.end(index)] {
             if node.kind() == Kind::Diagnostic {
                 continue;
@@ -176,6 +181,7 @@ impl<'t> Records<'t> {
             Cell::Bool(batch.is_control),
             Cell::text(key_json.as_deref()),
             Cell::text(value_json.as_deref()),
+            batch.is_aborted.map_or(Cell::Null, Cell::Bool),
         ])
     }
 
@@ -250,6 +256,7 @@ impl<'t> Records<'t> {
             Cell::Bool(false),
             Cell::text(json[0].as_deref()),
             Cell::text(json[1].as_deref()),
+            Cell::Bool(false),
         ]
     }
 }

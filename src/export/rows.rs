@@ -1,20 +1,22 @@
 //! From messages to rows.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::net::IpAddr;
 
 use super::identity::id_of;
 use super::partitions::Partition;
 use super::records::Records;
+use super::selection::{MessageFilter, RowCounts, RowSelection};
 use super::table::{COMMON, Cell, ERRORS, MESSAGES, Table};
 use super::walk::{Place, Visitor, Walk};
 use crate::budget::Budget;
 use crate::capture::{Identity, Message, Time, TopicNames};
+use crate::decode::records::Entry;
 use crate::decode::{Decoder, Interpretation};
 use crate::layout::{Catalogue, Kind, Node};
-use crate::query::Query;
 use crate::schema::{Direction, Role};
-use crate::tree::{Data, Limits, Tree};
+use crate::tree::{Data, Limits, TransactionEnds, Tree};
 
 /// What is incomplete if records exceed the budget.
 pub(super) const NOT_DECODED: &str = "some records are too large to be decoded";
@@ -68,8 +70,9 @@ pub struct Rows<'c> {
     pub damaged: u64,
     tables: Vec<Table>,
     pub(super) show_secrets: bool,
-    /// The expression that selects records.
-    pub(super) query: Option<Query>,
+    pub(super) selection: RowSelection,
+    /// What has become of the rows so far.
+    pub counts: RowCounts,
     pub(super) options: String,
     /// The id of the first message.
     capture_id: Option<String>,
@@ -91,7 +94,8 @@ impl<'c> Rows<'c> {
             damaged: 0,
             tables: tables.to_vec(),
             show_secrets,
-            query: None,
+            selection: RowSelection::default(),
+            counts: RowCounts::default(),
             options,
             capture_id: None,
             addresses: [None, None],
@@ -100,9 +104,9 @@ impl<'c> Rows<'c> {
         }
     }
 
-    /// Of messages with records, the rows only have those that an expression looks for.
-    pub fn with_query(self, query: Option<Query>) -> Rows<'c> {
-        Rows { query, ..self }
+    /// Selects among the rows of each message.
+    pub fn with_selection(self, selection: RowSelection) -> Rows<'c> {
+        Rows { selection, ..self }
     }
 
     /// Decodes records within a budget, and reports those that exceed it.
@@ -169,7 +173,11 @@ impl<'c> Rows<'c> {
             id: &|| id_of(message, &self.options),
         };
         let mut rows = MessageRows { message, origin: &origin, common: &common, out };
-        if self.tables.contains(&Table::Messages) {
+        let selection = &self.selection;
+        self.counts.messages += 1;
+        // A strict selection also gets messages of which only some rows match.
+        let matches = || !selection.is_strict || selection.filter.wants(message, request);
+        if self.tables.contains(&Table::Messages) && self.counts.admit(selection, matches(), Some(false)) {
             rows.add(Table::Messages, &message_cells(message))?;
         }
         // Most messages have none of these.
@@ -177,7 +185,12 @@ impl<'c> Rows<'c> {
         let errors = summary.error.is_some() && has(Table::Errors);
         let partitions = !summary.topics.is_empty() && has(Table::Partitions);
         let records = summary.record_bytes > 0 && has(Table::Records);
-        let (show_secrets, catalogue, query) = (self.show_secrets, self.catalogue, self.query.as_ref());
+        if !(errors || partitions || records) {
+            return Ok(());
+        }
+        let (show_secrets, catalogue) = (self.show_secrets, self.catalogue);
+        let (filter, mut by_records) =
+            (MessageFilter::new(&selection.filter, message, request), BTreeMap::new());
         let mut visit = |tree: &Tree, wanted: Wanted| {
             let data = tree.data(message.frame.bytes);
             let mut found = Found {
@@ -186,7 +199,10 @@ impl<'c> Rows<'c> {
                 wanted,
                 show_secrets,
                 catalogue,
-                query,
+                selection,
+                filter: &filter,
+                by_records: &mut by_records,
+                counts: &mut self.counts,
                 budget: &self.budget,
                 rows: &mut rows,
             };
@@ -194,7 +210,11 @@ impl<'c> Rows<'c> {
         };
         let (decoder, section) = (&mut self.decoder, &mut self.section);
         if errors || partitions {
-            let wanted = Wanted { errors, partitions, records: false };
+            if summary.record_bytes > 0 && filter.compares_records() {
+                let wanted = Wanted { by_records: true, ..Wanted::default() };
+                sections(decoder, section, message, true, |tree| visit(tree, wanted))?;
+            }
+            let wanted = Wanted { errors, partitions, ..Wanted::default() };
             match message.tree.folds().is_empty() {
                 true => visit(message.tree, wanted)?,
                 false => sections(decoder, section, message, false, |tree| visit(tree, wanted))?,
@@ -202,7 +222,7 @@ impl<'c> Rows<'c> {
         }
         if records {
             // Only the headers of batches have been decoded.
-            let wanted = Wanted { errors: false, partitions: false, records };
+            let wanted = Wanted { records, ..Wanted::default() };
             sections(decoder, section, message, true, |tree| visit(tree, wanted))?;
             if section.is_limited() {
                 self.budget.report(NOT_DECODED);
@@ -269,8 +289,10 @@ impl MessageRows<'_, '_> {
 }
 
 /// The tables whose rows are wanted.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Default)]
 struct Wanted {
+    /// No rows, but the partitions that have matching records.
+    by_records: bool,
     errors: bool,
     partitions: bool,
     records: bool,
@@ -283,23 +305,40 @@ struct Found<'f, 'r, 'm> {
     wanted: Wanted,
     show_secrets: bool,
     catalogue: &'f Catalogue,
-    query: Option<&'f Query>,
+    selection: &'f RowSelection,
+    filter: &'f MessageFilter<'f>,
+    /// Whether any record of a partition matches, by the offset of its structure in the frame.
+    by_records: &'f mut BTreeMap<u32, bool>,
+    counts: &'f mut RowCounts,
     budget: &'f Budget,
     rows: &'f mut MessageRows<'r, 'm>,
 }
 
+impl Found<'_, '_, '_> {
+    /// Whether the row of a partition or an error code is to be passed on.
+    fn admit(&mut self, place: &Place<'_>, node: usize, structure: usize) -> bool {
+        let by_records = self.by_records.get(&self.tree.nodes[structure].start()).copied();
+        let matches = by_records.unwrap_or_else(|| self.filter.at(self.tree, self.data, node, place)(None));
+        self.counts.admit(self.selection, matches, Some(false))
+    }
+}
+
 impl Visitor for Found<'_, '_, '_> {
-    fn partition(&mut self, place: &Place<'_>, structure: Option<usize>) -> io::Result<()> {
-        if !self.wanted.partitions {
+    fn partition(&mut self, place: &Place<'_>, node: usize) -> io::Result<()> {
+        if !self.wanted.partitions || !self.admit(place, node, node) {
             return Ok(());
         }
         let message = self.rows.message;
         let cut_at = (message.missing + message.not_kept > 0).then_some(message.frame.bytes.len());
+        let structure = Some(node).filter(|node| self.tree.nodes[*node].kind() != Kind::Int);
         let partition = structure.map(|structure| Partition::of(self.tree, self.data, structure, cut_at));
         self.rows.add(Table::Partitions, &partition.unwrap_or_default().cells(place, message.direction))
     }
 
     fn error(&mut self, place: &Place<'_>, field: usize, structure: usize, path: &str) -> io::Result<()> {
+        if !self.admit(place, field, structure) {
+            return Ok(());
+        }
         let (tree, node) = (self.tree, &self.tree.nodes[field]);
         let code = node.int(self.data);
         let name = tree.field_of(node).meaning.and_then(|meaning| meaning.name(code));
@@ -321,19 +360,28 @@ impl Visitor for Found<'_, '_, '_> {
         self.rows.add(Table::Errors, &own)
     }
 
-    fn records(&mut self, place: &Place<'_>, field: usize) -> io::Result<()> {
-        if !self.wanted.records {
+    fn records(&mut self, place: &Place<'_>, field: usize, structure: usize) -> io::Result<()> {
+        if !self.wanted.records && !self.wanted.by_records {
             return Ok(());
         }
-        let records = Records {
-            tree: self.tree,
-            data: self.data,
-            direction: self.rows.message.direction,
-            show_secrets: self.show_secrets,
-            catalogue: self.catalogue,
-            query: self.query,
-            budget: self.budget,
+        let Found { tree, data, show_secrets, catalogue, selection, filter, budget, .. } = *self;
+        let (matches, direction) = (filter.at(tree, data, field, place), self.rows.message.direction);
+        if self.wanted.by_records {
+            for record in Entry::within(tree, data, field..tree.end(field)) {
+                let has_match = self.by_records.entry(tree.nodes[structure].start()).or_default();
+                *has_match = *has_match || matches(Some(&record));
+            }
+            return Ok(());
+        }
+        // Conditions for the parts of records always apply to each of them.
+        let query = selection.filter.query.as_ref().filter(|_| !selection.is_strict);
+        let mut is_wanted = |record: &Entry<'_>, is_aborted| {
+            query.is_none_or(|query| query.shows(record, direction))
+                && self.counts.admit(selection, matches(Some(record)), is_aborted)
         };
-        records.each(field, place, &mut |own| self.rows.add(Table::Records, own))
+        let ends = TransactionEnds::of(tree, data, structure, field);
+        let is_aborted = &|batch: &[u8]| ends.is_aborted(batch);
+        let records = Records { tree, data, direction, show_secrets, catalogue, is_aborted, budget };
+        records.each(field, place, &mut is_wanted, &mut |own| self.rows.add(Table::Records, own))
     }
 }

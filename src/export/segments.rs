@@ -32,8 +32,12 @@ impl Rows<'_> {
         let nodes = self.budget.limit(Share::Tables) / size_of::<Node>();
         decoder.limits = Limits { nodes, decompressed: self.max_decompressed(), ..Limits::default() };
         let mut segment = file.segment(read, &mut decoder);
-        let place =
-            Place { topic: file.topic.as_deref().map(Into::into), partition: file.partition.map(i64::from) };
+        segment.find_aborted(file, &self.budget);
+        let place = Place {
+            topic: file.topic.as_deref().map(Into::into),
+            partition: file.partition.map(i64::from),
+            has_error: false,
+        };
         let (mut tree, mut id, mut number) = (Tree::new(), None, 0);
         self.segments += 1;
         loop {
@@ -48,9 +52,10 @@ impl Rows<'_> {
                 self.budget.report(NOT_DECODED);
             }
             number += 1;
+            self.counts.messages += 1;
             let batch = segment.bytes();
             let id = &*id.get_or_insert_with(|| id_of_segment(file, batch, &self.options));
-            if let Some(query) = &self.query {
+            if let Some(query) = &self.selection.filter.query {
                 if !query.matches_batch(&tree, batch) {
                     continue;
                 }
@@ -73,10 +78,15 @@ impl Rows<'_> {
                 direction,
                 show_secrets,
                 catalogue,
-                query: None,
+                is_aborted: &|_| segment.is_aborted,
                 budget: &self.budget,
             };
-            records.each(0, &place, &mut |own| out.row(&origin, Table::Records, &common, own))?;
+            records.each(
+                0,
+                &place,
+                &mut |_, is_aborted| self.counts.admit(&self.selection, true, is_aborted),
+                &mut |own| out.row(&origin, Table::Records, &common, own),
+            )?;
         }
     }
 }

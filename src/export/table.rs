@@ -171,8 +171,8 @@ pub(super) const PARTITIONS: [Column; 12] = [
     column("record_bytes", Int64, "size of the record batches, in bytes"),
 ];
 
-/// The other columns of `records`. The last ones are those of `JSON`.
-pub(super) const RECORDS: [Column; 18] = [
+/// The other columns of `records`.
+pub(super) const RECORDS: [Column; 19] = [
     column("topic", Text, "topic; its id if the name is unknown"),
     column("partition", Int32, "index of the partition"),
     column("log_offset", Counter, "offset in the log; null for a request, as the broker assigns it"),
@@ -191,10 +191,15 @@ pub(super) const RECORDS: [Column; 18] = [
     column("is_control", Bool, "whether it is a control record, such as the end of a transaction"),
     column("key_json", Text, "key as JSON, decoded with its schema if it is not JSON itself"),
     column("value_json", Text, "value as JSON, decoded with its schema if it is not JSON itself"),
+    column(
+        "is_aborted",
+        Bool,
+        "whether it is data of an aborted transaction; null if the outcome is not known",
+    ),
 ];
 
-/// The number of columns of `records` that only exist if there are schemas.
-const JSON: usize = 2;
+/// The places of the columns of `records` that only exist if there are schemas.
+const JSON: [usize; 2] = [COMMON.len() + 16, COMMON.len() + 17];
 
 /// The other columns of `errors`.
 pub(super) const ERRORS: [Column; 6] = [
@@ -233,8 +238,16 @@ impl Table {
     /// All columns in order. `has_schemas` is whether there are schemas for keys and values, which add columns to
     /// the records.
     pub fn columns(self, has_schemas: bool) -> impl Iterator<Item = &'static Column> {
-        let own = self.own_columns();
-        let missing = if self == Table::Records && !has_schemas { JSON } else { 0 };
-        COMMON.iter().chain(&own[..own.len() - missing])
+        self.present(has_schemas, COMMON.iter().chain(self.own_columns()))
+    }
+
+    /// Of the cells of a row, or other items for all possible columns, those for [`Table::columns`].
+    pub(super) fn present<T>(
+        self,
+        has_schemas: bool,
+        all: impl Iterator<Item = T>,
+    ) -> impl Iterator<Item = T> {
+        let has_all = has_schemas || self != Table::Records;
+        all.enumerate().filter(move |(place, _)| has_all || !JSON.contains(place)).map(|(_, item)| item)
     }
 }

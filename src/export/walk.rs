@@ -18,18 +18,20 @@ use crate::tree::{Data, FieldPath, Tree};
 pub(super) struct Place<'t> {
     pub topic: Option<Cow<'t, str>>,
     pub partition: Option<i64>,
+    /// Whether one of the structures around them has an error code other than 0.
+    pub has_error: bool,
 }
 
 /// Receives what a [`Walk`] finds.
 pub(super) trait Visitor {
-    /// Receives a partition and the index of its structure; `None` if it is only an index in an array.
-    fn partition(&mut self, place: &Place<'_>, structure: Option<usize>) -> io::Result<()>;
+    /// Receives a partition and its node: a structure, or only a number in an array.
+    fn partition(&mut self, place: &Place<'_>, node: usize) -> io::Result<()>;
 
     /// Receives an error code other than 0: its value, the index of its structure and its path.
     fn error(&mut self, place: &Place<'_>, field: usize, structure: usize, path: &str) -> io::Result<()>;
 
-    /// Receives the index of a field with record batches. They can continue in the next section.
-    fn records(&mut self, place: &Place<'_>, field: usize) -> io::Result<()>;
+    /// Receives the index of a field with record batches, and that of its structure. They can continue in the next section.
+    fn records(&mut self, place: &Place<'_>, field: usize, structure: usize) -> io::Result<()>;
 }
 
 /// A tree with what is needed to go through it.
@@ -73,14 +75,14 @@ impl<'t, V: Visitor> Walk<'t, V> {
         }
         let (place, partition) = self.place(parent, outer);
         if partition.is_some_and(|field| self.section.contains(&field)) {
-            self.visitor.partition(&place, Some(parent))?;
+            self.visitor.partition(&place, parent)?;
         }
         for child in tree.children(parent) {
             let node = &tree.nodes[child];
             match node.kind() {
                 _ if node.is_secret() => {}
                 Kind::Header | Kind::Frame => {}
-                Kind::Records => self.visitor.records(&place, child)?,
+                Kind::Records => self.visitor.records(&place, child, parent)?,
                 Kind::Int if self.path.is_some() => self.error(child, parent, &place)?,
                 kind if kind.is_container() => {
                     let length = self.enter(child, 0);
@@ -109,7 +111,7 @@ impl<'t, V: Visitor> Walk<'t, V> {
                 && self.section.contains(&child)
             {
                 let partition = Some(node.int(self.data));
-                self.visitor.partition(&Place { partition, ..place.clone() }, None)?;
+                self.visitor.partition(&Place { partition, ..place.clone() }, child)?;
             }
             count += tree.elements_at(child);
         }
@@ -125,7 +127,7 @@ impl<'t, V: Visitor> Walk<'t, V> {
                 _ if node.is_secret() => {}
                 Kind::String if tree.field_of(node).entity == Some(Entity::Topic) => {
                     let name = String::from_utf8_lossy(self.data.slice(node.content(self.data)));
-                    place = Place { topic: Some(name), partition: None };
+                    place = Place { topic: Some(name), partition: None, ..place };
                 }
                 Kind::Uuid if tree.field_of(node).entity == Some(Entity::TopicId) => {
                     let id = node.bytes(self.data);
@@ -133,12 +135,15 @@ impl<'t, V: Visitor> Walk<'t, V> {
                     if id.iter().any(|byte| *byte != 0) {
                         let name = self.names.name(id).map(Cow::Borrowed);
                         let topic = name.unwrap_or_else(|| URL_SAFE_NO_PAD.encode(id).into());
-                        place = Place { topic: Some(topic), partition: None };
+                        place = Place { topic: Some(topic), partition: None, ..place };
                     }
                 }
                 Kind::Int if tree.field_of(node).role == Some(Role::Partition) => {
                     place.partition = Some(node.int(self.data));
                     field = Some(child);
+                }
+                Kind::Int if tree.field_of(node).meaning.is_some_and(|meaning| meaning.is_error_code()) => {
+                    place.has_error |= node.int(self.data) != 0;
                 }
                 _ => {}
             }

@@ -20,6 +20,7 @@ pub mod content;
 mod directory;
 mod facts;
 mod index;
+mod markers;
 mod names;
 mod recovery;
 mod segment;

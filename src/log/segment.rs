@@ -4,6 +4,7 @@ use std::io::{self, Read};
 
 use super::content::{is_of_redpanda, plausible_entry};
 use super::facts::EntryFacts;
+use super::markers::Markers;
 use super::recovery::{Recovery, STEP};
 use super::summary::Summary;
 use super::window::Window;
@@ -38,6 +39,10 @@ pub struct Segment<R> {
     recovery: Recovery,
     /// The open transactions of its partition, if they are followed.
     pub(super) transactions: Option<Transactions>,
+    /// The markers of transactions, if aborted batches are looked for.
+    pub(super) markers: Option<Box<Markers>>,
+    /// Whether the last part has data of an aborted transaction, if known. See [`Segment::find_aborted`].
+    pub is_aborted: Option<bool>,
     /// Whether the first records determine if this is the metadata log.
     is_nameless: bool,
 }
@@ -65,6 +70,8 @@ impl<R: Read> Segment<R> {
             current: 0,
             recovery: Recovery::new(base_offset),
             transactions: None,
+            markers: None,
+            is_aborted: None,
             is_nameless: false,
         }
     }
@@ -118,7 +125,14 @@ impl<R: Read> Segment<R> {
         if self.window.peek(1)?.is_empty() {
             return Ok(None);
         }
-        let raw = self.read_part()?;
+        let mut raw = self.read_part()?;
+        if let Some(markers) = &mut self.markers {
+            self.is_aborted =
+                if raw.is_intact { markers.is_aborted(&mut self.window, self.current)? } else { None };
+            if self.is_aborted == Some(true) {
+                raw.diagnostics.push(Diagnostic::new(builtin::BATCH, 0, DiagnosticKind::Aborted));
+            }
+        }
         if let Some(transactions) = &mut self.transactions {
             transactions.add(&raw, self.window.bytes(self.current));
         }

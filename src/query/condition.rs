@@ -6,6 +6,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 use foldhash::fast::FixedState;
 
 use super::matcher::{Datum, Matcher};
+use super::observed::{Fact, Observed};
 use super::properties::{Captured, Known, Property};
 use super::record::RecordCondition;
 use super::route::{Route, error_codes, find};
@@ -19,7 +20,7 @@ use crate::tree::{Limits, Tree};
 
 /// A comparison of a property or a field with values, of which one must match.
 pub(super) enum Condition {
-    Property { property: Property, all: bool, matchers: Vec<Matcher> },
+    Property { property: Property, all: bool, matchers: Vec<Matcher>, observed: Observed },
     Field(FieldCondition),
     Record(RecordCondition),
 }
@@ -31,14 +32,15 @@ pub(super) struct FieldCondition {
     /// Whether all values must match, instead of any.
     pub all: bool,
     pub comparison: Comparison,
+    pub observed: Observed,
     /// What the condition comes to in each layout, by the address of the layout.
     compiled: RwLock<HashMap<usize, Compiled, FixedState>>,
 }
 
 /// A condition for messages of one layout.
 pub(super) struct Plan {
-    route: Route,
-    matchers: Vec<Matcher>,
+    pub route: Route,
+    pub matchers: Vec<Matcher>,
 }
 
 /// The layout keeps its address from being reused. Messages without the field have no plan.
@@ -67,19 +69,21 @@ impl Condition {
     ) -> bool {
         let catalogue: &Catalogue = &query.catalogue;
         match self {
-            Condition::Property { property, all, matchers } => {
+            Condition::Property { property, all, matchers, observed } => {
+                observed.add(Fact::Evaluated);
                 let mut values = Values::new(*all, matchers);
                 property.any(known, captured, |datum| values.see(datum));
-                values.are_true()
+                values.are_true(observed)
             }
             Condition::Field(condition) => {
+                condition.observed.add(Fact::Evaluated);
                 let Some(layout) = tree.root_layout() else { return false };
                 let Some(plan) = condition.plan(catalogue, layout) else { return false };
                 let mut values = Values::new(condition.all, &plan.matchers);
                 each_section(catalogue, known, frame, tree, false, &mut |tree| {
-                    plan.route.any(tree, tree.data(frame.bytes), &mut |datum| values.see(datum))
+                    plan.route.any(tree, tree.data(frame.bytes), 0, &mut |datum| values.see(datum))
                 });
-                values.are_true()
+                values.are_true(&condition.observed)
             }
             Condition::Record(condition) => {
                 if !tree.root_layout().is_some_and(|layout| layout.has_records) {
@@ -123,7 +127,8 @@ fn each_section(
 
 impl FieldCondition {
     pub fn new(path: Option<Path>, all: bool, comparison: Comparison) -> FieldCondition {
-        FieldCondition { path, all, comparison, compiled: RwLock::default() }
+        let observed = Observed::new(path.as_ref().map_or_else(|| "error".to_owned(), Path::text));
+        FieldCondition { path, all, comparison, observed, compiled: RwLock::default() }
     }
 
     /// Compiles the condition for a layout.
@@ -145,7 +150,7 @@ impl FieldCondition {
         Ok(Plan { route, matchers: value_type.matchers(catalogue, &name, &self.comparison)? })
     }
 
-    fn plan(&self, catalogue: &Catalogue, layout: &Arc<Layout>) -> Option<Arc<Plan>> {
+    pub fn plan(&self, catalogue: &Catalogue, layout: &Arc<Layout>) -> Option<Arc<Plan>> {
         let address = Arc::as_ptr(layout) as usize;
         let known = self.compiled.read().unwrap_or_else(PoisonError::into_inner);
         if let Some((_, plan)) = known.get(&address) {
@@ -179,7 +184,10 @@ impl<'m> Values<'m> {
         matches != self.all
     }
 
-    fn are_true(&self) -> bool {
+    fn are_true(&self, observed: &Observed) -> bool {
+        if self.last.is_some() {
+            observed.add(Fact::HadValue);
+        }
         self.last == Some(true)
     }
 }

@@ -4,10 +4,13 @@
 use serde_json::Value as Json;
 
 use super::matcher::{Datum, Number};
+use super::observed::{Fact, Observed};
 use super::syntax::Part;
 use super::types::bare;
 use crate::codec::scalar::Scalar;
+use crate::decode::payload::schema_registry::is_prefixed;
 use crate::decode::payload::value::{Value, Values};
+use crate::layout::Kind;
 use crate::layout::record_schemas::logical::{date_time, decimal};
 use crate::layout::record_schemas::{Detail, WellKnown};
 use crate::tree::{Data, Tree};
@@ -21,9 +24,11 @@ pub(super) fn any_in_content(
     data: Data<'_>,
     index: usize,
     path: &[Part],
+    observed: &Observed,
     accept: Accept<'_>,
 ) -> bool {
     if tree.holds_secret(index) {
+        observed.add(Fact::WasSecret);
         return false;
     }
     if path.is_empty() {
@@ -34,6 +39,16 @@ pub(super) fn any_in_content(
         return values.at(root).is_some_and(|value| any_in_value(values, &value, path, accept));
     }
     let value = tree.json_text(index, data).and_then(|text| serde_json::from_str(text).ok());
+    if value.is_none()
+        && let Some(content @ [_, ..]) = tree.content(index, data)
+    {
+        // Other payloads, such as control records, have fields that no schema would add to.
+        let is_raw = |part: usize| matches!(tree.nodes[part].kind(), Kind::Raw | Kind::Text);
+        if tree.parts(index).last().is_none_or(is_raw) {
+            let has_id = tree.nodes[index].kind() == Kind::Payload && is_prefixed(content);
+            observed.add(if has_id { Fact::LackedSchema } else { Fact::WasOpaque });
+        }
+    }
     value.is_some_and(|value| any_in_json(&value, path, accept))
 }
 

@@ -4,7 +4,7 @@
 //! An expression is parsed (`syntax`), and its names are looked up in the definitions (`resolve`). Conditions for
 //! fields are compiled for each layout on first use (`condition`), so that evaluating them only goes through the
 //! nodes on the way to the field (`route`). Conditions for records (`record`) go through all records of a message.
-//! They also say which of these to show (`shown`).
+//! They also say which of these to show (`shown`). Tables apply an expression to each row (`rows`).
 
 mod aliases;
 mod condition;
@@ -12,10 +12,12 @@ mod decoded;
 mod error;
 mod matcher;
 mod moment;
+mod observed;
 mod properties;
 mod record;
 mod resolve;
 mod route;
+mod rows;
 mod shown;
 mod syntax;
 #[cfg(test)]
@@ -25,11 +27,13 @@ mod types;
 use std::fmt;
 use std::ops::Deref;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 pub use error::QueryError;
 pub use moment::{Moment, TypedTime};
 pub(crate) use properties::Captured;
 pub use properties::Known;
+pub(crate) use rows::RowQuery;
 
 use self::condition::Condition;
 use self::record::RecordTest;
@@ -52,6 +56,11 @@ pub struct Query {
     /// Receives the limits that keep records from being compared.
     budget: Budget,
     expr: Arc<Expr<Condition>>,
+    /// The only operand of the outermost `&&` that counts; `None` for all.
+    part: Option<usize>,
+    /// See [`Query::for_rows`].
+    is_for_rows: bool,
+    has_matched: Arc<AtomicBool>,
     /// The condition for the records to show of a message. `None` for all.
     shown: Option<Arc<Expr<RecordTest>>>,
     /// The condition for the records of a log segment, which have no message around them. `None` if they are not
@@ -77,6 +86,9 @@ impl Query {
             notes: notes.into(),
             budget: Budget::default(),
             expr: Arc::new(expr),
+            part: None,
+            is_for_rows: false,
+            has_matched: Arc::default(),
             shown,
             each,
         })
@@ -113,20 +125,45 @@ impl Query {
         tree.report_limits(&self.budget);
         if let Some(each) = &self.each {
             let mut records = Entry::within(tree, tree.data(batch), 0..tree.nodes.len());
-            return records.any(|record| each.is_true_for(&record, Direction::Response));
+            return self.noted(records.any(|record| each.is_true_for(&record, Direction::Response)));
         }
-        holds(&self.expr, &|condition| match condition {
+        self.noted(holds(self.expr(), &|condition| match condition {
             Condition::Record(condition) => {
                 let mut result = false;
                 condition.see(tree, tree.data(batch), Direction::Response, &mut result);
                 result
             }
             _ => false,
-        })
+        }))
+    }
+
+    /// The conditions that must all be true for a message, in the order of their evaluation.
+    pub(crate) fn parts(&self) -> Vec<Query> {
+        match &*self.expr {
+            Expr::And(parts) => {
+                (0..parts.len()).map(|part| Query { part: Some(part), ..self.clone() }).collect()
+            }
+            _ => vec![self.clone()],
+        }
+    }
+
+    fn expr(&self) -> &Expr<Condition> {
+        match (&*self.expr, self.part) {
+            (Expr::And(parts), Some(part)) => &parts[part],
+            (whole, _) => whole,
+        }
+    }
+
+    /// Remembers a result for [`Query::has_matched`].
+    fn noted(&self, matches: bool) -> bool {
+        if matches && self.part.is_none() {
+            self.has_matched.store(true, Relaxed);
+        }
+        matches
     }
 
     fn has(&self, is_it: &dyn Fn(&Condition) -> bool) -> bool {
-        any(&self.expr, is_it)
+        any(self.expr(), is_it)
     }
 
     /// Whether a message matches. `tree` has its fields, as far as they are in memory; if not all are, `frame` is
@@ -143,7 +180,12 @@ impl Query {
         frame: Frame<'_>,
         tree: &Tree,
     ) -> bool {
-        holds(&self.expr, &|condition| condition.is_true(self, known, captured, frame, tree))
+        let is_true = |condition: &Condition| condition.is_true(self, known, captured, frame, tree);
+        self.noted(if self.is_for_rows {
+            rows::can_be(true, self.expr(), &is_true)
+        } else {
+            holds(self.expr(), &is_true)
+        })
     }
 }
 

@@ -3,6 +3,7 @@
 use super::condition::Condition;
 use super::decoded::any_in_content;
 use super::matcher::{Datum, Matcher};
+use super::observed::{Fact, Observed};
 use super::syntax::{Comparison, Expr, Part, Path};
 use super::types::{Type, Unit, bare};
 use super::{QueryError, holds};
@@ -28,6 +29,7 @@ pub(super) enum RecordCondition {
 pub(super) struct RecordTest {
     part: RecordPart,
     matchers: Vec<Matcher>,
+    pub observed: Observed,
 }
 
 #[derive(Clone)]
@@ -101,7 +103,7 @@ impl RecordCondition {
             }
         };
         let matchers = value_type.matchers(catalogue, &path.text(), comparison)?;
-        let test = RecordTest { part: found, matchers };
+        let test = RecordTest { part: found, matchers, observed: Observed::new(path.text()) };
         Ok(if all { RecordCondition::All(test) } else { RecordCondition::Any(Expr::Test(test)) })
     }
 
@@ -115,7 +117,7 @@ impl RecordCondition {
                 *result
             }
             RecordCondition::All(test) => records.any(|record| {
-                test.part.any(&record, direction, &mut |datum| {
+                test.any(&record, direction, &mut |datum| {
                     *result = test.accepts(datum);
                     !*result
                 })
@@ -133,7 +135,7 @@ impl Expr<RecordTest> {
 
 impl RecordTest {
     pub fn is_true(&self, record: &Entry<'_>, direction: Direction) -> bool {
-        self.part.any(record, direction, &mut |datum| self.accepts(datum))
+        self.any(record, direction, &mut |datum| self.accepts(datum))
     }
 
     fn accepts(&self, datum: Datum<'_>) -> bool {
@@ -173,7 +175,8 @@ pub(super) fn of_each(expr: &Expr<Condition>, may_negate: bool) -> Option<Expr<R
     }
 }
 
-impl RecordPart {
+impl RecordTest {
+    /// Calls `accept` for each value of the part until it returns `true`.
     fn any(
         &self,
         record: &Entry<'_>,
@@ -181,14 +184,23 @@ impl RecordPart {
         accept: &mut dyn FnMut(Datum<'_>) -> bool,
     ) -> bool {
         let Entry { tree, data, .. } = *record;
-        match self {
+        let observed = &self.observed;
+        observed.add(Fact::Evaluated);
+        let accept = &mut |datum: Datum<'_>| {
+            observed.add(Fact::HadValue);
+            accept(datum)
+        };
+        match &self.part {
             // The broker replaces the offsets in requests.
-            RecordPart::Offset if direction == Direction::Request => false,
+            RecordPart::Offset if direction == Direction::Request => {
+                observed.add(Fact::LackedOffset);
+                false
+            }
             RecordPart::Offset => record.offset().is_some_and(|offset| accept(Datum::Integer(offset))),
             RecordPart::Timestamp => record.timestamp().is_some_and(|time| accept(Datum::Integer(time))),
-            RecordPart::Content(field, path) => {
-                record.part(*field).is_some_and(|index| any_in_content(tree, data, index, path, accept))
-            }
+            RecordPart::Content(field, path) => record
+                .part(*field)
+                .is_some_and(|index| any_in_content(tree, data, index, path, observed, accept)),
             RecordPart::Size(field) => record.part(*field).is_some_and(|index| {
                 accept(
                     tree.content(index, data).map_or(Datum::Null, |bytes| Datum::Integer(bytes.len() as i64)),
@@ -201,7 +213,9 @@ impl RecordPart {
                     let mut parts = tree.parts(header);
                     let key = parts.next().and_then(|key| tree.content(key, data)).unwrap_or_default();
                     bare(&String::from_utf8_lossy(key)) == *name
-                        && parts.next().is_some_and(|value| any_in_content(tree, data, value, &[], accept))
+                        && parts
+                            .next()
+                            .is_some_and(|value| any_in_content(tree, data, value, &[], observed, accept))
                 })
             }
         }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::condition::{Condition, FieldCondition};
 use super::moment::{Moment, TypedTime, epoch_unit};
+use super::observed::Observed;
 use super::properties::Property;
 use super::record::{RecordCondition, is_of_record, joined};
 use super::route::path_to;
@@ -175,7 +176,12 @@ impl<'c> Scope<'c> {
                 let matchers = property.value_type().matchers(self.catalogue, &part.name, &comparison)?;
                 // One of the two ends nearly always differs.
                 let all = all || (property.has_both_ends() && comparison.operator == Operator::NotEqual);
-                return Ok(Condition::Property { property, all, matchers });
+                return Ok(Condition::Property {
+                    property,
+                    all,
+                    matchers,
+                    observed: Observed::new(path.text()),
+                });
             }
         }
         if is_of_record(&path) {

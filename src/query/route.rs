@@ -5,7 +5,7 @@ use super::matcher::Datum;
 use super::syntax::{Part, Path};
 use super::types::{Type, Unit, bare};
 use crate::layout::compiled::{Body, Entity, Op, Step};
-use crate::layout::{Flags, Kind, Layout, Node, builtin};
+use crate::layout::{Flags, Kind, Layout, builtin};
 use crate::tree::{Data, Tree};
 
 /// The way to the values of a field.
@@ -193,47 +193,92 @@ fn batch_field(parts: &[Part]) -> Result<(u16, Type), QueryError> {
 }
 
 impl Route {
-    /// Calls `accept` for each value in a message until it returns `true`. Secrets are skipped.
-    pub fn any(&self, tree: &Tree, data: Data<'_>, accept: &mut dyn FnMut(Datum<'_>) -> bool) -> bool {
+    /// Calls `accept` for each value until it returns `true`. Secrets are skipped. Of an array around the node `row`,
+    /// only the element with that node counts; the root stands for the whole message.
+    pub fn any(
+        &self,
+        tree: &Tree,
+        data: Data<'_>,
+        row: usize,
+        accept: &mut dyn FnMut(Datum<'_>) -> bool,
+    ) -> bool {
         let Some(root) = tree.nodes.first() else { return false };
-        let is_own = |node: &Node| node.layout() == root.layout();
         match self {
-            Route::Everywhere(fields) => tree.nodes.iter().enumerate().any(|(index, node)| {
-                node.kind() == Kind::Int
-                    && match is_own(node) {
-                        true => fields.binary_search(&node.field()).is_ok(),
-                        false => tree.field_of(node).meaning.is_some_and(|meaning| meaning.is_error_code()),
-                    }
-                    && accept_value(tree, index, data, accept)
-            }),
+            Route::Everywhere(fields) => {
+                let mut is_accepted = |index: usize| {
+                    let node = &tree.nodes[index];
+                    node.kind() == Kind::Int
+                        && match node.layout() == root.layout() {
+                            true => fields.binary_search(&node.field()).is_ok(),
+                            false => {
+                                tree.field_of(node).meaning.is_some_and(|meaning| meaning.is_error_code())
+                            }
+                        }
+                        && accept_value(tree, index, data, accept)
+                };
+                // An error code stands for itself. Other rows also have those of the structures around them.
+                if tree.field_of(&tree.nodes[row]).meaning.is_some_and(|meaning| meaning.is_error_code()) {
+                    return is_accepted(row);
+                }
+                let around = ancestors(tree, row).flat_map(|parent| tree.children(parent));
+                around.chain(row..tree.end(row)).any(is_accepted)
+            }
             Route::Fields(descents) | Route::Batches(descents, _) => {
-                let body = tree.children(0).find(|child| tree.nodes[*child].kind() == Kind::Body);
-                visit(tree, body.unwrap_or(0), descents, &mut |index| match self {
+                visit(tree, body(tree), row, descents, &mut |index| match self {
                     Route::Batches(_, field) => any_in_batches(tree, index, *field, data, accept),
                     _ => accept_value(tree, index, data, accept),
                 })
             }
         }
     }
+
+    /// Whether its first field contains a node, so that its values can depend on the place of that node.
+    pub fn leads_towards(&self, tree: &Tree, node: usize) -> bool {
+        let (Route::Fields(descents) | Route::Batches(descents, _)) = self else { return true };
+        descents.first().is_some_and(|first| {
+            let whole = Descent { elements: Elements::None, ..*first };
+            visit(tree, body(tree), 0, &[whole], &mut |field| contains(tree, field, node))
+        })
+    }
+}
+
+fn body(tree: &Tree) -> usize {
+    tree.children(0).find(|child| tree.nodes[*child].kind() == Kind::Body).unwrap_or(0)
+}
+
+fn contains(tree: &Tree, outer: usize, node: usize) -> bool {
+    (outer..tree.end(outer)).contains(&node)
+}
+
+/// The containers of a node, from the root down.
+fn ancestors(tree: &Tree, node: usize) -> impl Iterator<Item = usize> {
+    let inner = move |parent: &usize| tree.children(*parent).find(|child| contains(tree, *child, node));
+    std::iter::successors(Some(0), inner).take_while(move |parent| *parent != node)
 }
 
 /// Visits the nodes that the descents lead to until `found` returns `true`. The depth of the recursion is that of
 /// the path, and two more for each tagged field.
-fn visit(tree: &Tree, parent: usize, descents: &[Descent], found: &mut dyn FnMut(usize) -> bool) -> bool {
+fn visit(
+    tree: &Tree,
+    parent: usize,
+    row: usize,
+    descents: &[Descent],
+    found: &mut dyn FnMut(usize) -> bool,
+) -> bool {
     let Some((descent, rest)) = descents.split_first() else { return found(parent) };
     let layout = tree.nodes[0].layout();
     for child in tree.children(parent) {
         let node = &tree.nodes[child];
         if node.layout() == layout && node.field() == descent.field && node.kind() != Kind::Diagnostic {
             if node.kind() == Kind::Tag {
-                return visit(tree, child, descents, found);
+                return visit(tree, child, row, descents, found);
             }
             return match descent.elements {
-                Elements::None => visit(tree, child, rest, found),
-                elements => visit_elements(tree, child, elements, rest, found),
+                Elements::None => visit(tree, child, row, rest, found),
+                elements => visit_elements(tree, child, row, elements, rest, found),
             };
         }
-        if node.kind() == Kind::TaggedFields && visit(tree, child, descents, found) {
+        if node.kind() == Kind::TaggedFields && visit(tree, child, row, descents, found) {
             return true;
         }
     }
@@ -243,18 +288,20 @@ fn visit(tree: &Tree, parent: usize, descents: &[Descent], found: &mut dyn FnMut
 fn visit_elements(
     tree: &Tree,
     array: usize,
+    row: usize,
     elements: Elements,
     rest: &[Descent],
     found: &mut dyn FnMut(usize) -> bool,
 ) -> bool {
-    let mut place = 0;
+    let (mut place, has_row) = (0, contains(tree, array, row));
     for child in tree.children(array) {
         let node = &tree.nodes[child];
         let is_wanted = match elements {
             Elements::One(index) => index == place,
             _ => true,
         };
-        if is_wanted && node.flags().contains(Flags::ELEMENT) && visit(tree, child, rest, found) {
+        let is_wanted = is_wanted && (!has_row || contains(tree, child, row));
+        if is_wanted && node.flags().contains(Flags::ELEMENT) && visit(tree, child, row, rest, found) {
             return true;
         }
         place += tree.elements_at(child);
@@ -279,6 +326,19 @@ fn any_in_batches(
         }
     }
     false
+}
+
+/// Passes the value of a field of one batch, or of a message of magic 0 or 1.
+pub(super) fn any_in_header(
+    tree: &Tree,
+    batch: usize,
+    field: u16,
+    data: Data<'_>,
+    accept: &mut dyn FnMut(Datum<'_>) -> bool,
+) -> bool {
+    (batch + 1..tree.end(batch))
+        .take_while(|index| !matches!(tree.nodes[*index].kind(), Kind::Record | Kind::Batch))
+        .any(|index| tree.nodes[index].is_builtin(field) && accept_value(tree, index, data, accept))
 }
 
 fn accept_value(

@@ -32,6 +32,28 @@ pub(super) enum Expr<T> {
     Test(T),
 }
 
+/// The syntax limits the depth of these recursions.
+impl<T> Expr<T> {
+    /// All conditions in order.
+    pub fn tests(&self) -> Vec<&T> {
+        match self {
+            Expr::Or(parts) | Expr::And(parts) => parts.iter().flat_map(Expr::tests).collect(),
+            Expr::Not(part) => part.tests(),
+            Expr::Test(test) => vec![test],
+        }
+    }
+
+    /// Converts each condition.
+    pub fn map<'e, U>(&'e self, convert: &impl Fn(&'e T) -> U) -> Expr<U> {
+        match self {
+            Expr::Or(parts) => Expr::Or(parts.iter().map(|part| part.map(convert)).collect()),
+            Expr::And(parts) => Expr::And(parts.iter().map(|part| part.map(convert)).collect()),
+            Expr::Not(part) => Expr::Not(Box::new(part.map(convert))),
+            Expr::Test(test) => Expr::Test(convert(test)),
+        }
+    }
+}
+
 /// A condition as it is written.
 #[derive(Clone, Debug)]
 pub(super) struct Test {

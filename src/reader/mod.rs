@@ -14,6 +14,7 @@ mod read_ahead;
 mod reading;
 mod relay;
 mod selected;
+mod sieve;
 pub mod workers;
 
 use std::io::{self, Read};
@@ -27,6 +28,8 @@ pub use frames::{Frames, Identified, LOST};
 pub use input::CaptureInput;
 pub(crate) use items::{Item, Items, Other};
 pub(crate) use reading::Reading;
+#[doc(hidden)]
+pub use sieve::Sieve;
 
 use crate::budget::{Budget, Incomplete};
 use crate::capture::tls::KeyLog;
@@ -82,6 +85,18 @@ pub struct Outcome {
     pub has_secrets: bool,
     /// What was left out because a limit was reached. Empty if the result is complete.
     pub incomplete: Vec<Incomplete>,
+    /// Whether the captures have any TCP segment.
+    #[doc(hidden)]
+    pub has_segments: bool,
+    /// Whether there is a filter, and no message has matched it.
+    #[doc(hidden)]
+    pub is_filtered_out: bool,
+    /// The result of [`Sieve::notes`].
+    #[doc(hidden)]
+    pub filter_notes: Vec<String>,
+    /// The result of [`Sieve::looseness`].
+    #[doc(hidden)]
+    pub looseness: Option<String>,
 }
 
 impl<'d> Reader<'d> {
@@ -142,16 +157,28 @@ impl<'d> Reader<'d> {
     /// # Errors
     /// Returns the first error of the sink.
     pub fn read(self, inputs: Vec<CaptureInput>, sink: &mut (dyn Sink + Send)) -> io::Result<Outcome> {
+        let (outcome, result) = self.read_until_error(inputs, sink);
+        result.map(|()| outcome)
+    }
+
+    /// Reads captures as [`Reader::read`] does. If the sink fails, the outcome is that of the part before.
+    #[doc(hidden)]
+    pub fn read_until_error(
+        self,
+        inputs: Vec<CaptureInput>,
+        sink: &mut (dyn Sink + Send),
+    ) -> (Outcome, io::Result<()>) {
         let again: Option<Vec<_>> = inputs.iter().map(CaptureInput::again).collect();
         let second = self.without_keys();
         let mut reading = self.read_once(inputs, sink);
-        let outcome = reading.finish(sink)?;
-        match again.filter(|_| sink.restart(outcome.messages)) {
-            Some(inputs) => {
-                Reader { keys: reading.into_keys(), ..second }.read_once(inputs, sink).finish(sink)
-            }
-            None => Ok(outcome),
+        let mut result = reading.finish(sink);
+        if let (Ok(outcome), Some(inputs)) = (&result, again)
+            && sink.restart(outcome.messages)
+        {
+            reading = Reader { keys: reading.into_keys(), ..second }.read_once(inputs, sink);
+            result = reading.finish(sink);
         }
+        (reading.outcome(), result.map(drop))
     }
 
     /// A copy of all that can be copied.

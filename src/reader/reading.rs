@@ -9,7 +9,7 @@ use super::live::{Live, Watcher};
 use super::read_ahead::ReadAhead;
 use super::relay::relayed;
 use super::selected::Selection;
-use super::{CaptureInput, Note, Outcome, Reader, Sink};
+use super::{CaptureInput, Note, Outcome, Reader, Sieve, Sink};
 use crate::capture::file::Merged;
 use crate::capture::tls::KeyLog;
 use crate::capture::{CaptureNote, KeptSummaries, Session, TopicNames};
@@ -27,6 +27,7 @@ struct Decoding<'d> {
     names: Vec<String>,
     failed_inputs: usize,
     has_secrets: bool,
+    has_segments: bool,
 }
 
 impl<'d> Reading<'d> {
@@ -52,7 +53,10 @@ impl<'d> Reading<'d> {
             keys.is_growing = is_live;
             session.set_key_log(keys, &mut selection.before(sink));
         }
-        Reading { decoding: Decoding { session, names, failed_inputs: 0, has_secrets: false }, selection }
+        Reading {
+            decoding: Decoding { session, names, failed_inputs: 0, has_secrets: false, has_segments: false },
+            selection,
+        }
     }
 
     /// Processes an item. Returns whether more are wanted.
@@ -135,7 +139,7 @@ impl<'d> Reading<'d> {
 
     /// Processes the end of the inputs.
     pub fn finish(&mut self, sink: &mut (dyn Sink + Send)) -> io::Result<Outcome> {
-        let Decoding { session, names, failed_inputs, has_secrets } = &mut self.decoding;
+        let Decoding { session, names, .. } = &mut self.decoding;
         let mut selected = self.selection.before(sink);
         if !selected.is_done() {
             session.finish(&mut selected);
@@ -145,15 +149,24 @@ impl<'d> Reading<'d> {
             }
         }
         selected.finish()?;
-        let (matched, is_malformed) = (self.selection.matched, self.selection.is_malformed);
-        Ok(Outcome {
-            messages: session.messages(),
-            matched,
-            is_malformed,
-            failed_inputs: *failed_inputs,
-            has_secrets: *has_secrets,
-            incomplete: self.selection.budget.incomplete(),
-        })
+        Ok(self.outcome())
+    }
+
+    /// The result so far.
+    pub(super) fn outcome(&self) -> Outcome {
+        let Reading { decoding, selection } = self;
+        Outcome {
+            messages: decoding.session.messages(),
+            matched: selection.matched,
+            is_malformed: selection.is_malformed,
+            failed_inputs: decoding.failed_inputs,
+            has_secrets: decoding.has_secrets,
+            incomplete: selection.budget.incomplete(),
+            has_segments: decoding.has_segments,
+            is_filtered_out: selection.is_empty(),
+            filter_notes: selection.sieve.iter().flat_map(Sieve::notes).collect(),
+            looseness: selection.sieve.as_ref().and_then(Sieve::looseness),
+        }
     }
 }
 
@@ -168,14 +181,16 @@ impl Decoding<'_> {
 
     #[inline]
     fn item(&mut self, item: Item<'_>, output: &mut dyn Sink) -> bool {
-        let Decoding { session, names, failed_inputs, has_secrets } = self;
+        let Decoding { session, names, failed_inputs, has_secrets, has_segments } = self;
         match item {
-            Item::Segment(segment) => session.segment(&segment, output),
+            Item::Segment(segment) => {
+                *has_segments = true;
+                session.segment(&segment, output);
+            }
             Item::ReadUpTo(packet) => session.advance_to(packet),
             Item::Other(Other::LayerNote(packet, note)) => session.layer_note(packet, note, output),
             Item::Other(Other::Secrets(Merged { file, item: secrets })) => {
                 *has_secrets = true;
-                output.secrets();
                 session.add_secrets(&names[file], &secrets, output);
             }
             Item::Other(Other::Error(Merged { file, item: error })) => {

@@ -217,10 +217,6 @@ impl<'env, 't: 'env> Sink for Relay<'_, 'env, 't> {
         self.failed.load(Relaxed)
     }
 
-    fn secrets(&mut self) {
-        self.directly(|target| target.output.secrets());
-    }
-
     fn note(&mut self, note: &Note) -> io::Result<()> {
         self.directly(|target| target.output.note(note))
     }

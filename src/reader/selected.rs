@@ -2,7 +2,7 @@
 
 use std::io;
 
-use super::{Note, Sink};
+use super::{Note, Sieve, Sink};
 use crate::budget::Budget;
 use crate::capture::tcp::Opening;
 use crate::capture::{
@@ -17,7 +17,7 @@ const MAX_NOTES_PER_KIND: u64 = 10;
 #[derive(Default)]
 pub(super) struct Selection {
     /// `None` if it has no conditions.
-    filter: Option<Filter>,
+    pub sieve: Option<Sieve>,
     /// The number of messages after which reading ends.
     first: Option<u64>,
     pub budget: Budget,
@@ -46,11 +46,20 @@ struct NoteCount {
 impl Selection {
     pub fn new(filter: Filter, first: Option<u64>, budget: Budget) -> Selection {
         Selection {
-            filter: (filter != Filter::default()).then_some(filter),
+            sieve: (filter != Filter::default()).then(|| Sieve::new(filter)),
             first,
             budget,
             ..Selection::default()
         }
+    }
+
+    /// Whether the filter has rejected all messages.
+    pub fn is_empty(&self) -> bool {
+        self.sieve.is_some() && self.matched == 0 && self.first != Some(0)
+    }
+
+    fn filter(&self) -> Option<&Filter> {
+        self.sieve.as_ref().map(Sieve::filter)
     }
 
     /// Puts the selection in front of a sink.
@@ -96,7 +105,7 @@ impl Selected<'_> {
     }
 
     pub fn needs_records(&self) -> bool {
-        self.sink.needs_records() || self.state.filter.as_ref().is_some_and(|filter| filter.query.is_some())
+        self.sink.needs_records() || self.state.filter().is_some_and(|filter| filter.query.is_some())
     }
 
     /// Flushes the sink if it has received anything since the last time.
@@ -136,10 +145,6 @@ impl Selected<'_> {
 }
 
 impl Sink for Selected<'_> {
-    fn secrets(&mut self) {
-        self.sink.secrets();
-    }
-
     fn note(&mut self, note: &Note) -> io::Result<()> {
         self.tell(note);
         Ok(())
@@ -151,8 +156,7 @@ impl Sink for Selected<'_> {
             _ => None,
         };
         self.sink.see(message, names);
-        if self.is_done() || self.state.filter.as_ref().is_some_and(|filter| !filter.wants(message, request))
-        {
+        if self.is_done() || self.state.sieve.as_mut().is_some_and(|sieve| !sieve.wants(message, request)) {
             self.sink.skip(message, names);
             return Ok(());
         }
@@ -169,7 +173,7 @@ impl Sink for Selected<'_> {
 
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         let state = &mut *self.state;
-        if state.filter.as_ref().is_some_and(|filter| !filter.wants_note(note)) {
+        if state.filter().is_some_and(|filter| !filter.wants_note(note)) {
             return true;
         }
         state.is_malformed |= note.is_error();
@@ -198,7 +202,7 @@ impl Sink for Selected<'_> {
     }
 
     fn see_closed(&mut self, connection: &ClosedConnection) {
-        if self.state.filter.as_ref().is_none_or(|filter| filter.wants_connection(connection)) {
+        if self.state.filter().is_none_or(|filter| filter.wants_connection(connection)) {
             self.sink.see_closed(connection);
         } else {
             self.sink.skip_closed(connection);

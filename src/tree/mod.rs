@@ -1,5 +1,6 @@
 //! The tree of a message: the output of the decoder and the input of the renderers.
 
+mod aborted;
 mod data;
 mod diagnostic;
 mod expansion;
@@ -13,6 +14,7 @@ mod values;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+pub(crate) use aborted::TransactionEnds;
 pub use data::{BUFFERS_FROM, Buffer, Data};
 pub use diagnostic::{Diagnostic, DiagnosticKind, Limit, Severity};
 pub(crate) use diagnostic::{FieldAt, Violation};

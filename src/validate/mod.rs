@@ -20,7 +20,7 @@ impl Validator {
         Validator { checks: fields::Checks::new(body), batches: batches::Context::of(body) }
     }
 
-    /// Adds a note for each violation in the section of a message.
+    /// Adds a note for each violation and each aborted batch in the section of a message.
     pub fn annotate(&self, tree: &mut Tree, frame: &[u8]) {
         // After a wrong length, values may not be what the sender meant.
         if tree.is_doubted() {
@@ -33,6 +33,9 @@ impl Validator {
         self.checks.apply(tree, body, frame, &mut notes);
         if let Some(context) = self.batches {
             batches::check(context, tree, body, frame, &mut notes);
+        }
+        if tree.limits().records && tree.root_layout().is_some_and(|layout| layout.has_records) {
+            tree.find_aborted(body, tree.data(frame), &mut notes);
         }
         if notes.is_empty() {
             return;

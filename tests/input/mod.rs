@@ -1,6 +1,7 @@
 //! What users give the program: text, JSON, schemas and expressions.
 
 mod encodings;
+mod filtered_rows;
 mod json;
 mod kafka_json;
 mod notations;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use crate::cli::args::{ColorArgs, InputArg, InputArgs, PartArgs, RecordSchemaArgs, SchemaArgs, format};
 use crate::cli::budget;
-use crate::cli::capture::{read, tell};
+use crate::cli::capture::{read, reader_with, tell};
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::{Input, Source, captures, inputs, sources};
 use crate::cli::key_log::key_log;
@@ -29,7 +29,7 @@ use kdissect::render::printer::{FORMATS, Form, Printer};
 use kdissect::render::{Options, View};
 use kdissect::schema::Direction;
 use kdissect::tree::Tree;
-use kdissect::{CaptureInput, Note, Reader, Sink};
+use kdissect::{CaptureInput, Note, Sink};
 
 const EXAMPLES: &str = "\
 Fields are compared by name and value, so the API versions may differ; lengths are not compared.
@@ -285,10 +285,10 @@ fn of_captures(
     let mut messages = Vec::new();
     for (input, numbers) in inputs.into_iter().zip(wanted) {
         let (name, last) = (input.name.clone(), numbers.iter().max().map(|last| *last as u64));
-        let reader = Reader::with_catalogue(decoder.catalogue()).budget(budget::get()).ports(&args.port);
+        let reader = reader_with(decoder.catalogue(), &args.port, key_log(&args.keylog)?);
         let mut picker =
             Picker { picked: numbers.iter().map(|number| (*number as u64, None)).collect(), seen: 0 };
-        written(read(reader.keys(key_log(&args.keylog)?).first(last), vec![input], &mut picker).map(drop))?;
+        written(read(reader.first(last), vec![input], &mut picker).1)?;
         for (number, picked) in picker.picked {
             let absent = || Error(format!("{name}: no message {number}: the capture has {}", picker.seen));
             let (mut message, interpretation) = picked.ok_or_else(absent)?;

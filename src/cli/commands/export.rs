@@ -12,7 +12,7 @@ use crate::cli::rows::{RowSource, Segments};
 use crate::cli::source::definitions;
 use crate::cli::streams::{Output, print, say, written};
 use crate::cli::{budget, signals};
-use kdissect::export::{DataSet, FileFormat, Shape, Table, TextFormat, TextRows, Written};
+use kdissect::export::{DataSet, FileFormat, RowSelection, Shape, Table, TextFormat, TextRows, Written};
 
 const EXAMPLES: &str = "\
 The files are in folders by table, hour and host: DIR/messages/date=2026-12-17/hour=13/host=broker-1/….parquet. \
@@ -59,6 +59,10 @@ pub struct ExportArgs {
     /// machine
     #[arg(long, value_name = "NAME", help_heading = "Output")]
     pub host_name: Option<String>,
+
+    /// Write only the rows that match the filters themselves, instead of all rows of the matching messages
+    #[arg(long, help_heading = "Output")]
+    pub matching_rows: bool,
 
     /// Write CSV without the apostrophe before text that a spreadsheet would run as a formula
     #[arg(long, help_heading = "Output")]
@@ -127,6 +131,7 @@ pub fn run(args: &ExportArgs) -> Result<Outcome, Error> {
         }
         tables = vec![Table::Records];
     }
+    let selection = RowSelection { filter, is_strict: args.matching_rows, skips_aborted: false };
     let open = || RowSource::open(&args.capture, segments);
     match (&args.output, format) {
         (Some(folder), _) => {
@@ -137,10 +142,11 @@ pub fn run(args: &ExportArgs) -> Result<Outcome, Error> {
             };
             let (input, mut files) = (open()?, DataSet::new(folder, &host, format, shape, budget::get()));
             files.is_live = matches!(&input, RowSource::Captures(source) if !source.is_files());
+            files.has_selected_rows = args.matching_rows;
             signals::watch();
             let (outcome, result) =
-                input.read(&args.capture, (catalogue, &filter), &tables, args.show_secrets, &mut files)?;
-            let finished = result.and_then(|()| files.finish()).map_err(|error| Error(error.to_string()))?;
+                input.read(&args.capture, (catalogue, &selection), &tables, args.show_secrets, &mut files)?;
+            let finished = result.and_then(|_| files.finish()).map_err(|error| Error(error.to_string()))?;
             print(report(&finished.written, &tables).as_bytes())?;
             if finished.known > 0 {
                 say(format!(
@@ -165,22 +171,15 @@ pub fn run(args: &ExportArgs) -> Result<Outcome, Error> {
             let (input, out) = (open()?, io::BufWriter::new(Output::plain()));
             let mut rows = match TextRows::new(out, format, table, shape) {
                 Ok(rows) => rows,
-                Err(error) => return written_to_output(Err(error)),
+                Err(error) => return written(Err(error)).map(|()| Outcome::Fine),
             };
             let (outcome, result) =
-                input.read(&args.capture, (catalogue, &filter), &[table], args.show_secrets, &mut rows)?;
-            written_to_output(result.and_then(|()| rows.flush()).map(|()| outcome))
+                input.read(&args.capture, (catalogue, &selection), &[table], args.show_secrets, &mut rows)?;
+            written(result.and_then(|_| rows.flush())).map(|()| outcome)
         }
         (None, FileFormat::Parquet) => {
             Err(Error("Parquet files need a directory; use -o DIR, or --format csv or ndjson".to_owned()))
         }
-    }
-}
-
-fn written_to_output(result: io::Result<Outcome>) -> Result<Outcome, Error> {
-    match result {
-        Ok(outcome) => Ok(outcome),
-        Err(error) => written(Err(error)).map(|()| Outcome::Fine),
     }
 }
 

@@ -87,6 +87,13 @@ pub fn run(args: &FollowArgs) -> Result<Outcome, Error> {
     written(result.and_then(|()| lines.out.flush()))?;
     if has_messages && !lines.has_events {
         say("no message matches");
+        if args.transactional_id.is_empty() && args.producer_id.is_empty() {
+            say("note: the selected messages have nothing to tell; kdissect list shows them");
+        } else {
+            say(
+                "note: no selected message is of that producer; see kdissect stats --by transactional-id,producer-id",
+            );
+        }
     }
     notes.iter().for_each(|note| say(format!("note: {note}")));
     Ok(outcome)

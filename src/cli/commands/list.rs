@@ -92,7 +92,8 @@ pub fn run(args: &ListArgs) -> Result<Outcome, Error> {
     )? {
         return Ok(outcome);
     }
-    let source = Source::open(&args.capture)?;
+    let mut source = Source::open(&args.capture)?;
+    source.needs_messages = true;
     let failed = |path, error| Error(format!("{}: {error}", escape::file_name(path)));
     let columns: Vec<Column> = args.columns.iter().flat_map(ColumnArg::columns).copied().collect();
     let clock = Clock::new(args.capture.filter.time_form());

@@ -135,7 +135,8 @@ fn scrub(
         scrubbed.scrubber.keep_loopback();
     }
     // In another thread, segments would arrive before their connections.
-    let read = read(reader.limits(limits).threads(false), inputs, &mut scrubbed)?;
+    let (read, result) = read(reader.limits(limits).threads(false), inputs, &mut scrubbed);
+    result?;
     let is_malformed = found.as_ref().map_or(read.is_malformed, |found| found.is_malformed);
     scrubbed.report();
     scrubbed.replica.packets.finish()?;

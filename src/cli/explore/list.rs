@@ -8,6 +8,7 @@ use kdissect::capture::Filter;
 use kdissect::escape;
 use kdissect::layout::Catalogue;
 use kdissect::log::LogFile;
+use kdissect::reader::Sieve;
 use kdissect::render::Theme;
 use kdissect::render::capture::clock::{Clock, TimeForm, duration};
 use kdissect::render::capture::heading::{arrow, client_name, heading_line};
@@ -16,7 +17,7 @@ use kdissect::render::capture::list::{api_and_version, write_details};
 /// The number of messages that are filtered before the time is checked.
 const STEP: usize = 256;
 /// The same if each message is decoded.
-const FIELDS_STEP: usize = 8;
+const FIELDS_STEP: usize = 1;
 
 /// The messages that are shown.
 pub struct List {
@@ -25,15 +26,17 @@ pub struct List {
     messages: Messages,
     /// The format of times.
     pub time: TimeForm,
-    filter: Filter,
+    filter: Sieve,
     /// The part of the filter that needs the fields of messages, which are decoded for it.
-    fields: Option<Filter>,
+    fields: Option<Sieve>,
     /// The maximum number of messages to show.
     first: usize,
     /// The indices of the messages that match the filter, unless all do.
     matching: Option<Vec<u32>>,
     /// The number of messages that the filter was applied to.
     filtered: usize,
+    /// Whether the last update ran out of time.
+    is_filtering: bool,
     /// The place of the selected message in the list.
     pub selected: usize,
     /// The index of the message to select as soon as the filter has been applied to it.
@@ -59,7 +62,7 @@ impl List {
     /// Creates the list of the messages in an index.
     pub fn new(shared: Shared, catalogue: &'static Catalogue, time: TimeForm) -> List {
         let messages = Messages::new(catalogue);
-        let (filter, first) = (Filter::default(), usize::MAX);
+        let (filter, first) = (Sieve::new(Filter::default()), usize::MAX);
         let (fields, matching, filtered, selected, wanted) = (None, None, 0, 0, None);
         List {
             shared,
@@ -71,6 +74,7 @@ impl List {
             first,
             matching,
             filtered,
+            is_filtering: false,
             selected,
             wanted,
         }
@@ -81,9 +85,15 @@ impl List {
         self.wanted = self.index_at(self.selected);
         self.first = first.map_or(usize::MAX, |first| first as usize);
         let is_active = filter != Filter::default() || first.is_some();
-        self.fields =
-            filter.needs_fields().then(|| Filter { query: filter.query.take(), ..Filter::default() });
-        (self.filter, self.filtered, self.selected) = (filter, 0, 0);
+        self.fields = filter.needs_fields().then(|| {
+            Sieve::new(Filter {
+                query: filter.query.take(),
+                origin: filter.origin.clone(),
+                ..Filter::default()
+            })
+        });
+        (self.filter, self.filtered, self.selected) = (Sieve::new(filter), 0, 0);
+        self.is_filtering = is_active;
         self.matching = is_active.then(Vec::new);
         if !is_active {
             self.selected = self.wanted.take().unwrap_or(0);
@@ -95,6 +105,24 @@ impl List {
         self.matching.is_some()
     }
 
+    /// Whether the filter has yet to be applied to some messages.
+    pub fn is_filtering(&self) -> bool {
+        self.is_filtering
+    }
+
+    /// The lines to show in place of an empty list.
+    pub fn reasons(&self) -> Vec<String> {
+        if self.is_filtering {
+            return vec![format!("filtering: no match in {} messages so far (Esc stops)", self.filtered)];
+        }
+        let mut lines = vec!["no message matches the filter".to_owned()];
+        if self.fields.is_some() && self.shared.lock().files.iter().any(|file| file.log.is_some()) {
+            lines.push("records of log files are not searched here; use kdissect list --where".to_owned());
+        }
+        lines.extend([&self.filter].into_iter().chain(&self.fields).flat_map(Sieve::notes));
+        lines
+    }
+
     /// Applies the filter to further messages until `end`. Returns whether that was all.
     pub fn update(&mut self, end: Instant) -> bool {
         let Some(matching) = &mut self.matching else { return true };
@@ -104,10 +132,10 @@ impl List {
             let until = index.len().min(self.filtered + step);
             for at in self.filtered..until {
                 if matching.len() < self.first
-                    && wants(&self.filter, &mut self.messages, &mut index, at)
+                    && wants(&mut self.filter, &mut self.messages, &mut index, at)
                     && self
                         .fields
-                        .as_ref()
+                        .as_mut()
                         .is_none_or(|fields| wants(fields, &mut self.messages, &mut index, at))
                 {
                     matching.push(at as u32);
@@ -119,7 +147,8 @@ impl List {
                 }
             }
             self.filtered = until;
-            if until == index.len() {
+            self.is_filtering = until < index.len();
+            if !self.is_filtering {
                 return true;
             }
             if Instant::now() >= end {
@@ -233,16 +262,16 @@ fn file_heading(file: &LogFile) -> String {
 }
 
 /// Whether the message at `at` matches a filter.
-fn wants(filter: &Filter, messages: &mut Messages, index: &mut Index, at: usize) -> bool {
+fn wants(sieve: &mut Sieve, messages: &mut Messages, index: &mut Index, at: usize) -> bool {
     let Ok(entry) = index.entry(at) else { return false };
-    let other = index.other(at).filter(|other| *other < at && filter.needs_requests());
+    let other = index.other(at).filter(|other| *other < at && sieve.filter().needs_requests());
     let request = other.and_then(|other| index.entry(other).ok());
     let request = request.map(|request| request.summary);
     let number = at as u64 + 1;
-    if filter.needs_fields() {
+    if sieve.filter().needs_fields() {
         let Ok(bytes) = index.bytes(entry.place) else { return false };
         return messages
-            .with_fields(&entry, &bytes, number, |message| filter.wants(message, request.as_ref()));
+            .with_fields(&entry, &bytes, number, |message| sieve.wants(message, request.as_ref()));
     }
-    messages.with(&entry, number, None, |message| filter.wants(message, request.as_ref()))
+    messages.with(&entry, number, None, |message| sieve.wants(message, request.as_ref()))
 }

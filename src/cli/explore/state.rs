@@ -156,7 +156,12 @@ impl Explorer {
     }
 
     /// Processes a key.
-    pub fn key(&mut self, key: KeyEvent) {
+    pub fn key(&mut self, mut key: KeyEvent) {
+        // Windows reports AltGr as Ctrl and Alt, together with the character that it produced.
+        let alt_gr = KeyModifiers::CONTROL | KeyModifiers::ALT;
+        if key.modifiers.contains(alt_gr) {
+            key.modifiers.remove(alt_gr);
+        }
         if key.code == KeyCode::Char('c') && key.modifiers.contains(KeyModifiers::CONTROL) {
             self.is_over = true;
             return;
@@ -218,6 +223,11 @@ impl Explorer {
             KeyCode::Tab => self.focus = self.pane(1),
             KeyCode::BackTab => self.focus = self.pane(PANES.len() - 1),
             KeyCode::Esc if self.search.take().is_some() => self.status = "search stopped".to_owned(),
+            KeyCode::Esc if self.list.is_filtering() => {
+                self.list.set_filter(Default::default(), None);
+                self.filter.clear();
+                self.status = "filter stopped".to_owned();
+            }
             KeyCode::Esc => self.focus = Pane::List,
             KeyCode::Enter if self.focus == Pane::List => self.focus = Pane::Tree,
             KeyCode::Enter | KeyCode::Char(' ') => self.change_tree(Opened::toggle),

@@ -131,6 +131,30 @@ fn requests_and_responses_of_a_capture() {
 }
 
 #[test]
+fn characters_typed_with_alt_gr_are_entered() {
+    let mut explorer = explorer("captures/java_errors.pcap");
+    explorer.press("fa", WIDE);
+    for letter in "|@~".chars() {
+        explorer.key(KeyEvent::new(KeyCode::Char(letter), KeyModifiers::CONTROL | KeyModifiers::ALT));
+    }
+    explorer.key(KeyEvent::new(KeyCode::Char('x'), KeyModifiers::CONTROL));
+    let screen = explorer.press("b", WIDE);
+    assert!(screen.contains("a|@~b"), "{screen}");
+}
+
+#[test]
+fn a_running_filter_claims_no_result_and_can_be_stopped() {
+    let mut explorer = explorer("captures/java_errors.pcap");
+    explorer.press("frecord.key == 'none'", WIDE);
+    explorer.key(KeyCode::Enter.into());
+    assert!(!explorer.work(Instant::now()));
+    assert!(explorer.list.reasons()[0].starts_with("filtering"));
+    assert!(explorer.press("<esc>", WIDE).contains("message 1 of 142"));
+    let screen = explorer.press("f--message 999<enter><esc>", WIDE);
+    assert!(screen.contains("no message matches") && screen.contains("numbers: 1 to 142"), "{screen}");
+}
+
+#[test]
 fn a_search_goes_over_all_messages_and_around() {
     let mut explorer = explorer("captures/java_errors.pcap");
     explorer.press("<tab>/topic_already<enter>", NARROW);

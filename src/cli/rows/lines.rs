@@ -7,10 +7,12 @@ use super::{RowSource, Segments};
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::filter::CaptureArgs;
 use crate::cli::output_files;
-use crate::cli::streams::{Output, written};
+use crate::cli::streams::{Output, say, written};
 use kdissect::capture::Filter;
 use kdissect::escape;
-use kdissect::export::{RecordFormat, RecordLines, RowReceiver, Shape, Table, TextFormat, TextRows};
+use kdissect::export::{
+    RecordFormat, RecordLines, RowCounts, RowReceiver, RowSelection, Shape, Table, TextFormat, TextRows,
+};
 use kdissect::layout::Catalogue;
 
 /// Options for lists of records.
@@ -23,9 +25,14 @@ pub struct RecordListArgs {
     records: bool,
 
     /// List records in a format like that of kcat: %t topic, %p partition, %o offset, %k key, %s value, %K and %S
-    /// their sizes, %T timestamp, %d the same as a date, %h headers, %m message number, %c client id
+    /// their sizes, %T timestamp, %d the same as a date, %h headers, %m message number, %c client id, %a whether
+    /// it was aborted
     #[arg(short = 'f', long, value_name = "FORMAT")]
     record_format: Option<RecordFormat>,
+
+    /// List records, without those that are known to belong to aborted transactions
+    #[arg(long)]
+    skip_aborted: bool,
 
     /// Show secrets (passwords, tokens) in records, which are hidden by default
     #[arg(long)]
@@ -46,7 +53,7 @@ impl RecordListArgs {
     ) -> Result<Option<Outcome>, Error> {
         let segments = Segments::find(args, filter)?;
         match (&segments, &self.record_format) {
-            (None, None) if !self.records => return Ok(None),
+            (None, None) if !self.records && !self.skip_aborted => return Ok(None),
             (_, Some(_)) if is_json => {
                 return Err(Error("--record-format cannot be used with --format json".to_owned()));
             }
@@ -64,17 +71,36 @@ impl RecordListArgs {
             let rows = TextRows::new(out, TextFormat::Ndjson, Table::Records, shape);
             Box::new(rows.map_err(|error| Error(error.to_string()))?)
         } else {
-            let mut lines = RecordLines::new(out, self.record_format.clone(), is_terminal);
-            lines.topics.clone_from(&filter.topics);
-            Box::new(lines)
+            Box::new(RecordLines::new(out, self.record_format.clone(), is_terminal))
         };
+        let selection =
+            RowSelection { filter: filter.clone(), is_strict: true, skips_aborted: self.skip_aborted };
         let (outcome, result) =
-            source.read(args, (catalogue, filter), &[Table::Records], self.show_secrets, &mut *lines)?;
-        let result = result.and_then(|()| lines.pause());
+            source.read(args, (catalogue, &selection), &[Table::Records], self.show_secrets, &mut *lines)?;
+        let result = result.map(|counts| self.note_transactions(counts, is_json));
         match file {
             Some(path) => result.map_err(|error| failed(path, error))?,
             None => written(result)?,
         }
         Ok(Some(outcome))
+    }
+
+    /// Says what the lines do not show about transactions.
+    fn note_transactions(&self, RowCounts { aborted, undecided, .. }: RowCounts, is_json: bool) {
+        let has_column = is_json || self.record_format.as_ref().is_some_and(RecordFormat::marks_aborted);
+        if aborted > 0 && self.skip_aborted {
+            say(format!("note: aborted records were left out ({aborted})"));
+        } else if aborted > 0 && !has_column && self.record_format.is_some() {
+            say(format!(
+                "note: some records ({aborted}) were aborted, and read_committed consumers skip them; %a marks \
+                 them, and --skip-aborted leaves them out"
+            ));
+        }
+        if undecided > 0 && !has_column {
+            say(format!(
+                "note: some records ({undecided}) may have been aborted: their message or log does not show how \
+                 their transaction ended"
+            ));
+        }
     }
 }

@@ -9,14 +9,15 @@ pub use lines::RecordListArgs;
 pub use segments::Segments;
 
 use super::budget;
-use super::capture::tell;
+use super::capture::{say_notes, tell};
 use super::exit::{Error, Outcome};
 use super::filter::CaptureArgs;
 use super::source::Source;
 use super::streams::say;
-use kdissect::capture::{Filter, Message, TopicNames};
-use kdissect::export::{RowReceiver, Rows, Table};
+use kdissect::capture::{Message, TopicNames};
+use kdissect::export::{RowCounts, RowReceiver, RowSelection, Rows, Table};
 use kdissect::layout::Catalogue;
+use kdissect::query::Query;
 use kdissect::{Note, Sink};
 
 /// The inputs.
@@ -37,34 +38,89 @@ impl RowSource {
         })
     }
 
-    /// Passes on the rows of some tables. Errors of the output are in the inner result.
+    /// Passes on the rows of some tables, and explains an empty or wider result. Errors of the output are in the
+    /// inner result.
     ///
     /// # Errors
     /// If a segment cannot be opened.
     pub fn read(
         self,
         args: &CaptureArgs,
-        (catalogue, filter): (&Catalogue, &Filter),
+        (catalogue, selection): (&Catalogue, &RowSelection),
         tables: &[Table],
         show_secrets: bool,
         out: &mut (dyn RowReceiver + Send),
-    ) -> Result<(Outcome, io::Result<()>), Error> {
+    ) -> Result<(Outcome, io::Result<RowCounts>), Error> {
         let rows = Rows::new(catalogue, tables, show_secrets, args.selection());
-        let mut rows = rows.with_query(filter.query.clone()).with_budget(budget::get());
-        let source = match self {
-            RowSource::Captures(source) => source,
-            RowSource::Segments(segments) => return segments.read(&mut rows, out),
-        };
+        let rows = rows.with_selection(selection.clone()).with_budget(budget::get());
         let mut exported = Exported { rows, out };
-        // A response has the group of its request.
-        let (outcome, result) = source.read((catalogue, filter), true, &mut exported);
-        if let damaged @ 1.. = exported.rows.damaged {
+        let query = selection.filter.query.as_ref();
+        let is_log = matches!(self, RowSource::Segments(_));
+        let (mut outcome, result) = match self {
+            RowSource::Captures(mut source) => {
+                source.has_rows = tables != [Table::Messages];
+                let mut filter = selection.filter.clone();
+                if selection.is_strict {
+                    filter.query = filter.query.map(Query::for_rows);
+                }
+                // A response has the group of its request.
+                source.read((catalogue, &filter), true, &mut exported)
+            }
+            RowSource::Segments(segments) => segments.read(&mut exported.rows, exported.out)?,
+        };
+        let Exported { rows, out } = exported;
+        let result = result.and_then(|()| out.pause()).map(|()| rows.counts);
+        if result.is_ok() {
+            if is_log {
+                explain_segments(rows.counts, query);
+            } else {
+                explain_captures(rows.counts, selection, tables, args.filter.first);
+            }
+        }
+        if let damaged @ 1.. = rows.damaged {
             say(format!(
                 "the records of some messages are malformed ({damaged}), so rows can be missing or wrong"
             ));
-            return Ok((Outcome::Malformed, result));
+            outcome = Outcome::Malformed;
         }
         Ok((outcome, result))
+    }
+}
+
+fn explain_segments(counts: RowCounts, query: Option<&Query>) {
+    if counts.messages == 0 {
+        say("note: the segments have no records");
+    } else if let Some(query) = query.filter(|query| !query.has_matched()) {
+        say("no record matches");
+        say_notes(query.absences());
+    }
+    say_notes(query.and_then(Query::unsearched));
+}
+
+/// Says why the selected messages have no rows, or more than the filter names.
+fn explain_captures(counts: RowCounts, selection: &RowSelection, tables: &[Table], first: Option<u64>) {
+    let RowCounts { messages, written, unmatched, aborted, .. } = counts;
+    if unmatched > 0 && !selection.is_strict {
+        say(format!(
+            "note: filters select whole messages, so some rows ({unmatched} of {written}) are of other topics or \
+             partitions, or otherwise do not match; --matching-rows leaves them out"
+        ));
+    }
+    if messages == 0 || written + aborted > 0 {
+        return;
+    }
+    let names = Vec::from_iter(tables.iter().map(|table| table.name())).join(" or ");
+    if unmatched == 0 {
+        say(format!("note: the selected messages ({messages}) have no {names}"));
+    } else {
+        say(if tables == [Table::Records] { "no record matches" } else { "no row matches" });
+        say(format!(
+            "note: none of the {names} ({unmatched}) of the selected messages meets all conditions itself"
+        ));
+        say_notes(selection.filter.query.iter().flat_map(Query::absences));
+    }
+    if first == Some(messages) {
+        say(format!("note: --first counts messages, not {names}"));
     }
 }
 

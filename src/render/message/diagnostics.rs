@@ -176,6 +176,7 @@ fn message(tree: &Tree, diagnostic: &Diagnostic) -> String {
         Checksum { stored, computed } => format!(
             "checksum mismatch: stored {stored:#010x}, computed {computed:#010x}; the data was modified or damaged"
         ),
+        Aborted => "aborted transaction: read_committed consumers skip the records of this batch".to_owned(),
         Unchecked => "checksum not verified: some of the bytes it covers are missing".to_owned(),
         PartialBatch { stated: None, found, .. } => {
             format!("partial batch: records end after {} of its first fields", bytes_counted(*found))

@@ -106,7 +106,10 @@ pub fn draw(frame: &mut Frame<'_>, area: Rect, explorer: &mut Explorer, palette:
         lines.push(line(&row, &columns, inside.width.into(), palette));
     }
     if len == 0 && explorer.list.is_filtered() {
-        lines.push(Line::styled("no message matches the filter", palette.style(Role::Note)));
+        for reason in explorer.list.reasons() {
+            let clauses = reason.split_inclusive("; ").map(|text| kdissect::escape::line(text).into_owned());
+            lines.extend(clauses.map(|text| Line::styled(text, palette.style(Role::Note))));
+        }
     }
     frame.render_widget(Paragraph::new(lines), inside);
     if len > 0 {

@@ -21,7 +21,7 @@ impl Reader<'_> {
     ) -> Result<(), Error> {
         let name = inputs.first().map(|input| input.name.clone()).unwrap_or_default();
         let mut messages = Recorder { shared: self.shared, before: self.shared.lock().len() };
-        read(reader, inputs, &mut messages).map(drop).map_err(|error| failed(&name, &error))
+        read(reader, inputs, &mut messages).1.map_err(|error| failed(&name, &error))
     }
 }
 

@@ -42,6 +42,7 @@ impl Reader<'_> {
         let summary = Summary { topics: Vec::from_iter(file.topic.clone()).into(), ..Summary::default() };
         let parts = Parts { file: number, summary, is_copied };
         let Some(mut segment) = segment else { return self.index(&name, &file, &mut read, &parts) };
+        segment.find_aborted(&file, crate::cli::budget::get());
         // The records of the metadata log have topic names, and show which log it is.
         let with_records = parts.summary.topics.is_empty() || topic == Some(Topic::ClusterMetadata);
         self.decoder.limits.records = with_records;
@@ -55,7 +56,9 @@ impl Reader<'_> {
                 index.names.learn(&self.tree, self.tree.data(segment.bytes()));
                 index.files[number].topic = self.decoder.topic;
             }
-            let texts = facts.as_ref().map_or_else(|| undecoded(part), batch_texts);
+            let is_aborted = segment.is_aborted == Some(true);
+            let texts =
+                facts.as_ref().map_or_else(|| undecoded(part), |facts| batch_texts(facts, is_aborted));
             let mut entry = parts.entry(part, before, texts, !self.tree.is_sound());
             if let Some(facts) = facts {
                 let time = facts.first_timestamp.or(facts.max_timestamp);
@@ -133,7 +136,7 @@ fn undecoded(part: Part) -> [String; 2] {
 }
 
 /// The type of a batch, and its offsets, records and attributes.
-fn batch_texts(facts: &EntryFacts) -> [String; 2] {
+fn batch_texts(facts: &EntryFacts, is_aborted: bool) -> [String; 2] {
     let EntryFacts { magic, base_offset, last_offset, .. } = *facts;
     let name = if magic == 2 { "RecordBatch" } else { "Message" };
     let mut parts = vec![match last_offset == base_offset {
@@ -145,6 +148,7 @@ fn batch_texts(facts: &EntryFacts) -> [String; 2] {
     }
     parts.extend(Codec::numbered(facts.codec()).map(|codec| codec.name().to_owned()));
     parts.extend(facts.is_transactional().then(|| "transactional".to_owned()));
+    parts.extend(is_aborted.then(|| "aborted".to_owned()));
     parts.extend(facts.is_control().then(|| "control".to_owned()));
     [format!("{name} v{magic}"), parts.join(", ")]
 }

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use super::index::{InputFile, Shared};
 use crate::cli::args::InputArgs;
 use crate::cli::budget;
-use crate::cli::capture::NODES;
+use crate::cli::capture::{NODES, reader_with};
 use crate::cli::exit::Error;
 use crate::cli::inputs::{Source, sources};
 use crate::cli::key_log::key_log;
@@ -47,7 +47,8 @@ pub fn read(inputs: &Inputs, catalogue: &'static Catalogue, shared: &Shared) -> 
     }
     shared.lock().is_opened = true;
     let mut decoder = Decoder::new(catalogue);
-    decoder.limits = Limits { records: false, nodes: NODES, ..Limits::default() };
+    decoder.limits =
+        Limits { records: false, nodes: NODES, decompressed: budget::decompressed(), ..Limits::default() };
     let mut reader = Reader {
         shared,
         decoder,
@@ -67,8 +68,8 @@ pub fn read(inputs: &Inputs, catalogue: &'static Catalogue, shared: &Shared) -> 
     }
     if !captures.is_empty() {
         // Filters apply to the list, so that they can be changed.
-        let packets = kdissect::Reader::with_catalogue(catalogue).budget(budget::get()).ports(&inputs.ports);
-        reader.captures(captures, packets.keys(key_log(&inputs.keylogs)?).without_records())?;
+        let packets = reader_with(catalogue, &inputs.ports, key_log(&inputs.keylogs)?);
+        reader.captures(captures, packets.without_records())?;
     }
     Ok(())
 }
