@@ -19,6 +19,7 @@ mod keys;
 mod latencies;
 mod names;
 mod omissions;
+mod periods;
 mod pipeline;
 mod rebalances;
 mod rows;

@@ -5,24 +5,98 @@
 
 use std::net::IpAddr;
 
-use super::{Cluster, table};
-use crate::analysis::events::{Details, Exchange, Node, Status};
-use crate::budget::{Budget, HeapSize, Table};
-use crate::capture::Endpoint;
+use foldhash::HashSet;
+
+use super::{Cluster, ClusterKey, NodeKey, PartitionKey, account, table};
+use crate::analysis::events::{Details, Exchange, Metadata, Node, Status};
+use crate::analysis::periods::Periods;
+use crate::budget::{Account, Budget, HeapSize, Table};
+use crate::capture::{Endpoint, Time};
+
+/// The memory that a [`Listing`] is charged for its periods, in bytes.
+const LISTING_MEMORY: usize = 512;
+/// The number of addresses that are kept of a node. It has one for each listener. Newer ones replace the oldest.
+const ADDRESSES: usize = 32;
 
 pub(super) struct Brokers {
-    nodes: Table<Node, ()>,
-    endpoints: Table<Endpoint, NodeId>,
+    nodes: Table<NodeKey, Listing>,
+    endpoints: Table<Endpoint, Occupant>,
+    /// The last complete Metadata response of each cluster.
+    lists: Table<ClusterKey, List>,
+    owned: Account,
 }
 
+/// What responses said about a node.
+#[derive(Default)]
+struct Listing {
+    addresses: Vec<Advertised>,
+    /// The number of the last complete Metadata response that has it.
+    listed_in: Option<u64>,
+    /// The times at which it was named as the leader of a partition.
+    leading: Periods,
+}
+
+struct List {
+    message: u64,
+    brokers: usize,
+}
+
+/// An address of a node, and where it came from.
+pub struct Advertised {
+    pub cluster: ClusterKey,
+    pub node: Node,
+    /// Metadata if any such response has the address.
+    pub source: AddressSource,
+    /// The number of the first response of that source.
+    pub message: u64,
+}
+
+/// The part of the protocol that tells a client the address of a broker.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum AddressSource {
+    Metadata,
+    FindCoordinator,
+    /// The new leaders in a Produce or Fetch response (KIP-951).
+    NodeEndpoints,
+}
+
+/// The node at an endpoint.
 #[derive(Clone, Copy, PartialEq, Eq, Default)]
-enum NodeId {
+enum Occupant {
     #[default]
     Unknown,
-    Observed(i32),
-    Advertised(i32),
+    Observed(NodeKey),
+    Advertised(NodeKey),
     /// Several nodes advertise the endpoint.
     Ambiguous,
+}
+
+impl Advertised {
+    pub fn key(&self) -> NodeKey {
+        NodeKey { cluster: self.cluster, id: self.node.id }
+    }
+}
+
+impl AddressSource {
+    pub fn name(self) -> &'static str {
+        match self {
+            AddressSource::Metadata => "Metadata",
+            AddressSource::FindCoordinator => "FindCoordinator",
+            AddressSource::NodeEndpoints => "NodeEndpoints",
+        }
+    }
+
+    /// Visits each address that a response advertises.
+    pub fn visit(exchange: &Exchange, mut visit: impl FnMut(AddressSource, &Node)) {
+        match &exchange.details {
+            Details::Metadata(all) => all.brokers.iter().for_each(|node| visit(Self::Metadata, node)),
+            Details::Coordinators(all) => {
+                let found = all.iter().filter(|one| one.status == Status::Succeeded);
+                found.for_each(|one| visit(Self::FindCoordinator, &one.node));
+            }
+            _ => exchange.node_endpoints.iter().for_each(|node| visit(Self::NodeEndpoints, node)),
+        }
+    }
 }
 
 impl HeapSize for Node {
@@ -44,41 +118,123 @@ impl Node {
 
 impl Brokers {
     pub fn new(budget: &Budget) -> Brokers {
-        Brokers { nodes: table(budget), endpoints: table(budget) }
+        Brokers {
+            nodes: table(budget),
+            endpoints: table(budget),
+            lists: table(budget),
+            owned: account(budget),
+        }
     }
 
-    fn advertise(&mut self, node: &Node) {
-        if node.id < 0 || self.nodes.get(node).is_some() || !self.nodes.insert(node.clone(), ()) {
+    fn advertise(&mut self, exchange: &Exchange, source: AddressSource, node: &Node) {
+        let (cluster, message) = (exchange.cluster, exchange.last().number);
+        let key = NodeKey { cluster, id: node.id };
+        if node.id < 0 || self.nodes.get(&key).is_none() && !self.owned.take(LISTING_MEMORY) {
             return;
         }
+        let Some(Listing { addresses, .. }) = self.nodes.get_or_default(&key) else {
+            return self.owned.release(LISTING_MEMORY);
+        };
+        if let Some(known) = addresses.iter_mut().find(|known| known.node == *node) {
+            if source == AddressSource::Metadata && known.source != source {
+                (known.source, known.message) = (source, message);
+            }
+            return;
+        }
+        let memory = |node: &Node| size_of::<Advertised>() + node.host.heap_size();
+        let new = Advertised { cluster, node: node.clone(), source, message };
+        if !self.owned.take(memory(&new.node)) {
+            return;
+        }
+        if addresses.len() == ADDRESSES {
+            self.owned.release(memory(&addresses.remove(0).node));
+        }
+        addresses.push(new);
         if let Some(known) = node.endpoint().and_then(|endpoint| self.endpoints.get_or_default(&endpoint)) {
             *known = match *known {
-                NodeId::Advertised(other) if other != node.id => NodeId::Ambiguous,
-                NodeId::Ambiguous => NodeId::Ambiguous,
-                _ => NodeId::Advertised(node.id),
+                Occupant::Advertised(other) if other.id != node.id => Occupant::Ambiguous,
+                Occupant::Ambiguous => Occupant::Ambiguous,
+                _ => Occupant::Advertised(key),
             };
+        }
+    }
+
+    fn add_list(&mut self, exchange: &Exchange, metadata: &Metadata) {
+        let Some(response) = exchange.response.filter(|response| response.is_whole) else { return };
+        if metadata.brokers.is_empty() {
+            return;
+        }
+        let partitions = metadata.topics.iter().flat_map(|topic| &topic.partitions);
+        let leaders: HashSet<i32> = partitions.filter_map(|(_, replicas)| replicas.leader).collect();
+        self.lists
+            .insert(exchange.cluster, List { message: response.number, brokers: metadata.brokers.len() });
+        for &Node { id, .. } in &metadata.brokers {
+            if let Some(listing) = self.nodes.get_mut(&NodeKey { cluster: exchange.cluster, id }) {
+                listing.listed_in = Some(response.number);
+                listing.leading.add(response.time.filter(|_| leaders.contains(&id)));
+            }
         }
     }
 }
 
 impl Cluster {
-    /// Each combination of node id, host and port that was advertised.
-    pub fn nodes(&self) -> impl Iterator<Item = &Node> {
-        self.brokers.nodes.iter().map(|(node, ())| node)
+    /// The addresses of the nodes of all clusters.
+    pub fn advertised(&self) -> impl Iterator<Item = &Advertised> {
+        self.brokers.nodes.iter().flat_map(|(_, listing)| &listing.addresses)
     }
 
-    /// The node id of the broker at an endpoint, unless it is unknown or ambiguous.
-    pub fn node_at(&self, endpoint: Endpoint) -> Option<i32> {
+    /// The addresses of a node, in the order of their appearance.
+    pub fn addresses_of(&self, node: NodeKey) -> &[Advertised] {
+        self.brokers.nodes.get(&node).map_or(&[], |listing| &listing.addresses)
+    }
+
+    /// The node at an endpoint, unless it is unknown or ambiguous.
+    pub fn node_key_at(&self, endpoint: Endpoint) -> Option<NodeKey> {
         match self.brokers.endpoints.get(&endpoint)? {
-            NodeId::Observed(id) | NodeId::Advertised(id) => Some(*id),
-            NodeId::Unknown | NodeId::Ambiguous => None,
+            Occupant::Observed(node) | Occupant::Advertised(node) => Some(*node),
+            Occupant::Unknown | Occupant::Ambiguous => None,
         }
     }
 
+    /// The id of the node at an endpoint.
+    pub fn node_at(&self, endpoint: Endpoint) -> Option<i32> {
+        self.node_key_at(endpoint).map(|node| node.id)
+    }
+
+    /// A node of the cluster that has a partition.
+    pub fn node_of(&self, partition: PartitionKey, id: i32) -> NodeKey {
+        NodeKey { cluster: self.cluster_of_topic(partition.topic), id }
+    }
+
     /// The endpoints of a node.
-    pub fn endpoints_of(&self, id: i32) -> impl Iterator<Item = Endpoint> {
+    pub fn endpoints_of(&self, node: NodeKey) -> impl Iterator<Item = Endpoint> {
         let all = self.brokers.endpoints.iter().map(|(endpoint, _)| *endpoint);
-        all.filter(move |endpoint| self.node_at(*endpoint) == Some(id))
+        all.filter(move |endpoint| self.node_key_at(*endpoint) == Some(node))
+    }
+
+    /// Whether a node has a replica of a partition. `None` if the replicas are unknown.
+    pub fn has_replica(&self, node: NodeKey, partition: PartitionKey) -> Option<bool> {
+        if self.node_of(partition, node.id) != node {
+            return Some(false);
+        }
+        self.replicas(partition)
+            .map(|replicas| replicas.all.contains(&node.id) || replicas.leader == Some(node.id))
+    }
+
+    /// The number of brokers in the last Metadata response of a cluster that has any.
+    pub fn listed_count(&self, cluster: ClusterKey) -> Option<usize> {
+        self.brokers.lists.get(&cluster).map(|list| list.brokers)
+    }
+
+    /// Whether a node was listed, but not in the last Metadata response of its cluster.
+    pub fn has_left(&self, node: NodeKey) -> bool {
+        let listed_in = self.brokers.nodes.get(&node).and_then(|listing| listing.listed_in);
+        listed_in.zip(self.brokers.lists.get(&node.cluster)).is_some_and(|(own, last)| own != last.message)
+    }
+
+    /// The last time up to `time` at which Metadata named a node as a leader.
+    pub fn last_led(&self, node: NodeKey, time: Time) -> Option<Time> {
+        self.brokers.nodes.get(&node)?.leading.previous(time)
     }
 
     /// Whether an endpoint is advertised, or was the broker in a connection with Kafka messages.
@@ -91,14 +247,9 @@ impl Cluster {
     }
 
     pub(super) fn add_to_brokers(&mut self, exchange: &Exchange) {
+        AddressSource::visit(exchange, |source, node| self.brokers.advertise(exchange, source, node));
         let id = match &exchange.details {
-            Details::Metadata(metadata) => {
-                return metadata.brokers.iter().for_each(|node| self.brokers.advertise(node));
-            }
-            Details::Coordinators(all) => {
-                let found = all.iter().filter(|one| one.status == Status::Succeeded);
-                return found.for_each(|one| self.brokers.advertise(&one.node));
-            }
+            Details::Metadata(metadata) => return self.brokers.add_list(exchange, metadata),
             _ if self.brokers.nodes.is_empty() || !exchange.succeeded() => None,
             Details::Produce(produce) => {
                 produce.partitions.first().and_then(|sent| self.replicas(sent.partition)?.leader)
@@ -107,9 +258,9 @@ impl Cluster {
             _ => None,
         };
         if let Some(id) = id
-            && let Some(known @ NodeId::Unknown) = self.brokers.endpoints.get_mut(&exchange.broker)
+            && let Some(known @ Occupant::Unknown) = self.brokers.endpoints.get_mut(&exchange.broker)
         {
-            *known = NodeId::Observed(id);
+            *known = Occupant::Observed(NodeKey { cluster: exchange.cluster, id });
         }
     }
 }

@@ -19,6 +19,7 @@ use std::net::Ipv4Addr;
 use hashbrown::Equivalent;
 
 pub use super::keys::*;
+pub use brokers::{AddressSource, Advertised};
 pub(super) use clusters::Placement;
 pub use groups::{Group, Lag};
 use naming::Scoped;

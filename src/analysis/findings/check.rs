@@ -2,12 +2,13 @@
 
 use std::io;
 
-use super::brokers::Brokers;
+use super::availability::Availability;
 use super::diagnosis::diagnose;
 use super::failures::Failures;
 use super::not_judged::NotJudged;
 use super::report::Report;
 use super::rules::{Observer, Rules};
+use super::turns::Turns;
 use super::{Conformance, Findings, Wording, rows};
 use crate::analysis::cluster::{ClientKey, Cluster};
 use crate::analysis::events::{Details, Event, Exchange, Outcome};
@@ -55,7 +56,8 @@ struct Judge {
     messages: u64,
     /// The client of the last message.
     client: ClientKey,
-    brokers: Brokers,
+    availability: Availability,
+    turns: Turns,
     failures: Failures,
     not_judged: NotJudged,
     rules: Rules,
@@ -94,7 +96,7 @@ impl<'c, L: Listener> Check<'c, L> {
     /// Returns the findings, and what `finish` makes of the listener.
     pub fn finish<T>(mut self, finish: impl FnOnce(L, &Cluster) -> T) -> (Findings, T) {
         self.events.finish(&mut self.judge.with(&mut self.listener));
-        let Judge { messages, brokers, failures, not_judged, rules, .. } = *self.judge;
+        let Judge { messages, availability, failures, not_judged, rules, .. } = *self.judge;
         let cluster = self.events.cluster();
         // A listener that cannot take notes any more still gets its result.
         _ = cluster.doubts().iter().try_for_each(|note| self.listener.note(note));
@@ -102,7 +104,7 @@ impl<'c, L: Listener> Check<'c, L> {
         let mut report = Report {
             catalogue: self.catalogue,
             cluster,
-            brokers: &brokers,
+            availability: &availability,
             failures: &failures.finish(cluster),
             findings: Vec::new(),
             account: rows::report_account(&self.budget),
@@ -181,7 +183,8 @@ impl<L: Listener> Sink for Check<'_, L> {
     fn skip_closed(&mut self, connection: &ClosedConnection) {
         self.events.closed(connection, &mut |event, _| {
             if let Event::Closed(closed) = event {
-                self.judge.brokers.closed(closed, false);
+                self.judge.turns.closed(closed.connection.number);
+                self.judge.availability.closed(closed, false);
             }
         });
     }
@@ -197,7 +200,8 @@ impl Judge {
             is_filtered,
             messages: 0,
             client: ClientKey::OTHERS,
-            brokers: Brokers::new(budget),
+            availability: Availability::new(budget),
+            turns: Turns::new(budget),
             failures: Failures::new(budget),
             not_judged: NotJudged::default(),
             rules: Rules::new(budget),
@@ -218,7 +222,7 @@ impl Judge {
         match *event {
             Event::Sent(sent) => {
                 self.client = sent.client;
-                self.brokers.sent(sent);
+                self.turns.sent(sent, &mut self.availability);
                 if sent.stamp.is_selected {
                     self.messages += 1;
                     self.rules.sent(sent);
@@ -228,22 +232,18 @@ impl Judge {
                 self.rules.requested(exchange, frame, cluster)
             }
             Event::Completed(exchange, _) => {
-                let turn = self.brokers.completed(exchange, cluster);
+                let turn = self.turns.completed(exchange, cluster, &mut self.availability);
                 self.failures.completed(exchange, cluster);
-                if let Details::Metadata(metadata) = &exchange.details
-                    && is_whole(exchange)
-                {
-                    self.brokers.advertised(exchange, metadata);
-                }
                 if is_judged(exchange) {
-                    self.rules.completed(exchange, &turn, &self.brokers);
+                    self.rules.completed(exchange, &turn, cluster);
                     self.details(exchange, cluster);
                 }
             }
             Event::Closed(closed) => {
                 self.failures.closed(closed.connection.number);
                 let is_selected = closed.is_selected || !self.is_filtered;
-                self.brokers.closed(closed, is_selected);
+                self.turns.closed(closed.connection.number);
+                self.availability.closed(closed, is_selected);
                 if is_selected {
                     self.not_judged.closed(closed);
                     self.rules.closed(closed, cluster);

@@ -4,13 +4,17 @@
 //! consequence begins while the cause is in effect.
 
 use std::cmp::Reverse;
+use std::hash::{BuildHasher, Hash};
 use std::net::IpAddr;
 
 use foldhash::{HashMap, HashSet};
 
+use super::availability::identified;
 use super::time::between;
 use super::{Finding, Kind, Severity};
-use crate::analysis::cluster::{ClientKey, GroupKey, PartitionKey, TopicKey, TransactionKey};
+use crate::analysis::cluster::{
+    ClientKey, Cluster, ClusterKey, GroupKey, NodeKey, PartitionKey, TopicKey, TransactionKey,
+};
 use crate::capture::{Endpoint, Time};
 
 /// The warnings that are as harmless as their cause. Other findings show harm by themselves.
@@ -38,6 +42,10 @@ pub(super) enum Key {
     Partition(PartitionKey),
     Group(GroupKey),
     Transaction(TransactionKey),
+    /// A cluster with an id. It links nothing, but findings of different clusters are never linked.
+    Cluster(ClusterKey),
+    /// A broker as the holder of its replicas.
+    Node(NodeKey),
 }
 
 /// What a cause and its consequence must have in common, besides their time.
@@ -52,10 +60,10 @@ pub(super) enum Link {
     /// A topic, and one of its partitions if both findings name any.
     Topic,
     Partition,
+    /// The cause is about a broker that has a replica of a partition of the consequence.
+    Replica,
     Group,
     Transaction,
-    /// Nothing else: the cause affects the whole cluster.
-    Time,
 }
 
 /// What a rule knows about the time of a finding, beyond the times of its evidence.
@@ -65,6 +73,10 @@ pub(super) struct Span {
     latest_start: Option<Time>,
     end: Option<Time>,
     is_standing: bool,
+    /// Set if it is one of several episodes of its subject: a hash of what they must agree in to be folded.
+    variant: Option<u64>,
+    /// The episode with the greatest weight stands for the others.
+    weight: i64,
 }
 
 impl Finding {
@@ -89,6 +101,40 @@ impl Finding {
         self
     }
 
+    /// States that it is one episode. After each has been linked to its cause, those with the same subject,
+    /// variant, severity and cause are folded into the one with the greatest weight.
+    pub(super) fn episode(&mut self, variant: impl Hash, weight: i64) -> &mut Finding {
+        self.span.variant = Some(foldhash::quality::FixedState::default().hash_one(variant));
+        self.span.weight = weight;
+        self
+    }
+
+    /// Adds the clusters and the replicas that follow from what it involves.
+    pub(super) fn locate(&mut self, cluster: &Cluster) {
+        // A finding that names a node is about that one, and not about the other replicas of its partitions.
+        let wants_replicas = !self.keys.iter().any(|key| matches!(key, Key::Node(_)))
+            && !self.kind.explains.iter().any(|(link, _)| *link == Link::Replica);
+        let mut more = HashSet::default();
+        for key in &self.keys {
+            let scope = match *key {
+                Key::Broker(endpoint) => identified(cluster, endpoint),
+                Key::Topic(topic) | Key::Partition(PartitionKey { topic, .. }) => {
+                    Some(cluster.cluster_of_topic(topic))
+                }
+                Key::Group(group) => Some(cluster.cluster_of_group(group)),
+                Key::Node(node) => Some(node.cluster),
+                _ => None,
+            };
+            more.extend(scope.filter(|scope| cluster.cluster_id(*scope).is_some()).map(Key::Cluster));
+            if let Key::Partition(partition) = *key
+                && let Some(replicas) = cluster.replicas(partition).filter(|_| wants_replicas)
+            {
+                more.extend(replicas.all.iter().map(|id| Key::Node(cluster.node_of(partition, *id))));
+            }
+        }
+        self.keys.extend(more);
+    }
+
     fn earliest_start(&self) -> Option<Time> {
         self.span.earliest_start.into_iter().chain(self.evidence.first()).min()
     }
@@ -99,6 +145,7 @@ struct Involved {
     keys: HashSet<Key>,
     /// The topics of which it names partitions.
     narrowed: HashSet<TopicKey>,
+    clusters: Vec<Key>,
 }
 
 impl Involved {
@@ -107,7 +154,8 @@ impl Involved {
             |key: &Key| if let Key::Partition(partition) = key { Some(partition.topic) } else { None };
         let narrowed: HashSet<TopicKey> = finding.keys.iter().filter_map(topic).collect();
         let keys = finding.keys.iter().copied().chain(narrowed.iter().copied().map(Key::Topic)).collect();
-        Involved { keys, narrowed }
+        let clusters = finding.keys.iter().copied().filter(|key| matches!(key, Key::Cluster(_))).collect();
+        Involved { keys, narrowed, clusters }
     }
 
     /// The keys by which a link can be made.
@@ -120,11 +168,17 @@ impl Involved {
             Key::Partition(_) => matches!(link, Link::Partition | Link::Topic),
             Key::Group(_) => link == Link::Group,
             Key::Transaction(_) => link == Link::Transaction,
+            Key::Node(_) => link == Link::Replica,
+            Key::Cluster(_) => false,
         })
     }
 
     /// Whether a key that two findings have in common is enough for a link.
     fn is_linked(&self, other: &Involved, link: Link, common: Key) -> bool {
+        let are_located = !self.clusters.is_empty() && !other.clusters.is_empty();
+        if are_located && !self.clusters.iter().any(|cluster| other.keys.contains(cluster)) {
+            return false;
+        }
         match (link, common) {
             (Link::Route, _) => self.by(Link::Host).any(|host| other.keys.contains(&host)),
             (_, Key::Topic(topic)) => !self.narrowed.contains(&topic) || !other.narrowed.contains(&topic),
@@ -155,13 +209,41 @@ pub(super) fn diagnose(mut findings: Vec<Finding>, ignored: &[String]) -> Vec<Fi
             findings[*root].severity = findings[*root].severity.max(findings[index].severity);
         }
     }
+    let kept = fold(&mut findings, &mut roots);
     let ranks: Vec<_> = findings.iter().map(rank).collect();
-    let mut sorted: Vec<_> =
-        findings.into_iter().enumerate().filter(|(_, finding)| is_shown(finding)).collect();
+    let all = findings.into_iter().enumerate();
+    let mut sorted: Vec<_> = all.filter(|(index, found)| kept[*index] == *index && is_shown(found)).collect();
     sorted.sort_by_key(|(index, _)| (ranks[roots[*index]], roots[*index] != *index, ranks[*index].1));
     let moved: HashMap<usize, usize> = sorted.iter().map(|(index, _)| *index).zip(0..).collect();
     let cause = |index: usize| (roots[index] != index).then(|| moved[&roots[index]]);
     sorted.into_iter().map(|(index, finding)| Finding { cause: cause(index), ..finding }).collect()
+}
+
+/// Folds episodes that are alike. Returns for each finding the index of the one that stands for it.
+fn fold(findings: &mut [Finding], roots: &mut [usize]) -> Vec<usize> {
+    let mut kept: Vec<usize> = (0..findings.len()).collect();
+    let mut order = kept.clone();
+    // Causes come first, since the consequences of folded causes are folded too.
+    order.sort_by_key(|index| (roots[*index] != *index, Reverse(findings[*index].span.weight)));
+    let mut groups = HashMap::default();
+    for index in order {
+        roots[index] = kept[roots[index]];
+        let Finding { kind, subject, severity, span, .. } = &findings[index];
+        let Some(variant) = span.variant else { continue };
+        let cause = Some(roots[index]).filter(|root| *root != index);
+        let (worst, count) =
+            groups.entry((kind.id, subject.clone(), variant, *severity, cause)).or_insert((index, 0));
+        *count += 1;
+        kept[index] = *worst;
+        if *worst != index {
+            let evidence = std::mem::take(&mut findings[index].evidence);
+            findings[*worst].evidence.merge(&evidence);
+        }
+    }
+    for (worst, count) in groups.into_values().filter(|(_, count)| *count > 1) {
+        findings[worst].and(format!("this is the worst of {count} episodes")).fact("episodes", count);
+    }
+    kept
 }
 
 /// The index of the root cause of each finding, which can be its own.
@@ -257,5 +339,38 @@ mod tests {
     fn consequences_of_an_ignored_cause_stand_alone() {
         let ignored = ["broker-down".to_owned()];
         assert_eq!(diagnosed(9092, [0, 0], &ignored), [("no-response", Severity::Info, None)]);
+    }
+
+    #[test]
+    fn a_cause_has_begun_when_its_effect_does() {
+        for start in -20..=20 {
+            let list = diagnose(
+                vec![finding("no-response", 9092, [start, 30]), finding("broker-down", 9092, [0, 5])],
+                &[],
+            );
+            assert_eq!(list[1].cause.is_some(), (0..=5).contains(&start), "{start}");
+        }
+    }
+
+    #[test]
+    fn a_listener_explains_only_the_hosts_that_it_refuses() {
+        let is_linked = |host: u8| {
+            let mut list =
+                vec![finding("tls-expected", 9092, [9, 9]), finding("reconnect-loop", 9092, [0, 5])];
+            list[0].standing().involves([Key::Host([10, 0, 0, 1].into())]);
+            list[1].involves([Key::Host([10, 0, 0, host].into())]);
+            diagnose(list, &[])[1].cause.is_some()
+        };
+        assert_eq!([1, 7].map(is_linked), [true, false]);
+    }
+
+    #[test]
+    fn episodes_are_folded_by_their_cause() {
+        let mut list = Vec::from([1, 2, 60, 70, 80].map(|start| finding("no-response", 9092, [start; 2])));
+        list.iter_mut().for_each(|found| _ = found.episode((), 0));
+        list.push(finding("broker-down", 9092, [0, 5]));
+        let found: Vec<_> = diagnose(list, &[]).into_iter().map(|found| (found.cause, found.facts)).collect();
+        let episodes = |count: i32| vec![("episodes", count.into())];
+        assert_eq!(found, [(None, Vec::new()), (Some(0), episodes(2)), (None, episodes(3))]);
     }
 }

@@ -4,10 +4,11 @@
 //! consequences under their causes. Malformed and invalid bytes are findings too; see `conformance`.
 
 mod advice;
-mod brokers;
+mod availability;
 mod check;
 mod conformance;
 mod diagnosis;
+mod episode_log;
 mod episodes;
 mod evidence;
 mod failures;
@@ -23,6 +24,7 @@ mod rules;
 #[cfg(test)]
 mod testing;
 mod time;
+mod turns;
 
 pub use check::{Check, Listener};
 pub use conformance::Conformance;

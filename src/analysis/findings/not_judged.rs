@@ -72,7 +72,7 @@ impl NotJudged {
         let keys = report.findings.iter().flat_map(|finding| &finding.keys);
         let judged: BTreeSet<_> =
             keys.filter_map(|key| if let Key::Broker(broker) = key { Some(*broker) } else { None }).collect();
-        let unreachable = report.brokers.unreachable().map(|(endpoint, _)| endpoint);
+        let unreachable = report.availability.unreachable().map(|(endpoint, _)| endpoint);
         let failed = listed(unreachable.filter(|endpoint| !judged.contains(endpoint)));
         if !failed.is_empty() {
             phrases.push(format!("failed connections to {failed} (use --port if it is a broker's)"));

@@ -4,12 +4,14 @@ use std::fmt::Display;
 use std::net::{IpAddr, SocketAddr};
 
 use super::advice;
-use super::brokers::{Brokers, address};
+use super::availability::{Availability, address};
 use super::diagnosis::Key;
 use super::failures::Failure;
 use super::not_judged::NotJudged;
 use super::{Evidence, Finding, Kind, Subject};
-use crate::analysis::cluster::{ClientKey, Cluster, GroupKey, PartitionKey, TopicKey, TransactionKey};
+use crate::analysis::cluster::{
+    ClientKey, Cluster, GroupKey, NodeKey, PartitionKey, TopicKey, TransactionKey,
+};
 use crate::analysis::names::short;
 use crate::budget::Account;
 use crate::capture::{Endpoint, Time};
@@ -23,7 +25,7 @@ const LISTED: usize = 6;
 pub(super) struct Report<'r> {
     pub catalogue: &'r Catalogue,
     pub cluster: &'r Cluster,
-    pub brokers: &'r Brokers,
+    pub availability: &'r Availability,
     pub failures: &'r [Failure],
     pub findings: Vec<Finding>,
     pub account: Account,
@@ -71,6 +73,7 @@ impl Report<'_> {
     pub fn finish(mut self) -> Vec<Finding> {
         let cluster = self.cluster;
         for finding in &mut self.findings {
+            finding.locate(cluster);
             for key in &mut finding.keys {
                 if let Key::Topic(topic) = key {
                     *topic = cluster.canonical(*topic);
@@ -106,8 +109,8 @@ pub(super) fn client_name(cluster: &Cluster, client: ClientKey) -> String {
 }
 
 /// A node id with the advertised address, if that is known.
-pub(super) fn node_name(cluster: &Cluster, id: i32) -> String {
-    let node = cluster.nodes().find(|node| node.id == id);
+pub(super) fn node_name(cluster: &Cluster, key @ NodeKey { id, .. }: NodeKey) -> String {
+    let node = cluster.addresses_of(key).first().map(|known| &known.node);
     node.map_or_else(|| format!("broker {id}"), |node| format!("broker {id} ({})", address(node)))
 }
 

@@ -14,12 +14,18 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, advertised.listeners",
     explains: &[
         (Link::Client, &["metadata-storm", "connection-churn", "advertised-unused"]),
-        (Link::Time, &["advertised-unreachable"]),
+        (Link::Replica, &["advertised-unreachable"]),
     ],
 };
 
-/// The responses to each client, with the node id and its address.
-pub(super) struct State(Rows<(ClientKey, Endpoint), (Evidence, i32, String)>);
+pub(super) struct State(Rows<(ClientKey, Endpoint), Told>);
+
+/// The responses to a client, with the first node that has a local address.
+struct Told {
+    evidence: Evidence,
+    node: NodeKey,
+    advertised: String,
+}
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
@@ -29,28 +35,32 @@ impl Observer for State {
     fn advertised(&mut self, exchange: &Exchange, metadata: &Metadata) {
         let host = exchange.from.address;
         let is_remote = !host.is_loopback() && host != exchange.broker.address;
-        if let Some(node) = metadata.brokers.iter().find(|node| is_remote && is_local(node))
-            && let Some(found) = self
-                .0
-                .at_or((exchange.client, exchange.broker), || (Evidence::default(), node.id, address(node)))
-        {
-            found.0.add(exchange.last());
+        let Some(local) = metadata.brokers.iter().find(|node| is_remote && is_local(node)) else { return };
+        let node = NodeKey { cluster: exchange.cluster, id: local.id };
+        let new = || Told { evidence: Evidence::default(), node, advertised: address(local) };
+        if let Some(told) = self.0.at_or((exchange.client, exchange.broker), new) {
+            told.evidence.add(exchange.last());
         }
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for ((client, broker), (evidence, node, advertised)) in state.0.iter() {
+    let cluster = report.cluster;
+    for ((client, broker), Told { evidence, node, advertised }) in state.0.iter() {
         // A port that is forwarded to a container makes localhost work, although the client looks remote.
-        if report.brokers.working.get(report.cluster.client(client).address).is_none()
-            && between(evidence.first(), report.end()) >= SECOND
+        if !report.availability.is_working(cluster.client(client).address, node.cluster, cluster)
+            && cluster.coverage().longest_observed(client, evidence.first(), report.end()) >= SECOND
         {
-            let detail =
-                format!("reached the cluster at {broker}, which advertises broker {node} as {advertised}");
+            let detail = format!(
+                "reached the cluster at {broker}, which advertises broker {} as {advertised}",
+                node.id
+            );
             report
                 .add(&KIND, client, evidence, detail)
                 .and("the client got no further")
-                .fact("nodeId", *node)
+                .involves([Key::Node(*node)])
+                .standing()
+                .fact("nodeId", node.id)
                 .fact("advertised", &**advertised);
         }
     }

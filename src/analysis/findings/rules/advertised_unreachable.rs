@@ -1,14 +1,15 @@
 //! Advertised address cannot be reached.
 
 use super::prelude::*;
-use crate::analysis::events::Node;
-use crate::analysis::findings::brokers::Listing;
+use crate::analysis::cluster::{AddressSource, Advertised};
+use crate::analysis::findings::availability::Outage;
 
 pub(super) static KIND: Kind = Kind {
     id: "advertised-unreachable",
     severity: Error,
     title: "Advertised address cannot be reached",
-    when: "Connections to an address from a Metadata response fail, and it never answers.",
+    when: "Connections to an address from Metadata, FindCoordinator or NodeEndpoints fail, and it never \
+           answers.",
     why: "The bootstrap works, but clients must send records and fetches to the advertised address of the \
           leader.",
     action: "Set advertised.listeners to an address that clients can reach. If it is right, the broker is \
@@ -20,38 +21,57 @@ pub(super) static KIND: Kind = Kind {
     ],
 };
 
-/// The node that is advertised at an endpoint. A capture does not show what a name resolves to, so a name only
-/// counts if no other node has its port.
-pub(super) fn advertised_at<'r>(report: &Report<'r>, endpoint: Endpoint) -> Option<&'r Node> {
-    let nodes: Vec<&Node> = report.cluster.nodes().filter(|node| node.port == endpoint.port).collect();
-    let is_it = |node: &&Node| match node.host.parse() {
-        _ if node.host == "localhost" => endpoint.address.is_loopback(),
-        Ok(address) => endpoint == Endpoint { address, ..endpoint },
-        Err(_) => nodes.len() == 1 && report.brokers.working.is_empty(),
+/// The advertised address that stands for an endpoint. A capture does not show what a name resolves to, so a name
+/// only counts if it is the only address with that port in the clusters that the callers use.
+pub(super) fn advertised_at<'r>(
+    report: &Report<'r>,
+    endpoint: Endpoint,
+    outage: &Outage,
+) -> Option<&'r Advertised> {
+    let Report { cluster, availability, .. } = *report;
+    let is_used = |known: &&Advertised| {
+        let mut reached = outage.callers.iter().flat_map(|host| availability.reached_by(*host));
+        reached.any(|broker| cluster.cluster_at(broker) == Some(known.cluster))
     };
-    nodes.iter().copied().find(is_it)
+    let (used, others): (Vec<_>, Vec<_>) =
+        cluster.advertised().filter(|known| known.node.port == endpoint.port).partition(is_used);
+    let is_exact = |known: &&Advertised| {
+        known.node.endpoint() == Some(endpoint)
+            || known.node.host == "localhost" && endpoint.address.is_loopback()
+    };
+    used.iter().chain(&others).copied().find(is_exact).or_else(|| {
+        let [only] = used[..] else { return None };
+        let works = only.source == AddressSource::Metadata
+            && outage.callers.iter().any(|host| availability.is_working(*host, only.cluster, cluster));
+        (only.node.endpoint().is_none() && !works).then_some(only)
+    })
 }
 
 pub(super) fn report(report: &mut Report<'_>) {
-    let brokers = report.brokers;
-    for (endpoint, broker) in brokers.unreachable() {
-        let Some(node) = advertised_at(report, endpoint).filter(|node| !brokers.has_left(node.id)) else {
+    let Report { cluster, availability, .. } = *report;
+    for (endpoint, outage) in availability.unreachable() {
+        let Some(known) =
+            advertised_at(report, endpoint, outage).filter(|known| !cluster.has_left(known.key()))
+        else {
             continue;
         };
-        let mut evidence = broker.failed.clone();
-        if let Some(Listing { listed, .. }) = brokers.nodes.get(node.id) {
-            evidence.messages.extend(listed.messages.first());
-        }
-        let answering =
-            listed(brokers.endpoints.iter().map(|(at, _)| at).filter(|at| brokers.has_answered(*at)));
-        let detail =
-            format!("broker {} is advertised as {}, where {}", node.id, address(node), broker.failure());
-        report
+        let mut evidence = outage.attempts.clone();
+        evidence.cite(known.message);
+        let (id, advertised, source) = (known.node.id, address(&known.node), known.source.name());
+        let answering = availability.iter().map(|(at, _)| at).filter(|at| availability.has_answered(*at));
+        let answering = listed(answering.filter(|at| cluster.cluster_at(*at) == Some(known.cluster)));
+        let detail = format!("{source} advertises broker {id} as {advertised}, where {}", outage.failure());
+        let finding = report
             .add(&KIND, endpoint, &evidence, detail)
-            .and(format!("the cluster answers at {answering}"))
-            .involves(broker.caller.map(Key::Host))
-            .fact("nodeId", node.id)
-            .fact("advertised", address(node));
+            .involves(outage.callers.iter().copied().map(Key::Host))
+            .involves([Key::Node(known.key())])
+            .standing()
+            .fact("nodeId", id)
+            .fact("advertised", advertised)
+            .fact("source", source);
+        if !answering.is_empty() {
+            finding.and(format!("the cluster answers at {answering}"));
+        }
     }
 }
 

@@ -16,13 +16,10 @@ pub(super) static KIND: Kind = Kind {
     explains: &[(Link::Client, &["metadata-storm", "connection-churn"])],
 };
 
-/// The number of Metadata responses and their duration.
-const ASKED: (u64, i64) = (5, 3 * SECOND);
-/// Their minimum rate per second.
-const RATE: f64 = 0.5;
+const ASKED: Threshold = Threshold::times(5).within(8 * SECOND).lasting(3 * SECOND);
 
 /// The responses to each client, and the addresses in the first.
-pub(super) struct State(Rows<ClientKey, (Evidence, String), 256>);
+pub(super) struct State(Rows<(ClientKey, ClusterKey), Episodes<String>, 256>);
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
@@ -34,23 +31,34 @@ impl Observer for State {
             .brokers
             .iter()
             .all(|node| !node.host.is_empty() && node.endpoint() != Some(exchange.broker));
-        let new = || (Evidence::default(), listed(metadata.brokers.iter().map(address)));
         if is_elsewhere
+            && !metadata.brokers.is_empty()
             && exchange.succeeded()
-            && let Some((evidence, _)) = self.0.at_or(exchange.client, new)
+            && let Some(episodes) = self.0.at((exchange.client, exchange.cluster))
         {
-            evidence.add(exchange.last());
+            let advertised = episodes.add(exchange.last(), &ASKED);
+            if advertised.is_empty() {
+                *advertised = listed(metadata.brokers.iter().map(address));
+            }
         }
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for (client, (evidence, advertised)) in state.0.iter() {
-        let is_working = report.brokers.working.get(report.cluster.client(client).address).is_some();
-        if evidence.lasts(ASKED) && evidence.rate() >= RATE && !is_working {
+    let cluster = report.cluster;
+    for ((client, scope), episodes) in state.0.iter() {
+        let Some(Episode { evidence, facts: advertised, .. }) = episodes.worst() else { continue };
+        let observed = cluster.coverage().observed(client, evidence.first(), evidence.last());
+        if observed >= evidence.duration() / 2
+            && !report.availability.is_working(cluster.client(client).address, scope, cluster)
+        {
             let detail =
                 format!("keeps asking for metadata, and sends nothing else to the advertised {advertised}");
-            report.add(&KIND, client, evidence, detail).fact("advertised", &**advertised);
+            // The first requests are those of any bootstrap.
+            report
+                .add(&KIND, client, evidence, detail)
+                .may_begin_at(evidence.last())
+                .fact("advertised", &**advertised);
         }
     }
 }

@@ -17,8 +17,8 @@ pub(super) static KIND: Kind = Kind {
 const WAITED: i64 = 100 * MILLISECOND;
 /// The response follows that of the Fetch request within this time.
 const RIGHT_AFTER: i64 = 5 * MILLISECOND;
-/// The number of requests. A single one can be a coincidence.
-const COUNT: u64 = 3;
+/// A single request can be a coincidence.
+const REPEATED: Threshold = Threshold::times(3).pause(120 * SECOND);
 /// Requests that clients send to any broker from time to time, and for which nobody waits.
 pub(super) const MAY_WAIT: [i16; 4] = [METADATA, API_VERSIONS, GET_TELEMETRY_SUBSCRIPTIONS, PUSH_TELEMETRY];
 
@@ -26,7 +26,7 @@ pub(super) struct State {
     /// The time of the last slow Fetch response of each connection.
     fetched: Rows<u64, Time, 0>,
     /// The responses to each client, and the longest wait.
-    found: Rows<ClientKey, (Evidence, i64)>,
+    found: Rows<ClientKey, Episodes<i64>>,
 }
 
 impl Observer for State {
@@ -34,7 +34,7 @@ impl Observer for State {
         State { fetched: Rows::new(budget), found: Rows::new(budget) }
     }
 
-    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Brokers) {
+    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
         let Some([start, end]) = exchange.times().filter(|[start, end]| between(*start, *end) >= WAITED)
         else {
             return;
@@ -45,8 +45,8 @@ impl Observer for State {
             && self.fetched.remove(exchange.connection).is_some_and(|time| between(time, end) <= RIGHT_AFTER)
         {
             self.found.update(exchange.client, |found| {
-                found.0.add(exchange.last());
-                found.1 = found.1.max(between(start, end));
+                let longest = found.add(exchange.last(), &REPEATED);
+                *longest = between(start, end).max(*longest);
             });
         }
     }
@@ -57,7 +57,8 @@ impl Observer for State {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for (client, (evidence, longest)) in state.found.iter().filter(|(_, found)| found.0.count >= COUNT) {
+    for (client, episodes) in state.found.iter() {
+        let Some(Episode { evidence, facts: longest, .. }) = episodes.worst() else { continue };
         report.add(
             &KIND,
             client,

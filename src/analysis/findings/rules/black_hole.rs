@@ -1,6 +1,7 @@
 //! Data never arrives.
 
 use super::prelude::*;
+use crate::analysis::findings::episode_log::EpisodeLog;
 
 pub(super) static KIND: Kind = Kind {
     id: "black-hole",
@@ -12,85 +13,109 @@ pub(super) static KIND: Kind = Kind {
           the broker plays no part.",
     action: "Check that the other host is up, and look at firewalls and routes on the way.",
     reference: "RFC 2923",
-    explains: &[(
-        Link::Broker,
-        &[
-            "slow-responses",
-            "request-timeout",
-            "broker-frozen",
-            "packet-loss",
-            "reconnect-loop",
-            "no-response",
-        ],
-    )],
+    explains: &[
+        (Link::Route, &["slow-responses", "request-timeout", "packet-loss", "reconnect-loop", "no-response"]),
+        (Link::Broker, &["broker-frozen"]),
+    ],
 };
 
 const RETRANSMISSIONS: u32 = 3;
 /// Packets below this size pass through any common tunnel.
 const LARGE: u32 = 1200;
+/// Clients give up a connection within a minute or two, and the next one fares the same.
+const LOST: Threshold = Threshold::times(1).pause(180 * SECOND);
 
 pub(super) struct State {
-    /// The last large response of each connection (false), and its first request without one (true).
-    last: Rows<(u64, bool), Stamp, 0>,
-    /// By route and whether the client sent it: the connections, and the size of the smallest lost message.
-    found: Rows<(Route, bool), (Evidence, u32)>,
+    /// By connection and sender: the last large response, and the first request without one.
+    last: Rows<(u64, &'static str), Stamp, 0>,
+    found: EpisodeLog<(Route, &'static str), Lost>,
+}
+
+#[derive(Default)]
+struct Lost {
+    /// The size of the smallest lost message; 0 if one is unknown.
+    smallest: Option<u32>,
+    /// The last retransmission of the first connection, and the end of the last connection.
+    certain: Option<Time>,
+    end: Option<Time>,
 }
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { last: Rows::new(budget), found: Rows::new(budget) }
+        State { last: Rows::new(budget), found: EpisodeLog::new(budget) }
     }
 
-    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Brokers) {
+    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Cluster) {
         match exchange.response {
-            Some(response) if response.size >= LARGE => self.last.set((exchange.connection, false), response),
-            None if turn.times.is_some() => self.last.set((exchange.connection, true), exchange.request),
+            Some(response) if response.size >= LARGE => {
+                self.last.set((exchange.connection, Side::Broker.word()), response)
+            }
+            None if turn.times.is_some() => {
+                self.last.set((exchange.connection, Side::Client.word()), exchange.request)
+            }
             _ => {}
         }
     }
 
-    fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
-        for (flow, is_client) in closed.flows.iter().zip([true, false]) {
+    fn closed(&mut self, closed: &Closed<'_>, cluster: &Cluster) {
+        let number = closed.connection.number;
+        for (flow, side) in closed.flows.iter().zip([Side::Client, Side::Broker]) {
             let message = self
                 .last
-                .remove((closed.connection.number, is_client))
-                .filter(|last| is_client || last.time >= flow.last_data);
-            if closed.connection.is_kafka
-                && !flow.is_acknowledged
-                && flow.trailing_retransmissions >= RETRANSMISSIONS
-                && let Some((evidence, smallest)) =
-                    self.found.at_or((route(closed), is_client), || (Evidence::default(), u32::MAX))
+                .remove((number, side.word()))
+                .filter(|last| side == Side::Client || last.time >= flow.last_data);
+            if !closed.connection.is_kafka
+                || flow.is_acknowledged
+                || flow.trailing_retransmissions < RETRANSMISSIONS
             {
-                match message {
-                    Some(message) => evidence.add(message),
-                    None => evidence.add_time(flow.last_data),
-                }
-                evidence.extend_to(flow.retransmissions.times.map(|[_, last]| last));
-                *smallest = message.map_or(0, |message| message.size).min(*smallest);
+                continue;
             }
+            let last = flow.retransmissions.times.map(|[_, last]| last);
+            let view = View::from(number);
+            let acknowledgments = if side == Side::Client { view.responses() } else { view.requests() };
+            if !cluster.coverage().has_all_messages(acknowledgments, last, closed.time().max(last)) {
+                continue;
+            }
+            self.found.update((route(closed), side.word()), |episodes| {
+                let time = message.map_or(flow.last_data, |message| message.time);
+                let Episode { evidence, facts: lost, .. } = episodes.add_time(time, &LOST);
+                message.iter().for_each(|message| evidence.cite(message.number));
+                evidence.extend_to(last);
+                let size = message.map_or(0, |message| message.size);
+                lost.smallest = Some(lost.smallest.unwrap_or(size).min(size));
+                (lost.certain, lost.end) = (lost.certain.or(last), lost.end.max(closed.time()));
+            });
         }
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    let brokers = report.brokers;
-    for ((route, is_client), (evidence, smallest)) in state.found.iter() {
-        let noun = if is_client { "requests" } else { "responses" };
-        let finding =
-            report.add(&KIND, route, evidence, format!("{noun} are retransmitted and never acknowledged"));
-        let is_up = brokers
-            .endpoints
-            .get(route.1)
-            .is_some_and(|broker| between(evidence.first(), broker.answers.last()) > SECOND);
-        if *smallest >= LARGE {
+    for ((route, side), Episode { evidence, facts: lost, .. }) in state.found.iter() {
+        let noun = if side == Side::Client.word() { "requests" } else { "responses" };
+        let large = lost.smallest.filter(|size| *size >= LARGE);
+        let is_up =
+            report.availability.at(route.1).zip(evidence.times).is_some_and(|(history, [first, last])| {
+                history.answers.overlaps([after(first, SECOND), last])
+            });
+        let finding = report
+            .add(&KIND, route, evidence, format!("{noun} are retransmitted and never acknowledged"))
+            .may_begin_at(lost.certain)
+            .lasts_until(lost.end)
+            .episode((side, large.is_some()), evidence.duration());
+        if let Some(smallest) = large {
             finding
                 .and(format!("all have {smallest} bytes or more"))
-                .fact("smallestBytes", i64::from(*smallest))
+                .fact("smallestBytes", i64::from(smallest))
                 .rate(Error, is_up && evidence.count > 1);
             if is_up {
                 finding.and("the broker answers other requests");
             }
-            finding.advise("Try `ping -M do -s 1472` to the other host. If only smaller packets pass, the MTU of the path is too small: lower that of the interface, or clamp the MSS. If none pass, the host or the route is down.");
+            let payload = if route.0.is_ipv4() { 1472 } else { 1452 };
+            let otherwise = if is_up { "" } else { " If none pass, the host or the route is down." };
+            finding.advise(format!(
+                "Try `ping -M do -s {payload}` to the other host. If only smaller packets pass, the MTU of the \
+                 path is too small: lower that of the interface, or clamp the MSS.{otherwise}"
+            ));
         }
     }
 }

@@ -1,14 +1,15 @@
 //! Broker down.
 
 use super::prelude::*;
-use crate::analysis::findings::brokers::Broker;
+use crate::analysis::findings::availability::{History, Outage};
 
 pub(super) static KIND: Kind = Kind {
     id: "broker-down",
     severity: Error,
     title: "Broker down",
-    when: "Connections to a broker fail that answers at another time, or that leaves the metadata. It is \
-           info if clients were without a leader for less than 3 s, and a warning if they recovered later.",
+    when: "Connections to a broker fail that answers at another time, or that leaves the metadata. Each \
+           outage is judged by itself: it is info if clients were without a leader for less than 3 s, and \
+           a warning if they recovered later.",
     why: "Its partitions are unavailable until other brokers lead them. After a crash, that takes \
           broker.session.timeout.ms.",
     action: "If it was not a planned restart, look at the log of the broker and at its host. Stop brokers \
@@ -24,20 +25,13 @@ pub(super) static KIND: Kind = Kind {
                 "black-hole",
                 "broker-frozen",
                 "packet-loss",
-            ],
-        ),
-        (
-            Link::Time,
-            &[
                 "wrong-broker",
-                "metadata-storm",
                 "error-burst",
-                "no-leader",
-                "no-coordinator",
-                "slow-follower",
                 "slow-responses",
             ],
         ),
+        (Link::Replica, &["wrong-broker", "error-burst", "no-leader", "slow-follower", "slow-responses"]),
+        (Link::Host, &["metadata-storm", "no-coordinator"]),
     ],
 };
 
@@ -45,57 +39,84 @@ pub(super) static KIND: Kind = Kind {
 const OUTAGE: i64 = 3 * SECOND;
 
 pub(super) fn report(report: &mut Report<'_>) {
-    let Report { brokers, cluster, .. } = *report;
-    for (endpoint, broker) in brokers.endpoints.iter().filter(|(_, broker)| broker.keeps_failing()) {
-        let node = cluster
-            .node_at(endpoint)
-            .or_else(|| Some(super::advertised_unreachable::advertised_at(report, endpoint)?.id));
-        let has_left = node.is_some_and(|node| brokers.has_left(node));
-        let is_broker = broker.is_kafka_port || cluster.is_broker(endpoint);
-        let Some([start, end]) =
-            longest_outage(broker).filter(|_| has_left || is_broker && brokers.has_answered(endpoint))
-        else {
-            continue;
-        };
-        let name = node.map_or(String::new(), |node| format!("it is broker {node}, and "));
-        let detail = format!("{name}{} for {}", broker.failure(), duration(between(start, end)));
-        let mut evidence = broker.failed.clone();
-        let back = broker.answers.next(end);
-        evidence.extend_to(back);
-        let finding = report.add(&KIND, endpoint, &evidence, detail).known("nodeId", node);
-        if between(start, end) == 0 {
-            finding.detail = format!("{name}{}", broker.failure());
+    let availability = report.availability;
+    for (endpoint, history) in availability.iter() {
+        for outage in history.outages.iter().filter(|outage| outage.is_lasting()) {
+            judge(report, endpoint, history, outage);
         }
-        if broker.answers.overlaps([after(start, SECOND), after(end, -SECOND)]) {
-            finding.and("established connections still work").rate(Warning, true);
-            finding.advise(
-                "Look at max.connections and the open files of the broker, and at firewalls on the way.",
-            );
-            continue;
-        }
-        let led = between(start, node.and_then(|node| brokers.nodes.get(node)?.leading.previous(end)));
-        let is_total =
-            between(start, end) >= OUTAGE && !brokers.answers.overlaps([after(start, SECOND), end]);
-        if led >= OUTAGE {
-            finding.and(format!("it was still named as leader after {}, as after a crash", duration(led)));
-        } else if is_total {
-            finding.and("no other broker answered meanwhile");
-        }
-        match back {
-            Some(back) => finding.and(format!("it answered again after {}", duration(between(start, back)))),
-            None if has_left => finding.and("it left the cluster, and leads no partitions any more"),
-            None => finding.and("it did not answer again"),
-        };
-        let (has_recovered, is_short) = (back.is_some() || has_left, led < OUTAGE && !is_total);
-        finding.rate(Warning, has_recovered || is_short).rate(Info, has_recovered && is_short);
     }
 }
 
-/// The longest run of failed connections without a response in between.
-fn longest_outage(broker: &Broker) -> Option<[Time; 2]> {
-    let periods: Vec<_> = broker.failures.iter().collect();
-    let runs = periods.chunk_by(|a, b| !broker.answers.overlaps([a[1], b[0]]));
-    runs.map(|run| [run[0][0], run[run.len() - 1][1]]).max_by_key(|[start, end]| between(*start, *end))
+fn judge(report: &mut Report<'_>, endpoint: Endpoint, history: &History, outage: &Outage) {
+    let Report { availability, cluster, .. } = *report;
+    let Some([start, end]) = outage.attempts.times else { return };
+    let node = cluster
+        .node_key_at(endpoint)
+        .or_else(|| Some(super::advertised_unreachable::advertised_at(report, endpoint, outage)?.key()));
+    let has_left = node.is_some_and(|node| cluster.has_left(node));
+    let is_broker = history.is_kafka_port || cluster.is_broker(endpoint);
+    if !(has_left || is_broker && availability.has_answered(endpoint)) {
+        return;
+    }
+    let length = between(start, end);
+    let name = node.map_or(String::new(), |node| format!("it is broker {}, and ", node.id));
+    let time = if length > 0 { format!(" for {}", duration(length)) } else { String::new() };
+    let mut evidence = outage.attempts.clone();
+    evidence.extend_to(outage.back);
+    let until = outage.back.or(report.end());
+    let finding = report
+        .add(&KIND, endpoint, &evidence, format!("{name}{}{time}", outage.failure()))
+        .involves(outage.callers.iter().copied().map(Key::Host))
+        .episode((outage.is_partial, outage.back.is_some()), length)
+        .known("nodeId", node.map(|node| node.id));
+    if outage.is_partial {
+        finding.and("established connections still work").rate(Warning, true);
+        finding
+            .advise("Look at max.connections and the open files of the broker, and at firewalls on the way.");
+        return;
+    }
+    finding.involves(node.map(Key::Node)).may_begin_at(history.first_sign(outage)).lasts_until(until);
+
+    let coverage = cluster.coverage();
+    let led = between(start, node.and_then(|node| cluster.last_led(node, end)));
+    let peers = availability.peers(endpoint, &outage.callers, cluster);
+    // A capture of one broker does not show how the others fared.
+    let has_unseen_peers = peers.is_empty()
+        && node.is_some_and(|node| {
+            let others =
+                cluster.advertised().filter(|other| other.cluster == node.cluster && other.key() != node);
+            let mut endpoints = others.map(|other| other.node.endpoint());
+            endpoints.any(|other| other.and_then(|other| availability.at(other)).is_none())
+        });
+    let is_total = coverage.observed(endpoint, start, end) >= OUTAGE
+        && !(has_unseen_peers && outage.handover.is_some())
+        && !peers.iter().any(|peer| peer.answers.overlaps([after(start, SECOND), end]));
+    let is_short = led < OUTAGE && !is_total;
+    if led >= OUTAGE {
+        finding.and(format!("it was still named as leader after {}, as after a crash", duration(led)));
+    } else if is_total && has_unseen_peers {
+        finding.and("the other brokers are not in the capture");
+    } else if is_total {
+        finding.and("no other broker answered meanwhile");
+    } else if outage.handover.is_some() {
+        finding.and("it had handed over its partitions, as in a controlled shutdown");
+        finding
+            .advise("If it was not a planned restart, look at the log of the broker to see what stopped it.");
+    }
+    // Its return, or the Metadata that drops it, can be in what the capture lacks.
+    let is_open = !coverage.has_all_messages(endpoint, end, None);
+    match outage.back {
+        Some(back) => finding.and(format!("it answered again after {}", duration(between(start, back)))),
+        None if has_left => finding.and("it left the cluster, and leads no partitions any more"),
+        None if is_open => finding.and("the capture does not show whether it answered again"),
+        None => finding.and("it did not answer again"),
+    };
+    let is_planned = is_short && outage.handover.is_some();
+    let is_settled = outage.back.is_some() || has_left || is_open || is_planned;
+    finding.rate(Warning, is_settled || is_short).rate(Info, is_settled && is_short);
+    if !is_short {
+        finding.may_begin_at(outage.last_answer);
+    }
 }
 
 #[cfg(test)]
@@ -129,5 +150,49 @@ mod tests {
             Info,
             "answered again",
         );
+    }
+
+    #[test]
+    fn each_outage_has_its_own_outcome() {
+        let mut talk = checked();
+        for (port, seconds) in [(50000, 20), (50100, 2), (50200, 2), (50300, 6)] {
+            talk.ping(port);
+            talk.wait(2000);
+            talk = talk.repeat(seconds, 1000, |talk, number| talk.refused(port + 1 + number));
+        }
+        assert_eq!(talk.causes(), [Error, Warning, Info].map(|severity| ("broker-down", severity)));
+    }
+
+    #[test]
+    fn only_its_own_cluster_can_drop_a_broker() {
+        let causes = |other: &str| {
+            let mut talk = checked();
+            talk.metadata(50000, "10.0.0.2", &[text("ClusterId", "live")]);
+            let talk = talk.repeat(9, 1000, |talk, number| {
+                (talk.broker, talk.client_host) = ((2, 9092), 1);
+                talk.refused(50001 + number);
+                (talk.broker, talk.client_host) = ((3, 9092), 9);
+                talk.metadata(50100, "10.0.0.3", &[text("ClusterId", other), int("Brokers.NodeId", 2)]);
+            });
+            talk.causes()
+        };
+        assert_eq!(causes("live"), [("broker-down", Info)]);
+        assert_eq!(causes("test"), [("broker-down", Error)]);
+    }
+
+    #[test]
+    fn a_shutdown_begins_with_its_handover() {
+        let is_cause = |leads_again: bool| {
+            let talk = checked().repeat(6, 300, |talk, _| talk.produce(50000, 1, 6));
+            let mut talk = talk.repeat(3, 1000, |talk, _| {
+                if leads_again {
+                    talk.produce(50000, 1, 0)
+                }
+            });
+            talk = talk.repeat(2, 500, |talk, number| talk.refused(50001 + number));
+            talk.produce(50100, 1, 0);
+            talk.findings().iter().find(|found| found.kind.id == "wrong-broker").unwrap().cause.is_some()
+        };
+        assert_eq!([false, true].map(is_cause), [true, false]);
     }
 }

@@ -1,31 +1,42 @@
 //! Broker stops answering.
 
+use std::net::IpAddr;
+
 use super::prelude::*;
+use crate::analysis::findings::episode_log::note;
 
 pub(super) static KIND: Kind = Kind {
     id: "broker-frozen",
     severity: Warning,
     title: "Broker stops answering",
-    when: "A broker that is otherwise fast sends no response of any kind for 2 s, while a request is due that \
-           needs no other broker. One pause below 3 s is info. It is an error if it has not ended after 10 s.",
+    when: "A broker that is otherwise fast sends no response of any kind for 2 s, while a request is due \
+           that needs no other broker. A pause below 3 s is info, unless there is another within a \
+           minute. It is an error if it has not ended after 10 s.",
     why: "Its clients wait, and so do acks=all writes to every partition that it follows.",
     action: "Look for a pause of the broker at that time: garbage collection, swapping, a stalled disk. If \
              TCP retransmits meanwhile, it is the network or the host.",
     reference: "Kafka documentation, broker.session.timeout.ms",
     explains: &[
-        (Link::Broker, &["reconnect-loop", "packet-loss", "zero-window", "no-response"]),
         (
-            Link::Time,
+            Link::Broker,
             &[
+                "reconnect-loop",
+                "packet-loss",
+                "zero-window",
+                "no-response",
                 "slow-responses",
-                "slow-follower",
                 "request-timeout",
                 "wrong-broker",
-                "metadata-storm",
                 "error-burst",
                 "late-heartbeats",
             ],
         ),
+        (
+            Link::Replica,
+            &["slow-responses", "slow-follower", "request-timeout", "wrong-broker", "error-burst"],
+        ),
+        (Link::Partition, &["slow-responses", "slow-follower", "request-timeout"]),
+        (Link::Client, &["metadata-storm"]),
     ],
 };
 
@@ -33,39 +44,66 @@ pub(super) static KIND: Kind = Kind {
 const SILENT: i64 = 2 * SECOND;
 const LONG: i64 = 3 * SECOND;
 const ENDLESS: i64 = 10 * SECOND;
+/// The time within which a second pause shows that they recur.
+const RECURRING: i64 = 60 * SECOND;
+/// The number of silences without a prompt response between them that make a broker slow rather than frozen.
+const ALWAYS: usize = 3;
 
 pub(super) struct State {
-    brokers: Rows<Endpoint, Silence>,
-    /// The topics whose acks=all writes were slow.
-    waiting: Rows<TopicKey, Evidence>,
+    /// The brokers that have answered promptly.
+    fast: Rows<Endpoint, (), 0>,
+    /// By broker, client and API key: the first late request since the last prompt response.
+    runs: Rows<(Endpoint, ClientKey, i16), u64, 0>,
+    /// By their broker and their end.
+    silences: Rows<(Endpoint, Time), Silence, 256>,
+    /// The slow acks=all writes, by their partition and the second in which they ended.
+    waiting: Rows<(PartitionKey, i64), Write, 0>,
 }
 
-#[derive(Default)]
+struct Write {
+    times: [Time; 2],
+    host: IpAddr,
+}
+
+#[derive(Clone)]
 struct Silence {
+    broker: Endpoint,
+    start: Time,
+    end: Time,
+    /// The requests that waited.
     evidence: Evidence,
-    longest: Option<[Time; 2]>,
-    /// Whether a late response came, or several requests waited at once. One response can just get lost.
-    is_confirmed: bool,
-    late: u64,
-    prompt: u64,
+    clients: Vec<ClientKey>,
+    /// The run of late responses that it belongs to. `None` if no late one came.
+    run: Option<u64>,
 }
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { brokers: Rows::new(budget), waiting: Rows::new(budget) }
+        State {
+            fast: Rows::new(budget),
+            runs: Rows::new(budget),
+            silences: Rows::new(budget),
+            waiting: Rows::new(budget),
+        }
     }
 
-    fn completed(&mut self, exchange: &Exchange, turn: &Turn, brokers: &Brokers) {
-        let Some((delay, [_, end])) = turn.delay.zip(turn.times) else { return };
-        let Some(silence) = self.brokers.at(exchange.broker) else { return };
+    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Cluster) {
+        let (Some(delay), Some(times), broker) = (turn.delay, turn.times, exchange.broker) else { return };
+        let operation = (broker, exchange.client, exchange.api);
         if delay < SILENT {
-            silence.prompt += u64::from(exchange.api != API_VERSIONS);
+            if exchange.api != API_VERSIONS {
+                self.fast.at(broker);
+            }
+            self.runs.remove(operation);
             return;
         }
         match &exchange.details {
             Details::Produce(produce) if produce.acks != Some(1) => {
                 for sent in &produce.partitions {
-                    self.waiting.update(sent.partition.topic, |evidence| evidence.add_time(Some(end)));
+                    self.waiting.set(
+                        (sent.partition, times[1].0 / SECOND),
+                        Write { times, host: exchange.from.address },
+                    );
                 }
                 return;
             }
@@ -77,59 +115,106 @@ impl Observer for State {
             }
             _ => {}
         }
-        let due = [after(end, -delay), end];
-        let [from, to] =
-            brokers.endpoints.get(exchange.broker).map_or(due, |broker| broker.answers.longest_pause(due));
-        if between(from, to) < SILENT {
+        let Some([start, end]) = turn.silence.filter(|[start, end]| between(*start, *end) >= SILENT) else {
             return;
-        }
+        };
+        let new =
+            || Silence { broker, start, end, evidence: Evidence::default(), clients: Vec::new(), run: None };
+        let Some(silence) = self.silences.at_or((broker, end), new) else { return };
+        silence.start = silence.start.min(start);
         silence.evidence.add(exchange.request);
-        silence.evidence.extend_to(Some(to));
-        silence.late += u64::from(exchange.response.is_some());
-        match &mut silence.longest {
-            Some([start, end]) if between(*end, from) < SECOND && between(to, *start) < SECOND => {
-                (*start, *end) = (from.min(*start), to.max(*end));
-                silence.is_confirmed = true;
-            }
-            Some([start, end]) if between(*start, *end) >= between(from, to) => {}
-            longest => *longest = Some([from, to]),
+        silence.evidence.extend_to(Some(end));
+        note(&mut silence.clients, exchange.client);
+        if exchange.response.is_some() {
+            silence.run = silence.run.or(self.runs.at_or(operation, || exchange.request.number).copied());
         }
-        silence.is_confirmed |= exchange.response.is_some();
+    }
+}
+
+impl State {
+    /// The pauses of brokers that are otherwise fast, in order.
+    fn pauses(&self) -> Vec<Silence> {
+        let mut all: Vec<Silence> = self.silences.iter().map(|(_, silence)| silence.clone()).collect();
+        all.sort_by_key(|silence| (silence.broker, silence.start));
+        all.dedup_by(|next, known| {
+            // A client that gives up waiting needs a moment for its next request.
+            let reach = if known.run.is_some() { 0 } else { SECOND };
+            let is_same = known.broker == next.broker && between(known.end, next.start) < reach;
+            if is_same {
+                known.end = known.end.max(next.end);
+                known.evidence.merge(&next.evidence);
+                known.clients.append(&mut next.clients);
+                known.run = known.run.or(next.run);
+            }
+            is_same
+        });
+        let mut lengths = foldhash::HashMap::<_, usize>::default();
+        all.iter().for_each(|silence| *lengths.entry(silence.run).or_default() += 1);
+        all.retain(|silence| match silence.run {
+            Some(_) => lengths[&silence.run] < ALWAYS && self.fast.get(silence.broker).is_some(),
+            // One response can just get lost.
+            None => silence.evidence.count > 1,
+        });
+        all
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    let Report { cluster, brokers, .. } = *report;
-    for (endpoint, silence) in
-        state.brokers.iter().filter(|(_, silence)| silence.is_confirmed && silence.prompt >= silence.late)
-    {
-        let Some([start, end]) = silence.longest else { continue };
-        let (length, node) = (between(start, end), cluster.node_at(endpoint));
-        let name = node.map_or(String::new(), |node| format!(" from broker {node}"));
-        let finding = report.add(
-            &KIND,
-            endpoint,
-            &silence.evidence,
-            format!("no response of any kind{name} for at least {}", duration(length)),
-        );
-        finding
-            .known("nodeId", node)
-            .fact("silenceMs", length / MILLISECOND)
-            .rate(Info, length < LONG && silence.evidence.duration() < ENDLESS);
-        if brokers.answers.overlaps([after(start, SECOND / 2), after(end, -SECOND / 2)]) {
-            finding.and("other brokers answered meanwhile");
+    let pauses = state.pauses();
+    for near in pauses.chunk_by(|a, b| a.broker == b.broker && between(a.end, b.start) < RECURRING) {
+        near.iter().for_each(|pause| judge(state, report, pause, near.len() > 1));
+    }
+}
+
+fn judge(state: &State, report: &mut Report<'_>, pause: &Silence, recurs: bool) {
+    let Report { cluster, availability, .. } = *report;
+    let Silence { broker, start, end, .. } = *pause;
+    let responses = View::from(broker).responses();
+    let length = cluster.coverage().longest_observed(responses, start, end);
+    if length < SILENT {
+        return;
+    }
+    let (node, history) = (cluster.node_key_at(broker), availability.at(broker));
+    let back = history.and_then(|history| history.answers.next(end));
+    // A broker that wakes up finds that others have taken over, and refuses what was sent to it meanwhile.
+    let resigned =
+        history.zip(back).and_then(|(history, back)| history.resignations.period_before(after(back, SECOND)));
+    let until = back.or(report.end()).max(resigned.map(|[_, last]| last));
+    let name = node.map_or(String::new(), |node| format!(" from broker {}", node.id));
+    let detail = format!("no response of any kind{name} for at least {}", duration(length));
+    let finding = report
+        .add(&KIND, broker, &pause.evidence, detail)
+        .involves(node.map(Key::Node))
+        .involves(pause.clients.iter().copied().map(Key::Client))
+        .may_begin_at(history.and_then(|history| history.answers.previous(start)))
+        .may_begin_at(after(start, SILENT))
+        .lasts_until(until)
+        .episode(back.is_some(), length)
+        .known("nodeId", node.map(|node| node.id))
+        .fact("silenceMs", length / MILLISECOND)
+        .rate(Info, length < LONG && !recurs);
+    let hosts: Vec<_> = pause.clients.iter().map(|client| cluster.client(*client).address).collect();
+    let middle = [after(start, SECOND / 2), after(end, -SECOND / 2)];
+    if availability.peers(broker, &hosts, cluster).iter().any(|peer| peer.answers.overlaps(middle)) {
+        finding.and("other brokers answered meanwhile");
+    }
+    let mut topics = Vec::new();
+    for ((partition, _), Write { times: [from, to], host }) in state.waiting.iter() {
+        // Without Metadata, a write of the same host that waits just then is taken to need this broker.
+        let needs_it =
+            || node.and_then(|node| cluster.has_replica(node, partition)).unwrap_or(hosts.contains(host));
+        if *from < end && *to >= start && between(end, *to) < SECOND && needs_it() {
+            finding.involves([Key::Partition(partition)]);
+            topics.push(cluster.topic_name(partition.topic));
         }
-        let waiting = state
-            .waiting
-            .iter()
-            .filter(|(_, slow)| slow.last() >= Some(start) && between(end, slow.first()) < SECOND);
-        let topics = listed(waiting.map(|(topic, _)| cluster.topic_name(topic)));
-        if !topics.is_empty() {
-            finding.and(format!("acks=all writes to {topics} waited"));
-        }
-        if brokers.endpoints.get(endpoint).and_then(|broker| broker.answers.next(end)).is_none() {
-            finding.and("it did not answer again").rate(Error, length >= ENDLESS);
-        }
+    }
+    topics.sort_unstable();
+    topics.dedup();
+    if !topics.is_empty() {
+        finding.and(format!("acks=all writes to {} waited", listed(topics)));
+    }
+    if back.is_none() && cluster.coverage().has_all_messages(responses, end, None) {
+        finding.and("it did not answer again").rate(Error, length >= ENDLESS);
     }
 }
 
@@ -150,5 +235,16 @@ mod tests {
         };
         talk(500).assert_cause("broker-frozen", Warning, "for at least 5.50 s");
         assert_eq!(talk(6000).found(), []);
+    }
+
+    #[test]
+    fn a_broker_that_turns_slow_is_not_frozen() {
+        let causes = |slow: u16| {
+            let ask = |talk: &mut Talk, latency| talk.exchange(50000, ("ListOffsets", 5), latency, &[], &[]);
+            let healthy = checked().repeat(50, 1000, |talk, _| ask(talk, 1));
+            healthy.repeat(slow, 100, |talk, _| ask(talk, 4000)).causes()
+        };
+        assert_eq!(causes(1), [("broker-frozen", Warning)]);
+        assert_eq!(causes(5), [("slow-responses", Warning)]);
     }
 }

@@ -7,7 +7,8 @@ pub(super) static KIND: Kind = Kind {
     severity: Error,
     title: "Broker cannot be reached",
     when: "Connections to a Kafka port fail, and the address neither answers nor is advertised in the \
-           capture. It is info if other brokers answer, and a warning if clients then still try for 20 s.",
+           capture. It is info if other brokers answer the same hosts, and a warning if they then still \
+           try for 20 s.",
     why: "Refused means that nothing listens there. No answer means that the host is down, or that a \
           firewall or a route drops the packets.",
     action: "Check that the broker runs and listens there. If it listens elsewhere, correct \
@@ -17,24 +18,39 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// The attempts, and their duration, that show that a client needs this very broker.
-const INSISTENT: (u64, i64) = (5, 20 * SECOND);
+const INSISTENT_ATTEMPTS: u64 = 5;
+const INSISTENT_TIME: i64 = 20 * SECOND;
 
 pub(super) fn report(report: &mut Report<'_>) {
-    let brokers = report.brokers;
-    for (endpoint, broker) in brokers.unreachable().filter(|(_, broker)| broker.is_kafka_port) {
-        if super::advertised_unreachable::advertised_at(report, endpoint).is_some() {
+    let Report { availability, cluster, .. } = *report;
+    let is_silent = availability.iter().all(|(_, history)| history.answers.last().is_none());
+    for (endpoint, outage) in availability.unreachable() {
+        if !availability.at(endpoint).is_some_and(|history| history.is_kafka_port)
+            || super::advertised_unreachable::advertised_at(report, endpoint, outage).is_some()
+        {
             continue;
         }
-        let finding = report.add(&KIND, endpoint, &broker.failed, broker.failure());
-        finding
-            .involves(broker.caller.map(Key::Host))
-            .known("from", broker.caller.map(|host| host.to_string()));
-        match brokers.answers.last() {
-            None => finding.and("no broker answers in the capture"),
-            Some(_) => finding
-                .and("other brokers answer")
+        let attempts = &outage.attempts;
+        let cut_off =
+            outage.callers.iter().copied().find(|host| availability.reached_by(*host).next().is_none());
+        let finding = report
+            .add(&KIND, endpoint, attempts, outage.failure())
+            .involves(outage.callers.iter().copied().map(Key::Host))
+            .known("from", cut_off.as_ref().or(outage.callers.first()).map(|host| host.to_string()));
+        let is_insistent = attempts.count >= INSISTENT_ATTEMPTS && attempts.duration() >= INSISTENT_TIME;
+        let is_unseen = |host| {
+            let (coverage, view) = (cluster.coverage(), View::from(host).responses());
+            !coverage.has_all_messages(view, attempts.first(), attempts.last())
+                && coverage.observed(view, attempts.first(), attempts.last()) <= attempts.duration() / 2
+        };
+        match cut_off {
+            Some(host) if is_unseen(host) => finding
+                .and("the capture does not show whether other brokers answer")
                 .rate(Info, true)
-                .rate(Warning, broker.failed.lasts(INSISTENT)),
+                .rate(Warning, is_insistent),
+            Some(_) if is_silent => finding.and("no broker answers in the capture"),
+            Some(host) => finding.and(format!("no broker answers {host} in the capture")),
+            None => finding.and("other brokers answer").rate(Info, true).rate(Warning, is_insistent),
         };
     }
 }
@@ -53,5 +69,17 @@ mod tests {
         talk(9092).assert_cause("broker-unreachable", Error, "connections are refused");
         let findings = talk(5432).finish().findings();
         assert!(findings.list.is_empty() && findings.not_judged[0].contains("10.0.0.2:5432"));
+    }
+
+    #[test]
+    fn only_answers_to_the_same_host_make_it_harmless() {
+        let causes = |host: u8| {
+            let mut talk = checked().repeat(3, 500, |talk, number| talk.refused(50000 + number));
+            (talk.broker, talk.client_host) = ((3, 9092), host);
+            talk.ping(50100);
+            talk.causes()
+        };
+        assert_eq!(causes(1), [("broker-unreachable", Info)]);
+        assert_eq!(causes(9), [("broker-unreachable", Error)]);
     }
 }

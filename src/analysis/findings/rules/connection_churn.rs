@@ -1,6 +1,7 @@
 //! Many short connections.
 
 use super::prelude::*;
+use crate::analysis::findings::episode_log::{EpisodeLog, note};
 
 pub(super) static KIND: Kind = Kind {
     id: "connection-churn",
@@ -15,23 +16,26 @@ pub(super) static KIND: Kind = Kind {
 
 /// The number of short connections of a client that are too many, and their period. Clients open one to each
 /// broker at their start.
-const CHURN: (u64, i64) = (30, 60 * SECOND);
+const CHURN: Threshold = Threshold::times(30).within(60 * SECOND);
 /// The maximum duration of a short connection.
 const SHORT: i64 = 5 * SECOND;
+/// The short connections that any client can have at its start.
+const USUAL: u64 = 5;
 
-pub(super) struct State(Rows<ClientKey, Short>);
+pub(super) struct State(EpisodeLog<ClientKey, Short>);
 
 #[derive(Default)]
 struct Short {
-    burst: Burst,
-    broker: Option<Endpoint>,
-    /// The connections that the broker ended, minus those that the client did.
-    by_broker: i64,
+    brokers: Vec<Endpoint>,
+    /// The connections that the broker ended.
+    by_broker: u64,
+    /// The end of the last usual one.
+    onset: Option<Time>,
 }
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(Rows::new(budget))
+        State(EpisodeLog::new(budget))
     }
 
     fn closed(&mut self, closed: &Closed<'_>, cluster: &Cluster) {
@@ -43,23 +47,27 @@ impl Observer for State {
             .end
             .filter(|end| connection.has_handshake && end.after.is_some_and(|time| time <= SHORT));
         if let Some((client, end)) = client.zip(end) {
-            self.0.update(client, |short| {
-                short.burst.add(0, connection.first.time, CHURN);
-                short.broker = Some(connection.broker);
-                short.by_broker += if end.by == Side::Broker { 1 } else { -1 };
+            self.0.update(client, |episodes| {
+                let Episode { evidence, facts: short, .. } = episodes.add_time(connection.first.time, &CHURN);
+                note(&mut short.brokers, connection.broker);
+                short.by_broker += u64::from(end.by == Side::Broker);
+                if evidence.count <= USUAL {
+                    short.onset = closed.time();
+                }
             });
         }
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for (client, short) in state.0.iter() {
-        let Some(evidence) = &short.burst.found else { continue };
+    for (client, Episode { evidence, facts: short, .. }) in state.0.iter() {
+        let is_by_broker = short.by_broker > evidence.count / 2;
         let finding = report
             .add(&KIND, client, evidence, "connections of less than 5 s")
-            .involves(short.broker.map(Key::Broker));
-        finding.evidence.messages.clear();
-        if short.by_broker > 0 {
+            .involves(short.brokers.iter().copied().map(Key::Broker))
+            .may_begin_at(short.onset)
+            .episode(is_by_broker, evidence.duration());
+        if is_by_broker {
             finding
                 .and("the broker ended most of them")
                 .advise("Look at the logs of the broker and of proxies on the way.");

@@ -13,7 +13,7 @@ pub(super) static KIND: Kind = Kind {
              controller.listener.names.",
     reference: "KIP-631 and KIP-919",
     explains: &[(
-        Link::Broker,
+        Link::Route,
         &[
             "sasl-expected",
             "no-response",
@@ -33,7 +33,7 @@ impl Observer for State {
         State(Rows::new(budget))
     }
 
-    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Brokers) {
+    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
         let key = (exchange.client, exchange.broker);
         match &exchange.details {
             Details::Versions(versions) if versions.is_controller => {
@@ -53,10 +53,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for ((client, listener), (evidence, is_served)) in state.0.iter() {
         // The voters of a quorum keep connections to each other that they do not use.
         let is_voter = client_name(report.cluster, client).starts_with("raft-client");
-        if !is_served && !is_voter {
+        let is_observed = report.cluster.coverage().has_all_messages(client, evidence.last(), None);
+        if !is_served && !is_voter && is_observed {
             report
                 .add(&KIND, client, evidence, format!("{listener} is the listener of a controller"))
                 .involves([Key::Broker(listener)])
+                .standing()
                 .fact("listener", listener.to_string());
         }
     }

@@ -8,7 +8,7 @@ pub(super) static KIND: Kind = Kind {
     title: "Data held back until a delayed acknowledgment",
     when: "Ten times, a side of a connection sends data right after a delayed acknowledgment.",
     why: "Nagle's algorithm waits for the acknowledgment of earlier data, which can take 40 ms and more.",
-    action: "Disable it with TCP_NODELAY. For librdkafka, set socket.nagle.disable=true.",
+    action: "Set TCP_NODELAY on the socket of the sender.",
     reference: "RFC 1122, sections 4.2.3.2 and 4.2.3.4",
     explains: &[],
 };
@@ -31,7 +31,12 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for ((route, side), evidence) in state.0.iter() {
-        report.add(&KIND, route, evidence, format!("segments held back by the {side}"));
+        let action = if side == Side::Broker.word() {
+            "Kafka's brokers set TCP_NODELAY, so look for a proxy or a tunnel at this address, and set it there."
+        } else {
+            "Disable it with TCP_NODELAY. For librdkafka, set socket.nagle.disable=true."
+        };
+        report.add(&KIND, route, evidence, format!("segments held back by the {side}")).advise(action);
     }
 }
 

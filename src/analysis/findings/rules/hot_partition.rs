@@ -61,7 +61,7 @@ impl Observer for State {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    let Report { cluster, brokers, .. } = *report;
+    let Report { cluster, availability, .. } = *report;
     let mut topics: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for (partition, written) in state.partitions.iter() {
         topics.entry(partition.topic).or_default().push((partition, written.episodes.worst()));
@@ -73,7 +73,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let share = 100.0 / (100.0 + episode.others_each());
         let leader = |index| cluster.replicas(PartitionKey { topic, index })?.leader;
         let is_captured = |node: &i32| {
-            Some(*node) == leader(hot.index) || cluster.endpoints_of(*node).any(|at| brokers.has_answered(at))
+            Some(*node) == leader(hot.index)
+                || cluster.endpoints_of(cluster.node_of(hot, *node)).any(|at| availability.has_answered(at))
         };
         let known = cluster.topic(topic).and_then(|topic| topic.partition_count).unwrap_or(0);
         let count = (0..known as i32).filter_map(leader).filter(is_captured).count().max(written.len());

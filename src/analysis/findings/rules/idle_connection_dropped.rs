@@ -1,6 +1,7 @@
 //! Idle connections dropped on the way.
 
 use super::prelude::*;
+use crate::analysis::findings::time::Periods;
 use crate::capture::tcp::EndFlag;
 
 pub(super) static KIND: Kind = Kind {
@@ -15,90 +16,117 @@ pub(super) static KIND: Kind = Kind {
              increase that timeout.",
     reference: "RFC 5382, section 5",
     explains: &[(
-        Link::Broker,
+        Link::Route,
         &["no-response", "request-timeout", "packet-loss", "black-hole", "slow-responses"],
     )],
 };
 
 /// The silence after which a connection is idle.
 pub(super) const IDLE: i64 = 5 * SECOND;
+/// Requests that are lost within this time of each other probably have one cause.
+const RELATED: i64 = 60 * SECOND;
 
 pub(super) struct State {
-    /// The request that each connection ended with, the silence before it, and the time that it waited.
-    lost: Rows<u64, (Stamp, Option<i64>, [Time; 2]), 0>,
-    routes: Rows<Route, Dropped>,
+    /// The request that each connection ended with.
+    lost: Rows<u64, Lost, 0>,
+    /// The times at which new connections lost a request.
+    unanswered: Rows<Route, Periods, 256>,
 }
 
-#[derive(Default)]
-struct Dropped {
-    evidence: Evidence,
-    client: Option<ClientKey>,
-    /// The shortest silence.
+struct Lost {
+    route: Route,
+    client: ClientKey,
+    request: Stamp,
+    sent: Time,
+    end: Time,
+    /// The silence before it, if that is known.
     idle: Option<i64>,
     /// What TCP shows, if it does.
     sign: Option<&'static str>,
-    /// The requests that were lost on connections that were not idle.
-    busy: u64,
 }
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { lost: Rows::new(budget), routes: Rows::new(budget) }
+        State { lost: Rows::new(budget), unanswered: Rows::new(budget) }
     }
 
-    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Brokers) {
+    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Cluster) {
         let is_lost = match exchange.outcome {
             Outcome::Unanswered(Some(end)) if end.by == Side::Broker => true,
             _ => exchange.response.is_none() && turn.delay >= Some(SECOND),
         };
-        if let Some(times) = turn.times.filter(|_| is_lost) {
-            self.lost.set(exchange.connection, (exchange.request, turn.idle, times));
+        if let Some([sent, end]) = turn.times.filter(|_| is_lost) {
+            let Exchange { client, request, .. } = *exchange;
+            let route = (exchange.from.address, exchange.broker);
+            self.lost.set(
+                exchange.connection,
+                Lost { route, client, request, sent, end, idle: turn.idle, sign: None },
+            );
         }
     }
 
     fn closed(&mut self, closed: &Closed<'_>, cluster: &Cluster) {
         let (connection, flow) = (closed.connection, &closed.flows[0]);
-        let Some((request, idle, [sent, end])) = self.lost.remove(connection.number) else { return };
-        let Some(dropped) = self.routes.at(route(closed)) else { return };
-        // A connection from before the capture has been silent at least since its start.
-        let start =
-            cluster.times().filter(|_| !connection.has_handshake).map(|[start, _]| between(start, sent));
-        let Some(idle) = idle.or(start).filter(|idle| *idle >= IDLE) else {
-            dropped.busy += u64::from(idle.is_some() || connection.has_handshake);
+        let Some(lost) = self.lost.get_mut(connection.number) else { return };
+        if connection.has_handshake && between(connection.first.time, lost.sent) < SECOND {
+            // A client in a loop has thousands of these, so only their times are kept.
+            let (route, sent) = (lost.route, lost.sent);
+            self.lost.remove(connection.number);
+            self.unanswered.update(route, |times| times.add(Some(sent)));
             return;
-        };
-        dropped.evidence.add(request);
-        dropped.client = closed.client;
-        dropped.idle = Some(dropped.idle.unwrap_or(idle).min(idle));
+        }
+        if lost.idle.is_none() && !connection.has_handshake && !connection.has_data[1] {
+            // A connection from before the capture has been silent at least since its start.
+            lost.idle = Some(cluster.coverage().longest_observed(View::CAPTURE, None, lost.sent))
+                .filter(|idle| *idle >= IDLE);
+        }
         if connection.end.is_some_and(|end| (end.by, end.flag) == (Side::Broker, EndFlag::Reset))
-            && between(sent, end) < SECOND
+            && between(lost.sent, lost.end) < SECOND
         {
-            dropped.sign = Some("is answered by RST");
+            lost.sign = Some("is answered by RST");
         } else if flow.trailing_retransmissions >= 2 {
-            dropped.sign = Some("is retransmitted in vain");
+            lost.sign = Some("is retransmitted in vain");
         }
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for (route, Dropped { evidence, client, idle, sign, busy }) in state.routes.iter() {
-        let (Some(idle), Some([first, last]), Some(broker)) =
-            (*idle, evidence.times, report.brokers.endpoints.get(route.1))
-        else {
-            continue;
+    let availability = report.availability;
+    let mut all: Vec<&Lost> =
+        state.lost.iter().map(|(_, lost)| lost).filter(|lost| lost.idle.is_some()).collect();
+    all.sort_by_key(|lost| (lost.route, lost.sent));
+    for same in all.chunk_by(|a, b| a.route == b.route) {
+        let route = same[0].route;
+        let Some(history) = availability.at(route.1) else { continue };
+        let is_dropped = |lost: &&Lost| {
+            let Some(idle) = lost.idle.filter(|idle| *idle >= IDLE) else { return false };
+            let around = [after(lost.sent, -idle), after(lost.end, IDLE)];
+            !history.was_down(around)
+                && !state.unanswered.get(route).is_some_and(|times| times.overlaps(around))
         };
-        let is_up = broker.answers.next(first).is_some()
-            && !broker.failures.overlaps([after(first, -idle), after(last, IDLE)]);
-        if is_up && evidence.count > *busy && (sign.is_some() || evidence.lasts((2, IDLE))) {
+        let mut dropped = Vec::new();
+        for episode in same.chunk_by(|a, b| between(a.end, b.sent) <= RELATED) {
+            // If busy connections lose their requests too, idle time is not the reason.
+            let (idle, busy): (Vec<&Lost>, Vec<&Lost>) = episode.iter().copied().partition(is_dropped);
+            if idle.len() > busy.len() {
+                dropped.extend(idle);
+            }
+        }
+        let Some(idle) = dropped.iter().filter_map(|lost| lost.idle).min() else { continue };
+        let mut evidence = Evidence::default();
+        dropped.iter().for_each(|lost| evidence.add(lost.request));
+        let sign = dropped.iter().rev().find_map(|lost| lost.sign);
+        if history.answers.last() >= evidence.first() && (sign.is_some() || evidence.duration() >= IDLE) {
             let detail = format!(
                 "after {} or more of idle time, the next request {}",
                 duration(idle),
                 sign.unwrap_or("gets no response")
             );
             report
-                .add(&KIND, route, evidence, detail)
+                .add(&KIND, route, &evidence, detail)
                 .and("new connections work")
-                .involves(client.map(Key::Client))
+                .involves(dropped.iter().map(|lost| Key::Client(lost.client)))
+                .lasts_until(dropped.iter().map(|lost| lost.end).max())
                 .fact("idleMs", idle / MILLISECOND);
         }
     }

@@ -1,6 +1,7 @@
 //! Many Metadata requests.
 
 use super::prelude::*;
+use crate::analysis::findings::episode_log::EpisodeLog;
 
 pub(super) static KIND: Kind = Kind {
     id: "metadata-storm",
@@ -8,46 +9,92 @@ pub(super) static KIND: Kind = Kind {
     title: "Many Metadata requests",
     when: "A connection has 30 Metadata requests within 10 s.",
     why: "Metadata is needed at the start, every 5 minutes by default, and after errors.",
-    action: "Look for a missing topic or leader, and increase retry.backoff.ms.",
+    action: "If the responses have errors, correct their cause. If not, let the application keep the \
+             metadata instead of asking again.",
     reference: "KIP-580",
     explains: &[],
 };
 
 /// The number of Metadata requests of a connection that are too many, and their period. At its start, a client
 /// sends a few.
-const REQUESTS: (u64, i64) = (30, 10 * SECOND);
+const REQUESTS: Threshold = Threshold::times(30).within(10 * SECOND);
+/// The requests that any client can send at its start.
+const USUAL: u64 = 5;
 
-pub(super) struct State {
-    /// Many clients can have the same client id.
-    connections: Rows<u64, Burst>,
-    found: Rows<ClientKey, Evidence>,
+/// By connection, since many clients can have the same client id.
+pub(super) struct State(EpisodeLog<u64, Storm>);
+
+#[derive(Default)]
+struct Storm {
+    client: ClientKey,
+    broker: Option<Endpoint>,
+    /// The time of the last usual request.
+    onset: Option<Time>,
+    for_all_topics: u64,
+    /// The responses without an error, and those with one.
+    succeeded: u64,
+    refused: u64,
+    last_error: Option<i16>,
 }
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { connections: Rows::new(budget), found: Rows::new(budget) }
+        State(EpisodeLog::new(budget))
     }
 
-    fn requested(&mut self, exchange: &Exchange, _: &[u8], _: &Cluster) {
-        if exchange.api == METADATA {
-            self.connections.update(exchange.connection, |burst| {
-                burst.add(exchange.request.number, exchange.request.time, REQUESTS)
-            });
+    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
+        if exchange.api != METADATA {
+            return;
         }
+        self.0.update(exchange.connection, |episodes| {
+            let Episode { evidence, facts: storm, .. } = episodes.add_time(exchange.request.time, &REQUESTS);
+            evidence.cite(exchange.request.number);
+            (storm.client, storm.broker) = (exchange.client, Some(exchange.broker));
+            if evidence.count <= USUAL {
+                storm.onset = exchange.last().time;
+            }
+            storm.for_all_topics +=
+                u64::from(matches!(&exchange.details, Details::Metadata(asked) if asked.is_for_all_topics));
+            match exchange.status() {
+                Status::Succeeded => storm.succeeded += 1,
+                Status::Refused(code) => (storm.refused, storm.last_error) = (storm.refused + 1, Some(code)),
+                Status::Unknown => {}
+            }
+        });
     }
 
     fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
-        if let Some((evidence, client)) =
-            self.connections.remove(closed.connection.number).and_then(|burst| burst.found).zip(closed.client)
-        {
-            self.found.update(client, |all| all.merge(&evidence));
-        }
+        self.0.end(closed.connection.number, End::Lapsed);
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for (client, evidence) in state.found.iter() {
-        report.add(&KIND, client, evidence, format!("{:.0} Metadata requests per second", evidence.rate()));
+    for (_, Episode { evidence, facts: storm, .. }) in state.0.iter() {
+        let is_for_all = storm.for_all_topics > evidence.count / 2;
+        let error = storm.last_error.filter(|_| storm.refused >= storm.succeeded).map(error_text);
+        let scope = if is_for_all { ", for all topics" } else { "" };
+        let detail = format!("{:.0} Metadata requests per second{scope}", evidence.rate());
+        let finding = report
+            .add(&KIND, storm.client, evidence, detail)
+            .involves(storm.broker.map(Key::Broker))
+            .may_begin_at(storm.onset)
+            .episode((is_for_all, &error), evidence.duration());
+        if let Some(error) = error {
+            finding.and(format!("responses have {error}"));
+            finding.advise(format!("Correct the cause of {error}. Until then, increase retry.backoff.ms."));
+            finding.fact("error", error);
+        } else if storm.succeeded > 0 {
+            if storm.refused == 0 {
+                finding.and("no response has an error");
+            }
+            finding.advise(if is_for_all {
+                "Find the code that lists all topics, such as a health check, and let it keep the result or name \
+                 its topics. With a pattern subscription, check metadata.max.age.ms."
+            } else {
+                "Unless other requests of the client fail, find the code that looks up topics or offsets in a \
+                 loop, and let it pause or keep the result. Check metadata.max.age.ms too."
+            });
+        }
     }
 }
 
@@ -68,5 +115,18 @@ mod tests {
         assert_eq!(found(40, 100), [("metadata-storm", 40)]);
         assert_eq!(found(40, 1000), []);
         assert_eq!(found(20, 100), []);
+    }
+
+    #[test]
+    fn the_advice_follows_the_responses() {
+        let action = |topics: Value, error: i64| {
+            let (request, response) = ([("Topics", topics)], [int("Topics.ErrorCode", error)]);
+            let talk = checked()
+                .repeat(40, 100, |talk, _| talk.exchange(50000, ("Metadata", 9), 1, &request, &response));
+            talk.findings().into_iter().find(|found| found.kind.id == "metadata-storm").unwrap().action
+        };
+        assert!(action(Value::Null, 0).contains("lists all topics"));
+        assert!(action(Value::Array(Vec::new()), 0).contains("in a loop"));
+        assert!(action(Value::Null, 5).contains("LEADER_NOT_AVAILABLE"));
     }
 }

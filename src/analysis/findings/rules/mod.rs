@@ -5,6 +5,7 @@
 
 mod acks_one;
 mod acks_zero;
+mod advertised_differently;
 mod advertised_loopback;
 mod advertised_unreachable;
 mod advertised_unused;
@@ -34,6 +35,7 @@ mod late_heartbeats;
 mod log_truncated;
 mod many_commits;
 mod metadata_storm;
+mod no_brokers;
 mod no_common_assignor;
 mod no_coordinator;
 mod no_leader;
@@ -86,8 +88,9 @@ mod zero_window;
 mod prelude {
     pub(super) use super::{Observer, route};
     pub(super) use crate::analysis::api_keys::*;
+    pub(super) use crate::analysis::cluster::Cluster as Brokers;
     pub(super) use crate::analysis::cluster::{
-        ClientKey, Cluster, GroupKey, PartitionKey, TopicKey, TransactionKey,
+        ClientKey, Cluster, ClusterKey, GroupKey, NodeKey, PartitionKey, TopicKey, TransactionKey,
     };
     pub(super) use crate::analysis::coverage::View;
     pub(super) use crate::analysis::events::{
@@ -95,7 +98,7 @@ mod prelude {
         Status, error_name, error_text,
     };
     pub(super) use crate::analysis::findings::Severity::{Error, Info, Warning};
-    pub(super) use crate::analysis::findings::brokers::{Brokers, Turn, address, is_local};
+    pub(super) use crate::analysis::findings::availability::{address, is_local};
     pub(super) use crate::analysis::findings::diagnosis::{Key, Link};
     pub(super) use crate::analysis::findings::episodes::{End, Episode, Episodes, Threshold};
     pub(super) use crate::analysis::findings::evidence::Burst;
@@ -104,6 +107,7 @@ mod prelude {
     };
     pub(super) use crate::analysis::findings::rows::Rows;
     pub(super) use crate::analysis::findings::time::{MILLISECOND, SECOND, Samples, after, between};
+    pub(super) use crate::analysis::findings::turns::Turn;
     pub(super) use crate::analysis::findings::{Evidence, Kind, Subject};
     pub(super) use crate::analysis::names::short;
     pub(super) use crate::budget::Budget;
@@ -126,7 +130,7 @@ pub(super) trait Observer {
     fn requested(&mut self, _: &Exchange, _: &[u8], _: &Cluster) {}
 
     /// A request of any API with its outcome. The following methods get those of their APIs afterwards.
-    fn completed(&mut self, _: &Exchange, _: &Turn, _: &Brokers) {}
+    fn completed(&mut self, _: &Exchange, _: &Turn, _: &Cluster) {}
 
     /// A response with an error code.
     fn refused(&mut self, _: &Exchange, _: &Cluster) {}
@@ -201,7 +205,7 @@ macro_rules! rules {
             rules!(@forward [$($($rule $state)?)*]
                 sent(sent: &Sent)
                 requested(exchange: &Exchange, frame: &[u8], cluster: &Cluster)
-                completed(exchange: &Exchange, turn: &Turn, brokers: &Brokers)
+                completed(exchange: &Exchange, turn: &Turn, cluster: &Cluster)
                 refused(exchange: &Exchange, cluster: &Cluster)
                 advertised(exchange: &Exchange, metadata: &Metadata)
                 produced(exchange: &Exchange, produce: &Produce, cluster: &Cluster)
@@ -224,7 +228,9 @@ macro_rules! rules {
 rules! {
     // Cannot connect.
     advertised_loopback(State),
+    advertised_differently(State),
     advertised_unreachable,
+    no_brokers(State),
     shared_address(State),
     two_clusters(State),
     tunnel_refused(State),

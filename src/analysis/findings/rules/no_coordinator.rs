@@ -50,7 +50,8 @@ const SHARE_KEY: i8 = 2;
 
 pub(super) fn report(report: &mut Report<'_>) {
     for failure in report.refused(CODES).filter(|failure| failure.is_lasting()) {
-        let brokers = report.brokers.metadata.map(|(_, count)| count as i64);
+        let scope = report.cluster.cluster_at(failure.broker);
+        let brokers = scope.and_then(|key| report.cluster.listed_count(key)).map(|count| count as i64);
         let Log { topic, replication_factor, min_in_sync } =
             log_of(failure, &report.catalogue.api_name(failure.api));
         let finding = report.add_failure(&KIND, failure).known("brokers", brokers);

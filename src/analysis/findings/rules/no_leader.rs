@@ -33,7 +33,8 @@ pub(super) fn report(report: &mut Report<'_>) {
         if let Some(&partition) = failure.partitions.first()
             && let Some(replicas) = cluster.replicas(partition)
         {
-            let nodes = listed(replicas.all.iter().map(|id| node_name(cluster, *id)));
+            let nodes =
+                listed(replicas.all.iter().map(|id| node_name(cluster, cluster.node_of(partition, *id))));
             finding.and(format!("{} has its replicas on {nodes}", cluster.partition_name(partition)));
             finding.fact("replicas", replicas.all.clone()).fact("offline", replicas.offline.clone());
             if replicas.all.len() == 1 {

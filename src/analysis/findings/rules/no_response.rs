@@ -1,44 +1,73 @@
 //! Broker closes the connection instead of answering.
 
 use super::prelude::*;
+use crate::analysis::api_versions::is_removed;
+use crate::analysis::findings::Finding;
+use crate::analysis::findings::episode_log::EpisodeLog;
 
 pub(super) static KIND: Kind = Kind {
     id: "no-response",
     severity: Error,
     title: "Broker closes the connection instead of answering",
     when: "A broker closes a connection that has a request without a response, other than a long poll. If \
-           all clients later get an answer for that API, it is a warning, and info if it happened at one \
-           moment only.",
+           the client later gets an answer for that API, it is a warning. It is info if that happened at \
+           one moment only, or the broker had handed over its partitions.",
     why: "Brokers do so if they cannot read a request, do not support its version, have too many \
           connections, or shut down.",
-    action: "Look at the log of the broker at that time, and compare socket.request.max.bytes with the \
-             size.",
+    action: "Look at the logs of the broker and of proxies on the way at that time.",
     reference: "Kafka protocol guide, network",
-    explains: &[(Link::Broker, &["reconnect-loop", "connection-churn"])],
+    explains: &[(Link::Route, &["reconnect-loop", "connection-churn"])],
 };
 
 /// Requests that brokers answer later. They have no response when a broker shuts down.
 const LONG_POLLS: [i16; 4] = [FETCH, SHARE_FETCH, JOIN_GROUP, SYNC_GROUP];
 /// The time within which a stopping broker closes all of its connections.
 const MOMENT: i64 = 2 * SECOND;
+const CLOSED: Threshold = Threshold::times(1).pause(5 * SECOND);
+/// The time within which another episode shows that they recur.
+const RECURRING: i64 = 120 * SECOND;
+/// No broker limits requests to less than this size.
+const SMALL: u32 = 4096;
+
+/// A client's use of an API in a cluster.
+type Operation = (ClientKey, ClusterKey, i16);
 
 pub(super) struct State {
-    found: Rows<(Route, ClientKey, i16), Unanswered>,
-    /// The last time that a client got an answer for an API.
-    answered: Rows<(ClientKey, i16), Option<Time>, 0>,
+    found: EpisodeLog<(Route, Operation), Unanswered>,
+    answered: Rows<Operation, Answered, 0>,
     /// Open connections on which the broker has answered with another protocol.
     foreign: Rows<u64, (), 0>,
 }
 
 #[derive(Default)]
 struct Unanswered {
-    evidence: Evidence,
-    size: u32,
+    /// The largest request.
+    request: Stamp,
+    version: i16,
+    /// The ends of the first and of the last connection.
+    first_end: Option<Time>,
+    last_end: Option<Time>,
+}
+
+#[derive(Default)]
+struct Answered {
+    last: Option<Time>,
+    largest: u32,
+}
+
+/// The unanswered requests of one operation in an episode of a route.
+struct Part<'s> {
+    route: Route,
+    client: ClientKey,
+    api: i16,
+    evidence: &'s Evidence,
+    facts: &'s Unanswered,
+    answered: Option<&'s Answered>,
 }
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { found: Rows::new(budget), answered: Rows::new(budget), foreign: Rows::new(budget) }
+        State { found: EpisodeLog::new(budget), answered: Rows::new(budget), foreign: Rows::new(budget) }
     }
 
     fn note(&mut self, note: &CaptureNote) {
@@ -47,20 +76,24 @@ impl Observer for State {
         }
     }
 
-    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Brokers) {
+    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
+        let (operation, request) = ((exchange.client, exchange.cluster, exchange.api), exchange.request);
         match exchange.outcome {
             _ if LONG_POLLS.contains(&exchange.api) => {}
-            Outcome::Answered => self.answered.set((exchange.client, exchange.api), exchange.request.time),
+            Outcome::Answered => self.answered.update(operation, |answered| {
+                *answered = Answered { last: request.time, largest: answered.largest.max(request.size) };
+            }),
             Outcome::Unanswered(Some(end))
                 if end.by == Side::Broker && self.foreign.get(exchange.connection).is_none() =>
             {
-                self.found.update(
-                    ((exchange.from.address, exchange.broker), exchange.client, exchange.api),
-                    |found| {
-                        found.evidence.add(exchange.request);
-                        found.size = found.size.max(exchange.request.size);
-                    },
-                );
+                let end = request.time.zip(end.after).map(|(sent, time)| after(sent, time.max(0)));
+                self.found.update(((exchange.from.address, exchange.broker), operation), |episodes| {
+                    let found = episodes.add(request, &CLOSED);
+                    if request.size > found.request.size {
+                        (found.request, found.version) = (request, exchange.version);
+                    }
+                    (found.first_end, found.last_end) = (found.first_end.or(end), found.last_end.max(end));
+                });
             }
             _ => {}
         }
@@ -72,35 +105,94 @@ impl Observer for State {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    let mut all: Vec<_> = state.found.iter().collect();
-    all.sort_by_key(|((route, ..), found)| (*route, std::cmp::Reverse(found.evidence.count)));
-    for same in all.chunk_by(|a, b| a.0.0 == b.0.0) {
-        let ((route, _, api), first) = same[0];
-        let mut evidence = Evidence::default();
-        same.iter().for_each(|(_, found)| evidence.merge(&found.evidence));
-        let has_recovered = same.iter().all(|((_, client, api), found)| {
-            // Clients send these to any broker, and need not repeat them.
-            let is_optional = found.evidence.count == 1 && super::behind_fetch::MAY_WAIT.contains(api);
-            is_optional && report.brokers.answers.last() > found.evidence.last()
-                || state.answered.get((*client, *api)).is_some_and(|time| *time > found.evidence.last())
+    let parts =
+        state.found.iter().map(|((route, operation @ (client, _, api)), Episode { evidence, facts, .. })| {
+            Part { route, client, api, evidence, facts, answered: state.answered.get(operation) }
         });
-        let api = report.catalogue.api_name(api).into_owned();
-        let detail = format!("requests without a response, most often {api} of up to {} bytes", first.size);
-        let finding = report
-            .add(&KIND, route, &evidence, detail)
-            .involves(same.iter().map(|((_, client, _), _)| Key::Client(*client)));
-        if has_recovered {
-            finding
-                .and("later ones were answered")
-                .rate(Warning, true)
-                .rate(Info, evidence.duration() <= MOMENT);
-        }
-        if api == "ApiVersions" {
-            finding.advise("The connection is closed at once. Either the broker has reached max.connections.per.ip, which it logs, or a proxy or a forwarded port cannot reach the broker behind it.");
-        } else if api != "Produce" {
-            finding.advise("Look at the logs of the broker and of proxies on the way at that time.");
-        }
-        finding.fact("api", api).fact("bytes", i64::from(first.size));
+    let mut parts: Vec<_> = parts.collect();
+    parts.sort_by_key(|part| (part.route, part.facts.first_end));
+    let pause = |a: &Part<'_>, b: &Part<'_>| between(a.facts.last_end, b.facts.first_end);
+    for near in parts.chunk_by(|a, b| a.route == b.route && pause(a, b) <= RECURRING) {
+        let last = near.iter().filter_map(|part| part.facts.last_end).max();
+        let is_once = between(near[0].facts.first_end, last) <= MOMENT;
+        near.chunk_by(|a, b| pause(a, b) <= MOMENT).for_each(|episode| judge(report, episode, is_once));
+    }
+}
+
+fn judge(report: &mut Report<'_>, parts: &[Part<'_>], is_once: bool) {
+    let Report { cluster, availability, .. } = *report;
+    let Some(main) = parts.iter().rev().max_by_key(|part| part.evidence.count) else { return };
+    let (route @ (host, broker), closed) = (main.route, parts[0].facts.first_end);
+    let mut evidence = Evidence::default();
+    parts.iter().for_each(|part| evidence.merge(part.evidence));
+    let has_recovered = |part: &&Part<'_>| {
+        // Clients send these to any broker, and need not repeat them.
+        let is_optional =
+            is_once && part.evidence.count == 1 && super::behind_fetch::MAY_WAIT.contains(&part.api);
+        is_optional
+            && availability.reached_by(host).any(|at| availability.last_answer(at) > part.evidence.last())
+            || part.answered.is_some_and(|answered| answered.last > part.evidence.last())
+    };
+    let failed: Vec<_> = parts.iter().filter(|part| !has_recovered(part)).collect();
+    let has_handed_over =
+        availability.at(broker).zip(closed).is_some_and(|(history, closed)| history.stops_at(closed));
+    let may_have_recovered = |part: &&Part<'_>| {
+        (part.answered.is_some() || is_once && part.evidence.count == 1)
+            && !cluster.coverage().has_all_messages(part.client, part.facts.last_end, None)
+    };
+    let (api, size) = (report.catalogue.api_name(main.api).into_owned(), main.facts.request.size);
+    let detail = format!(
+        "requests without a response, most often {api} v{} of up to {size} bytes",
+        main.facts.version
+    );
+    let finding = report
+        .add(&KIND, route, &evidence, detail)
+        .involves([main].into_iter().chain(parts).map(|part| Key::Client(part.client)))
+        .may_begin_at(closed)
+        .lasts_until(parts.iter().filter_map(|part| part.facts.last_end).max())
+        .episode((), evidence.count as i64)
+        .fact("api", api)
+        .fact("bytes", i64::from(size));
+    let relief = if failed.is_empty() {
+        Some("later ones were answered")
+    } else if has_handed_over && is_once {
+        Some("the broker had handed over its partitions, as in a controlled shutdown")
+    } else {
+        failed
+            .iter()
+            .all(may_have_recovered)
+            .then_some("the capture does not show whether later ones were answered")
+    };
+    if let Some(relief) = relief {
+        finding.and(relief).rate(Warning, true).rate(Info, is_once);
+    }
+    explain(finding, main, cluster);
+}
+
+/// Adds what is unusual about the requests, and the advice that follows from it.
+fn explain(finding: &mut Finding, part: &Part<'_>, cluster: &Cluster) {
+    let Unanswered { request, version, .. } = *part.facts;
+    let never_worked = part.answered.is_none();
+    if never_worked && request.has_error {
+        finding
+            .and("the request is malformed")
+            .advise("Correct the client, or a proxy that changes its requests.");
+    } else if never_worked && is_removed(part.api, version) {
+        finding.and("Kafka 4 removed this version").advise(super::removed_version::REFUSED);
+    } else if request.size >= SMALL && part.answered.is_none_or(|answered| answered.largest < request.size) {
+        finding.advise(
+            "Look at the log of the broker at that time, and compare socket.request.max.bytes with the size.",
+        );
+    } else if part.api == API_VERSIONS {
+        finding.advise(
+            "The connection is closed at once. The broker may have reached max.connections.per.ip, which it logs, \
+             or a proxy or a forwarded port cannot reach the broker behind it.",
+        );
+    }
+    if never_worked && request.is_whole && cluster.client(part.client).id.is_none() {
+        finding.and("they have a null client id");
+        finding.action +=
+            " Also try with a client.id: a null one is valid, but not every implementation reads it.";
     }
 }
 
@@ -142,5 +234,29 @@ mod tests {
         };
         assert_eq!(found(0), [("acks-zero", 1)]);
         assert_eq!(found(1), [("no-response", 1)]);
+    }
+
+    #[test]
+    fn the_size_is_suspect_only_if_it_is_large_and_new() {
+        let is_suspect = |answered: usize, closed: usize| {
+            let mut talk = checked();
+            talk.produce_to(50000, 0, records(1, answered, |_| {}));
+            talk.send_records(50000, &[(RECORDS, records(1, closed, |_| {}))]);
+            talk.reset(50000, false);
+            talk.findings()[0].action.contains("socket.request.max.bytes")
+        };
+        assert_eq!([is_suspect(10, 9000), is_suspect(10, 300), is_suspect(9500, 9000)], [true, false, false]);
+    }
+
+    #[test]
+    fn a_request_in_flight_at_a_controlled_shutdown() {
+        let severity = |error: i64| {
+            let mut talk = checked();
+            talk.produce(50000, 1, error);
+            talk.request(50000, "ListOffsets", 5, &[]);
+            talk.reset(50000, false);
+            talk.findings().iter().find(|found| found.kind.id == "no-response").unwrap().severity
+        };
+        assert_eq!([6, 0].map(severity), [Info, Error]);
     }
 }

@@ -54,7 +54,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let missing = listed(all.iter().filter(|id| !in_sync.contains(id)).map(|id| {
             format!(
                 "{} is {}",
-                node_name(cluster, *id),
+                node_name(cluster, cluster.node_of(partition, *id)),
                 if offline.contains(id) { "offline" } else { "not in sync" }
             )
         }));

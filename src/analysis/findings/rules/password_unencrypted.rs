@@ -8,7 +8,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Credentials sent without encryption",
     when: "A broker accepts the mechanism PLAIN or OAUTHBEARER on a connection without TLS.",
     why: "Everybody who can capture the traffic can read the password or the token.",
-    action: "Set security.protocol=SASL_SSL, and do not use the mechanism on listeners without TLS.",
+    action: "Connect to a listener with TLS and set security.protocol=SASL_SSL. Then replace the \
+             credentials that were exposed.",
     reference: "Kafka documentation, SASL/PLAIN",
     explains: &[],
 };
@@ -23,7 +24,7 @@ impl Observer for State {
         State(Rows::new(budget))
     }
 
-    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Brokers) {
+    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
         // If the mechanism is refused, the client does not send its credentials.
         if let Details::Handshake(handshake) = &exchange.details
             && !exchange.is_encrypted

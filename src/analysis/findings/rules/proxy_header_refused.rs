@@ -12,7 +12,7 @@ pub(super) static KIND: Kind = Kind {
     action: "Turn off the PROXY protocol in the load balancer, such as send-proxy in HAProxy.",
     reference: "HAProxy documentation, the PROXY protocol",
     explains: &[(
-        Link::Broker,
+        Link::Route,
         &["no-response", "reconnect-loop", "connection-churn", "tls-refused", "sasl-expected"],
     )],
 };
@@ -30,7 +30,7 @@ impl Observer for State {
         if connection.has_proxy_header && (connection.is_kafka || connection.is_kafka_port) {
             self.0.update(route(closed), |(refused, is_answered)| {
                 *is_answered |= connection.has_data[1];
-                if connection.end.is_some_and(|end| end.by == Side::Broker) {
+                if !connection.may_lack_response && connection.end.is_some_and(|end| end.by == Side::Broker) {
                     refused.add_time(connection.first.time);
                 }
             });
@@ -42,7 +42,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (route, (refused, _)) in
         state.0.iter().filter(|(_, (refused, is_answered))| refused.count > 0 && !is_answered)
     {
-        report.add(&KIND, route, refused, "closed by the broker after a PROXY header");
+        report.add(&KIND, route, refused, "closed by the broker after a PROXY header").standing();
     }
 }
 

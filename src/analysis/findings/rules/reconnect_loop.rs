@@ -1,6 +1,7 @@
 //! Connections that end without any response.
 
 use super::prelude::*;
+use crate::analysis::findings::episode_log::EpisodeLog;
 use crate::capture::ConnectFailure;
 
 pub(super) static KIND: Kind = Kind {
@@ -11,25 +12,26 @@ pub(super) static KIND: Kind = Kind {
     why: "The client connects again and again, and none of its requests succeeds.",
     action: "Compare security.protocol with that of the listener, and look at the log of the broker.",
     reference: "Kafka documentation, reconnect.backoff.max.ms",
-    explains: &[(Link::Broker, &["connection-churn"])],
+    explains: &[(Link::Route, &["connection-churn"])],
 };
 
 /// The number of connections in a row without a response.
-const FAILED: u64 = 5;
+const FAILED: Threshold = Threshold::times(5).pause(120 * SECOND);
 
-pub(super) struct State(Rows<Route, Attempts>);
-
-#[derive(Default)]
-struct Attempts {
-    /// The connections since the last one that had a response, and the longest such run.
-    current: Evidence,
-    worst: Evidence,
-    has_requests: bool,
-}
+/// By route and client, with the end of the first connection. Refused connections have no client.
+pub(super) struct State(EpisodeLog<(Route, Option<ClientKey>), Option<Time>>);
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(Rows::new(budget))
+        State(EpisodeLog::new(budget))
+    }
+
+    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Cluster) {
+        if !turn.is_served
+            && let Some(response) = exchange.response
+        {
+            self.recover((exchange.from.address, exchange.broker), Some(exchange.client), response.time);
+        }
     }
 
     fn closed(&mut self, closed: &Closed<'_>, cluster: &Cluster) {
@@ -41,26 +43,39 @@ impl Observer for State {
             return;
         }
         if connection.has_data[1] || connection.may_lack_response {
-            if let Some(attempts) = self.0.get_mut(route(closed)) {
-                attempts.current = Evidence::default();
-            }
-        } else if connection.is_kafka || is_refused {
-            self.0.update(route(closed), |attempts| {
-                attempts.current.add_time(connection.first.time);
-                attempts.has_requests |= connection.is_kafka;
-                if attempts.current.count > attempts.worst.count {
-                    attempts.worst = attempts.current.clone();
-                }
+            self.recover(route(closed), closed.client, connection.first.time);
+        } else if closed.client.is_some() || is_refused {
+            self.0.update((route(closed), closed.client), |episodes| {
+                let first_end = &mut episodes.add_time(connection.first.time, &FAILED).facts;
+                *first_end = first_end.or(closed.time());
             });
         }
     }
 }
 
+impl State {
+    /// Ends the episodes that began before a connection that worked.
+    fn recover(&mut self, route: Route, client: Option<ClientKey>, time: Option<Time>) {
+        for key in [(route, client), (route, None)] {
+            if self.0.current(key).is_some_and(|episode| episode.evidence.first() <= time) {
+                self.0.end(key, End::Recovered(time));
+            }
+        }
+    }
+}
+
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for (route, attempts) in state.0.iter().filter(|(_, attempts)| attempts.worst.count >= FAILED) {
-        let finding = report.add(&KIND, route, &attempts.worst, "connections in a row without a response");
-        if !attempts.has_requests {
+    for ((route, client), Episode { evidence, facts: first_end, .. }) in state.0.iter() {
+        let is_plaintext = report.availability.at(route.1).is_some_and(|history| history.is_plaintext);
+        let finding = report
+            .add(&KIND, route, evidence, "connections in a row without a response")
+            .involves(client.map(Key::Client))
+            .may_begin_at(*first_end)
+            .episode(client.is_some(), evidence.duration());
+        if client.is_none() {
             finding.and("all were refused").advise("Check that the broker runs and listens at this address.");
+        } else if is_plaintext {
+            finding.advise(super::no_response::KIND.action);
         }
     }
 }

@@ -2,23 +2,37 @@
 
 use super::prelude::*;
 use crate::analysis::api_versions::is_removed;
+use crate::analysis::findings::episode_log::note;
 
 pub(super) static KIND: Kind = Kind {
     id: "removed-version",
     severity: Warning,
     title: "API versions that Kafka 4 removed",
-    when: "A request has a version that Kafka 4.0 removed.",
+    when: "A request has a version that Kafka 4.0 removed. It is an error if the broker closes the \
+           connection, and never answers that version.",
     why: "Brokers from 4.0 on reject these requests.",
     action: "Upgrade the client before the brokers. Java clients must be 2.1 or newer.",
     reference: "KIP-896",
-    explains: &[],
+    explains: &[(Link::Route, &["no-response", "reconnect-loop", "connection-churn"])],
 };
+
+/// The advice if the broker already rejects the version.
+pub(super) const REFUSED: &str =
+    "Upgrade the client, or remove the setting that pins it to an old version of Kafka.";
 
 pub(super) struct State {
     /// Whether a version of an API was removed.
     removed: Rows<(i16, i16), bool, 0>,
-    /// The requests of each client, with the API and version of the first.
-    found: Rows<ClientKey, (Evidence, i16, i16)>,
+    /// By client, cluster, API key and version.
+    found: Rows<(ClientKey, ClusterKey, i16, i16), Requests>,
+}
+
+#[derive(Default)]
+struct Requests {
+    evidence: Evidence,
+    is_answered: bool,
+    /// The brokers that closed the connection at once.
+    closed_by: Vec<Endpoint>,
 }
 
 impl Observer for State {
@@ -26,23 +40,45 @@ impl Observer for State {
         State { removed: Rows::new(budget), found: Rows::new(budget) }
     }
 
-    fn requested(&mut self, exchange: &Exchange, _: &[u8], _: &Cluster) {
-        let Exchange { api, version, .. } = *exchange;
+    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Cluster) {
+        let Exchange { client, cluster, api, version, .. } = *exchange;
         if self
             .removed
             .at_or((api, version), || is_removed(api, version))
             .is_some_and(|is_removed| *is_removed)
-            && let Some(found) = self.found.at_or(exchange.client, || (Evidence::default(), api, version))
+            && let Some(found) = self.found.at((client, cluster, api, version))
         {
-            found.0.add(exchange.request);
+            found.evidence.add(exchange.request);
+            found.is_answered |= exchange.response.is_some();
+            if matches!(exchange.outcome, Outcome::Unanswered(Some(end)) if end.by == Side::Broker)
+                && turn.times.is_some_and(|[start, end]| between(start, end) < SECOND)
+            {
+                note(&mut found.closed_by, exchange.broker);
+            }
         }
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for (client, (evidence, api, version)) in state.found.iter() {
-        let detail = format!("requests, the first of {} v{version}", report.catalogue.api_name(*api));
-        report.add(&KIND, client, evidence, detail);
+    let is_refused = |found: &Requests| !found.is_answered && !found.closed_by.is_empty();
+    let mut all: Vec<_> = state.found.iter().collect();
+    all.sort_by_key(|((client, ..), found)| {
+        (*client, !is_refused(found), found.evidence.messages.first().copied())
+    });
+    for same in all.chunk_by(|((a, ..), _), ((b, ..), _)| a == b) {
+        let ((client, _, api, version), first) = same[0];
+        let name = format!("{} v{version}", report.catalogue.api_name(api));
+        if is_refused(first) {
+            report
+                .add(&KIND, client, &first.evidence, format!("the broker closes the connection at {name}"))
+                .involves(first.closed_by.iter().copied().map(Key::Broker))
+                .rate(Error, true)
+                .advise(REFUSED);
+        } else {
+            let mut evidence = Evidence::default();
+            same.iter().for_each(|(_, found)| evidence.merge(&found.evidence));
+            report.add(&KIND, client, &evidence, format!("requests, the first of {name}"));
+        }
     }
 }
 
@@ -60,5 +96,15 @@ mod tests {
         };
         assert_eq!(found(3), [("removed-version", "requests, the first of Fetch v3".to_owned())]);
         assert_eq!(found(4), []);
+    }
+
+    #[test]
+    fn a_broker_that_rejects_the_version() {
+        let talk = checked().repeat(3, 500, |talk, number| {
+            talk.ping(50000 + number);
+            talk.request(50000 + number, "Fetch", 3, &[]);
+            talk.close(50000 + number, false);
+        });
+        talk.assert_cause("removed-version", Error, "closes the connection at Fetch v3");
     }
 }

@@ -1,6 +1,7 @@
 //! Client gives up waiting for responses.
 
 use super::prelude::*;
+use crate::analysis::findings::episode_log::EpisodeLog;
 
 pub(super) static KIND: Kind = Kind {
     id: "request-timeout",
@@ -13,113 +14,148 @@ pub(super) static KIND: Kind = Kind {
     action: "Find out why the broker or a proxy on the way does not answer in time. If the time is normal, \
              increase request.timeout.ms.",
     reference: "Kafka documentation, request.timeout.ms",
-    explains: &[(Link::Client, &["connection-churn", "metadata-storm"]), (Link::Broker, &["reconnect-loop"])],
+    explains: &[(Link::Client, &["connection-churn", "metadata-storm"]), (Link::Route, &["reconnect-loop"])],
 };
 
 const OVERDUE: i64 = SECOND;
-/// The number of equal waiting times that show a timeout, and the shortest one. Consumers also abandon a long poll
-/// when they stop, but at any time.
-const EQUAL: (u64, i64) = (3, 50 * MILLISECOND);
+const LATE: Threshold = Threshold::times(1).pause(120 * SECOND);
+/// Equal waiting times show a timeout. Consumers also abandon a long poll when they stop, but at any time.
+const EQUAL: Threshold = Threshold::times(3);
+const SHORTEST: i64 = 50 * MILLISECOND;
+/// The default time of a long poll. No client has a timeout below it.
+const USUAL_WAIT_MS: i32 = 500;
+
+/// A client, a broker and an API key.
+type Operation = (ClientKey, Endpoint, i16);
 
 pub(super) struct State {
     /// The last request of each connection that took a while. A broker does not notice that the client has closed the
     /// connection, so a request can be given up and still be answered.
     waiting: Rows<u64, Waiting, 0>,
-    /// By client, broker and API key.
-    found: Rows<(ClientKey, Endpoint, i16), Abandoned>,
+    overdue: EpisodeLog<Operation, Abandoned>,
+    /// The requests with the same waiting time, without an answer in between.
+    equal: EpisodeLog<Operation, Abandoned>,
 }
 
 struct Waiting {
-    client: ClientKey,
-    api: i16,
+    operation: Operation,
     request: Stamp,
     due: Option<Time>,
     end: Time,
+    asked: Asked,
+}
+
+#[derive(Clone, Copy, Default)]
+struct Asked {
     max_wait_ms: Option<i32>,
+    /// The first partition of a write with acks=all.
+    replicated: Option<PartitionKey>,
+    /// Whether it has records without a producer id, which a retry doubles.
+    can_double: bool,
 }
 
 #[derive(Default)]
 struct Abandoned {
-    overdue: Evidence,
-    /// The last requests with the same waiting time, without an answer in between.
-    equal: Evidence,
+    asked: Asked,
     waited: i64,
-    max_wait_ms: Option<i32>,
+    /// The ends of the first and of the last connection.
+    first_end: Option<Time>,
+    last_end: Option<Time>,
 }
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { waiting: Rows::new(budget), found: Rows::new(budget) }
+        State { waiting: Rows::new(budget), overdue: EpisodeLog::new(budget), equal: EpisodeLog::new(budget) }
     }
 
-    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Brokers) {
-        let Exchange { client, api, request, .. } = *exchange;
+    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Cluster) {
+        let operation = (exchange.client, exchange.broker, exchange.api);
         let Some([start, end]) = turn.times else { return };
-        if between(start, end) >= EQUAL.1 {
-            let max_wait_ms =
-                if let Details::Fetch(fetch) = &exchange.details { Some(fetch.max_wait_ms) } else { None };
+        if between(start, end) >= SHORTEST {
+            let mut asked = Asked::default();
+            match &exchange.details {
+                Details::Fetch(fetch) => asked.max_wait_ms = Some(fetch.max_wait_ms),
+                Details::Produce(produce) => {
+                    let first = produce.partitions.first();
+                    asked.replicated = first.filter(|_| produce.acks == Some(-1)).map(|sent| sent.partition);
+                    asked.can_double =
+                        first.and_then(|sent| sent.batch).is_some_and(|batch| batch.producer.is_none());
+                }
+                _ => {}
+            }
             let due = turn.delay.map(|delay| after(end, -delay));
-            self.waiting.set(exchange.connection, Waiting { client, api, request, due, end, max_wait_ms });
-        } else if let Some(found) =
-            self.found.get_mut((client, exchange.broker, api)).filter(|found| found.equal.count < EQUAL.0)
-            && exchange.response.is_some()
-        {
-            found.equal = Evidence::default();
+            self.waiting
+                .set(exchange.connection, Waiting { operation, request: exchange.request, due, end, asked });
+        } else if exchange.response.is_some() {
+            self.equal.end(operation, End::Recovered(Some(end)));
+            self.overdue.end(operation, End::Recovered(Some(end)));
         }
     }
 
     fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
-        let Some(Waiting { client, api, request, due, end, max_wait_ms }) =
+        let Some(Waiting { operation, request, due, end, asked }) =
             self.waiting.remove(closed.connection.number)
         else {
             return;
         };
         let is_by_client = closed.connection.end.is_some_and(|end| end.by == Side::Client);
         let waited = between(request.time, closed.time());
-        if !is_by_client || closed.time() > Some(end) || waited < EQUAL.1 {
+        if !is_by_client || closed.time() > Some(end) || waited < SHORTEST {
             return;
         }
-        let Some(found) = self.found.at((client, closed.connection.broker, api)) else { return };
+        let add = |episodes: &mut Episodes<Abandoned>, threshold| {
+            let found = episodes.add(request, threshold);
+            *found = Abandoned {
+                asked,
+                waited,
+                first_end: found.first_end.or(closed.time()),
+                last_end: closed.time(),
+            };
+        };
         if between(due, closed.time()) >= OVERDUE {
-            found.overdue.add(request);
-        } else if found.overdue.count > 0 {
-            return;
-        } else if (waited - found.waited).abs() <= waited / 5
-            && between(found.equal.last(), request.time).saturating_abs() >= found.waited
-        {
-            found.equal.add(request);
-        } else if found.equal.count < EQUAL.0 {
-            found.equal = Evidence::of(request);
-        } else {
-            return;
+            self.overdue.update(operation, |episodes| add(episodes, &LATE));
+        } else if asked.max_wait_ms.is_none_or(|wait| wait > USUAL_WAIT_MS) {
+            // Connections that wait at the same time belong to a client that stops, or to several processes.
+            let is_equal =
+                self.equal.current(operation).is_some_and(|Episode { evidence, facts, .. }| {
+                    (waited - facts.waited).abs() <= waited / 5
+                        && between(evidence.last(), request.time).saturating_abs() >= facts.waited
+                });
+            if !is_equal {
+                self.equal.end(operation, End::Lapsed);
+            }
+            self.equal.update(operation, |episodes| add(episodes, &EQUAL));
         }
-        (found.waited, found.max_wait_ms) = (waited, max_wait_ms);
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for ((client, broker, api), found) in state.found.iter() {
-        let evidence = if found.overdue.count > 0 { &found.overdue } else { &found.equal };
-        // No client has a timeout below the default time of a long poll.
-        if found.overdue.count == 0
-            && (evidence.count < EQUAL.0 || found.max_wait_ms.is_some_and(|wait| wait <= 500))
-        {
-            continue;
-        }
-        let api = report.catalogue.api_name(api).into_owned();
+    for ((client, broker, api), Episode { evidence, facts, .. }) in
+        state.overdue.iter().chain(state.equal.iter())
+    {
+        let Abandoned { asked, waited, first_end, last_end } = *facts;
+        let name = report.catalogue.api_name(api).into_owned();
         let detail = format!(
-            "closes the connection to {broker} after {} without a response to {api}",
-            duration(found.waited)
+            "closes the connection to {broker} after {} without a response to {name}",
+            duration(waited)
         );
-        let finding = report.add(&KIND, client, evidence, detail).involves([Key::Broker(broker)]);
-        finding
-            .fact("api", api)
-            .fact("waitedMs", found.waited / MILLISECOND)
-            .known("maxWaitMs", found.max_wait_ms);
-        if let Some(wait) = found.max_wait_ms.filter(|_| found.overdue.count == 0) {
+        let finding = report
+            .add(&KIND, client, evidence, detail)
+            .involves([Key::Broker(broker)])
+            .involves(asked.replicated.map(Key::Partition))
+            .may_begin_at(first_end)
+            .lasts_until(last_end)
+            .episode((broker, api), waited)
+            .fact("api", name)
+            .fact("waitedMs", waited / MILLISECOND)
+            .known("maxWaitMs", asked.max_wait_ms);
+        if let Some(wait) = asked.max_wait_ms.filter(|wait| waited < i64::from(*wait) * MILLISECOND + OVERDUE)
+        {
             finding
                 .and(format!("the request lets the broker wait {wait} ms"))
                 .advise("Set request.timeout.ms well above fetch.max.wait.ms.");
+        } else if asked.can_double {
+            finding.and("the producer is not idempotent, so a retry can store the records twice");
         }
     }
 }

@@ -11,10 +11,10 @@ pub(super) static KIND: Kind = Kind {
            serves no new connection without SASL.",
     why: "A SASL listener does this to clients that do not authenticate. So does a broker that cannot read \
           the request; its log says which.",
-    action: "Set security.protocol=SASL_PLAINTEXT or SASL_SSL, sasl.mechanism and sasl.jaas.config, or \
-             connect to another listener.",
+    action: "Set sasl.mechanism, the credentials, and security.protocol=SASL_SSL, or SASL_PLAINTEXT if the \
+             listener has no TLS, which leaves the login unencrypted.",
     reference: "KIP-43",
-    explains: &[(Link::Broker, &["no-response", "reconnect-loop", "connection-churn"])],
+    explains: &[(Link::Route, &["no-response", "reconnect-loop", "connection-churn"])],
 };
 
 /// The number of connections. A single one can have met a broker that was stopping.
@@ -39,7 +39,7 @@ impl Observer for State {
         State { first: Rows::new(budget), closed: Rows::new(budget), open: Rows::new(budget) }
     }
 
-    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Brokers) {
+    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Cluster) {
         if turn.is_served || matches!(exchange.api, API_VERSIONS | SASL_HANDSHAKE | SASL_AUTHENTICATE) {
             return;
         }
@@ -62,8 +62,21 @@ impl Observer for State {
         }
     }
 
-    fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
-        match self.first.remove(closed.connection.number).filter(|_| closed.connection.has_handshake) {
+    fn closed(&mut self, closed: &Closed<'_>, cluster: &Cluster) {
+        let connection = closed.connection;
+        // The SaslHandshake can be in what the capture lacks.
+        let is_observed = || {
+            connection.has_handshake
+                && cluster.coverage().has_all_messages(
+                    connection.number,
+                    connection.first.time,
+                    closed.time(),
+                )
+        };
+        match self.first.remove(connection.number).filter(|first| match first {
+            First::Answered => connection.has_handshake,
+            First::Closed(..) => is_observed(),
+        }) {
             Some(First::Answered) => self.open.set(closed.connection.broker, ()),
             // A client that sends records has got metadata from a listener with the same security.
             Some(First::Closed(_, PRODUCE | FETCH, _)) | None => {}
@@ -82,9 +95,23 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             let (api, name) = (report.catalogue.api_name(*api), client_name(report.cluster, *client));
             let detail =
                 format!("{name} sends {api} without a SaslHandshake, and the broker closes the connection");
+            let action = match report
+                .availability
+                .at(route.1)
+                .filter(|history| history.answers.last().is_some())
+            {
+                Some(history) if history.is_plaintext => {
+                    "Set sasl.mechanism, the credentials and security.protocol=SASL_PLAINTEXT, which sends a PLAIN \
+                     password or a token unencrypted. Prefer a listener with SASL_SSL if there is one."
+                }
+                Some(_) => "Set sasl.mechanism, the credentials and security.protocol=SASL_SSL.",
+                None => KIND.action,
+            };
             report
                 .add(&KIND, route, evidence, detail)
                 .involves([Key::Client(*client)])
+                .standing()
+                .advise(action)
                 .fact("clientId", name);
         }
     }

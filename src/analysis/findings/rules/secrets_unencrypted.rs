@@ -9,7 +9,7 @@ pub(super) static KIND: Kind = Kind {
     title: "Secrets sent without encryption",
     when: "A message without TLS has a secret other than those of an authentication.",
     why: "Everybody who can capture the traffic can read the passwords in configs, tokens and credentials.",
-    action: "Use a listener with TLS for administration.",
+    action: "Use a listener with TLS for administration. Then replace the secrets that were exposed.",
     reference: "Kafka documentation, security.protocol",
     explains: &[],
 };

@@ -1,27 +1,52 @@
 //! Several brokers advertise the same address.
 
 use super::prelude::*;
+use crate::analysis::findings::episode_log::note;
 
 pub(super) static KIND: Kind = Kind {
     id: "shared-address",
     severity: Error,
     title: "Several brokers advertise the same address",
-    when: "A Metadata response has one address for different node ids. It is info if no request reaches the \
-           wrong broker, as behind a proxy that understands Kafka.",
+    when: "A Metadata response has one address for different node ids. It is info unless requests keep \
+           reaching the wrong broker, which they do not behind a proxy that understands Kafka.",
     why: "Clients must reach the very broker that leads a partition. A load balancer cannot know which one \
           they mean.",
     action: "Give each broker its own host or port in advertised.listeners, and use the load balancer only \
              in bootstrap.servers.",
     reference: "Kafka documentation, advertised.listeners",
-    explains: &[(Link::Time, &["wrong-broker", "metadata-storm", "connection-churn", "error-burst"])],
+    explains: &[(Link::Broker, &["wrong-broker", "metadata-storm", "connection-churn", "error-burst"])],
 };
 
-/// By the lowest node id: the responses, the address and its node ids.
-pub(super) struct State(Rows<i32, (Evidence, String, Vec<i32>), 256>);
+/// More errors than a change of leaders brings.
+const MISROUTED: Threshold = Threshold::times(3).lasting(SECOND).pause(15 * SECOND);
+
+pub(super) struct State {
+    /// By the node with the lowest id.
+    shared: Rows<NodeKey, Shared, 256>,
+    /// The errors about leaders and coordinators, with the name of the last.
+    misrouted: Rows<(ClusterKey, Endpoint, ClientKey), Episodes<&'static str>>,
+}
+
+struct Shared {
+    evidence: Evidence,
+    address: String,
+    port: u16,
+    nodes: Vec<i32>,
+    /// The endpoints that the responses came from.
+    sources: Vec<Endpoint>,
+}
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(Rows::new(budget))
+        State { shared: Rows::new(budget), misrouted: Rows::new(budget) }
+    }
+
+    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
+        let mut names = exchange.errors.iter().filter_map(|error| error_name(error.code));
+        if let Some(name) = names.find(|name| super::wrong_broker::CODES.contains(name)) {
+            let key = (exchange.cluster, exchange.broker, exchange.client);
+            self.misrouted.update(key, |episodes| *episodes.add(exchange.last(), &MISROUTED) = name);
+        }
     }
 
     fn advertised(&mut self, exchange: &Exchange, metadata: &Metadata) {
@@ -31,29 +56,48 @@ impl Observer for State {
         for same in
             nodes.chunk_by(|a, b| (a.port, &a.host) == (b.port, &b.host)).filter(|same| same.len() > 1)
         {
-            let new = || (Evidence::default(), address(same[0]), same.iter().map(|node| node.id).collect());
-            if let Some(found) = self.0.at_or(same[0].id, new) {
-                found.0.add(exchange.last());
+            let new = || Shared {
+                evidence: Evidence::default(),
+                address: address(same[0]),
+                port: same[0].port,
+                nodes: same.iter().map(|node| node.id).collect(),
+                sources: Vec::new(),
+            };
+            if let Some(shared) =
+                self.shared.at_or(NodeKey { cluster: exchange.cluster, id: same[0].id }, new)
+            {
+                shared.evidence.add(exchange.last());
+                note(&mut shared.sources, exchange.broker);
             }
         }
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    let error = report
-        .failures
-        .iter()
-        .map(|failure| failure.name())
-        .find(|name| super::wrong_broker::CODES.contains(name));
-    for (_, (evidence, address, nodes)) in state.0.iter() {
+    for (node, Shared { evidence, address, port, nodes, sources }) in state.shared.iter() {
         let detail = format!("brokers {} all advertise {address}", listed(nodes));
         let finding = report
             .add(&KIND, Subject::Broker(address.clone()), evidence, detail)
+            .standing()
+            .involves(sources.iter().copied().map(Key::Broker))
             .fact("nodeIds", nodes.clone());
-        match error {
-            Some(error) => _ = finding.and(format!("requests reach the wrong one and get {error}")),
-            None => finding.rate(Info, true).keys.clear(),
+        let mut error = None;
+        for ((cluster, broker, _), episodes) in state.misrouted.iter() {
+            if cluster == node.cluster
+                && (broker.port == *port || sources.contains(&broker))
+                && let Some(episode) = episodes.worst()
+            {
+                error = error.or(Some(episode.facts));
+                finding.involves([Key::Broker(broker)]);
+            }
         }
+        match error {
+            Some(error) => finding.and(format!("requests reach the wrong one and get {error}")),
+            None => finding.rate(Info, true).advise(
+                "Nothing needs to change if a proxy that understands Kafka is at this address. Otherwise give each \
+                 broker its own host or port in advertised.listeners.",
+            ),
+        };
     }
 }
 
@@ -63,18 +107,18 @@ mod tests {
 
     #[test]
     fn one_address_for_two_nodes() {
-        let talk = |port: i64, error: i64| {
+        let talk = |port: i64, errors: u16| {
             let mut talk = checked();
             talk.metadata(
                 50000,
                 "lb",
                 &[int("Brokers.1.NodeId", 2), text("Brokers.1.Host", "lb"), int("Brokers.1.Port", port)],
             );
-            talk.produce(50000, 1, error);
-            talk
+            talk.repeat(5, 600, |talk, number| talk.produce(50000, 1, if number < errors { 6 } else { 0 }))
         };
-        talk(9092, 6).assert_cause("shared-address", Error, "brokers 1, 2 all advertise lb:9092");
+        talk(9092, 4).assert_cause("shared-address", Error, "brokers 1, 2 all advertise lb:9092");
         assert_eq!(talk(9092, 0).causes(), [("shared-address", Info)]);
-        assert_eq!(talk(9093, 6).found(), []);
+        assert_eq!(talk(9092, 1).causes(), [("shared-address", Info)]);
+        assert_eq!(talk(9093, 4).found(), []);
     }
 }

@@ -1,19 +1,23 @@
 //! A follower holds up acks=all.
 
 use super::prelude::*;
+use crate::analysis::findings::availability::identified;
+use crate::analysis::findings::episode_log::{EpisodeLog, note};
 
 pub(super) static KIND: Kind = Kind {
     id: "slow-follower",
     severity: Warning,
     title: "A follower holds up acks=all",
-    when: "Writes with acks=all take over 250 ms while a follower does not fetch, for 1 s in total. It is \
+    when: "Writes with acks=all take over 250 ms while a follower does not fetch, for 1 s in an episode. It is \
            info below 3 s. The capture must have the replication.",
     why: "The leader answers only when all in-sync replicas have the records. A slow one stays in sync for \
           replica.lag.time.max.ms.",
     action: "Look at the follower, not at the leader: its garbage collection, its disk, and its network.",
     reference: "Kafka documentation, replica.lag.time.max.ms",
     explains: &[
-        (Link::Broker, &["slow-responses", "request-timeout", "producer-waits"]),
+        (Link::Partition, &["slow-responses", "request-timeout"]),
+        (Link::Replica, &["slow-responses"]),
+        (Link::Client, &["producer-waits"]),
         (Link::Topic, &["keeps-failing"]),
     ],
 };
@@ -22,14 +26,16 @@ pub(super) static KIND: Kind = Kind {
 const FETCHERS: usize = 64;
 const SLOW: i64 = 250 * MILLISECOND;
 /// The total waiting times that are reported, and that are a warning.
-const TOTAL: [i64; 2] = [SECOND, 3 * SECOND];
+const NOTABLE: i64 = SECOND;
+const SERIOUS: i64 = 3 * SECOND;
+const WAITS: Threshold = Threshold::times(1).pause(30 * SECOND);
 
 pub(super) struct State {
     /// The followers by the host of the leader and the partition index. They often use another port than
     /// producers, and a topic id whose name is not in the capture.
     followers: Rows<(std::net::IpAddr, i32), Vec<Follower>, 256>,
     fetchers: Rows<Follower, Fetcher, 0>,
-    found: Rows<(Endpoint, i32), Waits>,
+    found: EpisodeLog<(Endpoint, i32), Waits>,
 }
 
 /// A node id, one of its fetchers, and the listener of the leader.
@@ -45,15 +51,20 @@ struct Fetcher {
 
 #[derive(Default)]
 struct Waits {
-    evidence: Evidence,
-    partition: PartitionKey,
+    start: Option<Time>,
+    partitions: Vec<PartitionKey>,
+    clients: Vec<ClientKey>,
     longest: i64,
     total: i64,
 }
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { followers: Rows::new(budget), fetchers: Rows::new(budget), found: Rows::new(budget) }
+        State {
+            followers: Rows::new(budget),
+            fetchers: Rows::new(budget),
+            found: EpisodeLog::keeping(budget, |episode| episode.facts.total >= NOTABLE),
+        }
     }
 
     fn requested(&mut self, exchange: &Exchange, _: &[u8], _: &Cluster) {
@@ -79,7 +90,7 @@ impl Observer for State {
         });
     }
 
-    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Brokers) {
+    fn completed(&mut self, exchange: &Exchange, turn: &Turn, cluster: &Cluster) {
         match (&exchange.details, turn.times) {
             (Details::Fetch(fetch), _) => {
                 if let Some((node, response)) = fetch.replica.zip(exchange.response) {
@@ -92,14 +103,19 @@ impl Observer for State {
                 if produce.acks == Some(-1) && turn.delay >= Some(SLOW) =>
             {
                 let late = produce.partitions.iter().find_map(|sent| {
-                    Some((sent.partition, self.late_follower(exchange.broker, sent.partition, times)?))
+                    Some((
+                        sent.partition,
+                        self.late_follower(exchange.broker, sent.partition, times, cluster)?,
+                    ))
                 });
                 let Some((partition, node)) = late else { return };
-                self.found.update((exchange.broker, node), |waits| {
-                    let time = between(times[0], times[1]);
-                    waits.evidence.add(exchange.last());
-                    (waits.partition, waits.longest, waits.total) =
-                        (partition, waits.longest.max(time), waits.total.saturating_add(time));
+                self.found.update((exchange.broker, node), |episodes| {
+                    let (waits, time) = (episodes.add(exchange.last(), &WAITS), between(times[0], times[1]));
+                    waits.start.get_or_insert(times[0]);
+                    (waits.longest, waits.total) =
+                        (waits.longest.max(time), waits.total.saturating_add(time));
+                    note(&mut waits.partitions, partition);
+                    note(&mut waits.clients, exchange.client);
                 });
             }
             _ => {}
@@ -114,9 +130,17 @@ impl State {
         leader: Endpoint,
         partition: PartitionKey,
         [start, end]: [Time; 2],
+        cluster: &Cluster,
     ) -> Option<i32> {
         let absences = self.followers.get((leader.address, partition.index))?.iter().filter_map(|follower| {
-            let fetcher = self.fetchers.get(*follower)?;
+            let (fetcher, &(id, client, listener)) = (self.fetchers.get(*follower)?, follower);
+            let node = cluster.node_of(partition, id);
+            if cluster.has_replica(node, partition) == Some(false)
+                || identified(cluster, listener).is_some_and(|known| known != node.cluster)
+                || !cluster.coverage().has_all_messages(client, start, end)
+            {
+                return None;
+            }
             // One that left long before the write is no longer in sync.
             let ongoing = fetcher
                 .answered
@@ -124,27 +148,32 @@ impl State {
                 .map(|since| [since, end]);
             let relevant =
                 [fetcher.absence, ongoing].into_iter().flatten().filter(|[_, to]| between(*to, end) < SLOW);
-            Some((relevant.map(|[from, to]| between(from.max(start), to.min(end))).max()?, follower.0))
+            Some((relevant.map(|[from, to]| between(from.max(start), to.min(end))).max()?, id))
         });
         absences.max().filter(|(time, _)| *time >= between(start, end) / 2).map(|(_, node)| node)
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for ((leader, node), waits) in state.found.iter().filter(|(_, waits)| waits.total >= TOTAL[0]) {
-        if report.cluster.replicas(waits.partition).is_some_and(|replicas| !replicas.all.contains(&node)) {
-            continue;
-        }
+    let cluster = report.cluster;
+    for ((leader, node), Episode { evidence, facts: waits, .. }) in state.found.iter() {
+        let is_followed =
+            |key: &PartitionKey| cluster.has_replica(cluster.node_of(*key, node), *key) != Some(false);
+        let Some(first) = waits.partitions.iter().copied().find(is_followed) else { continue };
         let (partition, follower) =
-            (report.cluster.partition_name(waits.partition), node_name(report.cluster, node));
+            (cluster.partition_name(first), node_name(cluster, cluster.node_of(first, node)));
         let detail = format!(
             "acks=all writes to {partition} wait up to {} for {follower} to fetch from {leader}",
             duration(waits.longest)
         );
         report
-            .add(&KIND, waits.partition.topic, &waits.evidence, detail)
-            .involves([Key::Broker(leader)])
-            .rate(Info, waits.total < TOTAL[1])
+            .add(&KIND, first.topic, evidence, detail)
+            .involves([Key::Broker(leader), Key::Node(cluster.node_of(first, node))])
+            .involves(waits.partitions.iter().copied().map(Key::Partition))
+            .involves(waits.clients.iter().copied().map(Key::Client))
+            .may_begin_at(waits.start)
+            .episode((leader, node), waits.total)
+            .rate(Info, waits.total < SERIOUS)
             .fact("follower", node)
             .fact("leader", leader.to_string())
             .fact("longestMs", waits.longest / MILLISECOND);

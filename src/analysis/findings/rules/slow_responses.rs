@@ -1,13 +1,15 @@
 //! Slow responses.
 
 use super::prelude::*;
+use crate::analysis::findings::episode_log::{EpisodeLog, note};
 
 pub(super) static KIND: Kind = Kind {
     id: "slow-responses",
     severity: Warning,
     title: "Slow responses",
     when: "Responses take over 250 ms, without the time that requests ask the broker to wait: one takes 2 \
-           s, or they take 3 s in total and are 5 % of their API. It is info below 5 s in total.",
+           s, or those of an episode take 3 s in total. An episode lasts while they are 5 % of the \
+           responses for the same clients and partitions. It is info below 5 s in total.",
     why: "Later requests of the connection wait too, and clients time out.",
     action: "Compare the round trip time in `kdissect stats --by connection`. If it is short, look at the \
              load of the broker or of a proxy on the way.",
@@ -19,92 +21,138 @@ const SLOW: i64 = 250 * MILLISECOND;
 /// The delay of a single response that is reported.
 const VERY_SLOW: i64 = 2 * SECOND;
 /// The total delays that are reported, and that are a warning.
-const TOTAL: [i64; 2] = [3 * SECOND, 5 * SECOND];
-/// The part of the responses that must be slow, unless one is very slow.
-const SHARE: f64 = 0.05;
+const NOTABLE: i64 = 3 * SECOND;
+const SERIOUS: i64 = 5 * SECOND;
+/// The total delay that healthy brokers have now and then.
+const HICCUP: i64 = SECOND;
+const LATE: Threshold = Threshold::times(1).percent(5).pause(300 * SECOND);
 
 /// By broker and API key.
-pub(super) struct State(Rows<(Endpoint, i16), Delays>);
+pub(super) struct State(EpisodeLog<(Endpoint, i16), Delays>);
 
 #[derive(Default)]
 struct Delays {
-    responses: u64,
-    evidence: Evidence,
+    /// The time at which the first response was due.
+    start: Option<Time>,
+    /// The time at which the delays became more than a hiccup.
+    onset: Option<Time>,
+    /// The cluster, if the requests wait for the replicas of an internal topic.
+    internal: Option<ClusterKey>,
     total: i64,
     longest: i64,
-    /// The client that waited longest, and its partition if it wrote with acks=all.
-    client: ClientKey,
-    replicated: Option<PartitionKey>,
+    clients: Vec<ClientKey>,
+    /// The partitions of the writes, and those of the writes with acks=all.
+    written: Vec<PartitionKey>,
+    replicated: Vec<PartitionKey>,
+    /// The partition of the slowest request, if that is a write with acks=all.
+    slowest: Option<PartitionKey>,
     is_pending: bool,
 }
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(Rows::new(budget))
+        State(EpisodeLog::keeping(budget, |Episode { facts, .. }: &Episode<Delays>| {
+            facts.longest >= VERY_SLOW || facts.total >= NOTABLE
+        }))
     }
 
-    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Brokers) {
-        let is_pending = exchange.outcome == Outcome::Pending && turn.delay >= Some(TOTAL[1]);
+    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Cluster) {
+        let is_pending = exchange.outcome == Outcome::Pending && turn.delay >= Some(SERIOUS);
         let Some(delay) = turn.delay.filter(|_| exchange.response.is_some() || is_pending) else { return };
-        let Some(delays) = self.0.at((exchange.broker, exchange.api)) else { return };
-        delays.responses += 1;
+        let key = (exchange.broker, exchange.api);
+        let (written, is_replicated) = match &exchange.details {
+            Details::Produce(produce) => (&produce.partitions[..], produce.acks == Some(-1)),
+            _ => (&[][..], false),
+        };
         if delay < SLOW {
+            // Prompt responses to other clients or for other partitions say nothing about the slow ones.
+            if let Some(Episode { facts: delays, .. }) = self.0.current(key)
+                && delays.clients.contains(&exchange.client)
+                && (written.is_empty() || written.iter().any(|sent| delays.written.contains(&sent.partition)))
+            {
+                self.0.update(key, |episodes| episodes.healthy(exchange.last().time, 1));
+            }
             return;
         }
-        delays.evidence.add(exchange.last());
-        delays.total = delays.total.saturating_add(delay);
-        if delay > delays.longest {
-            (delays.longest, delays.client, delays.is_pending) = (delay, exchange.client, is_pending);
-            if let Details::Produce(produce) = &exchange.details {
-                delays.replicated = produce
-                    .partitions
-                    .first()
-                    .filter(|_| produce.acks == Some(-1))
-                    .map(|sent| sent.partition);
+        self.0.update(key, |episodes| {
+            let delays = episodes.add(exchange.last(), &LATE);
+            delays.start = delays.start.or(turn.times.map(|[_, end]| after(end, -delay)));
+            if delays.total < HICCUP {
+                delays.onset = exchange.last().time;
             }
-        }
+            if matches!(
+                exchange.details,
+                Details::Commit(_) | Details::Membership(_) | Details::Transaction(_)
+            ) {
+                delays.internal = Some(exchange.cluster);
+            }
+            delays.total = delays.total.saturating_add(delay);
+            note(&mut delays.clients, exchange.client);
+            for sent in written {
+                note(&mut delays.written, sent.partition);
+                if is_replicated {
+                    note(&mut delays.replicated, sent.partition);
+                }
+            }
+            if delay > delays.longest {
+                (delays.longest, delays.is_pending) = (delay, is_pending);
+                delays.slowest = written.first().filter(|_| is_replicated).map(|sent| sent.partition);
+            }
+        });
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
-    for ((broker, api), delays) in state.0.iter() {
-        let Delays { responses, evidence, total, longest, .. } = delays;
-        if *longest < VERY_SLOW && (*total < TOTAL[0] || (evidence.count as f64) < SHARE * *responses as f64)
-        {
-            continue;
-        }
-        let api = report.catalogue.api_name(api).into_owned();
-        let detail = format!(
-            "{} of {responses} {api} responses are late, by up to {}",
-            evidence.count,
-            duration(*longest)
-        );
+    for ((broker, api), Episode { evidence, others, facts: delays, .. }) in state.0.iter() {
+        let (name, late) = (report.catalogue.api_name(api).into_owned(), evidence.count);
+        let longest = duration(delays.longest);
+        let detail = match late {
+            1 => format!("1 {name} response is late, by {longest}"),
+            _ => format!("{late} of {} {name} responses are late, by up to {longest}", late + others),
+        };
+        let clients = delays.clients.iter().copied();
         let finding = report
             .add(&KIND, broker, evidence, detail)
-            .involves([Key::Client(delays.client)])
-            .rate(Info, *total < TOTAL[1]);
-        finding.fact("api", api).fact("longestMs", longest / MILLISECOND);
+            .involves(
+                clients.flat_map(|client| [Key::Client(client), Key::Host(cluster.client(client).address)]),
+            )
+            .involves(delays.replicated.iter().copied().map(Key::Partition))
+            .involves(delays.internal.into_iter().flat_map(|scope| internal_replicas(cluster, scope)))
+            .may_begin_at(delays.start)
+            .may_begin_at(delays.onset)
+            .episode(api, delays.total)
+            .rate(Info, delays.total < SERIOUS);
+        finding.fact("api", name).fact("longestMs", delays.longest / MILLISECOND);
         if delays.is_pending {
             finding.and("the slowest had not come by the end of the capture");
         }
-        let Some(partition) = delays.replicated else { continue };
+        let Some(partition) = delays.slowest else { continue };
         finding.and(format!("the slowest is for {} with acks=all", cluster.partition_name(partition)));
         if let Some(replicas) = cluster.replicas(partition) {
-            let followers = listed(
-                replicas
-                    .all
-                    .iter()
-                    .filter(|id| Some(**id) != replicas.leader)
-                    .map(|id| node_name(cluster, *id)),
-            );
+            let leader = cluster.node_at(broker).or(replicas.leader);
+            let followers = replicas.all.iter().filter(|id| Some(**id) != leader);
+            let followers = listed(followers.map(|id| node_name(cluster, cluster.node_of(partition, *id))));
             if followers.is_empty() {
                 continue;
             }
             finding.and(format!("its followers are {followers}"));
         }
-        finding.advise("Either a follower is slow, or the leader or the way to it. A capture on the leader that includes the replication tells them apart, and so does its metric RemoteTimeMs.");
+        finding.advise(
+            "Either a follower is slow, or the leader or the way to it. A capture on the leader that includes the \
+             replication tells them apart, and so does its metric RemoteTimeMs.",
+        );
     }
+}
+
+/// The replicas of the coordinators' topics. Clients do not look them up, but by default there are three, which in a
+/// small cluster are all brokers.
+fn internal_replicas(cluster: &Cluster, scope: ClusterKey) -> Vec<Key> {
+    const REPLICATION_FACTOR: usize = 3;
+    let own = cluster.advertised().filter(|known| known.cluster == scope);
+    let mut nodes: Vec<_> = own.map(|known| Key::Node(known.key())).collect();
+    nodes.dedup();
+    if nodes.len() <= REPLICATION_FACTOR { nodes } else { Vec::new() }
 }
 
 #[cfg(test)]
@@ -114,7 +162,7 @@ mod tests {
     #[test]
     fn the_severity_follows_the_waiting_time() {
         let talk = |count, latency| checked().repeat(count, 100, |talk, _| talk.produce(50000, latency, 0));
-        talk(1, 11_000).assert_cause("slow-responses", Warning, "up to 11.00 s");
+        talk(1, 11_000).assert_cause("slow-responses", Warning, "by 11.00 s");
         assert_eq!(talk(1, 2500).causes(), [("slow-responses", Info)]);
         assert_eq!(talk(20, 400).causes(), [("slow-responses", Warning)]);
         assert_eq!(talk(2, 400).found(), []);
@@ -125,5 +173,46 @@ mod tests {
         let mut talk = checked();
         talk.exchange(50000, ("JoinGroup", 5), 6000, &[], &[]);
         assert_eq!(talk.found(), []);
+    }
+
+    #[test]
+    fn prompt_responses_dilute_only_those_of_the_same_client_and_time() {
+        let causes = |other: &'static str| {
+            let ask =
+                |talk: &mut Talk, port, latency| talk.exchange(port, ("ListOffsets", 5), latency, &[], &[]);
+            let mut talk = checked();
+            talk.client_id = "billing";
+            let talk = talk.repeat(600, 1000, |talk, _| ask(talk, 50000, 1)).repeat(20, 100, |talk, _| {
+                talk.client_id = "billing";
+                ask(talk, 50000, 400);
+                talk.client_id = other;
+                (0..30).for_each(|_| ask(talk, 50001, 1));
+            });
+            talk.causes()
+        };
+        assert_eq!(causes("search"), [("slow-responses", Warning)]);
+        assert_eq!(causes("billing"), []);
+    }
+
+    #[test]
+    fn a_restart_explains_only_the_partitions_of_its_replicas() {
+        let is_explained = |replicas: &[i64]| {
+            let mut talk = checked();
+            let more = [
+                int("Brokers.1.NodeId", 2),
+                text("Brokers.1.Host", "10.0.0.3"),
+                int("Brokers.1.Port", 9092),
+                ints("Topics.Partitions.ReplicaNodes", replicas),
+            ];
+            talk.metadata(50000, "10.0.0.2", &more);
+            talk.broker = (3, 9092);
+            talk = talk.repeat(4, 0, |talk, number| {
+                talk.refused(50001 + number);
+                talk.produce(50000, 1500, 0);
+            });
+            talk.ping(50100);
+            talk.causes() == [("broker-down", Info)]
+        };
+        assert_eq!([is_explained(&[1, 2]), is_explained(&[1])], [true, false]);
     }
 }

@@ -10,9 +10,9 @@ pub(super) static KIND: Kind = Kind {
     when: "A broker answers a request in plain text with a TLS alert.",
     why: "The client sends requests without TLS. The broker answers with an alert and closes the \
           connection.",
-    action: "Set security.protocol=SSL or SASL_SSL, or connect to another listener.",
+    action: "Set security.protocol=SSL, or SASL_SSL if the listener also needs a login.",
     reference: "Kafka documentation, security.protocol",
-    explains: &[(Link::Broker, &["reconnect-loop", "connection-churn", "request-timeout"])],
+    explains: &[(Link::Route, &["reconnect-loop", "connection-churn", "request-timeout"])],
 };
 
 pub(super) struct State(Rows<Route, Evidence>);

@@ -12,14 +12,21 @@ pub(super) static KIND: Kind = Kind {
     action: "Look at the log of the side that sent the alert. Check the certificates for their issuer, \
              their names and their dates.",
     reference: "RFC 8446, section 6.2",
-    explains: &[(Link::Broker, &["reconnect-loop", "connection-churn", "no-response", "tls-refused"])],
+    explains: &[(Link::Route, &["reconnect-loop", "connection-churn", "no-response", "tls-refused"])],
 };
 
 /// A route, whether the client sent the alert, and its name if it is readable.
 type Alerts = (Route, bool, Option<&'static str>);
 
-/// The handshakes, and the time at which the certificate of the broker expires.
-pub(super) struct State(Rows<Alerts, (Evidence, Option<Time>)>);
+pub(super) struct State(Rows<Alerts, Handshakes>);
+
+#[derive(Default)]
+struct Handshakes {
+    evidence: Evidence,
+    /// The time at which the certificate of the broker expires.
+    expiry: Option<Time>,
+    without_name: u64,
+}
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
@@ -32,15 +39,19 @@ impl Observer for State {
             connection.is_kafka_port || !matches!(connection.broker.port, ..1024 | 4433 | 8443);
         let Some(failed) = connection.failed_handshake.filter(|_| may_be_kafka) else { return };
         let name = failed.alert.map(|alert| alert.name().unwrap_or("of an unknown kind"));
-        self.0.update((route(closed), failed.by == Side::Client, name), |(evidence, expiry)| {
-            evidence.add_time(connection.first.time);
-            *expiry = connection.certificate_expiry.or(*expiry);
-        });
+        self.0.update(
+            (route(closed), failed.by == Side::Client, name),
+            |Handshakes { evidence, expiry, without_name }| {
+                *without_name += u64::from(connection.has_server_name == Some(false));
+                evidence.add_time(connection.first.time);
+                *expiry = connection.certificate_expiry.or(*expiry);
+            },
+        );
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for ((route, by_client, alert), (evidence, expiry)) in state.0.iter() {
+    for ((route, by_client, alert), Handshakes { evidence, expiry, without_name }) in state.0.iter() {
         let side = if by_client { "client" } else { "broker" };
         let name = alert.map_or("an encrypted alert".to_owned(), |name| format!("the alert {name}"));
         let finding =
@@ -56,7 +67,16 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             by_client,
             if by_client && expired.is_some() { Some("certificate_expired") } else { alert },
         ));
-        finding.fact("sender", side).known("alert", alert).known("certificateExpired", expired);
+        // Without a name, a router refuses the handshake or presents its default certificate.
+        let name_matters = match alert {
+            Some("protocol_version" | "insufficient_security" | "certificate_expired") => false,
+            Some("unrecognized_name" | "handshake_failure" | "internal_error" | "access_denied") => true,
+            _ => by_client && expired.is_none(),
+        };
+        if name_matters && *without_name == evidence.count {
+            finding.and("the ClientHello has no server name (SNI)").action += super::tls_refused::SERVER_NAME;
+        }
+        finding.standing().fact("sender", side).known("alert", alert).known("certificateExpired", expired);
     }
 }
 
@@ -66,10 +86,13 @@ fn advice(by_client: bool, alert: Option<&str>) -> &'static str {
             "Renew the expired certificate of the broker, or correct the clock of the client."
         }
         (true, Some("unknown_ca")) => {
-            "The client does not trust the certificate of the broker. Add its CA to ssl.truststore.location, and let the broker send the whole chain."
+            "The client does not trust the certificate of the broker. If you trust its CA, add that to ssl.truststore.location, and let the broker send the whole chain."
         }
         (_, Some("protocol_version" | "insufficient_security")) => {
-            "Compare the TLS versions of the client with ssl.enabled.protocols of the broker."
+            "Compare the TLS versions of the client with the broker's ssl.enabled.protocols. Upgrade the older side, since versions before TLS 1.2 are unsafe."
+        }
+        (false, Some("unrecognized_name")) => {
+            "Compare the host names in bootstrap.servers and advertised.listeners with those that the router or the broker serves."
         }
         (true, _) => {
             "The client probably rejects the certificate of the broker: its CA is not in ssl.truststore.location, it lacks the host name, or it has expired. The log of the client says which."

@@ -1,118 +1,151 @@
 //! Clients reach two different clusters.
 
-use std::{hash::BuildHasher, net::IpAddr};
+use std::collections::BTreeMap;
+use std::net::IpAddr;
 
 use super::prelude::*;
+use crate::analysis::findings::episode_log::note;
 
 pub(super) static KIND: Kind = Kind {
     id: "two-clusters",
     severity: Warning,
     title: "Clients reach two different clusters",
     when: "Metadata responses to a host have two cluster ids, for the same client or topic. It is info \
-           unless one client asks both for the topic, or the host writes the topic to both.",
+           unless one client asks both for the topic by name, or the host writes the topic to both. The \
+           internal topics of Kafka and MirrorMaker do not count.",
     why: "A client uses the cluster that it happens to reach, so records and offsets are split between them. \
           Tools that mirror use two on purpose.",
     action: "Check that all addresses in bootstrap.servers, and all that their names resolve to, belong to \
              one cluster.",
     reference: "KIP-78",
     explains: &[
-        (Link::Host, &["wrong-broker", "unknown-topic", "metadata-storm"]),
-        (Link::Topic, &["log-truncated", "offset-out-of-range"]),
+        (Link::Client, &["metadata-storm"]),
+        (Link::Topic, &["wrong-broker", "unknown-topic", "log-truncated", "offset-out-of-range"]),
     ],
 };
 
 pub(super) struct State {
-    /// The ids of clusters by their hash, each with its first response and the broker that sent it.
-    clusters: Rows<u64, (String, Stamp, Endpoint), 256>,
-    brokers: Rows<Endpoint, u64, 0>,
-    /// The first cluster that a host used for a client or a topic.
-    first: Rows<(IpAddr, Key), u64, 0>,
-    written: Rows<(Route, TopicKey), (), 0>,
-    /// What a host has used two clusters for.
-    mixed: Rows<(IpAddr, [u64; 2]), Mixed>,
+    /// The first Metadata response of each cluster to each client.
+    reached: Rows<(ClientKey, ClusterKey), Reached, 0>,
+    topics: Rows<(IpAddr, TopicKey), Use>,
+}
+
+struct Reached {
+    response: Stamp,
+    broker: Endpoint,
 }
 
 #[derive(Default)]
-struct Mixed {
-    client: Option<ClientKey>,
-    topic: Option<TopicKey>,
-    evidence: Evidence,
+struct Use {
+    /// The clients that asked for the topic by name.
+    asked_by: Vec<ClientKey>,
+    is_written: bool,
 }
 
-/// A cluster id as a key.
-pub(super) fn cluster_key(metadata: &Metadata) -> Option<u64> {
-    let id = metadata.cluster_id.as_ref().filter(|id| !id.is_empty())?;
-    Some(foldhash::quality::FixedState::default().hash_one(id))
+/// What a host has used two clusters for. The strongest sign of a mistake is the greatest value.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
+struct Mixed {
+    is_written: bool,
+    is_asked_by_one: bool,
+    client: Option<ClientKey>,
+    topics: Option<[TopicKey; 2]>,
 }
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State {
-            clusters: Rows::new(budget),
-            brokers: Rows::new(budget),
-            first: Rows::new(budget),
-            written: Rows::new(budget),
-            mixed: Rows::new(budget),
-        }
+        State { reached: Rows::new(budget), topics: Rows::new(budget) }
     }
 
     fn advertised(&mut self, exchange: &Exchange, metadata: &Metadata) {
-        let Some((key, id)) = cluster_key(metadata).zip(metadata.cluster_id.as_ref()) else { return };
-        self.clusters.at_or(key, || (short(id), exchange.last(), exchange.broker));
-        for endpoint in metadata.brokers.iter().filter_map(|node| node.endpoint()).chain([exchange.broker]) {
-            self.brokers.set(endpoint, key);
+        if metadata.cluster_id.as_ref().is_none_or(String::is_empty) {
+            return;
         }
-        let host = exchange.from.address;
-        for used in
-            metadata.topics.iter().map(|topic| Key::Topic(topic.topic)).chain([Key::Client(exchange.client)])
-        {
-            let Some(&mut first) = self.first.at_or((host, used), || key).filter(|first| **first != key)
-            else {
-                continue;
-            };
-            self.mixed.update((host, [first.min(key), first.max(key)]), |mixed| {
-                mixed.evidence.extend_to(exchange.last().time);
-                match used {
-                    Key::Topic(topic) => mixed.topic = mixed.topic.or(Some(topic)),
-                    _ => mixed.client = Some(exchange.client),
-                }
-            });
+        let Exchange { client, cluster, broker, .. } = *exchange;
+        self.reached.at_or((client, cluster), || Reached { response: exchange.last(), broker });
+        if exchange.request.is_whole && !metadata.is_for_all_topics {
+            for asked in &metadata.topics {
+                self.topics
+                    .update((exchange.from.address, asked.topic), |used| note(&mut used.asked_by, client));
+            }
         }
     }
 
     fn produced(&mut self, exchange: &Exchange, produce: &Produce, _: &Cluster) {
-        if let Some(first) = produce.partitions.first() {
-            self.written.set(((exchange.from.address, exchange.broker), first.partition.topic), ());
+        for same in produce.partitions.chunk_by(|a, b| a.partition.topic == b.partition.topic) {
+            self.topics
+                .update((exchange.from.address, same[0].partition.topic), |used| used.is_written = true);
         }
     }
 }
 
+impl State {
+    fn mixed(&self, cluster: &Cluster) -> BTreeMap<(IpAddr, [ClusterKey; 2]), Mixed> {
+        let mut all = BTreeMap::new();
+        let mut add = |host: IpAddr, [a, b]: [ClusterKey; 2], mixed: Mixed| {
+            if a != b {
+                let known: &mut Mixed = all.entry((host, [a.min(b), a.max(b)])).or_default();
+                *known = mixed.max(*known);
+            }
+        };
+        let mut clients = foldhash::HashMap::default();
+        for ((client, scope), _) in self.reached.iter() {
+            let first = *clients.entry(client).or_insert(scope);
+            add(
+                cluster.client(client).address,
+                [first, scope],
+                Mixed { client: Some(client), ..Mixed::default() },
+            );
+        }
+        let mut names = foldhash::HashMap::default();
+        for ((host, topic), used) in
+            self.topics.iter().filter(|((_, topic), _)| !is_internal(cluster.topic_name(*topic)))
+        {
+            let (first, other) = *names.entry((host, cluster.topic_name(topic))).or_insert((topic, used));
+            let client = used.asked_by.iter().copied().find(|client| other.asked_by.contains(client));
+            let (is_written, topics) = (used.is_written && other.is_written, [first, topic]);
+            let mixed = Mixed { is_written, is_asked_by_one: client.is_some(), client, topics: Some(topics) };
+            add(host, topics.map(|topic| cluster.cluster_of_topic(topic)), mixed);
+        }
+        all
+    }
+}
+
+/// Whether Kafka or MirrorMaker keeps a topic of this name in every cluster.
+fn is_internal(topic: &str) -> bool {
+    topic.starts_with("__") || topic.ends_with(".internal") || topic == "heartbeats"
+}
+
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
-    let written = state
-        .written
-        .iter()
-        .filter_map(|(((host, broker), topic), _)| Some((host, *state.brokers.get(broker)?, topic)));
-    let written: foldhash::HashSet<_> = written.collect();
-    for ((host, keys), Mixed { client, topic, evidence }) in state.mixed.iter() {
-        let mut both: Vec<_> = keys.iter().filter_map(|key| state.clusters.get(*key)).collect();
-        both.sort_by_key(|(_, response, _)| response.number);
-        let mut evidence = evidence.clone();
-        both.iter().for_each(|(_, response, _)| evidence.add(*response));
-        let detail = listed(both.iter().map(|(id, _, broker)| format!("{broker} is in cluster {id}")));
+    let mut by_host = foldhash::HashMap::default();
+    for ((client, scope), reached) in state.reached.iter() {
+        by_host.entry((cluster.client(client).address, scope)).or_insert(reached);
+    }
+    for ((host, scopes), mixed) in state.mixed(cluster) {
+        let both =
+            scopes.map(|scope| Some((short(cluster.cluster_id(scope)?), *by_host.get(&(host, scope))?)));
+        let [Some(one), Some(other)] = both else { continue };
+        let mut both = [one, other];
+        both.sort_by_key(|(_, reached)| reached.response.number);
+        let mut evidence = Evidence::default();
+        both.iter().for_each(|(_, reached)| evidence.add(reached.response));
+        let detail =
+            listed(both.iter().map(|(id, reached)| format!("{} is in cluster {id}", reached.broker)));
         let subject =
-            Subject::Client { id: client.map(|client| client_name(cluster, client)), address: host };
+            Subject::Client { id: mixed.client.map(|client| client_name(cluster, client)), address: host };
         let finding = report
             .add(&KIND, subject, &evidence, detail)
-            .involves([Key::Host(host)])
-            .involves(topic.map(Key::Topic));
-        finding.fact("clusterIds", Vec::from_iter(both.iter().map(|(id, ..)| &**id))).rate(Info, true);
-        if let Some(topic) = *topic {
-            let is_split = keys.iter().all(|key| written.contains(&(host, *key, topic)));
-            let verb = if is_split { "written to" } else { "looked up in" };
-            finding
-                .and(format!("topic {} is {verb} both", cluster.topic_name(topic)))
-                .rate(Warning, is_split || client.is_some());
+            .involves(mixed.client.map(Key::Client))
+            .involves(mixed.topics.into_iter().flatten().map(Key::Topic))
+            .standing()
+            .rate(Info, !mixed.is_written && !mixed.is_asked_by_one)
+            .fact("clusterIds", Vec::from_iter(both.iter().map(|(id, _)| &**id)));
+        if let Some([topic, _]) = mixed.topics {
+            let verb = if mixed.is_written { "written to" } else { "looked up in" };
+            finding.and(format!("topic {} is {verb} both", short(cluster.topic_name(topic))));
+        }
+        if mixed.is_written {
+            finding.action += " Records that went to the wrong cluster stay there until you copy them.";
         }
     }
 }

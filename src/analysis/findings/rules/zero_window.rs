@@ -8,7 +8,7 @@ pub(super) static KIND: Kind = Kind {
     title: "Receive window full",
     when: "A side of a connection announces a full receive window five times.",
     why: "The sender must stop until the receiver has read its data.",
-    action: "Look for a receiver that is busy, and for quotas. Set receive.buffer.bytes=-1 or increase it.",
+    action: "Find out why the receiver does not read. A larger receive buffer only helps with short bursts.",
     reference: "RFC 9293, section 3.8.6",
     explains: &[],
 };
@@ -31,7 +31,20 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for ((route, side), evidence) in state.0.iter() {
-        report.add(&KIND, route, evidence, format!("segments from the {side} with window 0"));
+        let action = if side == Side::Broker.word() {
+            "Look for a quota or for slow requests, during which the broker does not read. For short bursts, \
+             increase the broker's socket.receive.buffer.bytes."
+        } else {
+            "Look for a client that is busy or paused, and does not read. For short bursts, set \
+             receive.buffer.bytes=-1 or increase it."
+        };
+        // A window that is full once or twice is normal.
+        report
+            .add(&KIND, route, evidence, format!("segments from the {side} with window 0"))
+            .advise(action)
+            .may_begin_at(
+                evidence.first().map(|first| after(first, evidence.duration() / evidence.count as i64 * 2)),
+            );
     }
 }
 

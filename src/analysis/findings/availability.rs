@@ -1,0 +1,334 @@
+//! When each endpoint answered and when it could not be reached. Several rules judge this.
+
+use std::net::IpAddr;
+
+use foldhash::HashSet;
+
+use super::Evidence;
+use super::episode_log::note;
+use super::rows::Rows;
+use super::time::{MILLISECOND, Periods, SECOND, after, between};
+use crate::analysis::cluster::{Cluster, ClusterKey};
+use crate::analysis::events::{Closed, Details, Exchange, Node, Sent, error_name};
+use crate::budget::{Account, Budget, Share};
+use crate::capture::{ConnectFailure, Endpoint, Side, Time};
+
+/// The longest time that clients wait between attempts to connect, by default.
+const BACKOFF: i64 = 10 * SECOND;
+/// The longest time from a handover to the stop of a broker that counts as one shutdown.
+const SHUTDOWN: i64 = 60 * SECOND;
+/// The number of the latest outages that a connection can belong to. Connections are reported when they end.
+const RECENT: usize = 8;
+/// The memory of an outage with its callers, in bytes.
+const OUTAGE_MEMORY: usize = 2 * size_of::<Outage>() + 128;
+
+/// The connections of a host to a broker.
+type Route = (IpAddr, Endpoint);
+
+/// The history of endpoints, regardless of a filter.
+pub(super) struct Availability {
+    endpoints: Rows<Endpoint, History, 512>,
+    routes: Rows<Route, Use, 64>,
+    /// The endpoints in `routes` by their host.
+    hosts: Rows<IpAddr, Vec<Endpoint>, 0>,
+    outages: Account,
+}
+
+#[derive(Default)]
+struct Use {
+    is_answered: bool,
+    /// Whether the host got beyond the bootstrap: it produced, fetched or took part in a group.
+    is_working: bool,
+}
+
+#[derive(Default)]
+pub(super) struct History {
+    pub answers: Periods,
+    pub outages: Vec<Outage>,
+    pub is_kafka_port: bool,
+    /// Whether it answered a request without TLS.
+    pub is_plaintext: bool,
+    /// The times at which it ended connections.
+    closings: Periods,
+    /// The times at which it said that it is no longer a leader or a coordinator.
+    pub resignations: Periods,
+    /// The first resignation since it last acted as a leader or a coordinator.
+    handover: Option<Time>,
+}
+
+/// An episode of failed attempts to connect.
+#[derive(Default)]
+pub(super) struct Outage {
+    pub attempts: Evidence,
+    refused: u64,
+    /// The first hosts that failed to connect.
+    pub callers: Vec<IpAddr>,
+    /// The last answer before the first attempt, and the first one after the last attempt.
+    pub last_answer: Option<Time>,
+    pub back: Option<Time>,
+    /// The start of the handover of a controlled shutdown.
+    pub handover: Option<Time>,
+    /// Whether other connections were answered between the attempts.
+    pub is_partial: bool,
+    /// The time at which a caller connected again, which ends the episode.
+    reconnected: Option<Time>,
+}
+
+impl Availability {
+    pub fn new(budget: &Budget) -> Availability {
+        Availability {
+            endpoints: Rows::new(budget),
+            routes: Rows::new(budget),
+            hosts: Rows::new(budget),
+            outages: budget.account(Share::Tables, "some outages of brokers are missing"),
+        }
+    }
+
+    /// Adds a response.
+    pub fn answered(&mut self, sent: &Sent) {
+        self.endpoints.update(sent.ends[1], |history| {
+            history.answered(sent.began);
+            history.is_plaintext |= !sent.is_encrypted;
+        });
+    }
+
+    /// Adds the first response of a connection.
+    pub fn connected(&mut self, route @ (host, endpoint): Route, time: Option<Time>) {
+        self.update_route(route, |used| used.is_answered = true);
+        for outage in self.endpoints.get_mut(endpoint).into_iter().flat_map(History::recent) {
+            if outage.attempts.last() <= time && outage.callers.contains(&host) {
+                outage.reconnected = outage.reconnected.or(time);
+            }
+        }
+    }
+
+    /// Notes that a host got beyond the bootstrap.
+    pub fn worked(&mut self, route: Route) {
+        self.update_route(route, |used| used.is_working = true);
+    }
+
+    fn update_route(&mut self, route @ (host, endpoint): Route, change: impl FnOnce(&mut Use)) {
+        let Some(used) = self.routes.at(route) else { return };
+        if !used.is_answered && !used.is_working {
+            self.hosts.update(host, |endpoints| endpoints.push(endpoint));
+        }
+        change(used);
+    }
+
+    /// Follows the roles of a broker, to find the start of a controlled shutdown.
+    pub fn completed(&mut self, exchange: &Exchange) {
+        let resigns = exchange.errors.iter().any(|error| {
+            matches!(
+                error_name(error.code),
+                Some("NOT_LEADER_OR_FOLLOWER" | "FENCED_LEADER_EPOCH" | "NOT_COORDINATOR")
+            )
+        });
+        let leads =
+            matches!(exchange.details, Details::Produce(_) | Details::Membership(_)) && exchange.succeeded();
+        if (resigns || leads)
+            && let Some(history) = self.endpoints.get_mut(exchange.broker)
+        {
+            let time = exchange.last().time;
+            // Partitions move one after the other, so a success right after a resignation does not undo it.
+            if between(history.resignations.last(), time) > if resigns { SHUTDOWN } else { SECOND } {
+                history.handover = None;
+            }
+            if resigns {
+                history.resignations.add(time);
+                history.handover = history.handover.or(exchange.request.time);
+            }
+        }
+    }
+
+    /// Adds a connection. A failure only counts if it `is_selected`.
+    pub fn closed(&mut self, closed: &Closed<'_>, is_selected: bool) {
+        let connection = closed.connection;
+        let (host, endpoint, start) = (connection.client.address, connection.broker, connection.first.time);
+        if let Some(failure) = connection.failure {
+            if is_selected && let Some(history) = self.endpoints.at(endpoint) {
+                history.is_kafka_port |= connection.is_kafka_port;
+                if let Some(outage) = history.add_attempt(start, &mut self.outages) {
+                    outage.refused += u64::from(failure != ConnectFailure::Unanswered);
+                    note(&mut outage.callers, host);
+                }
+            }
+            return;
+        }
+        if connection.is_encrypted && connection.has_data[1] {
+            for time in [start, closed.flows[1].last_data] {
+                self.endpoints.update(endpoint, |history| history.answered(time));
+            }
+            if connection.is_kafka_port {
+                self.connected((host, endpoint), start);
+            }
+        }
+        if connection.end.is_some_and(|end| end.by == Side::Broker)
+            && let Some(history) = self.endpoints.get_mut(endpoint)
+        {
+            history.closings.add(closed.time());
+        }
+    }
+
+    pub fn at(&self, endpoint: Endpoint) -> Option<&History> {
+        self.endpoints.get(endpoint)
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = (Endpoint, &History)> {
+        self.endpoints.iter()
+    }
+
+    pub fn has_answered(&self, endpoint: Endpoint) -> bool {
+        self.last_answer(endpoint).is_some()
+    }
+
+    pub fn last_answer(&self, endpoint: Endpoint) -> Option<Time> {
+        self.at(endpoint)?.answers.last()
+    }
+
+    fn used_by(&self, host: IpAddr) -> impl Iterator<Item = (Endpoint, &Use)> {
+        let endpoints = self.hosts.get(host).into_iter().flatten();
+        endpoints.filter_map(move |endpoint| Some((*endpoint, self.routes.get((host, *endpoint))?)))
+    }
+
+    /// The brokers that have answered a host.
+    pub fn reached_by(&self, host: IpAddr) -> impl Iterator<Item = Endpoint> {
+        self.used_by(host).filter(|(_, used)| used.is_answered).map(|(endpoint, _)| endpoint)
+    }
+
+    /// Whether a host got beyond the bootstrap at an endpoint.
+    pub fn has_worked(&self, route: Route) -> bool {
+        self.routes.get(route).is_some_and(|used| used.is_working)
+    }
+
+    /// Whether a host got beyond the bootstrap at a broker that can belong to a cluster.
+    pub fn is_working(&self, host: IpAddr, scope: ClusterKey, cluster: &Cluster) -> bool {
+        self.used_by(host).any(|(endpoint, used)| {
+            used.is_working && identified(cluster, endpoint).is_none_or(|known| known == scope)
+        })
+    }
+
+    /// The other brokers of the cluster of an endpoint that have answered. Without cluster ids, these are the
+    /// brokers that `hosts` use.
+    pub fn peers(&self, endpoint: Endpoint, hosts: &[IpAddr], cluster: &Cluster) -> Vec<&History> {
+        let own = identified(cluster, endpoint);
+        let is_peer = |other: Endpoint| match own.zip(identified(cluster, other)) {
+            Some((own, other)) => own == other,
+            None => hosts.iter().any(|host| self.routes.get((*host, other)).is_some()),
+        };
+        let others = self.iter().filter(|(at, history)| *at != endpoint && history.answers.last().is_some());
+        others.filter(|(at, _)| is_peer(*at)).map(|(_, history)| history).collect()
+    }
+
+    /// The endpoints that clients failed to connect to, and that never answered.
+    pub fn unreachable(&self) -> impl Iterator<Item = (Endpoint, &Outage)> {
+        // A name can have an address of each IP version, and clients try both.
+        let answering = self.iter().filter(|(_, history)| history.answers.last().is_some());
+        let ports: HashSet<_> = answering.map(|(at, _)| (at.port, at.address.is_ipv4())).collect();
+        self.iter().filter_map(move |(at, history)| {
+            let outage = history.outages.first().filter(|_| history.answers.last().is_none())?;
+            let is_cut_off = || outage.callers.iter().any(|host| self.reached_by(*host).next().is_none());
+            let has_twin = ports.contains(&(at.port, !at.address.is_ipv4()));
+            ((outage.is_lasting() || is_cut_off()) && !has_twin).then_some((at, outage))
+        })
+    }
+}
+
+impl History {
+    fn recent(&mut self) -> impl Iterator<Item = &mut Outage> {
+        self.outages.iter_mut().rev().take(RECENT)
+    }
+
+    fn answered(&mut self, time: Option<Time>) {
+        self.answers.add(time);
+        for outage in self.recent().filter(|outage| outage.attempts.last() <= time) {
+            outage.back = outage.back.into_iter().chain(time).min();
+        }
+    }
+
+    /// Adds a failed attempt to connect, and returns its outage.
+    fn add_attempt(&mut self, time: Option<Time>, account: &mut Account) -> Option<&mut Outage> {
+        let last_answer = time.and_then(|time| self.answers.previous(time));
+        let age = self.recent().position(|outage| outage.includes(time));
+        if age.is_none() {
+            if !account.take(OUTAGE_MEMORY) {
+                return None;
+            }
+            let handover = self.handover_before(time);
+            self.outages.push(Outage { last_answer, handover, ..Outage::default() });
+        }
+        let outage = self.outages.iter_mut().nth_back(age.unwrap_or(0))?;
+        if outage.attempts.last() <= time {
+            outage.back = time.and_then(|time| self.answers.next(after(time, 1)));
+            // A broker that stops closes its listener before it sends its last responses.
+            outage.is_partial |= between(outage.attempts.first(), last_answer) > SECOND;
+        }
+        outage.attempts.add_time(time);
+        Some(outage)
+    }
+
+    /// The start of a handover that a stop at `time` would complete.
+    fn handover_before(&self, time: Option<Time>) -> Option<Time> {
+        self.handover.filter(|start| (0..=SHUTDOWN).contains(&between(*start, time)))
+    }
+
+    /// Whether it gave up its roles shortly before a time, and fell silent then.
+    pub fn stops_at(&self, time: Time) -> bool {
+        self.resignations.overlaps([after(time, -BACKOFF), time])
+            && !self.answers.overlaps([after(time, SECOND), after(time, 2 * SECOND)])
+    }
+
+    /// The first sign of an outage: the handover, or the end of the connections after the last answer.
+    pub fn first_sign(&self, outage: &Outage) -> Option<Time> {
+        let closing = outage.last_answer.and_then(|last| self.closings.next(after(last, -SECOND)));
+        // A host that vanishes closes nothing.
+        let vanished = outage.last_answer.filter(|_| outage.refused < outage.attempts.count);
+        [outage.handover, closing, vanished, outage.attempts.first()].into_iter().flatten().min()
+    }
+
+    /// Whether an attempt to connect failed between two times.
+    pub fn was_down(&self, [from, to]: [Time; 2]) -> bool {
+        let mut times = self.outages.iter().filter_map(|outage| outage.attempts.times);
+        times.any(|[first, last]| first <= to && from <= last)
+    }
+}
+
+impl Outage {
+    fn includes(&self, time: Option<Time>) -> bool {
+        let has_passed = |end: Option<Time>| end.is_some() && end < time;
+        let has_ended = has_passed(self.reconnected)
+            || has_passed(self.back) && between(self.attempts.last(), time) > BACKOFF;
+        self.last_answer <= time && !has_ended
+    }
+
+    /// Whether connections failed for more than an instant. An unanswered attempt takes seconds by itself.
+    pub fn is_lasting(&self) -> bool {
+        self.refused < self.attempts.count || self.attempts.duration() >= 20 * MILLISECOND
+    }
+
+    /// How the attempts to connect failed.
+    pub fn failure(&self) -> &'static str {
+        match self.refused {
+            0 => "connection attempts get no answer",
+            refused if refused == self.attempts.count => "connections are refused",
+            _ => "connection attempts are refused or get no answer",
+        }
+    }
+}
+
+/// The advertised address of a node.
+pub(super) fn address(node: &Node) -> String {
+    let Node { host, port, .. } = node;
+    let host = crate::analysis::names::short(host);
+    if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
+}
+
+/// Whether a node advertises an address that only works on its own host.
+pub(super) fn is_local(node: &Node) -> bool {
+    node.host == "localhost"
+        || node.host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback() || ip.is_unspecified())
+}
+
+/// The cluster of an endpoint, if it has an id. Only ids prove that two clusters are different.
+pub(super) fn identified(cluster: &Cluster, endpoint: Endpoint) -> Option<ClusterKey> {
+    cluster.cluster_at(endpoint).filter(|key| cluster.cluster_id(*key).is_some())
+}

@@ -1,0 +1,82 @@
+//! Metadata lists no brokers.
+
+use super::prelude::*;
+
+pub(super) static KIND: Kind = Kind {
+    id: "no-brokers",
+    severity: Error,
+    title: "Metadata lists no brokers",
+    when: "Metadata responses have an empty list of brokers. If a later one has brokers, it is a warning, and \
+           info within 10 s. A single response is a warning.",
+    why: "The client has no address to go on with. Brokers are listed only if they are unfenced and have the \
+          listener that the client uses.",
+    action: "Check that the brokers have registered with the controller, and that advertised.listeners has \
+             this listener. A proxy must pass the list on.",
+    reference: "KIP-631",
+    explains: &[(
+        Link::Client,
+        &["metadata-storm", "connection-churn", "no-leader", "unknown-topic", "no-coordinator"],
+    )],
+};
+
+const EMPTY: Threshold = Threshold::times(1);
+/// The time that a cluster may take to start.
+const STARTUP: i64 = 10 * SECOND;
+
+/// The episodes of each client, with the broker that answered last.
+pub(super) struct State(Rows<(ClientKey, ClusterKey), Episodes<Option<Endpoint>>>);
+
+impl Observer for State {
+    fn new(budget: &Budget) -> State {
+        State(Rows::new(budget))
+    }
+
+    fn advertised(&mut self, exchange: &Exchange, metadata: &Metadata) {
+        let key = (exchange.client, exchange.cluster);
+        if !metadata.brokers.is_empty() {
+            if let Some(episodes) = self.0.get_mut(key) {
+                episodes.healthy(exchange.last().time, 1);
+            }
+        // An error of the whole response explains its empty list.
+        } else if exchange.api == METADATA && exchange.errors.iter().all(|error| error.topic.is_some()) {
+            self.0.update(key, |episodes| *episodes.add(exchange.last(), &EMPTY) = Some(exchange.broker));
+        }
+    }
+}
+
+pub(super) fn report(state: &State, report: &mut Report<'_>) {
+    for ((client, _), episodes) in state.0.iter() {
+        let Some(episode @ Episode { evidence, facts: Some(broker), .. }) = episodes.worst() else {
+            continue;
+        };
+        let is_final =
+            !episode.has_recovered() && report.cluster.coverage().is_complete_since(client, evidence.last());
+        let finding = report
+            .add(&KIND, client, evidence, format!("Metadata from {broker} lists no brokers"))
+            .involves([Key::Broker(*broker)])
+            .fact("broker", broker.to_string())
+            .rate(Warning, !is_final || evidence.count == 1)
+            .rate(Info, !is_final && evidence.duration() < STARTUP);
+        if episode.has_recovered() {
+            finding.and("a later response has brokers");
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::analysis::findings::testing::*;
+
+    #[test]
+    fn an_empty_list_is_harmless_while_a_cluster_starts() {
+        let empty = [("Brokers", Value::Array(Vec::new()))];
+        let asked = |count| {
+            checked().repeat(count, 1000, |talk, _| talk.exchange(50000, ("Metadata", 9), 1, &[], &empty))
+        };
+        asked(3).assert_cause("no-brokers", Error, "10.0.0.2:9092 lists no brokers");
+        let started = |count| asked(count).repeat(1, 0, |talk, _| talk.metadata(50000, "10.0.0.2", &[]));
+        assert_eq!(started(20).causes(), [("no-brokers", Warning)]);
+        assert_eq!(started(3).causes(), [("no-brokers", Info)]);
+        assert_eq!(started(0).causes(), []);
+    }
+}

@@ -1,0 +1,129 @@
+//! The time that a broker had for each request.
+
+use super::availability::Availability;
+use super::rows::Rows;
+use super::time::{MILLISECOND, SECOND, after, between};
+use crate::analysis::api_keys::API_VERSIONS;
+use crate::analysis::cluster::Cluster;
+use crate::analysis::events::{Details, Exchange, MemberAction, Outcome, Sent};
+use crate::budget::Budget;
+use crate::capture::Time;
+use crate::schema::Direction;
+
+/// The time that a broker had for a request. Brokers process the requests of a connection one after the other.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Turn {
+    /// From the response before it, or from the request, to the first byte of its response or to the end of the
+    /// connection. `None` if it never had its turn, or if the capture does not show it.
+    pub times: Option<[Time; 2]>,
+    /// The part of that time that the request did not ask the broker to wait. `None` for APIs that may take long.
+    pub delay: Option<i64>,
+    /// The silence on the connection before the request. `None` unless the capture shows all of it.
+    pub idle: Option<i64>,
+    /// Whether the connection had an answer to anything but ApiVersions before.
+    pub is_served: bool,
+    /// The longest part of a delay of 1 s or more in which the broker answered on no connection.
+    pub silence: Option<[Time; 2]>,
+}
+
+/// Follows the open connections, and tells [`Availability`] what they show.
+pub(super) struct Turns {
+    connections: Rows<u64, Connection, 0>,
+}
+
+#[derive(Default)]
+struct Connection {
+    /// The ends of the last response and of the one before.
+    last: Option<Time>,
+    before: Option<Time>,
+    /// The first byte of the last response.
+    began: Option<Time>,
+    is_answered: bool,
+    is_served: bool,
+    is_working: bool,
+    is_blocked: bool,
+}
+
+impl Turns {
+    pub fn new(budget: &Budget) -> Turns {
+        Turns { connections: Rows::new(budget) }
+    }
+
+    pub fn sent(&mut self, sent: &Sent, availability: &mut Availability) {
+        if sent.direction == Direction::Response {
+            let mut is_first = true;
+            self.connections.update(sent.connection, |state| {
+                is_first = !std::mem::replace(&mut state.is_answered, true);
+                (state.before, state.last, state.began) = (state.last, sent.stamp.time, sent.began);
+            });
+            availability.answered(sent);
+            if is_first {
+                availability.connected((sent.ends[0].address, sent.ends[1]), sent.began);
+            }
+        }
+    }
+
+    pub fn completed(
+        &mut self,
+        exchange: &Exchange,
+        cluster: &Cluster,
+        availability: &mut Availability,
+    ) -> Turn {
+        availability.completed(exchange);
+        let (is_work, wait) = match &exchange.details {
+            Details::Fetch(fetch) => (true, exchange.request.is_whole.then_some(fetch.max_wait_ms.max(0))),
+            Details::Membership(member) => (true, (member.action == MemberAction::Heartbeat).then_some(0)),
+            Details::Produce(_)
+            | Details::Commit(_)
+            | Details::ListOffsets(_)
+            | Details::CommittedOffsets(_) => (true, Some(0)),
+            // Brokers delay the refusal of an authentication on purpose.
+            Details::Other(_) | Details::Handshake(_) => (false, None),
+            _ => (false, Some(0)),
+        };
+        let Some(state) = self.connections.at(exchange.connection) else { return Turn::default() };
+        if is_work && !std::mem::replace(&mut state.is_working, true) {
+            availability.worked((exchange.from.address, exchange.broker));
+        }
+        let sent = exchange.request.time;
+        let (before, end) = match exchange.outcome {
+            Outcome::Answered => (state.before, state.began),
+            Outcome::NotExpected => (std::mem::replace(&mut state.last, sent), None),
+            Outcome::Unanswered(Some(_)) | Outcome::Pending
+                if std::mem::replace(&mut state.is_blocked, true) =>
+            {
+                (None, None)
+            }
+            Outcome::Unanswered(Some(end)) => {
+                (state.last, sent.zip(end.after).map(|(sent, time)| after(sent, time)))
+            }
+            Outcome::Pending => (state.last, cluster.times().map(|[_, end]| end)),
+            _ => (None, None),
+        };
+        // A message that the capturer missed can be the response, or a long poll that came first.
+        let is_observed =
+            |from: Time, to: Time| cluster.coverage().has_all_messages(exchange.connection, from, to);
+        let times = sent.max(before).zip(end).map(|(start, end)| [start, end.max(start)]);
+        let times = times.filter(|[start, end]| is_observed(*start, *end));
+        let delay =
+            times.zip(wait).map(|([start, end], wait)| between(start, end) - i64::from(wait) * MILLISECOND);
+        let silence = delay.filter(|delay| *delay >= SECOND).zip(times).map(|(delay, [_, end])| {
+            let due = [after(end, -delay), end];
+            availability.at(exchange.broker).map_or(due, |history| history.answers.longest_pause(due))
+        });
+        let idle = before.zip(sent).filter(|(before, sent)| before >= sent || is_observed(*before, *sent));
+        let turn = Turn {
+            times,
+            delay,
+            silence,
+            idle: idle.map(|(before, sent)| between(before, sent)),
+            is_served: state.is_served,
+        };
+        state.is_served |= exchange.response.is_some() && exchange.api != API_VERSIONS;
+        turn
+    }
+
+    pub fn closed(&mut self, connection: u64) {
+        self.connections.remove(connection);
+    }
+}
