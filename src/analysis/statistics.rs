@@ -3,6 +3,7 @@
 use std::io;
 
 use super::cluster::Cluster;
+use super::coverage::View;
 use super::events::Event;
 use super::omissions::Omissions;
 use super::pipeline::Events;
@@ -85,6 +86,11 @@ impl<'d> Statistics<'d> {
     pub fn timeline(mut self, timeline: Option<Timeline>) -> Self {
         self.collected.timeline = timeline;
         self
+    }
+
+    /// Whether the counts are lower bounds, since messages were missed, truncated or not decrypted.
+    pub fn is_lower_bound(&self) -> bool {
+        !self.events.cluster().coverage().is_whole(View::CAPTURE)
     }
 
     /// Returns the tables in the order of their kinds. If connections failed and there is a table of clients,

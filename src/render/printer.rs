@@ -353,12 +353,14 @@ impl<'p> Printer<'p> {
         out: &mut dyn Write,
         tables: &[Table],
         over_time: Option<&OverTime>,
+        is_lower_bound: bool,
     ) -> io::Result<()> {
         if !self.is_text() {
             return analysis::json::write_statistics(
                 out,
                 tables,
                 over_time,
+                is_lower_bound,
                 &self.budget.incomplete(),
                 self.catalogue,
             );
@@ -370,7 +372,11 @@ impl<'p> Printer<'p> {
             }
         }
         let width = if self.options.fit { self.options.width } else { usize::MAX };
-        analysis::text::write_tables(out, tables, self.catalogue, width, &self.theme)
+        analysis::text::write_tables(out, tables, self.catalogue, width, &self.theme)?;
+        if is_lower_bound && (over_time.is_some() || tables.iter().any(|table| !table.is_empty())) {
+            writeln!(out, "\n{}", analysis::text::LOWER_BOUNDS)?;
+        }
+        Ok(())
     }
 
     /// Writes a report about a capture, which is HTML.

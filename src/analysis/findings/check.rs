@@ -11,6 +11,7 @@ use super::rules::{Observer, Rules};
 use super::turns::Turns;
 use super::{Conformance, Findings, Wording, rows};
 use crate::analysis::cluster::{ClientKey, Cluster};
+use crate::analysis::coverage::View;
 use crate::analysis::events::{Details, Event, Exchange, Outcome};
 use crate::analysis::pipeline::Events;
 use crate::budget::Budget;
@@ -117,6 +118,7 @@ impl<'c, L: Listener> Check<'c, L> {
             not_judged: report.not_judged.phrases(&report, messages),
             list: diagnose(report.finish(), &self.ignored),
             messages: messages + self.conformance.frames,
+            is_lower_bound: !cluster.coverage().is_whole(View::CAPTURE),
             files: self.conformance.files,
             incomplete: self.budget.incomplete(),
             start: cluster.start().or(cluster.times().map(|[start, _]| start)),

@@ -155,6 +155,7 @@ pub fn run(args: &StatsArgs) -> Result<Outcome, Error> {
         budget: budget.clone(),
         ..Printer::new(catalogue, args.format, options, args.report.theme(&args.capture))
     };
+    let is_lower_bound = statistics.is_lower_bound();
     let (tables, over_time) = statistics.finish_with_timeline();
     if let Some(OverTime { interval, wanted, .. }) = over_time
         && interval != wanted
@@ -164,6 +165,7 @@ pub fn run(args: &StatsArgs) -> Result<Outcome, Error> {
         budget.report("the intervals are longer than requested");
     }
     let has_pager = !args.capture.color.no_pager;
-    args.report.write(has_pager, |out| printer.statistics(out, &tables, over_time.as_ref()))?;
+    args.report
+        .write(has_pager, |out| printer.statistics(out, &tables, over_time.as_ref(), is_lower_bound))?;
     Ok(outcome)
 }

@@ -40,6 +40,7 @@ pub(crate) fn write_statistics(
     out: &mut dyn Write,
     tables: &[Table],
     over_time: Option<&OverTime>,
+    is_lower_bound: bool,
     incomplete: &[Incomplete],
     catalogue: &Catalogue,
 ) -> io::Result<()> {
@@ -67,6 +68,7 @@ pub(crate) fn write_statistics(
             Table::FailedConnections(rows) => json.rows("failedConnections", rows, Json::failure),
         }?;
     }
+    json.mark("isLowerBound", is_lower_bound)?;
     if !incomplete.is_empty() {
         json.0.key("incomplete")?;
         serde_json::to_writer(json.0.value()?, incomplete)?;

@@ -7,6 +7,9 @@ use crate::analysis::Table as Statistics;
 use crate::layout::Catalogue;
 use crate::render::theme::{Role, Theme};
 
+pub(crate) const LOWER_BOUNDS: &str =
+    "Counts are lower bounds: messages were missed, truncated or not decrypted.";
+
 /// Writes the tables that have rows, in lines of at most `width` columns.
 ///
 /// # Errors

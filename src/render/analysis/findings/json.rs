@@ -18,6 +18,7 @@ pub fn write(out: &mut dyn Write, findings: &Findings, origin: &Origin) -> io::R
     let document = Document {
         messages: findings.messages,
         findings: Entries(&findings.list, origin),
+        is_lower_bound: findings.is_lower_bound,
         not_judged: &findings.not_judged,
         incomplete: &findings.incomplete,
     };
@@ -30,6 +31,8 @@ pub fn write(out: &mut dyn Write, findings: &Findings, origin: &Origin) -> io::R
 struct Document<'f> {
     messages: u64,
     findings: Entries<'f>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_lower_bound: bool,
     not_judged: &'f [String],
     incomplete: &'f [Incomplete],
 }

@@ -82,6 +82,7 @@ pub(crate) fn write_report(
         description: "Findings and statistics about the Kafka messages of a capture",
     };
     let statistics = html! {
+        @if findings.is_lower_bound { p.prose { (super::text::LOWER_BOUNDS) } }
         @for table in tables.iter().filter(|table| !table.is_empty()) {
             @let (heading, table) = described(table, catalogue);
             (table::with_heading(heading, &*table))
