@@ -6,11 +6,12 @@ use std::sync::Arc;
 use foldhash::HashMap;
 
 use super::fields::{self, Fact};
+use crate::analysis::api_keys::METADATA;
 use crate::capture::{Identity, Message};
 use crate::codec::{primitive, text};
 use crate::decode::Decoder;
 use crate::layout::{Catalogue, Kind, Layout, LayoutId, Node};
-use crate::tree::{Data, Severity, Tree};
+use crate::tree::{Data, DiagnosticKind, Severity, Tree};
 
 /// A field or an element that is not null. A user's definitions can give it any type, so reading it as
 /// another one returns nothing.
@@ -159,6 +160,9 @@ pub(in crate::analysis) fn is_reliable(message: &Message<'_>) -> bool {
         return true;
     }
     let tree = &*message.tree;
+    // librdkafka pads its request for all topics, and brokers ignore that.
+    let may_be_padded =
+        matches!(message.identity, Identity::Request) && message.heading.api_key == Some(METADATA);
     let mut contained_until = 0;
     tree.section() == (0..tree.nodes.len())
         && tree.nodes.iter().enumerate().all(|(index, node)| match node.kind() {
@@ -166,9 +170,10 @@ pub(in crate::analysis) fn is_reliable(message: &Message<'_>) -> bool {
                 contained_until = tree.end(index).max(contained_until);
                 true
             }
-            Kind::Diagnostic if index >= contained_until => {
-                tree.diagnostic(index).is_none_or(|found| found.severity() != Severity::Malformed)
-            }
+            Kind::Diagnostic if index >= contained_until => tree.diagnostic(index).is_none_or(|found| {
+                found.severity() != Severity::Malformed
+                    || may_be_padded && matches!(found.kind, DiagnosticKind::Trailing { .. })
+            }),
             _ => true,
         })
 }
