@@ -53,7 +53,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         if !is_complete && *committed > 2 * aborted.count {
             continue;
         }
-        let has_errors = report.failures.iter().any(|failure| failure.client == *client);
+        let has_errors = !report.failures_of(*client).is_empty();
         let detail = format!("aborted transactions of {}", aborted.count + committed);
         let finding = report.add(&KIND, id, aborted, detail).involves([Key::Client(*client)]);
         if !has_errors {
