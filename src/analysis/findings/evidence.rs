@@ -78,11 +78,6 @@ impl Evidence {
         self.times.map(|[_, last]| last)
     }
 
-    /// Whether it happened at least `count` times, over at least `duration` nanoseconds.
-    pub(super) fn lasts(&self, (count, duration): (u64, i64)) -> bool {
-        self.count >= count && self.duration() >= duration
-    }
-
     /// The time between the first and the last one, in nanoseconds.
     pub(super) fn duration(&self) -> i64 {
         self.times.map_or(0, |[first, last]| last.0.saturating_sub(first.0))
@@ -95,57 +90,9 @@ impl Evidence {
     }
 }
 
-/// Collects evidence that only counts if there is enough of it within a period.
-#[derive(Clone, Default, Debug)]
-pub(super) struct Burst {
-    current: Evidence,
-    /// The evidence of all periods that had enough.
-    pub found: Option<Evidence>,
-}
-
-impl Burst {
-    /// Adds a message. `count` times within `period` nanoseconds are enough.
-    pub fn add(&mut self, message: u64, time: Option<Time>, (count, period): (u64, i64)) {
-        // Without a time, nothing is known about the rate.
-        if time.is_none() && count > 1 {
-            return;
-        }
-        let start = time.zip(self.current.times);
-        if start.is_some_and(|(time, [first, _])| time.0.saturating_sub(first.0) > period) {
-            self.current = Evidence::default();
-        }
-        self.current.cite(message);
-        self.current.add_time(time);
-        if self.current.count == count {
-            self.found.get_or_insert_default().merge(&self.current);
-        } else if let Some(found) = self.found.as_mut().filter(|_| self.current.count > count) {
-            found.add_time(time);
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_burst_needs_enough_messages_within_its_period() {
-        let burst = |times: &[i64]| {
-            let mut burst = Burst::default();
-            for (place, time) in times.iter().enumerate() {
-                burst.add(place as u64 + 1, Some(Time(*time)), (3, 10));
-            }
-            burst.found.map(|found| (found.count, found.messages, found.times))
-        };
-        assert_eq!(burst(&[0, 6, 12, 18, 24]), None);
-        let found = burst(&[0, 20, 21, 22, 23, 60, 80, 81, 82]);
-        assert_eq!(found, Some((7, vec![2, 3, 4], Some([Time(20), Time(82)]))));
-        let mut burst = Burst::default();
-        (0..9).for_each(|number| burst.add(number, None, (3, 10)));
-        assert!(burst.found.is_none());
-        burst.add(9, None, (1, 10));
-        assert_eq!(burst.found.map(|found| found.count), Some(1));
-    }
 
     #[test]
     fn rates_need_a_duration() {

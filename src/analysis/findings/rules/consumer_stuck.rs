@@ -93,7 +93,7 @@ impl Observer for State {
         }
     }
 
-    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Brokers) {
+    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
         let (Details::Commit(offsets) | Details::CommittedOffsets(offsets)) = &exchange.details else {
             return;
         };

@@ -94,7 +94,7 @@ impl Observer for State {
         }
     }
 
-    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Brokers) {
+    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
         match &exchange.details {
             Details::Commit(offsets) => {
                 for one in &offsets.partitions {

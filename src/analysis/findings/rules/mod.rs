@@ -101,7 +101,6 @@ mod prelude {
     pub(super) use crate::analysis::findings::availability::{address, is_local};
     pub(super) use crate::analysis::findings::diagnosis::{Key, Link};
     pub(super) use crate::analysis::findings::episodes::{End, Episode, Episodes, Threshold};
-    pub(super) use crate::analysis::findings::evidence::Burst;
     pub(super) use crate::analysis::findings::report::{
         Report, Route, client_name, counted, listed, node_name,
     };

@@ -36,7 +36,7 @@ impl Observer for State {
         State(ConnectionEpisodes::new(budget))
     }
 
-    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Brokers) {
+    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Cluster) {
         let (PRODUCE, Some(latency)) = (exchange.api, exchange.latency()) else { return };
         let has_waited = exchange.in_flight == 0 && turn.idle.is_some_and(|idle| idle <= IMMEDIATELY);
         if !has_waited || latency < SLOW / 2 {

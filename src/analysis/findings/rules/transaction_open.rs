@@ -28,7 +28,7 @@ impl Observer for State {
         State(Rows::new(budget))
     }
 
-    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Brokers) {
+    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
         if let (Details::Transaction(_), Some(id)) = (&exchange.details, exchange.transactional_id) {
             self.0.set(id, ());
         }

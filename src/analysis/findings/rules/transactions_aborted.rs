@@ -25,7 +25,7 @@ impl Observer for State {
         State(Rows::new(budget))
     }
 
-    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Brokers) {
+    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
         if let (END_TXN, Details::Transaction(steps), Some(id)) =
             (exchange.api, &exchange.details, exchange.transactional_id)
             && exchange.request.is_whole
