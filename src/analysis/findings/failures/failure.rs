@@ -90,6 +90,8 @@ pub(in crate::analysis::findings) struct Request {
     pub version: i16,
     /// Whether it is a change that an administrator asks for.
     pub is_admin: bool,
+    /// Whether it is the fetch of another broker.
+    pub is_follower: bool,
     /// The records of a producer, and the timestamp of the first.
     pub sent: Option<Batches>,
     pub timestamp: Option<i64>,
@@ -281,6 +283,7 @@ impl Request {
             Details::Transaction(steps) => {
                 request.timeout_ms = steps.first().and_then(|step| step.timeout_ms)
             }
+            Details::Fetch(fetch) => request.is_follower = fetch.replica.is_some(),
             Details::Coordinators(all) => request.key_type = all.first().map(|one| one.key_type),
             _ => {}
         }

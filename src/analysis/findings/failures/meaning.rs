@@ -87,7 +87,7 @@ impl Meaning {
             }
             "OFFSET_OUT_OF_RANGE" => match details {
                 _ if is_admin => Meaning::Final,
-                Details::Fetch(fetch) if fetch.replica.is_some() || fetch.is_share => Meaning::Step,
+                Details::Fetch(fetch) if fetch.is_share => Meaning::Step,
                 Details::Fetch(_) => Meaning::Retriable,
                 _ => Meaning::Answer,
             },

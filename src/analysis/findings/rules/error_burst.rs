@@ -111,7 +111,8 @@ mod tests {
         let detail = "the first was NOT_COORDINATOR; UNKNOWN_MEMBER_ID (24), NOT_COORDINATOR (1)";
         assert_eq!(burst([16, 25], 25, 100), [("error-burst", detail.to_owned())]);
         assert_eq!(burst([16, 25], 15, 100), []);
-        assert_eq!(burst([16, 25], 25, 1000), []);
+        // These are too slow for a burst, but the member never joins again.
+        assert!(matches!(burst([16, 25], 25, 1000)[..], [("keeps-failing", _)]));
         assert_eq!(burst([25, 25], 25, 100), []);
         // The group rebalances.
         assert_eq!(burst([16, 27], 25, 100), []);

@@ -22,8 +22,17 @@ pub(super) const CODES: &[&str] =
 
 pub(super) fn report(report: &mut Report<'_>) {
     let (coverage, start) = (report.cluster.coverage(), report.cluster.start());
+    let mut others: foldhash::HashMap<_, Vec<&Failure>> = Default::default();
+    for other in report.failures.iter().filter(|other| other.api == PRODUCE && !CODES.contains(&other.name()))
+    {
+        others.entry((other.client, other.topic)).or_default().push(other);
+    }
     for failure in report.refused(CODES) {
-        let earlier = report.failures_of(failure.client).iter().find(|other| precedes(other, failure));
+        let earlier = others
+            .get(&(failure.client, failure.topic))
+            .into_iter()
+            .flatten()
+            .find(|other| precedes(other, failure));
         let finding = report.add_failure(&KIND, failure);
         match (failure.name(), earlier) {
             ("DUPLICATE_SEQUENCE_NUMBER", _) => finding.rate(Info, !failure.persists()).advise(
@@ -56,11 +65,7 @@ pub(super) fn report(report: &mut Report<'_>) {
 
 /// Whether a batch for the same partition was refused for another reason, and was still outstanding.
 fn precedes(other: &Failure, failure: &Failure) -> bool {
-    other.api == PRODUCE
-        && other.topic == failure.topic
-        && !CODES.contains(&other.name())
-        && !other.partitions.is_disjoint(&failure.partitions)
-        && other.overlaps(&failure.evidence)
+    !other.partitions.is_disjoint(&failure.partitions) && other.overlaps(&failure.evidence)
 }
 
 #[cfg(test)]

@@ -39,7 +39,9 @@ impl Observer for State {
 
     fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster) {
         let key = MemberKey::new(group, &member.member.id);
+        let has_expired = exchange.status().code().and_then(error_name) == Some("UNKNOWN_MEMBER_ID");
         if exchange.api == HEARTBEAT
+            && !has_expired
             && let Some(known) = self.members.0.get(key)
             && let Some(timeout_ms) = known.session_timeout_ms.filter(|timeout| *timeout > 0)
             && known.silence_before(exchange, cluster) as f64 > LATE * f64::from(timeout_ms) * 1e6

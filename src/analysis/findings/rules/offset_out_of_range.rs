@@ -119,6 +119,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let ending = std::mem::replace(&mut failure.ending, Ending::Open);
         let finding = report.add_failure(&KIND, &failure);
         finding.severity = if ending == Ending::Persists { Error } else { Warning };
+        if failure.request.is_follower {
+            finding.and("the fetch has a replica id").advise(
+                "A follower drops what the leader lacks, and copies the rest. Check for an unclean election, \
+                 or whether it was down for longer than the topic's retention.ms.",
+            );
+        }
         let resets: Vec<_> = failure
             .partitions
             .iter()
