@@ -29,6 +29,8 @@ const SHORTEST_MS: i32 = 6000;
 pub(super) struct State {
     members: Members,
     found: Rows<(ClientKey, GroupKey), Expired>,
+    /// The first request of a removed member whose last heartbeat the capture can lack.
+    unexplained: Rows<(ClientKey, GroupKey), Option<Time>, 0>,
 }
 
 struct Expired {
@@ -42,7 +44,7 @@ struct Expired {
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { members: Members::new(budget), found: Rows::new(budget) }
+        State { members: Members::new(budget), found: Rows::new(budget), unexplained: Rows::new(budget) }
     }
 
     fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster) {
@@ -62,7 +64,13 @@ impl State {
         if exchange.status().code().and_then(error_name) != Some("UNKNOWN_MEMBER_ID") {
             return;
         }
-        let Some(member) = self.members.0.remove(key) else { return };
+        let member = self.members.0.remove(key);
+        if member.is_none_or(|member| {
+            !cluster.coverage().has_all_messages(exchange.client, member.seen.time, exchange.request.time)
+        }) {
+            self.unexplained.at_or((exchange.client, key.group), || exchange.request.time);
+        }
+        let Some(member) = member else { return };
         let silence = member.silence_before(exchange, cluster);
         let new = || Expired { evidence: Evidence::default(), member, coordinator: exchange.broker, silence };
         if silence > i64::from(member.session_timeout_ms.unwrap_or(SHORTEST_MS)) * MILLISECOND
@@ -82,11 +90,13 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             duration(*silence),
             report.cluster.group_name(group)
         );
+        let unexplained = state.unexplained.get((client, group)).copied().flatten();
         let action = advice(report.library(client), member.protocol);
         let finding = report
             .add(&KIND, client, evidence, detail)
             .advise(action)
             .may_begin_at(member.seen.time)
+            .may_begin_at(unexplained.min(member.seen.time))
             .involves([Key::Group(group), Key::Broker(*coordinator)])
             .fact("silenceMs", silence / MILLISECOND);
         if let Some(timeout) = member.session_timeout_ms {
