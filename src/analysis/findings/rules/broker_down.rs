@@ -88,7 +88,9 @@ fn judge(report: &mut Report<'_>, endpoint: Endpoint, history: &History, outage:
             let mut endpoints = others.map(|other| other.node.endpoint());
             endpoints.any(|other| other.and_then(|other| availability.at(other)).is_none())
         });
-    let is_total = coverage.observed(endpoint, start, end) >= OUTAGE
+    // Attempts to connect show even where messages do not, as with TLS.
+    let unseen = coverage.blackouts().iter().map(|gap| between(gap.from.max(start), gap.to.min(end)).max(0));
+    let is_total = unseen.fold(length, i64::saturating_sub) >= OUTAGE
         && !(has_unseen_peers && outage.handover.is_some())
         && !peers.iter().any(|peer| peer.answers.overlaps([after(start, SECOND), end]));
     let is_short = led < OUTAGE && !is_total;
@@ -104,7 +106,8 @@ fn judge(report: &mut Report<'_>, endpoint: Endpoint, history: &History, outage:
             .advise("If it was not a planned restart, look at the log of the broker to see what stopped it.");
     }
     // Its return, or the Metadata that drops it, can be in what the capture lacks.
-    let is_open = !coverage.has_all_messages(endpoint, end, None);
+    let fails_to_the_end = !is_short && between(end, until) < length;
+    let is_open = !fails_to_the_end && !coverage.has_all_messages(endpoint, end, None);
     match outage.back {
         Some(back) => finding.and(format!("it answered again after {}", duration(between(start, back)))),
         None if has_left => finding.and("it left the cluster, and leads no partitions any more"),

@@ -56,8 +56,11 @@ impl Observer for State {
         }))
     }
 
-    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Cluster) {
-        let is_pending = exchange.outcome == Outcome::Pending && turn.delay >= Some(SERIOUS);
+    fn completed(&mut self, exchange: &Exchange, turn: &Turn, cluster: &Cluster) {
+        // If the capturer misses packets, it can have missed the last ones of a connection, which leaves no trace.
+        let is_pending = exchange.outcome == Outcome::Pending
+            && turn.delay >= Some(SERIOUS)
+            && cluster.coverage().has_all_messages(exchange.broker, None, None);
         let Some(delay) = turn.delay.filter(|_| exchange.response.is_some() || is_pending) else { return };
         let key = (exchange.broker, exchange.api);
         let (written, is_replicated) = match &exchange.details {
@@ -214,5 +217,24 @@ mod tests {
             talk.causes() == [("broker-down", Info)]
         };
         assert_eq!([is_explained(&[1, 2]), is_explained(&[1])], [true, false]);
+    }
+
+    #[test]
+    fn a_missing_last_response_counts_only_if_the_capturer_misses_nothing() {
+        let found = |misses_packets: bool| {
+            let mut talk = checked();
+            talk.ping(50000);
+            talk.request(50000, "Metadata", 9, &[]);
+            talk.acknowledge(50000, false, 512);
+            talk.repeat(9, 1000, |talk, number| {
+                if misses_packets && number == 3 {
+                    talk.lose(50001, false, 100);
+                }
+                talk.ping(50001);
+            })
+            .found()
+        };
+        assert_eq!(found(false), [("slow-responses", 1)]);
+        assert_eq!(found(true), []);
     }
 }
