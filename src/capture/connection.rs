@@ -386,6 +386,9 @@ impl Connection {
     /// Describes the connection at its end. `broker` is the direction of responses.
     pub fn closed(&self, broker: Flow, is_broker_expected: bool) -> ClosedConnection {
         let proxied = self.proxy_header();
+        let has_data = |flow: Flow| {
+            self.has_data[flow.index()] || self.tls.as_ref().is_some_and(|tls| tls.received(flow) > 0)
+        };
         let ((client, server), first) = (self.endpoints(broker.other()), self.opening.packet);
         ClosedConnection {
             number: self.number,
@@ -394,8 +397,8 @@ impl Connection {
             first,
             has_handshake: self.opening.client_is_known,
             has_data: [
-                self.has_data[broker.other().index()] || proxied.is_some(),
-                self.has_data[broker.index()],
+                has_data(broker.other()) || proxied.is_some(),
+                has_data(broker) || self.has_gap[broker.index()],
             ],
             is_kafka: self.has_frames,
             is_encrypted: self.is_encrypted && !self.tls.as_ref().is_some_and(|tls| tls.has_data()),

@@ -370,6 +370,7 @@ impl Receiver for StreamHandler<'_, '_> {
     }
 
     fn not_captured(&mut self, connection: ConnectionId, flow: Flow) {
+        self.messages.has_missed = true;
         self.enqueue_event(connection, self.messages.read, Event::NotCaptured(flow, self.messages.time));
     }
 
