@@ -6,7 +6,7 @@
 //! |---|---|
 //! | `LAWS_ONLY` | Selects the recordings whose names contain one of these comma-separated texts |
 //! | `LAWS_SEED` | Selects other packets to drop; 1 by default |
-//! | `LAWS_OUT` | Names a directory for the captures that violate a law |
+//! | `LAWS_OUT` | Names a directory for the captures that violate a law, each with its violations |
 
 mod bystanders;
 mod exceptions;
@@ -15,6 +15,9 @@ mod pairing;
 mod recording;
 mod unrelated_traffic;
 mod vantage;
+
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::thread;
 
 use recording::{Packet, Recording};
 
@@ -35,21 +38,37 @@ type Verdicts<'v> = &'v mut dyn FnMut(&str, &[Packet], Vec<Violation>);
 /// Tries a law on the selected recordings, and reports all violations together.
 fn hold(law: fn(&Recording, Verdicts<'_>), selection: &str) {
     let selection = std::env::var("LAWS_ONLY").unwrap_or_else(|_| selection.to_owned());
-    let (mut lines, mut variants) = (Vec::new(), 0);
-    for recording in Recording::selected(&selection) {
-        law(&recording, &mut |variant, packets, mut violations| {
-            variants += 1;
-            violations.retain(|violation| !exceptions::has(&recording.name, variant, &violation.id));
-            let name = format!("{}.{variant}", recording.name.replace('/', "."));
-            if let Some(directory) = std::env::var_os("LAWS_OUT").filter(|_| !violations.is_empty()) {
-                std::fs::create_dir_all(&directory).unwrap();
-                let path = std::path::Path::new(&directory).join(format!("{name}.pcap"));
-                std::fs::write(path, recording::file(packets)).unwrap();
-            }
-            lines.extend(violations.iter().map(|Violation { id, text }| format!("[{id}] {name}: {text}")));
-        });
-    }
-    assert!(variants > 0, "no recording matches {selection}");
+    let recordings: Vec<_> = Recording::selected(&selection).collect();
+    assert!(!recordings.is_empty(), "no recording matches {selection}");
+    let next = AtomicUsize::new(0);
+    let work = || {
+        let own = std::iter::from_fn(|| recordings.get(next.fetch_add(1, Ordering::Relaxed)));
+        own.flat_map(|recording| violations(law, recording)).collect::<Vec<_>>()
+    };
+    let mut lines: Vec<String> = thread::scope(|scope| {
+        let count = thread::available_parallelism().map_or(1, usize::from);
+        let threads: Vec<_> = (0..count).map(|_| scope.spawn(work)).collect();
+        threads.into_iter().flat_map(|thread| thread.join().unwrap()).collect()
+    });
     lines.sort();
-    assert!(lines.is_empty(), "{} violations in {variants} variants:\n{}", lines.len(), lines.join("\n"));
+    assert!(lines.is_empty(), "{} violations:\n{}", lines.len(), lines.join("\n"));
+}
+
+/// A line for each violation by the variants of a recording.
+fn violations(law: fn(&Recording, Verdicts<'_>), recording: &Recording) -> Vec<String> {
+    let mut all = Vec::new();
+    law(recording, &mut |variant, packets, mut violations| {
+        violations.retain(|violation| !exceptions::has(&recording.name, variant, &violation.id));
+        let name = format!("{}.{variant}", recording.name.replace('/', "."));
+        let lines: Vec<_> =
+            violations.iter().map(|Violation { id, text }| format!("[{id}] {name}: {text}")).collect();
+        if let Some(directory) = std::env::var_os("LAWS_OUT").filter(|_| !lines.is_empty()) {
+            std::fs::create_dir_all(&directory).unwrap();
+            let path = std::path::Path::new(&directory).join(format!("{name}.pcap"));
+            std::fs::write(&path, recording::file(packets)).unwrap();
+            std::fs::write(path.with_extension("txt"), lines.join("\n") + "\n").unwrap();
+        }
+        all.extend(lines);
+    });
+    all
 }
