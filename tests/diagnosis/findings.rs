@@ -57,8 +57,8 @@ const EXPECTED: &[(&str, &[&str])] = &[
     (
         "java_0_9_unsupported_version",
         &[
-            "no-response: connections from 127.0.0.1 to 127.0.0.1:19092 2",
             "removed-version: order-service-old 2",
+            "no-response: connections from 127.0.0.1 to 127.0.0.1:19092 2",
         ],
     ),
     (
