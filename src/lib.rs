@@ -172,4 +172,8 @@ pub mod statistics {
         ProducerCounts, Protocol, Rebalances, RecordCounts, ResponseLatencies, Row, Software, Statistics,
         Table, TableKind, TopicCounts, TransactionCounts, UsedVersions, Users,
     };
+    #[doc(inline)]
+    pub use crate::analysis::{
+        Delays, FlowCounts, LedgerCounts, OffsetRanges, Reading, RecordFlow, StartReason, Tally,
+    };
 }

@@ -6,6 +6,7 @@ mod client;
 mod connection;
 mod failure;
 mod group;
+mod ledger;
 mod partition;
 mod producer;
 mod records;
@@ -19,6 +20,7 @@ pub use client::ClientCounts;
 pub use connection::ConnectionCounts;
 pub use failure::FailedConnection;
 pub use group::{CommittedOffset, GroupCounts};
+pub use ledger::{FlowCounts, LedgerCounts, Reading, RecordFlow};
 pub use partition::{Partition, PartitionCounts, TopicCounts};
 pub use producer::ProducerCounts;
 pub use records::{Codecs, RecordCounts};
@@ -62,6 +64,9 @@ impl Tables {
                 TableKind::Broker => Box::new(broker::BrokerRows::new(budget)),
                 TableKind::Topic | TableKind::Partition => {
                     Box::new(partition::Partitions::new(*kind == TableKind::Topic, filter, budget))
+                }
+                TableKind::Ledger | TableKind::Flow => {
+                    Box::new(ledger::Books::new(*kind == TableKind::Flow, filter, budget))
                 }
                 TableKind::Group => Box::new(group::Groups::new(filter, budget)),
                 TableKind::TransactionalId => Box::new(transaction::Transactions::new(budget)),

@@ -17,6 +17,7 @@ pub mod findings;
 pub mod history;
 mod keys;
 mod latencies;
+pub mod ledger;
 mod names;
 mod omissions;
 mod periods;
@@ -40,7 +41,9 @@ pub use counts::{
     FailedConnection, GroupCounts, Partition, PartitionCounts, ProducerCounts, RecordCounts, Tables,
     TopicCounts, TransactionCounts,
 };
+pub use counts::{FlowCounts, LedgerCounts, Reading, RecordFlow};
 pub use latencies::{Latencies, ResponseLatencies};
+pub use ledger::{Delays, OffsetRanges, StartReason, Tally};
 pub use rebalances::Rebalances;
 pub use statistics::Statistics;
 pub use table::{Row, Table, TableKind};

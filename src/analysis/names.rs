@@ -1,5 +1,9 @@
 //! Names from the input, in bounded memory.
 
+use std::fmt::Display;
+
+/// The number of items of a list in a detail. The others are counted.
+const LISTED: usize = 6;
 /// The maximum length of a name that is kept, in bytes. Topic names have up to 249 characters; group ids,
 /// transactional ids and client ids can be longer. Only names that are shown are cut, never those that tell
 /// things apart.
@@ -17,6 +21,53 @@ pub(super) fn shortened(name: &str, limit: usize) -> String {
     }
     let end = (0..=limit).rev().find(|end| name.is_char_boundary(*end)).unwrap_or(0);
     format!("{}...", &name[..end])
+}
+
+/// Items with commas between them.
+pub(super) fn listed(items: impl IntoIterator<Item = impl Display>) -> String {
+    let mut items = items.into_iter().fuse();
+    let text =
+        items.by_ref().take(LISTED).map(|item| short(&item.to_string())).collect::<Vec<_>>().join(", ");
+    match items.count() {
+        0 => text,
+        more => format!("{text} and {more} more"),
+    }
+}
+
+/// A number with its noun.
+pub(super) fn counted(count: impl Display, noun: &str) -> String {
+    let count = count.to_string();
+    format!("{count} {noun}{}", if count == "1" { "" } else { "s" })
+}
+
+/// The words of a name in lower case.
+fn words(name: &str) -> Vec<String> {
+    name.split(|letter: char| !letter.is_alphanumeric())
+        .filter(|word| !word.is_empty())
+        .map(str::to_lowercase)
+        .collect()
+}
+
+/// A name without the parts that tell instances apart: numbers, single letters and random hex digits.
+pub(super) fn stem(name: &str) -> Vec<String> {
+    let mut words = words(name);
+    let is_random = |word: &str| word.chars().all(|letter| letter.is_ascii_hexdigit()) || word.len() == 1;
+    words.retain(|word| !is_random(word));
+    // A number can also be attached to the first word.
+    let first = words.first().map(|word| word.trim_end_matches(char::is_numeric).to_owned());
+    first
+        .into_iter()
+        .chain(words.into_iter().skip(1).filter(|word| !word.contains(char::is_numeric)))
+        .collect()
+}
+
+/// Whether one name can be a mistake for another: they differ in case, in separators, in up to two adjacent
+/// letters, or in a prefix or a suffix.
+pub(super) fn are_alike(a: &str, b: &str) -> bool {
+    let [a, b] = [a, b].map(|name| words(&short(name)).concat().into_bytes());
+    let start = a.iter().zip(&b).take_while(|(a, b)| a == b).count();
+    let end = a[start..].iter().rev().zip(b[start..].iter().rev()).take_while(|(a, b)| a == b).count();
+    start + end >= 3 && (a.len().max(b.len()) - start - end <= 2 || start + end == a.len().min(b.len()))
 }
 
 #[cfg(test)]

@@ -95,6 +95,41 @@ impl<K: Clone + Hash + Eq + HeapSize, C: Counts> Rows<K, C> {
     }
 }
 
+/// The first rows of a table whose counts are complete when they are added, and the sum of the others.
+pub(super) struct Top<K, C> {
+    top: usize,
+    rows: Vec<(K, C)>,
+    others: Option<C>,
+}
+
+impl<K: Ord, C: Counts> Top<K, C> {
+    pub fn new(top: usize) -> Self {
+        Top { top, rows: Vec::new(), others: None }
+    }
+
+    pub fn add(&mut self, key: K, counts: C) {
+        self.rows.push((key, counts));
+        if self.rows.len() / 2 > self.top {
+            self.truncate();
+        }
+    }
+
+    /// The rows in the order of their keys.
+    pub fn finish(mut self) -> Vec<Row<K, C>> {
+        self.truncate();
+        self.rows.sort_by(|a, b| a.0.cmp(&b.0));
+        let rows = self.rows.into_iter().map(|(key, counts)| Row { key: Some(key), counts });
+        rows.chain(self.others.map(|counts| Row { key: None, counts })).collect()
+    }
+
+    fn truncate(&mut self) {
+        self.rows.sort_by_cached_key(|(_, counts)| Reverse(counts.rank()));
+        for (_, counts) in self.rows.drain(self.top.min(self.rows.len())..) {
+            self.others.get_or_insert_default().merge(&counts);
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

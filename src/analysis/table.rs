@@ -6,7 +6,7 @@ use super::counts::{
     ApiCounts, BrokerCounts, ClientCounts, ConnectionCounts, FailedConnection, GroupCounts, Partition,
     PartitionCounts, ProducerCounts, TopicCounts, TransactionCounts,
 };
-use super::{Api, Client};
+use super::{Api, Client, FlowCounts, LedgerCounts, Reading, RecordFlow};
 
 /// A kind of table.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -32,6 +32,10 @@ pub enum TableKind {
     Connection,
     /// Attempts to connect that failed.
     FailedConnection,
+    /// The offsets of each partition and reader.
+    Ledger,
+    /// The times from each producer to each reader.
+    Flow,
 }
 
 /// A table. Its rows are sorted by the number of requests or messages.
@@ -58,6 +62,10 @@ pub enum Table {
     Connections(Vec<Row<u64, ConnectionCounts>>),
     /// The number of attempts by client, broker and reason.
     FailedConnections(Vec<Row<FailedConnection, u64>>),
+    /// By partition and reader, in the order of their names.
+    Ledger(Vec<Row<Reading, LedgerCounts>>),
+    /// By topic, producer and reader, in the order of their names.
+    Flows(Vec<Row<RecordFlow, FlowCounts>>),
 }
 
 impl Table {
@@ -67,6 +75,8 @@ impl Table {
             Table::Apis(rows) => rows.is_empty(),
             Table::Clients(rows) => rows.is_empty(),
             Table::Brokers(rows) => rows.is_empty(),
+            Table::Ledger(rows) => rows.is_empty(),
+            Table::Flows(rows) => rows.is_empty(),
             Table::Topics(rows) => rows.is_empty(),
             Table::Partitions(rows) => rows.is_empty(),
             Table::Groups(rows) => rows.is_empty(),

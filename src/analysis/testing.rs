@@ -383,3 +383,16 @@ pub fn records(count: usize, size: usize, change: impl Fn(&mut Batch)) -> Value 
     encode(&Entry::Batch(batch), &mut bytes).unwrap();
     Value::Bytes(bytes)
 }
+
+/// The control batch that ends a transaction.
+pub fn marker(offset: i64, producer_id: i64, is_commit: bool) -> Value {
+    records(1, 0, |batch| {
+        let record = Record {
+            key: Some(vec![0, 0, 0, is_commit.into()]),
+            value: Some(vec![0; 6]),
+            ..Record::default()
+        };
+        (batch.base_offset, batch.attributes, batch.producer_id) = (offset, 0x30, producer_id);
+        batch.records = Records::Values(vec![record]);
+    })
+}

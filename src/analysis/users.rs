@@ -3,7 +3,6 @@
 use std::hash::Hash;
 
 use super::cluster::{ClientKey, Cluster};
-use super::names::short;
 use super::rows::{Rows, account};
 use crate::budget::{Budget, HeapSize, Table};
 
@@ -48,9 +47,8 @@ impl<K: Copy + Hash + Eq + HeapSize> UserSets<K> {
                     && let Some(users) = rows.table.get_mut(&renamed).map(&users)
                     && (named || users.count == 0)
                 {
-                    let id = client.id.as_deref().filter(|id| !id.is_empty());
                     users.count += 1;
-                    users.first.get_or_insert_with(|| id.map_or_else(|| client.address.to_string(), short));
+                    users.first.get_or_insert_with(|| cluster.client_name(*key));
                 }
             }
         }

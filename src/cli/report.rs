@@ -125,7 +125,7 @@ pub fn write_of(
     check.ignored = ignored.to_vec();
     let outcome = inputs.read((catalogue, &filter), &mut check)?;
     let (findings, (tables, history, failed)) =
-        check.finish(|Collected { tables, charts, failed }, cluster| {
+        check.finish(|Collected { tables, charts, failed }, cluster, _| {
             (tables.finish(cluster), charts.finish(top, cluster), failed)
         });
     let printer = Printer::new(catalogue, Form::Html, Options::default(), Theme::plain());

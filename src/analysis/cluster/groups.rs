@@ -16,6 +16,8 @@ const SECOND: i64 = 1_000_000_000;
 const SESSION_TIMEOUT_MS: i32 = 45_000;
 /// The age from which on a high watermark is old. Consumers that keep up get one twice a second.
 const OLD: i64 = 10 * SECOND;
+/// Without Metadata, an index up to this is taken as proof that the partitions before it exist.
+const MAX_INDEX: u32 = 10_000;
 const REBALANCE_IN_PROGRESS: i16 = 27;
 /// UNKNOWN_MEMBER_ID and FENCED_INSTANCE_ID.
 const NO_MEMBER: [i16; 2] = [25, 82];
@@ -37,6 +39,10 @@ pub struct Group {
     pub commits: Table<PartitionKey, Known<i64>>,
     /// When members were last checked for expired sessions.
     checked: Option<Time>,
+    /// When the newest member appeared, and the number of members that were seen since. These overlapped in time
+    /// even if the capture lacks the end of others.
+    newest: Option<Time>,
+    seen_since: usize,
 }
 
 #[derive(Default, Debug)]
@@ -65,6 +71,10 @@ pub struct Lag {
     pub age: Option<i64>,
     /// Whether a high watermark is old or missing, so that the lag can be higher.
     pub is_old: bool,
+    /// The number of partitions that it covers.
+    pub partitions: u32,
+    /// The number of other partitions of their topics, unless they are known to be empty.
+    pub uncovered: u32,
 }
 
 fn list_memory<T>(list: &Option<Vec<T>>) -> usize {
@@ -124,7 +134,13 @@ impl Group {
     }
 
     /// Adds a request that the coordinator has accepted. Returns what the member was assigned before.
-    fn accept(&mut self, exchange: &Exchange, facts: &Membership, account: &mut Account) -> Option<usize> {
+    fn accept(
+        &mut self,
+        exchange: &Exchange,
+        facts: &Membership,
+        is_observed: bool,
+        account: &mut Account,
+    ) -> Option<usize> {
         let now = exchange.last().time;
         self.protocol = Some(facts.protocol);
         if facts.action == MemberAction::Leaves {
@@ -156,6 +172,7 @@ impl Group {
         }
         let count = self.members.len();
         let member = self.update(&facts.member, account)?;
+        let seen = member.seen;
         (member.client, member.seen) = (Some(exchange.client), now);
         member.session_timeout_ms = facts.session_timeout_ms.or(member.session_timeout_ms);
         member.rebalance_timeout_ms = facts.rebalance_timeout_ms.or(member.rebalance_timeout_ms);
@@ -166,7 +183,12 @@ impl Group {
             self.checked = now;
             self.remove_if(account, |_, member| member.is_expired(now));
         }
-        self.most_members = self.most_members.max(self.members.len());
+        match seen {
+            None => (self.newest, self.seen_since) = (now, 1),
+            Some(_) => self.seen_since += usize::from(seen < self.newest),
+        }
+        let certain = if is_observed { self.members.len() } else { self.seen_since.max(facts.members.len()) };
+        self.most_members = self.most_members.max(certain);
         before
     }
 }
@@ -192,13 +214,28 @@ impl Cluster {
     /// The lag of a group. `None` if no partition has both a committed offset and a high watermark.
     pub fn lag(&self, group: GroupKey) -> Option<Lag> {
         let commits = self.group(group)?.commits.iter();
-        let mut lags = commits.map(|(partition, offset)| self.lag_at(*partition, offset.value));
+        let mut lags = commits.clone().map(|(partition, offset)| self.lag_at(*partition, offset.value));
         let sum = lags.clone().flatten().reduce(|sum, lag| Lag {
             records: sum.records.saturating_add(lag.records),
             age: sum.age.max(lag.age),
             is_old: sum.is_old || lag.is_old,
+            partitions: sum.partitions + 1,
+            uncovered: 0,
         })?;
-        Some(Lag { is_old: sum.is_old || lags.any(|lag| lag.is_none()), ..sum })
+        let known = &self.group(group)?.commits;
+        let is_uncovered = |key: &PartitionKey| {
+            self.high_watermark(*key).is_none_or(|end| end.value > 0 && known.get(key).is_none())
+        };
+        let topics: HashSet<TopicKey> =
+            commits.map(|(partition, _)| self.canonical(partition.topic)).collect();
+        let partitions = topics.into_iter().flat_map(|topic| {
+            let count = self.topic(topic).map_or(0, |known| {
+                known.partition_count.unwrap_or(0).max(known.used_partitions.min(MAX_INDEX))
+            });
+            (0..count as i32).map(move |index| PartitionKey { topic, index })
+        });
+        let uncovered = partitions.filter(is_uncovered).count() as u32;
+        Some(Lag { uncovered, is_old: sum.is_old || lags.any(|lag| lag.is_none()), ..sum })
     }
 
     /// The lag of an offset in a partition.
@@ -206,7 +243,7 @@ impl Cluster {
         let end = self.high_watermark(partition)?;
         let age = self.now.zip(end.time).map(|(now, seen)| now.0.saturating_sub(seen.0));
         let records = end.value.saturating_sub(offset).max(0) as u64;
-        Some(Lag { records, age, is_old: age > Some(OLD) || offset > end.value })
+        Some(Lag { records, age, is_old: age > Some(OLD) || offset > end.value, partitions: 1, uncovered: 0 })
     }
 
     pub(super) fn group_named(&mut self, cluster: ClusterKey, name: &str) -> GroupKey {
@@ -220,6 +257,8 @@ impl Cluster {
             most_members: 0,
             commits: table(&self.budget),
             checked: None,
+            newest: None,
+            seen_since: 0,
         };
         GroupKey(self.groups.scoped_key(cluster, name, new))
     }
@@ -274,7 +313,11 @@ impl Cluster {
                     }
                     _ => false,
                 };
-                let before = if is_accepted { group.accept(exchange, facts, &mut self.owned) } else { None };
+                let before = if is_accepted {
+                    group.accept(exchange, facts, self.coverage.is_whole(exchange.broker), &mut self.owned)
+                } else {
+                    None
+                };
                 if let Details::Membership(facts) = &mut exchange.details {
                     facts.assigned_before = before;
                 }

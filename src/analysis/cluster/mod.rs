@@ -125,6 +125,12 @@ impl Cluster {
         self.clients.name(key.0).unwrap_or(&OTHERS)
     }
 
+    /// The client id, or else the address.
+    pub fn client_name(&self, key: ClientKey) -> String {
+        let client = self.client(key);
+        client.id.as_deref().filter(|id| !id.is_empty()).map_or_else(|| client.address.to_string(), short)
+    }
+
     /// The software of a client, from its first ApiVersions request.
     pub fn software(&self, key: ClientKey) -> Option<&Software> {
         self.clients.get(key.0)?.as_ref()?.software.as_ref()

@@ -5,10 +5,8 @@
 
 use std::ops::Range;
 
-use foldhash::HashSet;
-
 use super::{ClientKey, Cluster, GroupKey, Known, PartitionKey, TopicKey, table};
-use crate::analysis::events::{Details, Exchange, Fetched, Status, batches};
+use crate::analysis::events::{Details, Exchange, Fetched, Handling, Status, batches};
 use crate::budget::{Account, Budget, Table};
 use crate::capture::Time;
 
@@ -218,27 +216,27 @@ impl Fetched {
         budget: &Budget,
     ) -> Option<Range<i64>> {
         const ALL: Range<i64> = i64::MIN..i64::MAX;
-        let bytes = frame.get(self.place.clone()).filter(|bytes| !bytes.is_empty())?;
+        if self.place.is_empty() {
+            return None;
+        }
         self.aborted.sort_unstable();
-        let mut aborted = self.aborted.iter().filter(|_| is_read_committed).peekable();
-        let (mut aborting, mut start) = (HashSet::default(), self.offset);
-        for (batch, bytes) in batches(bytes).take(self.received.count as usize) {
+        let (mut start, mut next, mut markers, mut delivered, mut repeated) =
+            (self.offset, None, Vec::new(), 0, 0);
+        for (batch, bytes, handling) in self.handled(frame, is_read_committed) {
             let from = *start.get_or_insert(batch.base_offset);
-            self.next_offset = Some(batch.end_offset);
-            while let Some((_, producer)) = aborted.next_if(|(first, _)| *first < batch.end_offset) {
-                aborting.insert(*producer);
-            }
-            let producer = batch.producer.filter(|_| batch.is_transactional);
-            if batch.is_control {
-                let Some(marker) = batch.marker(bytes) else { continue };
-                aborting.remove(&marker.producer_id);
-                self.markers.push(marker);
-            } else if !producer.is_some_and(|producer| aborting.contains(&producer.id)) {
-                let delivered = batch.records_in(bytes, from, &[ALL], budget);
-                self.delivered += delivered;
-                self.repeated += batch.records_in(bytes, from, passed, budget).min(delivered);
+            next = Some(batch.end_offset);
+            match handling {
+                Handling::Marker(marker) => markers.extend(marker),
+                Handling::Aborted => {}
+                Handling::Delivered => {
+                    let records = batch.records_in(bytes, from, &[ALL], budget);
+                    delivered += records;
+                    repeated += batch.records_in(bytes, from, passed, budget).min(records);
+                }
             }
         }
+        (self.next_offset, self.markers, self.delivered, self.repeated) =
+            (next, markers, delivered, repeated);
         Some(start?..self.next_offset?).filter(|range| !range.is_empty())
     }
 

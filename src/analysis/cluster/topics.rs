@@ -2,11 +2,8 @@
 
 use super::naming::{LateName, Scoped};
 use super::{Cluster, ClusterKey, Known, Named, PartitionKey, TopicKey, UNKNOWN, replace, table};
-use crate::analysis::events::{Details, Exchange, Replicas, Status, TopicMetadata};
+use crate::analysis::events::{Details, Exchange, Listed, Replicas, Status, TopicMetadata};
 use crate::budget::{Budget, Table};
-
-/// The timestamp with which ListOffsets asks for the end of a partition.
-const LATEST: i64 = -1;
 
 #[derive(Default, Debug)]
 pub struct Topic {
@@ -17,8 +14,10 @@ pub struct Topic {
     /// The newest id.
     pub id: Option<[u8; 16]>,
     pub partition_count: Option<u32>,
+    /// One more than the highest partition with records.
+    pub(super) used_partitions: u32,
     /// The number of times that it got another id, with which its offsets begin again.
-    pub(super) incarnation: u32,
+    pub incarnation: u32,
     /// The number of its batches that are kept as clues.
     pub(super) clues: u8,
     /// The key of its id, if both that and its name were in use before they were tied; and the reverse.
@@ -116,6 +115,13 @@ impl Cluster {
 
     pub(super) fn add_to_topics(&mut self, exchange: &Exchange) {
         let known = |offset: Option<i64>| offset.map(|offset| Known::new(offset, exchange.last()));
+        if let Details::Produce(produce) = &exchange.details {
+            for row in produce.partitions.iter().filter(|row| row.status == Status::Succeeded) {
+                if let Some(topic) = self.topics.named.get_mut(row.partition.topic.0) {
+                    topic.used_partitions = topic.used_partitions.max(row.partition.index.max(0) as u32 + 1);
+                }
+            }
+        }
         match &exchange.details {
             Details::Metadata(metadata) => metadata.topics.iter().for_each(|topic| self.add_metadata(topic)),
             Details::Fetch(fetch) if !fetch.is_share => {
@@ -138,7 +144,7 @@ impl Cluster {
                 }
             }
             Details::ListOffsets(list) if !list.is_replica => {
-                for row in list.partitions.iter().filter(|row| row.timestamp == LATEST) {
+                for row in list.partitions.iter().filter(|row| row.timestamp == Listed::LATEST) {
                     let offset = known(row.offset).filter(|_| row.status == Status::Succeeded);
                     match offset.and_then(|_| self.topics.partition(row.partition)) {
                         Some(state) if list.is_read_committed => state.last_stable_offset = offset,

@@ -98,7 +98,7 @@ impl Groups {
             }
             Details::Commit(_) if matches!(exchange.outcome, Outcome::Unanswered(_)) => {}
             Details::Commit(offsets)
-                if exchange.errors.is_empty()
+                if exchange.errors.is_empty() && !exchange.lacks_outcome()
                     || offsets.partitions.iter().any(|row| row.status == Status::Succeeded) =>
             {
                 counts.commits += u64::from(exchange.transactional_id.is_none());

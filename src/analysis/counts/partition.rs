@@ -156,6 +156,9 @@ impl Partitions {
             counts.add_status(row.status, exchange);
             match row.status {
                 Status::Refused(_) => counts.produced.refused += row.sent.records,
+                Status::Unknown if exchange.lacks_outcome() => {
+                    counts.produced.unconfirmed += row.sent.records
+                }
                 _ if exchange.request.is_selected => counts.produced.records += row.sent.records,
                 _ => {}
             }
@@ -189,6 +192,11 @@ impl Partitions {
             counts.fetched.add(&row.received, frame.get(row.place.clone()).filter(|_| !self.is_by_topic));
             if fetch.replica.is_some() {
                 counts.fetched.replicated += row.delivered;
+                continue;
+            }
+            // Only the request tells a follower from a consumer, and which records the consumer leaves out.
+            if !has_request && !cluster.coverage().is_whole(exchange.connection) {
+                counts.fetched.unconfirmed += row.delivered;
                 continue;
             }
             counts.fetched.records += row.delivered - row.repeated;

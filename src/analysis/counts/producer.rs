@@ -71,7 +71,7 @@ impl Counter for Producers {
         let Some(producer) = exchange.details.producer().filter(|_| exchange.is_selected()) else { return };
         if let Details::Produce(produce) = &exchange.details {
             self.counts(producer, exchange).errors += u64::from(!exchange.errors.is_empty());
-            for row in produce.partitions.iter().filter(|row| row.status.code().is_none()) {
+            for row in produce.partitions.iter().filter(|row| exchange.may_have_written(row)) {
                 let Some(producer) = row.batch.and_then(|batch| batch.producer) else { continue };
                 let counts = self.counts(producer, exchange);
                 counts.batches += u64::from(row.sent.count);

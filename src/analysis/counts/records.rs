@@ -19,6 +19,8 @@ pub struct RecordCounts {
     pub transferred: u64,
     /// The number of produced records that the broker refused.
     pub refused: u64,
+    /// The number of records for which the capture lacks the Produce response or the Fetch request.
+    pub unconfirmed: u64,
     /// The number of records that a consumer got again.
     pub repeated: u64,
     /// The number of records that followers fetched.
@@ -75,6 +77,7 @@ impl RecordCounts {
         self.records += other.records;
         self.transferred += other.transferred;
         self.refused += other.refused;
+        self.unconfirmed += other.unconfirmed;
         self.repeated += other.repeated;
         self.replicated += other.replicated;
         self.bytes += other.bytes;

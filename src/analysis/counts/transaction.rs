@@ -97,7 +97,7 @@ impl Counter for Transactions {
             counts.producer = Some([producer.id, producer.epoch.into()]);
         }
         if let Details::Produce(produce) = &exchange.details {
-            for row in produce.partitions.iter().filter(|row| row.status.code().is_none()) {
+            for row in produce.partitions.iter().filter(|row| exchange.may_have_written(row)) {
                 counts.records += row.sent.records;
                 counts.bytes += row.sent.bytes;
             }

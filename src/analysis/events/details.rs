@@ -200,6 +200,12 @@ pub struct Listed {
     pub offset: Option<i64>,
 }
 
+impl Listed {
+    /// The timestamps that ask for the end and for the beginning of a log.
+    pub const LATEST: i64 = -1;
+    pub const EARLIEST: i64 = -2;
+}
+
 #[derive(Default, Debug)]
 pub struct Offsets {
     /// The member that commits; empty if there is none.

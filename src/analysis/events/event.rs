@@ -203,6 +203,16 @@ impl Exchange {
         self.outcome == Outcome::Pending && waited <= Some((i64::from(limit) + GRACE_MS) * 1_000_000)
     }
 
+    /// Whether the capture lacks the response or a part of it, so that an operation may have been refused.
+    pub fn lacks_outcome(&self) -> bool {
+        self.outcome == Outcome::Unknown || self.outcome == Outcome::Answered && !self.last().is_whole
+    }
+
+    /// Whether a partition of a Produce request was not refused, as far as a complete capture would show.
+    pub fn may_have_written(&self, row: &super::Produced) -> bool {
+        row.status == Status::Succeeded || row.status == Status::Unknown && !self.lacks_outcome()
+    }
+
     /// The status by the first error code.
     pub fn status(&self) -> Status {
         match self.errors.first() {

@@ -13,6 +13,7 @@ use super::{Conformance, Findings, Wording, rows};
 use crate::analysis::cluster::{ClientKey, Cluster};
 use crate::analysis::coverage::View;
 use crate::analysis::events::{Details, Event, Exchange, Outcome};
+use crate::analysis::ledger::{Ledger, summary};
 use crate::analysis::pipeline::Events;
 use crate::budget::Budget;
 use crate::capture::{CaptureNote, ClosedConnection, Filter, Gap, Message, Segment, TopicNames};
@@ -39,6 +40,9 @@ pub trait Listener {
     /// Receives each event.
     fn event(&mut self, _event: &Event<'_>, _cluster: &Cluster) {}
 
+    /// Receives the ledger after each event.
+    fn booked(&mut self, _event: &Event<'_>, _ledger: &Ledger) {}
+
     /// Forgets all events, since they will come again.
     fn restart(&mut self) {}
 
@@ -58,6 +62,7 @@ struct Judge {
     /// The client of the last message.
     client: ClientKey,
     availability: Availability,
+    ledger: Ledger,
     turns: Turns,
     failures: Failures,
     not_judged: NotJudged,
@@ -91,20 +96,21 @@ impl<'c, L: Listener> Check<'c, L> {
 
     /// Returns the findings.
     pub fn findings(self) -> Findings {
-        self.finish(|_, _| ()).0
+        self.finish(|_, _, _| ()).0
     }
 
     /// Returns the findings, and what `finish` makes of the listener.
-    pub fn finish<T>(mut self, finish: impl FnOnce(L, &Cluster) -> T) -> (Findings, T) {
+    pub fn finish<T>(mut self, finish: impl FnOnce(L, &Cluster, &Ledger) -> T) -> (Findings, T) {
         self.events.finish(&mut self.judge.with(&mut self.listener));
-        let Judge { messages, availability, failures, not_judged, rules, .. } = *self.judge;
+        let Judge { messages, ledger, availability, failures, not_judged, rules, .. } = *self.judge;
         let cluster = self.events.cluster();
         // A listener that cannot take notes any more still gets its result.
         _ = cluster.doubts().iter().try_for_each(|note| self.listener.note(note));
-        let result = finish(self.listener, cluster);
+        let result = finish(self.listener, cluster, &ledger);
         let mut report = Report {
             catalogue: self.catalogue,
             cluster,
+            ledger: &ledger,
             availability: &availability,
             failures: &failures.finish(cluster),
             findings: Vec::new(),
@@ -119,6 +125,7 @@ impl<'c, L: Listener> Check<'c, L> {
             list: diagnose(report.finish(), &self.ignored),
             messages: messages + self.conformance.frames,
             is_lower_bound: !cluster.coverage().is_whole(View::CAPTURE),
+            summary: if messages > 0 { summary::lines(&ledger, cluster) } else { Vec::new() },
             files: self.conformance.files,
             incomplete: self.budget.incomplete(),
             start: cluster.start().or(cluster.times().map(|[start, _]| start)),
@@ -203,6 +210,7 @@ impl Judge {
             messages: 0,
             client: ClientKey::OTHERS,
             availability: Availability::new(budget),
+            ledger: Ledger::new(budget),
             turns: Turns::new(budget),
             failures: Failures::new(budget),
             not_judged: NotJudged::default(),
@@ -215,12 +223,19 @@ impl Judge {
         |event, cluster| {
             listener.event(event, cluster);
             self.event(event, cluster);
+            listener.booked(event, &self.ledger);
         }
     }
 
     fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
         // Clients that the budget has no room for would look like one, which does strange things.
         let is_judged = |exchange: &Exchange| exchange.is_selected() && exchange.client != ClientKey::OTHERS;
+        self.ledger.event(event, cluster);
+        if let Event::Requested(exchange, _) | Event::Completed(exchange, _) = event
+            && is_judged(exchange)
+        {
+            self.ledger.news().iter().for_each(|entry| self.rules.booked(entry, exchange, &self.ledger));
+        }
         match *event {
             Event::Sent(sent) => {
                 self.client = sent.client;

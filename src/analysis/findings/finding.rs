@@ -19,6 +19,8 @@ pub struct Findings {
     pub messages: u64,
     /// The parts of the input that could not be judged, each as a phrase: "3 encrypted connections".
     pub not_judged: Vec<String>,
+    /// What happened to the records of a capture, in at most 14 lines. Their wording can change in any release.
+    pub summary: Vec<String>,
     /// Whether counts are lower bounds, since messages were missed, truncated or not decrypted.
     pub is_lower_bound: bool,
     pub(crate) incomplete: Vec<Incomplete>,

@@ -14,6 +14,7 @@ mod evidence;
 mod failures;
 mod fetched_records;
 mod finding;
+mod imbalances;
 mod kind;
 mod log_repair;
 mod members;

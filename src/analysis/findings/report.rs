@@ -1,6 +1,5 @@
 //! What rules know at the end of the input, and where they put their findings.
 
-use std::fmt::Display;
 use std::net::{IpAddr, SocketAddr};
 
 use super::advice;
@@ -12,19 +11,20 @@ use super::{Evidence, Finding, Kind, Subject};
 use crate::analysis::cluster::{
     ClientKey, Cluster, GroupKey, NodeKey, PartitionKey, TopicKey, TransactionKey,
 };
+use crate::analysis::ledger::Ledger;
 use crate::analysis::names::short;
+pub(super) use crate::analysis::names::{counted, listed};
 use crate::budget::Account;
 use crate::capture::{Endpoint, Time};
 use crate::layout::Catalogue;
 
 /// The bytes that a finding takes with its texts.
 const FINDING_SIZE: usize = 1 << 10;
-/// The number of items of a list in a detail. The others are counted.
-const LISTED: usize = 6;
 
 pub(super) struct Report<'r> {
     pub catalogue: &'r Catalogue,
     pub cluster: &'r Cluster,
+    pub ledger: &'r Ledger,
     pub availability: &'r Availability,
     pub failures: &'r [Failure],
     pub findings: Vec<Finding>,
@@ -85,27 +85,8 @@ impl Report<'_> {
     }
 }
 
-/// Items with commas between them.
-pub(super) fn listed(items: impl IntoIterator<Item = impl Display>) -> String {
-    let mut items = items.into_iter().fuse();
-    let text =
-        items.by_ref().take(LISTED).map(|item| short(&item.to_string())).collect::<Vec<_>>().join(", ");
-    match items.count() {
-        0 => text,
-        more => format!("{text} and {more} more"),
-    }
-}
-
-/// A number with its noun.
-pub(super) fn counted(count: impl Display, noun: &str) -> String {
-    let count = count.to_string();
-    format!("{count} {noun}{}", if count == "1" { "" } else { "s" })
-}
-
-/// The client id, or else the address.
 pub(super) fn client_name(cluster: &Cluster, client: ClientKey) -> String {
-    let client = cluster.client(client);
-    client.id.as_deref().filter(|id| !id.is_empty()).map_or_else(|| client.address.to_string(), short)
+    cluster.client_name(client)
 }
 
 /// A node id with the advertised address, if that is known.

@@ -136,6 +136,24 @@ impl Talk {
         self.exchange(50100, ("Fetch", 11), 1, &request, &[&response, more].concat());
     }
 
+    /// OffsetFetch, which is answered with an offset, or -1 for none.
+    pub(super) fn look_up(&mut self, offset: i64) {
+        let response = [text("Topics.Name", "orders"), int("Topics.Partitions.CommittedOffset", offset)];
+        self.group(50000, ("OffsetFetch", 5), &response[..1], &response);
+    }
+
+    pub(super) fn list_offset(&mut self, timestamp: i64, offset: i64) {
+        let topic = text("Topics.Name", "orders");
+        let request = [int("ReplicaId", -1), topic.clone(), int("Topics.Partitions.Timestamp", timestamp)];
+        self.exchange(
+            50100,
+            ("ListOffsets", 5),
+            1,
+            &request,
+            &[topic, int("Topics.Partitions.Offset", offset)],
+        );
+    }
+
     pub(super) fn commit(&mut self, offset: i64) {
         let topic = text("Topics.Name", "orders");
         self.group(

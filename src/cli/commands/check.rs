@@ -15,7 +15,7 @@ use crate::cli::filter::CaptureArgs;
 use crate::cli::report::{self, ReportArgs};
 use crate::cli::settings;
 use crate::cli::source::definitions;
-use crate::cli::streams::say;
+use crate::cli::streams::{say, terminal};
 use inputs::Inputs;
 use kdissect::Note;
 use kdissect::analysis::findings::{Check, Findings, Kind, Listener, Severity};
@@ -141,7 +141,13 @@ fn write(inputs: Inputs, args: &CheckArgs) -> Result<(Findings, Outcome), Error>
     let findings = check.findings();
     args.report.write(!args.capture.color.no_pager, |out| match args.format {
         Form::Json => json::write(out, &findings, &origin),
-        _ => text::write(out, &findings, &origin, settings::width(), &args.report.theme(&args.capture)),
+        _ => {
+            let (width, theme) = (settings::width(), args.report.theme(&args.capture));
+            text::write(out, &findings, &origin, width, &theme)?;
+            let has_summary =
+                findings.list.is_empty() || args.report.file().is_none() && terminal().is_some();
+            if has_summary { text::write_summary(out, &findings, width, &theme) } else { Ok(()) }
+        }
     })?;
     Ok((findings, outcome))
 }

@@ -76,6 +76,10 @@ pub enum TableArg {
     Partition,
     /// Groups
     Group,
+    /// Offsets of each partition and reader: written, delivered, repeated, skipped, committed, left
+    Ledger,
+    /// Times of records from each producer to each reader
+    Flow,
     /// Transactional ids
     TransactionalId,
     /// Producer ids
@@ -119,6 +123,8 @@ impl TableArg {
             TableArg::Broker => TableKind::Broker,
             TableArg::Topic => TableKind::Topic,
             TableArg::Partition => TableKind::Partition,
+            TableArg::Ledger => TableKind::Ledger,
+            TableArg::Flow => TableKind::Flow,
             TableArg::Group => TableKind::Group,
             TableArg::TransactionalId => TableKind::TransactionalId,
             TableArg::ProducerId => TableKind::ProducerId,

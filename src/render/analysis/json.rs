@@ -16,6 +16,8 @@
 //! - `incomplete` is there if a limit was reached, and `failedConnections` if connections failed.
 //! - The last row can be the sum of all others. It has `"others":true` instead of a key.
 
+mod ledger;
+
 use std::io::{self, Write};
 use std::net::SocketAddr;
 
@@ -61,6 +63,8 @@ pub(crate) fn write_statistics(
             Table::Brokers(rows) => json.rows("brokers", rows, Json::broker),
             Table::Partitions(rows) => json.rows("partitions", rows, Json::partition),
             Table::Topics(rows) => json.rows("topics", rows, Json::topic),
+            Table::Ledger(rows) => json.rows("ledger", rows, Json::reading),
+            Table::Flows(rows) => json.rows("flows", rows, Json::flow),
             Table::Groups(rows) => json.rows("groups", rows, Json::group),
             Table::TransactionalIds(rows) => json.rows("transactionalIds", rows, Json::transactional_id),
             Table::ProducerIds(rows) => json.rows("producerIds", rows, Json::producer_id),
@@ -289,7 +293,7 @@ impl Json<'_> {
         self.int("lagRecords", lag.and_then(|lag| i64::try_from(lag.records).ok()))?;
         self.int("highWatermarkAgeNanoseconds", lag.and_then(|lag| lag.age))?;
         self.0.key("lagIsLowerBound")?;
-        self.0.bool(lag.is_some_and(|lag| lag.is_old))
+        self.0.bool(lag.is_some_and(|lag| lag.is_old || lag.uncovered > 0))
     }
 
     fn failure(&mut self, failed: Option<&FailedConnection>, attempts: &u64) -> io::Result<()> {
@@ -319,13 +323,16 @@ impl Json<'_> {
     }
 
     fn other_records(&mut self, produced: &RecordCounts, fetched: &RecordCounts) -> io::Result<()> {
-        let skipped =
-            fetched.transferred.saturating_sub(fetched.records + fetched.repeated + fetched.replicated);
+        let skipped = fetched
+            .transferred
+            .saturating_sub(fetched.records + fetched.repeated + fetched.replicated + fetched.unconfirmed);
         self.numbers([
             ("refusedRecords", produced.refused),
             ("repeatedRecords", fetched.repeated),
             ("replicatedRecords", fetched.replicated),
             ("skippedRecords", skipped),
+            ("unconfirmedProducedRecords", produced.unconfirmed),
+            ("unconfirmedFetchedRecords", fetched.unconfirmed),
         ])
     }
 
@@ -364,6 +371,8 @@ impl Json<'_> {
             self.int("firstGeneration", first)?;
             self.int("lastGeneration", last)?;
             self.lag(counts.lag)?;
+            self.int("lagPartitions", counts.lag.map(|lag| lag.partitions.into()))?;
+            self.int("partitionsWithoutLag", counts.lag.map(|lag| lag.uncovered.into()))?;
             self.0.key("offsets")?;
             self.0.open(b'[')?;
             for committed in &counts.offsets {

@@ -59,7 +59,7 @@ impl Observer for State {
         }
     }
 
-    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Brokers) {
+    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
         if let Details::Handshake(handshake) = &exchange.details {
             let mechanisms =
                 Mechanisms { asked: short(&handshake.mechanism), offered: listed(&handshake.offered) };

@@ -16,6 +16,7 @@ pub(super) static KIND: Kind = Kind {
              with SIGTERM, so that they hand over their partitions first.",
     reference: "Kafka documentation, graceful shutdown",
     explains: &[
+        (Link::Topic, &["records-late"]),
         (
             Link::Broker,
             &[

@@ -17,6 +17,7 @@ pub(super) static KIND: Kind = Kind {
              TCP retransmits meanwhile, it is the network or the host.",
     reference: "Kafka documentation, broker.session.timeout.ms",
     explains: &[
+        (Link::Topic, &["records-late"]),
         (
             Link::Broker,
             &[

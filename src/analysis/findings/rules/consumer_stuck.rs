@@ -14,7 +14,10 @@ pub(super) static KIND: Kind = Kind {
     action: "Look at the record and at the application's log, and handle the error. Moving the stopped \
              group's offset past the record loses it, so copy it first.",
     reference: "KIP-334",
-    explains: &[(Link::Client, &["growing-lag", "small-fetches", "connection-churn", "rebalance-loop"])],
+    explains: &[
+        (Link::Client, &["records-repeated", "records-skipped", "no-commits", "records-late"]),
+        (Link::Client, &["growing-lag", "small-fetches", "connection-churn", "rebalance-loop"]),
+    ],
 };
 
 const STUCK: i64 = 2 * SECOND;

@@ -44,7 +44,7 @@ impl Observer for State {
         State(Rows::new(budget))
     }
 
-    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Brokers) {
+    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
         let error = exchange.errors.iter().find(|error| {
             exchange.api != API_VERSIONS
                 && !NORMAL.contains(&error_name(error.code).unwrap_or_default())

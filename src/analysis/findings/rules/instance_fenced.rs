@@ -11,7 +11,10 @@ pub(super) static KIND: Kind = Kind {
     why: "Only one member can have an instance id at a time. The other one gets no partitions and stops.",
     action: "Give each member its own group.instance.id, which stays the same across its restarts.",
     reference: "KIP-345",
-    explains: &[(Link::Group, &["rebalance-loop"])],
+    explains: &[
+        (Link::Group, &["records-repeated", "records-skipped", "no-commits", "records-late"]),
+        (Link::Group, &["rebalance-loop"]),
+    ],
 };
 
 pub(super) const CODES: &[&str] = &["FENCED_INSTANCE_ID", "UNRELEASED_INSTANCE_ID"];

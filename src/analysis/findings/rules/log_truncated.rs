@@ -12,7 +12,10 @@ pub(super) static KIND: Kind = Kind {
     action: "Check whether the topic has a new id. If not, use acks=all and turn off \
              unclean.leader.election.enable; a partition without an in-sync replica is then offline.",
     reference: "KIP-101 and KIP-516",
-    explains: &[(Link::Topic, &["offset-out-of-range", "unknown-topic", "invalid-sequence"])],
+    explains: &[
+        (Link::Topic, &["records-repeated", "records-skipped", "no-commits", "records-late"]),
+        (Link::Topic, &["offset-out-of-range", "unknown-topic", "invalid-sequence"]),
+    ],
 };
 
 pub(super) struct State {

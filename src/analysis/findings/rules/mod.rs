@@ -3,6 +3,7 @@
 //!
 //! Rules about error codes and unreachable brokers need no state: they judge the histories in the [`Report`].
 
+mod aborted_records;
 mod acks_one;
 mod acks_zero;
 mod advertised_differently;
@@ -15,6 +16,7 @@ mod black_hole;
 mod broker_down;
 mod broker_frozen;
 mod broker_unreachable;
+mod commit_mismatch;
 mod connection_churn;
 mod consumer_stuck;
 mod controller_listener;
@@ -36,6 +38,7 @@ mod log_truncated;
 mod many_commits;
 mod metadata_storm;
 mod no_brokers;
+mod no_commits;
 mod no_common_assignor;
 mod no_coordinator;
 mod no_leader;
@@ -53,13 +56,19 @@ mod producer_waits;
 mod proxy_header_refused;
 mod rebalance_loop;
 mod reconnect_loop;
+mod records_deleted;
+mod records_late;
+mod records_repeated;
+mod records_skipped;
 mod records_too_large;
+mod records_unread;
 mod removed_version;
 mod request_refused;
 mod request_timeout;
 mod retry_duplicates;
 mod sasl_expected;
 mod secrets_unencrypted;
+mod separate_groups;
 mod session_expired;
 mod shared_address;
 mod slow_follower;
@@ -82,13 +91,13 @@ mod unknown_topic;
 mod unsubscribed_assignment;
 mod unsupported_version;
 mod wrong_broker;
+mod wrong_topic;
 mod zero_window;
 
 /// What most rules use.
 mod prelude {
     pub(super) use super::{Observer, route};
     pub(super) use crate::analysis::api_keys::*;
-    pub(super) use crate::analysis::cluster::Cluster as Brokers;
     pub(super) use crate::analysis::cluster::{
         ClientKey, Cluster, ClusterKey, GroupKey, NodeKey, PartitionKey, TopicKey, TransactionKey,
     };
@@ -108,6 +117,9 @@ mod prelude {
     pub(super) use crate::analysis::findings::time::{MILLISECOND, SECOND, Samples, after, between};
     pub(super) use crate::analysis::findings::turns::Turn;
     pub(super) use crate::analysis::findings::{Evidence, Kind, Subject};
+    pub(super) use crate::analysis::ledger::{
+        Account, AccountKey, Commit, Delivery, Entry, Ledger, Move, Reader, StartReason,
+    };
     pub(super) use crate::analysis::names::short;
     pub(super) use crate::budget::Budget;
     pub(super) use crate::capture::{CaptureNote, Endpoint, Side, Time, duration};
@@ -143,6 +155,9 @@ pub(super) trait Observer {
     fn fetched(&mut self, _: &Exchange, _: &Fetch, _: &Cluster) {}
 
     fn member(&mut self, _: &Exchange, _: GroupKey, _: &Membership, _: &Cluster) {}
+
+    /// A change in the ledger, with the exchange that made it.
+    fn booked(&mut self, _: &Entry, _: &Exchange, _: &Ledger) {}
 
     fn closed(&mut self, _: &Closed<'_>, _: &Cluster) {}
 
@@ -210,6 +225,7 @@ macro_rules! rules {
                 produced(exchange: &Exchange, produce: &Produce, cluster: &Cluster)
                 fetched(exchange: &Exchange, fetch: &Fetch, cluster: &Cluster)
                 member(exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster)
+                booked(entry: &Entry, exchange: &Exchange, ledger: &Ledger)
                 closed(closed: &Closed<'_>, cluster: &Cluster)
                 note(note: &CaptureNote));
         }
@@ -264,6 +280,7 @@ rules! {
     // Lost or doubled.
     topic_recreated(State),
     log_truncated(State),
+    records_deleted,
     offset_out_of_range(State),
     retry_duplicates(State),
     partitioner_mismatch(State),
@@ -273,6 +290,16 @@ rules! {
     session_expired(State),
     consumer_stuck(State),
     stable_offset_stuck(State),
+    // Imbalances of the ledger.
+    commit_mismatch(State),
+    wrong_topic,
+    records_unread(State),
+    aborted_records(State),
+    separate_groups,
+    records_skipped(State),
+    records_repeated(State),
+    records_late(State),
+    // Stuck for other reasons.
     unknown_topic,
     slow_rebalance(State),
     idle_members(State),
@@ -306,6 +333,7 @@ rules! {
     delayed_ack(State),
     producer_waits(State),
     acks_one(State),
+    no_commits,
     small_batches(State),
     uncompressed(State),
     empty_fetches(State),

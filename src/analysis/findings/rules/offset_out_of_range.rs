@@ -13,7 +13,10 @@ pub(super) static KIND: Kind = Kind {
     action: "Check whether the consumer lags behind retention.ms and retention.bytes, or whether the topic \
              was recreated.",
     reference: "Kafka documentation, auto.offset.reset",
-    explains: &[(Link::Client, &["growing-lag"])],
+    explains: &[
+        (Link::Client, &["records-repeated", "records-skipped", "no-commits", "records-late"]),
+        (Link::Client, &["growing-lag"]),
+    ],
 };
 
 pub(super) const CODES: &[&str] = &["OFFSET_OUT_OF_RANGE"];

@@ -17,6 +17,7 @@ pub(super) static KIND: Kind = Kind {
              partitions for longer.",
     reference: "KIP-62",
     explains: &[
+        (Link::Group, &["records-repeated", "records-skipped", "no-commits", "records-late"]),
         (
             Link::Group,
             &[

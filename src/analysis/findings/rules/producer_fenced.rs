@@ -119,7 +119,7 @@ impl Observer for State {
         State { ids: Rows::new(budget), refusals: Rows::new(budget) }
     }
 
-    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Brokers) {
+    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
         let Some(id) = exchange.transactional_id else { return };
         let Some(usage) = self.ids.at(id) else { return };
         match exchange

@@ -11,7 +11,10 @@ pub(super) static KIND: Kind = Kind {
     action: "Look for the reason in the coordinator's log. With group.instance.id a restart needs no \
              rebalance, but its partitions stay unread meanwhile.",
     reference: "KIP-345 and KIP-848",
-    explains: &[(Link::Group, &["growing-lag", "consumer-stuck", "keeps-failing"])],
+    explains: &[
+        (Link::Group, &["records-repeated", "records-skipped", "no-commits", "records-late"]),
+        (Link::Group, &["growing-lag", "consumer-stuck", "keeps-failing"]),
+    ],
 };
 
 /// The number of rebalances that are a loop, and their period. The capture may lack the connections of members that

@@ -15,6 +15,7 @@ pub(super) static KIND: Kind = Kind {
     action: "Look for a pause of the client, or processing that blocks its heartbeats.",
     reference: "KIP-62",
     explains: &[
+        (Link::Group, &["records-repeated", "records-skipped", "no-commits", "records-late"]),
         (
             Link::Group,
             &["rebalance-loop", "consumer-stuck", "growing-lag", "keeps-failing", "slow-rebalance"],

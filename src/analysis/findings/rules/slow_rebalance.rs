@@ -98,7 +98,7 @@ impl Observer for State {
         }
     }
 
-    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Brokers) {
+    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Cluster) {
         if exchange.api == JOIN_GROUP
             && let Some((group, times)) = exchange.group().zip(turn.times)
         {

@@ -13,6 +13,7 @@ pub(super) static KIND: Kind = Kind {
              other clients.",
     reference: "KIP-13 and KIP-219",
     explains: &[
+        (Link::Client, &["records-late"]),
         (
             Link::Client,
             &["slow-responses", "request-timeout", "broker-frozen", "growing-lag", "producer-waits"],
@@ -47,7 +48,7 @@ impl Observer for State {
         State(Rows::new(budget))
     }
 
-    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Brokers) {
+    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
         if exchange.throttle_ms > 0 {
             self.0.update((exchange.client, exchange.cluster), |throttled| {
                 let wait = i64::from(exchange.throttle_ms) * MILLISECOND;

@@ -16,18 +16,21 @@ pub(super) static KIND: Kind = Kind {
     action: "Stop the consumers and reset their offsets to the earliest, which repeats what they have read \
              of the new topic; the latest would skip records.",
     reference: "KIP-516",
-    explains: &[(
-        Link::Topic,
-        &[
-            "unknown-topic",
-            "offset-out-of-range",
-            "log-truncated",
-            "invalid-sequence",
-            "wrong-broker",
-            "keeps-failing",
-            "error-burst",
-        ],
-    )],
+    explains: &[
+        (Link::Topic, &["records-repeated", "records-skipped", "no-commits", "records-late"]),
+        (
+            Link::Topic,
+            &[
+                "unknown-topic",
+                "offset-out-of-range",
+                "log-truncated",
+                "invalid-sequence",
+                "wrong-broker",
+                "keeps-failing",
+                "error-burst",
+            ],
+        ),
+    ],
 };
 
 pub(super) struct State {

@@ -1,6 +1,7 @@
 //! The columns of statistics. Tables as text and in reports are made from them.
 
 mod groups;
+mod ledger;
 mod records;
 mod traffic;
 
@@ -26,6 +27,8 @@ pub fn described(table: &Statistics, catalogue: &Catalogue) -> (&'static str, Bo
         Statistics::Brokers(rows) => ("By broker", Box::new(brokers(rows))),
         Statistics::Topics(rows) => ("By topic", Box::new(topics(rows))),
         Statistics::Partitions(rows) => ("By partition", Box::new(partitions(rows))),
+        Statistics::Ledger(rows) => ("Offsets by partition and reader", Box::new(ledger::ledger(rows))),
+        Statistics::Flows(rows) => ("Average times from producer to reader", Box::new(ledger::flows(rows))),
         Statistics::Groups(rows) => ("By group", Box::new(groups(rows))),
         Statistics::TransactionalIds(rows) => ("By transactional id", Box::new(transactional_ids(rows))),
         Statistics::ProducerIds(rows) => ("By producer id", Box::new(producer_ids(rows))),
@@ -71,8 +74,14 @@ pub(super) fn time(nanoseconds: Option<u64>) -> Cell {
 
 /// A lag. One that can be higher is marked, with the age of its high watermark.
 pub(super) fn lag(lag: Option<Lag>) -> Cell {
-    let Some(Lag { records, age, is_old }) = lag else { return Cell::right(String::new()) };
+    let Some(Lag { records, age, is_old, partitions, uncovered }) = lag else {
+        return Cell::right(String::new());
+    };
     match age.unwrap_or(0) / 1_000_000_000 {
+        _ if uncovered > 0 => Cell::measured(
+            format!(">={records} ({partitions} of {} partitions)", partitions + uncovered),
+            records,
+        ),
         _ if !is_old => number(records),
         ..=0 => Cell::measured(format!(">={records}"), records),
         seconds => Cell::measured(format!(">={records} ({seconds} s old)"), records),

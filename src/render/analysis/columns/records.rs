@@ -6,12 +6,13 @@ use crate::analysis::{
 };
 use crate::render::table::{Cell, Table};
 
-pub(super) fn topics(rows: &[Row<String, TopicCounts>]) -> Table<14> {
+pub(super) fn topics(rows: &[Row<String, TopicCounts>]) -> Table<16> {
     let mut table = Table::new([
         "topic",
         "produced by",
         "records",
         "refused",
+        "unconfirmed",
         "per batch",
         "bytes",
         "compression",
@@ -19,6 +20,7 @@ pub(super) fn topics(rows: &[Row<String, TopicCounts>]) -> Table<14> {
         "records",
         "again",
         "replicated",
+        "unconfirmed",
         "bytes",
         "errors",
         "cluster",
@@ -33,6 +35,7 @@ pub(super) fn topics(rows: &[Row<String, TopicCounts>]) -> Table<14> {
             clients(&counts.produced.clients),
             some(counts.produced.records),
             some(counts.produced.refused),
+            some(counts.produced.unconfirmed),
             average(counts.produced.transferred, counts.produced.batches),
             some(counts.produced.bytes),
             Cell::plain(compression(codecs)),
@@ -40,6 +43,7 @@ pub(super) fn topics(rows: &[Row<String, TopicCounts>]) -> Table<14> {
             some(counts.fetched.records),
             some(counts.fetched.repeated),
             some(counts.fetched.replicated),
+            some(counts.fetched.unconfirmed),
             some(counts.fetched.bytes),
             some(counts.errors),
             cluster(&counts.cluster),
@@ -48,13 +52,14 @@ pub(super) fn topics(rows: &[Row<String, TopicCounts>]) -> Table<14> {
     table
 }
 
-pub(super) fn partitions(rows: &[Row<Partition, PartitionCounts>]) -> Table<15> {
+pub(super) fn partitions(rows: &[Row<Partition, PartitionCounts>]) -> Table<17> {
     let mut table = Table::new([
         "partition",
         "produced by",
         "acks",
         "records",
         "refused",
+        "unconfirmed",
         "per batch",
         "bytes",
         "compression",
@@ -62,6 +67,7 @@ pub(super) fn partitions(rows: &[Row<Partition, PartitionCounts>]) -> Table<15> 
         "records",
         "again",
         "replicated",
+        "unconfirmed",
         "lag",
         "errors",
         "cluster",
@@ -80,6 +86,7 @@ pub(super) fn partitions(rows: &[Row<Partition, PartitionCounts>]) -> Table<15> 
             Cell::plain(acks.collect::<Vec<_>>().join(", ")),
             some(produced.records),
             some(produced.refused),
+            some(produced.unconfirmed),
             average(side.transferred, side.batches),
             some(produced.bytes),
             Cell::plain(compression(side.codecs) + &ratio),
@@ -87,6 +94,7 @@ pub(super) fn partitions(rows: &[Row<Partition, PartitionCounts>]) -> Table<15> 
             some(fetched.records),
             some(fetched.repeated),
             some(fetched.replicated),
+            some(fetched.unconfirmed),
             lag(counts.lag),
             some(counts.errors),
             cluster(&counts.cluster),

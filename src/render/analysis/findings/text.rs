@@ -62,6 +62,36 @@ pub fn write(
     out.write_all(&text.out)
 }
 
+/// Writes what happened to the records, in at most 15 lines of `width` columns.
+///
+/// # Errors
+/// If `out` cannot be written to.
+pub fn write_summary(
+    out: &mut dyn Write,
+    findings: &Findings,
+    width: usize,
+    theme: &Theme,
+) -> io::Result<()> {
+    const MAX_LINES: usize = 14;
+    let mut text = Text::new(width);
+    for line in &findings.summary {
+        text.paragraph(&escape::line(line.trim_start()), if line.starts_with(' ') { "    " } else { "  " });
+    }
+    let text = String::from_utf8_lossy(&text.out);
+    let mut lines = Vec::from_iter(text.lines());
+    if lines.is_empty() {
+        return Ok(());
+    } else if lines.len() > MAX_LINES {
+        lines.truncate(MAX_LINES - 1);
+        lines.push("  ...");
+    }
+    let mut heading = vec![b'\n'];
+    theme.paint(&mut heading, Role::Heading, "What happened");
+    theme.paint(&mut heading, Role::Doc, " (more with stats --by ledger,flow,profile)");
+    out.write_all(&heading)?;
+    writeln!(out, "\n{}", lines.join("\n"))
+}
+
 /// Wrapped text.
 pub(super) struct Text {
     pub out: Vec<u8>,

@@ -1,0 +1,79 @@
+//! Records of aborted transactions reach a consumer, or are all that it is sent.
+
+use super::prelude::*;
+
+pub(super) static KIND: Kind = Kind {
+    id: "aborted-records",
+    severity: Info,
+    title: "Consumer reads aborted transactions",
+    when: "A consumer with read_uncommitted gets records that a marker then aborts, or one with read_committed gets \
+           nothing since all records, at least 5, were aborted.",
+    why: "Aborted records stay in the log. With read_uncommitted they are processed, and again as duplicates if the \
+          producer retries.",
+    action: "Set isolation.level=read_committed. Records then arrive only when their transaction ends.",
+    reference: "KIP-98",
+    explains: &[],
+};
+
+const WITHHELD: u64 = 5;
+
+/// The responses with the markers.
+pub(super) struct State(Rows<AccountKey, Evidence>);
+
+impl Observer for State {
+    fn new(budget: &Budget) -> State {
+        State(Rows::new(budget))
+    }
+
+    fn booked(&mut self, entry: &Entry, exchange: &Exchange, ledger: &Ledger) {
+        if let Entry::Delivered(key, delivery) = entry
+            && (delivery.aborted > 0 || delivery.records == 0 && ledger.account(*key).tally.aborted > 0)
+        {
+            self.0.update(*key, |evidence| evidence.add(exchange.last()));
+        }
+    }
+}
+
+pub(super) fn report(state: &State, report: &mut Report<'_>) {
+    for ((), found) in report.imbalances(state.0.iter().map(|(key, evidence)| (key, (), evidence))) {
+        let (place, evidence) = (found.place(report.cluster), found.evidence(|evidence| (*evidence).clone()));
+        let (delivered, withheld) =
+            (found.sum(|one, _| one.tally.aborted_delivered), found.sum(|one, _| one.tally.aborted));
+        if delivered > 0 {
+            let detail =
+                format!("got {} of {place} with read_uncommitted", counted(delivered, "aborted record"));
+            report.add_imbalance(&KIND, &found, &evidence, detail).fact("records", delivered as i64);
+        } else if withheld >= WITHHELD && found.sum(|one, _| one.tally.delivered) == 0 {
+            let detail = format!(
+                "gets nothing from {place} with read_committed, since all {withheld} records were aborted"
+            );
+            report
+                .add_imbalance(&KIND, &found, &evidence, detail)
+                .advise("Find out why the producer does not commit its transactions.");
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::analysis::findings::testing::*;
+    use crate::analysis::testing::marker;
+
+    #[test]
+    fn only_an_abort_marker_counts() {
+        let talk = |is_commit| {
+            let batches = [
+                records(3, 1, |batch| (batch.attributes, batch.producer_id) = (0x10, 7)),
+                marker(3, 7, is_commit),
+            ];
+            checked().repeat(2, 0, |talk, round| {
+                let request =
+                    [int("ReplicaId", -1), int("Topics.Partitions.FetchOffset", i64::from(round) * 3)];
+                let response = [("Responses.Partitions.Records", batches[usize::from(round)].clone())];
+                talk.exchange(50100, ("Fetch", 11), 1, &request, &response);
+            })
+        };
+        talk(false).assert_cause("aborted-records", Info, "got 3 aborted records");
+        assert_eq!(talk(true).found(), []);
+    }
+}

@@ -1,0 +1,70 @@
+//! Group reads without committing.
+
+use super::prelude::*;
+
+pub(super) static KIND: Kind = Kind {
+    id: "no-commits",
+    severity: Info,
+    title: "Group reads without committing",
+    when: "A group gets 20 records of a topic, and for 15 s sends no commit for it although its coordinator is in the \
+           capture.",
+    why: "After a restart or a rebalance, it repeats or skips records, unless it stores its offsets elsewhere.",
+    action: "With enable.auto.commit off, the application must commit. Do so after processing; a crash then repeats \
+             only the records since the last commit.",
+    reference: "Kafka documentation, enable.auto.commit",
+    explains: &[],
+};
+
+const RECORDS: u64 = 20;
+/// Three times the usual interval of automatic commits.
+const SILENCE: i64 = 15 * SECOND;
+
+pub(super) fn report(report: &mut Report<'_>) {
+    let cluster = report.cluster;
+    for found in report.readings() {
+        let (records, (account, ())) = (found.sum(|account, ()| account.tally.delivered), found.parts[0]);
+        let Some(start) = account.start.filter(|_| found.reader.group().is_some() && records >= RECORDS)
+        else {
+            continue;
+        };
+        let last = found.parts.iter().filter_map(|(account, ())| account.last.time).max();
+        let observed = cluster.coverage().longest_observed(account.client, start.request.time, last);
+        let has_tried = found.parts.iter().any(|(account, ())| account.has_tried_to_commit);
+        // Commits by name cannot be told from those for other topics if only the id is known.
+        if observed >= SILENCE && !has_tried && cluster.topic(found.topic).is_some_and(|topic| topic.is_named)
+        {
+            let mut evidence = Evidence::of_move(&start);
+            evidence.extend_to(last);
+            let detail = format!(
+                "got {records} records of {}, and sent no commit in {}",
+                found.place(cluster),
+                duration(observed)
+            );
+            report.add_imbalance(&KIND, &found, &evidence, detail).may_begin_at(last);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::analysis::findings::testing::*;
+
+    #[test]
+    fn only_a_group_is_expected_to_commit() {
+        let found = |is_member: bool, commits: bool| {
+            let talk = checked().repeat(10, 2000, |talk, round| {
+                let end = i64::from(round + 1) * 5;
+                talk.fetch(end - 5, 5, end, &[]);
+                if is_member {
+                    talk.heartbeat(0);
+                }
+                if commits {
+                    talk.commit(end);
+                }
+            });
+            talk.found()
+        };
+        assert_eq!(found(true, false), [("no-commits", 1)]);
+        assert_eq!([found(true, true), found(false, false)], [[], []]);
+    }
+}

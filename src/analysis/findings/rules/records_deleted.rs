@@ -1,0 +1,134 @@
+//! Records deleted before they were read.
+
+use std::collections::BTreeMap;
+
+use super::prelude::*;
+
+pub(super) static KIND: Kind = Kind {
+    id: "records-deleted",
+    severity: Warning,
+    title: "Records deleted before they were read",
+    when: "The start of a log passes 5 offsets that were written in the capture and that nobody in it has read. It is \
+           info if the capture is incomplete or has no reader, or if a new group merely finds a log emptied.",
+    why: "Retention goes by the timestamps and the size of records, whether or not they were read.",
+    action: "Increase retention.ms and retention.bytes of the topic to cover the longest absence of a consumer.",
+    reference: "Kafka documentation, retention.ms",
+    explains: &[(Link::Topic, &["offset-out-of-range", "records-skipped"])],
+};
+
+const DELETED: u64 = 5;
+/// Records of this age have timestamps that the application has set.
+const OLD: i64 = 3600 * SECOND;
+
+#[derive(Default)]
+struct Lost {
+    offsets: u64,
+    evidence: Evidence,
+    partitions: Vec<PartitionKey>,
+    producer: Option<ClientKey>,
+    is_certain: bool,
+}
+
+pub(super) fn report(report: &mut Report<'_>) {
+    let Report { cluster, ledger, .. } = *report;
+    let mut topics: BTreeMap<TopicKey, Lost> = BTreeMap::new();
+    for (partition, log) in ledger.logs().filter(|(_, log)| log.is_selected) {
+        let (Some(start), Some([first, _])) =
+            (log.start.filter(|start| *start > log.arrived().start), log.growth)
+        else {
+            continue;
+        };
+        let offsets: u64 =
+            ledger.unread(log).within(i64::MIN..start).map(|range| log.written.count_within(range)).sum();
+        let accounts = || log.accounts.iter().map(|key| ledger.account(*key));
+        let is_old = log.producer.and_then(|client| ledger.sending(partition.topic, client)?.age.max())
+            >= Some(OLD as u64);
+        // A reader that ran into the start of the log has its own rule, unless the timestamps are to blame.
+        if offsets > 0 && (is_old || accounts().all(|account| account.exceptions().deleted.count() == 0)) {
+            let lost = topics.entry(partition.topic).or_default();
+            lost.offsets = lost.offsets.saturating_add(offsets);
+            lost.evidence.add(first);
+            lost.partitions.push(partition);
+            lost.producer = log.producer;
+            lost.is_certain |= accounts().any(|account| {
+                cluster.coverage().is_whole(account.client)
+                    && (account.exceptions().deleted.count() > 0
+                        || account.start.is_some_and(|start| start.reason == StartReason::Beginning))
+            });
+        }
+    }
+    for (topic, lost) in topics.iter().filter(|(_, lost)| lost.offsets >= DELETED) {
+        let producer = lost.producer.unwrap_or_default();
+        let detail = format!(
+            "{} records that {} wrote were deleted before anybody in the capture read them",
+            lost.offsets,
+            cluster.client_name(producer)
+        );
+        let finding = report
+            .add(&KIND, *topic, &lost.evidence, detail)
+            .involves(lost.partitions.iter().copied().map(Key::Partition))
+            .fact("topic", cluster.topic_name(*topic))
+            .fact("partitions", Vec::from_iter(lost.partitions.iter().map(|partition| partition.index)))
+            .fact("records", lost.offsets as i64)
+            .rate(Info, !lost.is_certain)
+            .standing();
+        if let Some(age) = ledger
+            .sending(*topic, producer)
+            .and_then(|sending| sending.age.max())
+            .filter(|age| *age >= OLD as u64)
+        {
+            finding.and(format!("their timestamps were up to {:.1} days old when they were sent", age as f64 / (24 * OLD) as f64)).advise(
+                "Check the timestamps that the producer sets, which are in milliseconds. If they are right, increase \
+                 retention.ms of the topic beyond their age.",
+            );
+        }
+    }
+    for found in report.readings().into_iter().filter(|found| !topics.contains_key(&found.topic)) {
+        let is_emptied = |account: &Account| {
+            account.passed.count() == 0
+                && ledger.left(account) == Some(0)
+                && account.start.is_some_and(|start| start.reason == StartReason::Beginning)
+        };
+        let gone = found.sum(|account, ()| account.start.map_or(0, |start| start.to as u64));
+        if let Some(start) = found.parts[0]
+            .0
+            .start
+            .filter(|_| gone >= DELETED && found.parts.iter().all(|(one, ())| is_emptied(one)))
+        {
+            let detail = format!(
+                "starts at the beginning of {} and gets nothing, since all {gone} offsets were deleted",
+                found.place(cluster)
+            );
+            report.add_imbalance(&KIND, &found, &Evidence::of_move(&start), detail).rate(Info, true);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::analysis::findings::testing::*;
+
+    #[test]
+    fn old_timestamps_expire_at_once() {
+        let talk = |start: i64, is_written: bool| {
+            let mut talk = checked();
+            if is_written {
+                talk.produce_to(
+                    50001,
+                    0,
+                    records(30, 1, |batch| (batch.base_timestamp, batch.max_timestamp) = (1000, 1000)),
+                );
+            }
+            talk.list_offset(-2, start);
+            talk.fetch(start, 30 - start as usize, 30, &[int("Responses.Partitions.LogStartOffset", start)]);
+            talk
+        };
+        talk(30, true).assert_cause(
+            "records-deleted",
+            Warning,
+            "read them; their timestamps were up to 20454.0 days old",
+        );
+        talk(30, false).assert_cause("records-deleted", Info, "all 30 offsets were deleted");
+        assert_eq!([talk(0, true).found(), talk(10, false).found()], [[], []]);
+    }
+}

@@ -1,0 +1,227 @@
+//! Records wait on their way, although every request succeeds.
+
+use super::prelude::*;
+
+pub(super) static KIND: Kind = Kind {
+    id: "records-late",
+    severity: Info,
+    title: "Records wait on their way",
+    when: "Records repeatedly spend about a second or more at one stage: in the producer, in a Fetch request that the \
+           broker holds, in an open transaction, or until a consumer that keeps up asks for them.",
+    why: "They reach the application late, while brokers answer in time and the lag stays small.",
+    action: "See where the time goes with `kdissect stats --by flow`.",
+    reference: "Kafka documentation, producer and consumer configs",
+    explains: &[],
+};
+
+/// Above the defaults of linger.ms and fetch.max.wait.ms of most libraries, and just below a setting of a second.
+const LATE: i64 = 800 * MILLISECOND;
+/// Older records have timestamps that the application has set.
+const BACKDATED: i64 = 300 * SECOND;
+const OFTEN: Threshold = Threshold::times(3).lasting(2 * SECOND).percent(50);
+/// The request itself shows the cause, and a capture has few of them.
+const HELD: Threshold = Threshold::times(2).percent(30);
+
+pub(super) struct State {
+    sent: Rows<(ClientKey, PartitionKey), Episodes<Sending>>,
+    delivered: Rows<(AccountKey, Stage), Episodes<Waiting>>,
+}
+
+#[derive(Default)]
+struct Sending {
+    first_age: Option<i64>,
+    longest: i64,
+    /// The batches that were begun after the one before was sent, so that they waited to fill and not for their turn.
+    lingered: u64,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+enum Stage {
+    Held,
+    Transaction,
+    Consumer,
+}
+
+#[derive(Default)]
+struct Waiting {
+    longest: i64,
+    min_bytes: i32,
+    max_wait_ms: i32,
+}
+
+impl Observer for State {
+    fn new(budget: &Budget) -> State {
+        State { sent: Rows::new(budget), delivered: Rows::new(budget) }
+    }
+
+    fn booked(&mut self, entry: &Entry, exchange: &Exchange, _: &Ledger) {
+        match (entry, &exchange.details) {
+            (Entry::Written(write), _) => {
+                self.written((exchange.client, write.partition), write.age.unwrap_or(0), exchange.request)
+            }
+            (Entry::Delivered(key, delivery), Details::Fetch(fetch)) if delivery.records > 0 => {
+                let found = stage(delivery, fetch, exchange.latency().unwrap_or(0));
+                for stage in [Stage::Held, Stage::Transaction, Stage::Consumer] {
+                    if let Some((_, waited)) = found.filter(|(found, _)| *found == stage) {
+                        self.delivered.update((*key, stage), |episodes| {
+                            let facts = episodes
+                                .add(exchange.request, if stage == Stage::Held { &HELD } else { &OFTEN });
+                            *facts = Waiting {
+                                longest: facts.longest.max(waited),
+                                min_bytes: fetch.min_bytes,
+                                max_wait_ms: fetch.max_wait_ms,
+                            };
+                        });
+                    } else if let Some(episodes) = self.delivered.get_mut((*key, stage)) {
+                        episodes.healthy(exchange.request.time, 1);
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+impl State {
+    fn written(&mut self, key: (ClientKey, PartitionKey), age: i64, request: Stamp) {
+        if (LATE..BACKDATED).contains(&age) {
+            self.sent.update(key, |episodes| {
+                let pause =
+                    between(episodes.current().and_then(|episode| episode.evidence.last()), request.time);
+                let facts = episodes.add(request, &OFTEN);
+                facts.first_age.get_or_insert(age);
+                facts.longest = facts.longest.max(age);
+                facts.lingered += u64::from(pause >= age - age / 5);
+            });
+        } else if let Some(episodes) = self.sent.get_mut(key) {
+            episodes.healthy(request.time, 1);
+        }
+    }
+}
+
+/// The stage at which the records of a response have waited, and for how long.
+fn stage(delivery: &Delivery, fetch: &Fetch, latency: i64) -> Option<(Stage, i64)> {
+    // Without the producer, a timestamp tells the time, but a record was not there when the reader last had all.
+    let waited = delivery.waited.or(delivery.age.min(delivery.since_end)).filter(|waited| *waited >= LATE)?;
+    if fetch.min_bytes > 1 && latency >= LATE && i64::from(fetch.max_wait_ms) * MILLISECOND >= LATE {
+        Some((Stage::Held, waited.min(latency)))
+    } else if delivery.is_transactional && fetch.is_read_committed {
+        delivery.since_end.map(|_| (Stage::Transaction, waited))
+    } else {
+        (delivery.pause >= LATE && delivery.reaches_end && waited - latency >= LATE)
+            .then_some((Stage::Consumer, waited))
+    }
+}
+
+pub(super) fn report(state: &State, report: &mut Report<'_>) {
+    let cluster = report.cluster;
+    let mut reported = foldhash::HashSet::default();
+    for ((client, partition), episodes) in state.sent.iter() {
+        let Some(Episode { evidence, facts, .. }) = episodes.worst() else { continue };
+        // An age that stays the same can be the difference of two clocks, and one that keeps pace with the clock is that
+        // of a fixed timestamp.
+        let (cause, action) = if 2 * facts.lingered >= evidence.count {
+            (
+                "each batch waits in the producer to fill up",
+                "Reduce linger.ms, or flush after the records that are urgent.",
+            )
+        } else if facts
+            .first_age
+            .is_some_and(|first| (2 * LATE..evidence.duration() / 10 * 9).contains(&(facts.longest - first)))
+        {
+            (
+                "their age grows, so they queue in the producer or before it",
+                "Send more in each request: increase batch.size, and set compression.type.",
+            )
+        } else {
+            continue;
+        };
+        if reported.insert((client, partition.topic)) {
+            let topic = cluster.topic_name(partition.topic);
+            let detail = format!(
+                "records for {topic} are up to {} old when they are sent, by their timestamps",
+                duration(facts.longest)
+            );
+            report
+                .add(&KIND, client, evidence, detail)
+                .and(cause)
+                .advise(action)
+                .involves([Key::Topic(partition.topic)])
+                .fact("topic", topic)
+                .fact("delayMs", facts.longest / MILLISECOND);
+        }
+    }
+    let episodes =
+        state.delivered.iter().filter_map(|((key, stage), episodes)| Some((key, stage, episodes.worst()?)));
+    for (stage, found) in report.imbalances(episodes) {
+        let Some((_, Episode { evidence, facts, .. })) =
+            found.parts.iter().max_by_key(|(_, episode)| episode.facts.longest)
+        else {
+            continue;
+        };
+        let Waiting { longest, min_bytes, max_wait_ms } = *facts;
+        let detail =
+            format!("records of {} wait up to {} at the broker", found.place(cluster), duration(longest));
+        let finding =
+            report.add_imbalance(&KIND, &found, evidence, detail).fact("delayMs", longest / MILLISECOND);
+        match stage {
+            Stage::Held => finding
+                .and(format!("the consumer asks it to hold them for {max_wait_ms} ms unless there are {min_bytes} bytes"))
+                .fact("minBytes", min_bytes)
+                .fact("maxWaitMs", max_wait_ms)
+                .advise("Reduce fetch.min.bytes or fetch.max.wait.ms."),
+            Stage::Transaction => finding
+                .and("with read_committed, they are delivered when their transaction commits")
+                .advise("If the delay matters, let the producer commit more often."),
+            Stage::Consumer => finding
+                .and("the consumer is idle between its fetches, and then gets all that has arrived")
+                .advise("Poll without a sleep or a pause in between, and look at the time that processing takes."),
+        };
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::analysis::findings::testing::*;
+
+    #[test]
+    fn a_batch_lingers_but_a_clock_does_not() {
+        let talk = |interval: i64, age: i64| {
+            checked().repeat(30, interval, |talk, round| {
+                talk.produce_to(
+                    50001,
+                    0,
+                    records(2, 1, |batch| batch.base_timestamp += i64::from(round) * interval - age),
+                );
+            })
+        };
+        talk(3000, 3000).assert_cause("records-late", Info, "waits in the producer");
+        assert_eq!([talk(3000, 5).found(), talk(100, 3000).found()], [[], []]);
+    }
+
+    #[test]
+    fn the_stage_follows_from_the_request() {
+        let talk = |min_bytes: i64, pause: i64, latency: i64| {
+            checked().repeat(5, 0, |talk, round| {
+                let (offset, id) = (i64::from(round), talk.send_records(50001, &[]));
+                talk.confirm(50001, id, &[int("Responses.PartitionResponses.BaseOffset", offset)]);
+                talk.wait(pause);
+                let request = [
+                    int("ReplicaId", -1),
+                    int("MinBytes", min_bytes),
+                    int("MaxWaitMs", 3000),
+                    text("Topics.Topic", "orders"),
+                    int("Topics.Partitions.FetchOffset", offset),
+                ];
+                let response = [
+                    text("Responses.Topic", "orders"),
+                    ("Responses.Partitions.Records", records(1, 1, |batch| batch.base_offset = offset)),
+                ];
+                talk.exchange(50100, ("Fetch", 11), latency, &request, &response);
+            })
+        };
+        talk(9000, 0, 3000).assert_cause("records-late", Info, "3000 ms unless there are 9000 bytes");
+        talk(1, 3000, 1).assert_cause("records-late", Info, "idle between its fetches");
+        assert_eq!(talk(9000, 100, 100).found(), []);
+    }
+}

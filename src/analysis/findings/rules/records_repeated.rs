@@ -1,0 +1,202 @@
+//! Consumer gets records again.
+
+use std::collections::BTreeSet;
+
+use super::prelude::*;
+
+pub(super) static KIND: Kind = Kind {
+    id: "records-repeated",
+    severity: Warning,
+    title: "Consumer gets records again",
+    when: "A reader gets at least 20 records again. It is info if it went back to a commit or by a seek, unless it \
+           keeps fetching each record three times or more.",
+    why: "The application processes them twice, unless the client had only fetched them ahead.",
+    action: "Commit after processing, also before closing and when partitions are revoked. A crash still repeats the \
+             records since the last commit.",
+    reference: "Kafka documentation, message delivery semantics",
+    explains: &[(Link::Group, &["no-commits"]), (Link::Partition, &["growing-lag", "records-late"])],
+};
+
+const REPEATED: u64 = 20;
+/// A reader throws away what it fetches if it goes back this often, each time to a later offset, and gets this many
+/// records again: in all, and for each new one.
+const RETURNS: u64 = 8;
+const DISCARDED: u64 = 500;
+const DISCARDED_EACH: u64 = 2;
+/// The time without a return after which the next one is another matter.
+const PAUSE: i64 = 30 * SECOND;
+
+pub(super) struct State {
+    /// The cause of the last return of each account.
+    causes: Rows<AccountKey, Cause, 0>,
+    repeats: Rows<(AccountKey, Cause), Repeats>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+enum Cause {
+    NoCommit,
+    IgnoresCommit,
+    OldCommit,
+    Rival,
+    Reconnect,
+    Seek,
+    /// The capture does not show it, or another rule judges it.
+    Other,
+}
+
+#[derive(Default)]
+struct Repeats {
+    returns: Evidence,
+    /// The returns to a later offset than the one before, and the last offset.
+    advances: u64,
+    offset: i64,
+    records: u64,
+    /// The new records between the returns, and those since the last one.
+    new: u64,
+    newest: u64,
+}
+
+impl Observer for State {
+    fn new(budget: &Budget) -> State {
+        State { causes: Rows::new(budget), repeats: Rows::new(budget) }
+    }
+
+    fn booked(&mut self, entry: &Entry, exchange: &Exchange, ledger: &Ledger) {
+        match entry {
+            Entry::Moved(key, step) if step.from > Some(step.to) => {
+                self.causes.set(*key, cause(step));
+                self.repeats.update((*key, cause(step)), |repeats| {
+                    let newest = std::mem::take(&mut repeats.newest);
+                    repeats.new +=
+                        if between(repeats.returns.last(), step.request.time) < PAUSE { newest } else { 0 };
+                    repeats.advances += u64::from(std::mem::replace(&mut repeats.offset, step.to) < step.to);
+                    repeats.returns.merge(&Evidence::of_move(step));
+                });
+            }
+            Entry::Delivered(key, delivery)
+                if delivery.repeated > 0 && ledger.account(*key).exceptions().rival.is_some() =>
+            {
+                self.repeats.update((*key, Cause::Rival), |repeats| {
+                    repeats.returns.add(exchange.last());
+                    repeats.records += delivery.repeated;
+                });
+            }
+            Entry::Delivered(key, delivery) => {
+                if let Some(repeats) =
+                    self.causes.get(*key).and_then(|cause| self.repeats.get_mut((*key, *cause)))
+                {
+                    repeats.records += delivery.repeated;
+                    repeats.newest += delivery.records;
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+fn cause(step: &Move) -> Cause {
+    match step.reason {
+        _ if step.was_out_of_range => Cause::Other,
+        StartReason::Beginning if step.lacks_commit => Cause::NoCommit,
+        StartReason::Beginning if step.has_resumed => Cause::IgnoresCommit,
+        StartReason::Committed => Cause::OldCommit,
+        StartReason::Unknown => Cause::Other,
+        _ if step.is_new_connection => Cause::Reconnect,
+        _ => Cause::Seek,
+    }
+}
+
+pub(super) fn report(state: &State, report: &mut Report<'_>) {
+    let cluster = report.cluster;
+    let all =
+        state.repeats.iter().filter(|((_, cause), repeats)| *cause != Cause::Other && repeats.records > 0);
+    for (cause, found) in report.imbalances(all.map(|((key, cause), repeats)| (key, cause, repeats))) {
+        let (records, evidence) =
+            (found.sum(|_, repeats| repeats.records), found.evidence(|repeats| repeats.returns.clone()));
+        if records < REPEATED {
+            continue;
+        }
+        let (account, first) = found.parts[0];
+        let detail = format!("got {} of {} again", counted(records, "record"), found.place(cluster));
+        let finding = report.add_imbalance(&KIND, &found, &evidence, detail).fact("repeated", records as i64);
+        let new = found.sum(|_, repeats| repeats.new).max(1);
+        let is_discarded = found.sum(|_, repeats| repeats.advances) >= RETURNS
+            && records >= DISCARDED.max(DISCARDED_EACH * new);
+        match cause {
+            Cause::NoCommit if found.parts.iter().any(|(one, _)| one.has_tried_to_commit) => {
+                finding.and("it had no committed offset yet, so it started from the beginning again").rate(Info, true)
+            }
+            Cause::NoCommit => finding
+                .and("it does not commit offsets, so it starts from the beginning after a restart or a rebalance")
+                .rate(Info, !cluster.coverage().is_whole(account.client))
+                .advise(format!("With enable.auto.commit off, the application must commit. {}", KIND.action)),
+            Cause::IgnoresCommit => finding
+                .and("it seeks to the beginning although its group has a committed offset")
+                .rate(Info, true)
+                .advise("Unless it rebuilds its state that way, remove the seek that follows each assignment."),
+            Cause::OldCommit => finding
+                .and(format!("after a restart or a rebalance it went back to its committed offset, {} in partition {}", first.offset, account.partition.index))
+                .rate(Info, true),
+            Cause::Rival => {
+                let names = BTreeSet::from_iter([account.client].into_iter().chain(account.exceptions().rival));
+                finding
+                    .and(format!("two consumers ({}) read the same partition at the same time", listed(names.iter().map(|one| cluster.client_name(*one)))))
+                    .rate(Info, evidence.duration() < 5 * SECOND || evidence.count < RETURNS || names.len() == 1)
+                    .advise("Subscribe instead of assigning partitions by hand, so that the group gives each to one member.")
+            }
+            Cause::Seek if is_discarded => {
+                let distinct = found.sum(|one, _| one.exceptions().repeated.count()).max(1);
+                finding
+                    .and(format!("it keeps going back and discards what it has fetched, so it gets each about {} times", records / distinct + 1))
+                    .advise(
+                        "Do not seek, pause or assign between polls, since that discards the records fetched ahead. If it \
+                         must, reduce max.partition.fetch.bytes.",
+                    )
+            }
+            Cause::Reconnect | Cause::Seek | Cause::Other => {
+                let verb = if cause == Cause::Seek { "seeks back" } else { "connects again and goes back" };
+                finding
+                    .and(format!("it {verb}, last to offset {} of partition {}", first.offset, account.partition.index))
+                    .rate(Info, true)
+                    .advise("If that is not intended, look for a seek, a pause or a retry, or for a start at a fixed offset.")
+            }
+        };
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::analysis::findings::testing::*;
+
+    #[test]
+    fn a_restart_with_and_without_a_commit() {
+        let talk = |committed: i64| {
+            checked().repeat(2, 100, |talk, run| {
+                let offset = if run == 0 { -1 } else { committed };
+                talk.look_up(offset);
+                talk.list_offset(-2, 0);
+                talk.fetch(offset.max(0), 50 - offset.max(0) as usize, 50, &[]);
+                if committed > 0 {
+                    talk.commit(committed);
+                }
+                talk.close(50100, true);
+            })
+        };
+        talk(-1).assert_cause(
+            "records-repeated",
+            Warning,
+            "50 records of orders-0 again; it does not commit",
+        );
+        talk(10).assert_cause("records-repeated", Info, "40 records");
+        assert_eq!(talk(50).found(), []);
+    }
+
+    #[test]
+    fn records_that_were_fetched_ahead_are_discarded() {
+        let talk = |step: i64| {
+            checked().repeat(12, 10, |talk, round| talk.fetch(i64::from(round) * step, 100, 1200, &[]))
+        };
+        talk(10).assert_cause("records-repeated", Warning, "discards what it has fetched");
+        assert_eq!(talk(100).found(), []);
+    }
+}

@@ -1,0 +1,154 @@
+//! Consumer skips records.
+
+use super::prelude::*;
+
+pub(super) static KIND: Kind = Kind {
+    id: "records-skipped",
+    severity: Warning,
+    title: "Consumer skips records",
+    when: "A reader jumps over at least 5 offsets and does not come back to them. It is info if that can be on \
+           purpose: a new group that starts at the end, or a seek.",
+    why: "The application never sees these records, and no error or lag shows it.",
+    action: "Look for a seek in the application. To get the records, stop the group and reset its offsets, which \
+             repeats all that it has read since.",
+    reference: "Kafka documentation, consumer position",
+    explains: &[(Link::Group, &["no-commits"])],
+};
+
+const SKIPPED: u64 = 5;
+
+/// The longest jump of each account.
+pub(super) struct State(Rows<AccountKey, Move, 0>);
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Cause {
+    NewGroup,
+    RestartWithoutCommit,
+    CommitAhead,
+    SeekToEnd,
+    Seek,
+}
+
+fn distance(step: &Move) -> i64 {
+    step.from.map_or(0, |from| step.to.saturating_sub(from))
+}
+
+impl Observer for State {
+    fn new(budget: &Budget) -> State {
+        State(Rows::new(budget))
+    }
+
+    fn booked(&mut self, entry: &Entry, _: &Exchange, _: &Ledger) {
+        // A reset after OFFSET_OUT_OF_RANGE has its own rule.
+        if let Entry::Moved(key, step) = entry
+            && (step.skipped > 0 || step.lacks_commit && step.reason == StartReason::End)
+            && !step.was_out_of_range
+            && self.0.get(*key).is_none_or(|known| distance(known) < distance(step))
+        {
+            self.0.set(*key, *step);
+        }
+    }
+}
+
+fn cause(step: &Move) -> Cause {
+    match step.reason {
+        StartReason::End if step.lacks_commit && step.skipped == 0 => Cause::NewGroup,
+        StartReason::End if step.lacks_commit => Cause::RestartWithoutCommit,
+        StartReason::End => Cause::SeekToEnd,
+        StartReason::Committed => Cause::CommitAhead,
+        _ => Cause::Seek,
+    }
+}
+
+pub(super) fn report(state: &State, report: &mut Report<'_>) {
+    let Report { cluster, ledger, .. } = *report;
+    let jumps = state.0.iter().filter(|(key, _)| ledger.account(*key).exceptions().skipped.count() > 0);
+    for (cause, found) in report.imbalances(jumps.map(|(key, step)| (key, cause(step), step))) {
+        let skipped = found.sum(|account, _| account.exceptions().skipped.count());
+        if skipped < SKIPPED {
+            continue;
+        }
+        let (place, (account, step)) = (found.place(cluster), found.parts[0]);
+        let how = match cause {
+            Cause::NewGroup => format!("had no committed offset, and started at the end of {place}"),
+            Cause::RestartWithoutCommit => {
+                format!("had no committed offset when it started again, and went to the end of {place}")
+            }
+            Cause::CommitAhead => {
+                format!("continued in {place} at an offset that it had committed without reading that far")
+            }
+            Cause::SeekToEnd => format!("seeks to the end of {place}"),
+            Cause::Seek if step.reason == StartReason::Timestamp => format!("seeks by time in {place}"),
+            Cause::Seek => format!("jumps ahead in {place}, to offset {}", step.to),
+        };
+        let ranges = found
+            .parts
+            .iter()
+            .map(|(one, _)| format!("{} of partition {}", one.exceptions().skipped, one.partition.index));
+        let detail = format!("{how}, which skips {} ({})", counted(skipped, "offset"), listed(ranges));
+        let finding =
+            report.add_imbalance(&KIND, &found, &found.evidence(|step| Evidence::of_move(step)), detail);
+        finding.fact("skipped", skipped as i64).fact("offset", step.to);
+        match cause {
+            Cause::NewGroup => finding.rate(Info, true).advise(
+                "To read the records that precede a new group, set auto.offset.reset=earliest. Once it has committed, \
+                 stop it and reset its offsets, which repeats all that it has read since.",
+            ),
+            Cause::RestartWithoutCommit => finding.advise(
+                "Commit offsets after processing. Until the first commit, auto.offset.reset=earliest loses nothing, \
+                 but repeats the whole topic.",
+            ),
+            Cause::CommitAhead => finding.advise("Commit the offset after the last record that was processed, and no higher."),
+            Cause::Seek if step.reason == StartReason::Chosen && ledger.log(account.partition).is_some_and(|log| log.end == Some(step.to)) => {
+                finding.and("that is the high watermark, which it has not asked for").advise(
+                    "The client seems to take the high watermark for its next offset. Upgrade it. A reset of its \
+                     offsets brings the records back, and repeats all that it has read since.",
+                )
+            }
+            Cause::SeekToEnd | Cause::Seek => finding.rate(Info, true),
+        };
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::analysis::findings::testing::*;
+
+    #[test]
+    fn a_new_group_at_the_end() {
+        let talk = |timestamp, offset| {
+            let mut talk = checked();
+            talk.look_up(-1);
+            talk.list_offset(timestamp, offset);
+            talk.fetch(offset, 0, 600, &[int("Responses.Partitions.LogStartOffset", 0)]);
+            talk
+        };
+        talk(-1, 600).assert_cause(
+            "records-skipped",
+            Info,
+            "started at the end of orders-0, which skips 600 offsets",
+        );
+        assert_eq!(talk(-2, 0).found(), []);
+    }
+
+    #[test]
+    fn a_jump_needs_coverage() {
+        let talk = |next, is_missed| {
+            let mut talk = checked();
+            talk.fetch(0, 20, 500, &[]);
+            if is_missed {
+                talk.lose(50100, true, 90);
+                talk.lose(50100, false, 900);
+            }
+            (0..3).for_each(|_| talk.fetch(next, 0, 500, &[]));
+            talk
+        };
+        talk(500, false).assert_cause(
+            "records-skipped",
+            Warning,
+            "skips 480 offsets (20-499 of partition 0)",
+        );
+        assert_eq!(talk(100, false).causes(), [("records-skipped", Info)]);
+        assert_eq!([talk(20, false).found(), talk(500, true).found()], [[], []]);
+    }
+}

@@ -1,0 +1,133 @@
+//! Partitions that a consumer does not read.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::prelude::*;
+use crate::analysis::ledger::Log;
+
+pub(super) static KIND: Kind = Kind {
+    id: "records-unread",
+    severity: Warning,
+    title: "Records in partitions that are not read",
+    when: "A consumer goes on fetching from a topic for 5 s, while 10 records arrive in other partitions of it that its \
+           group does not read. It is info unless the capture has the assignment of the whole group.",
+    why: "These records are not processed, and the lag does not show them, since it covers only partitions with a commit.",
+    action: "Subscribe to the topic instead of assigning partitions by hand. Set auto.offset.reset=earliest, or the \
+             records that are already there are skipped.",
+    reference: "Kafka documentation, metadata.max.age.ms",
+    explains: &[],
+};
+
+const RECORDS: u64 = 10;
+const UNREAD: i64 = 5 * SECOND;
+
+/// The request with which the leader of each group has sent the current assignment.
+pub(super) struct State(Rows<GroupKey, Stamp, 0>);
+
+impl Observer for State {
+    fn new(budget: &Budget) -> State {
+        State(Rows::new(budget))
+    }
+
+    fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, _: &Cluster) {
+        match member.action {
+            MemberAction::Syncs
+                if !member.members.is_empty() && exchange.succeeded() && exchange.request.is_whole =>
+            {
+                self.0.set(group, exchange.request)
+            }
+            MemberAction::Joins => _ = self.0.remove(group),
+            _ => {}
+        }
+    }
+}
+
+pub(super) fn report(state: &State, report: &mut Report<'_>) {
+    let Report { cluster, ledger, .. } = *report;
+    let mut written: BTreeMap<TopicKey, Vec<(PartitionKey, &Log)>> = BTreeMap::new();
+    for (partition, log) in ledger.logs().filter(|(_, log)| log.records > 0) {
+        written.entry(partition.topic).or_default().push((partition, log));
+    }
+    for found in report.readings() {
+        let group = found.reader.group().and_then(|key| cluster.group(key));
+        let members = || group.into_iter().flat_map(|group| group.members.iter().map(|(_, member)| member));
+        let assigned: BTreeSet<_> = members().flat_map(|member| member.assignment.iter().flatten()).collect();
+        let last = found.parts.iter().filter_map(|(account, ())| account.last.time).max();
+        let began = found.parts.iter().filter_map(|(account, ())| account.start?.request.time).min();
+        let client = found.parts[0].0.client;
+        // A consumer whose group is unknown can be a member of any.
+        let may_be_own = |other: Reader| other == found.reader || other.group().is_none() || group.is_none();
+        let is_unread = |(partition, log): &&(PartitionKey, &Log)| {
+            !assigned.contains(partition)
+                && !log.accounts.iter().any(|key| may_be_own(ledger.reader_of(ledger.account(*key))))
+                && log.growth.is_some_and(|[first, _]| {
+                    cluster.coverage().longest_observed(client, first.time.max(began), last) >= UNREAD
+                })
+        };
+        let mut unread = Vec::from_iter(written.get(&found.topic).into_iter().flatten().filter(is_unread));
+        let records: u64 = unread.iter().map(|(_, log)| log.records).sum();
+        if records < RECORDS || began.is_none() {
+            continue;
+        }
+        unread.sort_by_key(|(partition, _)| *partition);
+        let indexes = Vec::from_iter(unread.iter().map(|(partition, _)| partition.index));
+        let mut evidence = Evidence::default();
+        for [first, last] in unread.iter().filter_map(|(_, log)| log.growth) {
+            evidence.add(first);
+            evidence.extend_to(last.time);
+        }
+        let read = Vec::from_iter(found.parts.iter().map(|(account, ())| account.partition.index));
+        let named =
+            |all: &[i32]| format!("partition{} {}", if all.len() > 1 { "s" } else { "" }, listed(all));
+        let detail = format!(
+            "reads only {} of {}, and does not read the {records} records written to {}",
+            named(&read),
+            cluster.topic_name(found.topic),
+            named(&indexes)
+        );
+        let plan = found.reader.group().and_then(|group| state.0.get(group));
+        let is_certain = plan.is_some_and(|plan| cluster.coverage().is_complete(client, plan.time, last))
+            && members().next().is_some()
+            && members().all(|member| member.assignment.is_some());
+        let are_new = indexes.first() > read.last();
+        let finding = report
+            .add_imbalance(&KIND, &found, &evidence, detail)
+            .fact("unreadPartitions", indexes)
+            .fact("records", records as i64);
+        if is_certain {
+            finding.and("no member is assigned them");
+        } else {
+            finding.and("other consumers may be outside the capture").rate(Info, true);
+        }
+        if group.is_some_and(|group| group.protocol.is_some()) {
+            finding.advise(if are_new {
+                "If the partitions are new, the group learns of them after metadata.max.age.ms: reduce it, or restart a \
+                 member. Set auto.offset.reset=earliest first, or their first records are skipped."
+            } else {
+                "See who has these partitions with `kafka-consumer-groups.sh --describe`. Another application with the \
+                 same group.id takes its share of them."
+            });
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::analysis::findings::testing::*;
+
+    #[test]
+    fn a_partition_without_a_reader() {
+        let talk = |partition, rounds| {
+            checked().repeat(rounds, 1000, |talk, _| {
+                talk.produce_to(50001, partition, records(10, 1, |_| {}));
+                talk.fetch(10, 0, 10, &[]);
+            })
+        };
+        talk(1, 7).assert_cause(
+            "records-unread",
+            Info,
+            "70 records written to partition 1; other consumers may",
+        );
+        assert_eq!([talk(0, 7).found(), talk(1, 3).found()], [[], []]);
+    }
+}

@@ -1,0 +1,76 @@
+//! Instances of one application read in groups of their own.
+
+use std::collections::BTreeMap;
+
+use super::prelude::*;
+use crate::analysis::names::stem;
+
+pub(super) static KIND: Kind = Kind {
+    id: "separate-groups",
+    severity: Info,
+    title: "Each instance reads in a group of its own",
+    when: "Groups whose names differ only in a number or a random part each get the same 10 records.",
+    why: "Each group gets all records and has its own offsets, so instances process them twice instead of sharing them.",
+    action: "If each record is to be processed once, give all instances one fixed group.id. A new one has no offsets, \
+             and skips or repeats records.",
+    reference: "Kafka documentation, group.id",
+    explains: &[],
+};
+
+const RECORDS: u64 = 10;
+
+pub(super) fn report(report: &mut Report<'_>) {
+    let cluster = report.cluster;
+    let mut families: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for found in report.readings() {
+        if let Some(name) = found.reader.group().map(|group| cluster.group_name(group)) {
+            families.entry((found.topic, stem(name))).or_default().push((name, found));
+        }
+    }
+    for family in families.values() {
+        let [(_, first), (_, second), ..] = &family[..] else { continue };
+        let both = second.sum(|account, ()| {
+            let other = first.parts.binary_search_by_key(&account.partition, |(other, ())| other.partition);
+            other.map_or(0, |index| {
+                account
+                    .passed
+                    .ranges()
+                    .iter()
+                    .map(|range| first.parts[index].0.passed.count_within(range.clone()))
+                    .sum()
+            })
+        });
+        if let Some(start) = second.parts[0].0.start.filter(|_| both >= RECORDS) {
+            let names = listed(family.iter().map(|(name, _)| name));
+            let detail = format!(
+                "gets {both} offsets of {} again that another group got; the groups are {names}",
+                second.place(cluster)
+            );
+            report.add_imbalance(&KIND, second, &Evidence::of_move(&start), detail);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::analysis::findings::testing::*;
+
+    #[test]
+    fn different_applications_have_different_groups() {
+        let found = |groups: [&str; 2]| {
+            let talk = checked().repeat(2, 0, |talk, run| {
+                talk.group(
+                    50000,
+                    ("OffsetFetch", 5),
+                    &[text("GroupId", groups[usize::from(run)])],
+                    &[text("Topics.Name", "orders")],
+                );
+                talk.fetch(0, 30, 30, &[]);
+                talk.close(50100, true);
+            });
+            talk.found()
+        };
+        assert_eq!(found(["mail-7f3a", "mail-c012"]), [("separate-groups", 1)]);
+        assert_eq!(found(["mail", "billing"]), []);
+    }
+}

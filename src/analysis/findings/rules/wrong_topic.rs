@@ -1,0 +1,77 @@
+//! Consumer waits at one topic while records go to a similar one.
+
+use std::collections::BTreeSet;
+
+use super::prelude::*;
+use crate::analysis::names::are_alike;
+
+pub(super) static KIND: Kind = Kind {
+    id: "wrong-topic",
+    severity: Info,
+    title: "Records go to another topic than is read",
+    when: "For 5 s, a consumer gets nothing from a topic that nothing is written to, while 5 records go to a topic with \
+           a similar name that nobody in the capture reads.",
+    why: "A misspelled topic is created automatically, so producer and consumer both work without an error.",
+    action: "Compare the topic names of both. With the broker's auto.create.topics.enable off, a wrong name is an \
+             error, also for clients that rely on it.",
+    reference: "Kafka documentation, auto.create.topics.enable",
+    explains: &[],
+};
+
+const RECORDS: u64 = 5;
+const WAITING: i64 = 5 * SECOND;
+/// The number of unread topics with which each name is compared, the busiest first.
+const COMPARED: usize = 64;
+
+pub(super) fn report(report: &mut Report<'_>) {
+    let Report { cluster, ledger, .. } = *report;
+    let (producers, read) =
+        (ledger.producers(), BTreeSet::from_iter(ledger.accounts().map(|one| one.partition.topic)));
+    let unread = producers.iter().filter(|(topic, _)| !read.contains(topic));
+    let mut unread = Vec::from_iter(
+        unread.map(|(topic, all)| (all.iter().map(|(_, one)| one.records).sum::<u64>(), *topic, all[0].0)),
+    );
+    unread.sort_unstable();
+    for found in report.readings() {
+        let (name, (account, ())) = (cluster.topic_name(found.topic), found.parts[0]);
+        let is_idle =
+            !producers.contains_key(&found.topic) && found.sum(|account, ()| account.passed.count()) == 0;
+        let Some(start) = account.start.filter(|_| is_idle) else { continue };
+        let Some((records, other, producer)) =
+            unread.iter().rev().take(COMPARED).find(|(records, other, _)| {
+                *records >= RECORDS
+                    && cluster.cluster_of_topic(*other) == cluster.cluster_of_topic(found.topic)
+                    && are_alike(name, cluster.topic_name(*other))
+            })
+        else {
+            continue;
+        };
+        if cluster.coverage().longest_observed(account.client, start.request.time, None) >= WAITING {
+            let (other, producer) = (cluster.topic_name(*other), cluster.client_name(*producer));
+            let detail = format!(
+                "gets no records from {name}, while {producer} writes {records} to {other}, which nobody in the capture reads"
+            );
+            report
+                .add_imbalance(&KIND, &found, &Evidence::of(start.request), detail)
+                .fact("writtenTopic", other);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::analysis::findings::testing::*;
+
+    #[test]
+    fn only_a_similar_name_is_suspect() {
+        let talk = |topic| {
+            checked().repeat(7, 1000, |talk, _| {
+                let id = talk.send_records(50001, &[text("TopicData.Name", topic)]);
+                talk.confirm(50001, id, &[text("Responses.Name", topic)]);
+                talk.fetch(0, 0, 0, &[]);
+            })
+        };
+        talk("Order").assert_cause("wrong-topic", Info, "from orders, while order-service writes 7 to Order");
+        assert_eq!(talk("payments").found(), []);
+    }
+}

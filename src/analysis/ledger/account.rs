@@ -1,0 +1,237 @@
+//! The books of one reader in one partition.
+
+use std::ops::Range;
+
+use super::delays::Marks;
+use super::{Delays, Move, OffsetRanges};
+use crate::analysis::cluster::{ClientKey, Cluster, GroupKey, PartitionKey, TransactionKey};
+use crate::analysis::events::Stamp;
+use crate::analysis::names::short;
+use crate::budget::HeapSize;
+use crate::capture::Time;
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct AccountKey(pub(super) u32);
+
+impl AccountKey {
+    pub(super) fn index(self) -> usize {
+        self.0 as usize
+    }
+}
+
+/// Whoever is meant to get each record once.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub enum Reader {
+    Group(GroupKey),
+    /// A consumer whose group is unknown, if it has one. Those with the same client id and address that read a
+    /// partition at the same time are numbered.
+    Client {
+        client: ClientKey,
+        instance: u32,
+    },
+}
+
+impl HeapSize for Reader {}
+impl HeapSize for AccountKey {}
+
+impl Reader {
+    pub fn group(self) -> Option<GroupKey> {
+        if let Reader::Group(group) = self { Some(group) } else { None }
+    }
+
+    /// `group billing`, or the name of the client.
+    pub fn name(self, cluster: &Cluster) -> String {
+        match self {
+            Reader::Group(group) => format!("group {}", short(cluster.group_name(group))),
+            Reader::Client { client, instance: 0 } => cluster.client_name(client),
+            Reader::Client { client, instance } => {
+                format!("{} ({})", cluster.client_name(client), instance + 1)
+            }
+        }
+    }
+}
+
+/// What the offsets that a reader has passed were. `delivered`, `markers`, `aborted` and `compacted` add up to them.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+#[non_exhaustive]
+pub struct Tally {
+    /// The records that the reader got, each counted once.
+    pub delivered: u64,
+    /// The markers of transactions.
+    pub markers: u64,
+    /// The aborted records that a reader with `read_committed` leaves out.
+    pub aborted: u64,
+    /// The offsets without a record, as after compaction.
+    pub compacted: u64,
+    /// The further deliveries of records.
+    pub repeated: u64,
+    /// The delivered records that were aborted, for a reader with `read_uncommitted`.
+    pub aborted_delivered: u64,
+}
+
+impl Tally {
+    pub(in crate::analysis) fn merge(&mut self, other: &Tally) {
+        self.delivered += other.delivered;
+        self.markers += other.markers;
+        self.aborted += other.aborted;
+        self.compacted = self.compacted.saturating_add(other.compacted);
+        self.repeated += other.repeated;
+        self.aborted_delivered += other.aborted_delivered;
+    }
+}
+
+#[derive(Debug)]
+pub struct Account {
+    pub key: AccountKey,
+    pub partition: PartitionKey,
+    pub(super) reader: Reader,
+    /// The client that fetched last, or else the first that committed.
+    pub client: ClientKey,
+    /// Whether any of its messages matches the filter.
+    pub is_selected: bool,
+    /// Whether consumers that the capture cannot tell apart share it. Its imbalances then mean nothing.
+    pub is_mixed: bool,
+    /// `None` if the capture has only its commits.
+    pub start: Option<Move>,
+    /// The offset that it reads next.
+    pub position: Option<i64>,
+    /// The last request or response with the partition.
+    pub last: Stamp,
+    /// The offsets that responses have covered.
+    pub passed: OffsetRanges,
+    pub tally: Tally,
+    pub committed: Option<i64>,
+    pub commits: u64,
+    /// The number of those that were for all that it had been given.
+    pub exact_commits: u64,
+    /// Whether it has sent a commit, whatever came of it.
+    pub has_tried_to_commit: bool,
+    /// The times from the timestamps of records to their delivery, and from there to their commit.
+    pub age: Delays,
+    pub until_commit: Delays,
+
+    pub(super) connection: u64,
+    /// Whether the position is certain: no response was cut, and none sent the reader to another broker.
+    pub(super) is_exact: bool,
+    pub(super) is_out_of_range: bool,
+    /// Whether the last commit was by the client that fetches.
+    pub(super) is_own_commit: bool,
+    /// The time of the last response, if that left nothing to get.
+    pub(super) at_end: Option<Time>,
+    pub(super) deliveries: Marks,
+    /// The offset that an open transaction will commit.
+    pub(super) uncommitted: Option<(TransactionKey, i64)>,
+    pub(super) exceptions: Option<Box<Exceptions>>,
+}
+
+/// What most accounts never need.
+#[derive(Debug)]
+pub struct Exceptions {
+    pub repeated: OffsetRanges,
+    /// The offsets that the reader jumped over and never came back to.
+    pub skipped: OffsetRanges,
+    /// Those that were deleted before it could get them.
+    pub deleted: OffsetRanges,
+    /// Those that it passed where the capture was not looking.
+    pub unobserved: OffsetRanges,
+    /// Another client that reads the partition for the same group at the same time.
+    pub rival: Option<ClientKey>,
+    /// The last jump, until a response says where the log starts.
+    pub(super) jump: Range<i64>,
+    /// The delivered records of open transactions, by producer id.
+    pub(super) undecided: Vec<(i64, u64)>,
+}
+
+impl Exceptions {
+    const NONE: Exceptions = Exceptions {
+        repeated: OffsetRanges::EMPTY,
+        skipped: OffsetRanges::EMPTY,
+        deleted: OffsetRanges::EMPTY,
+        unobserved: OffsetRanges::EMPTY,
+        rival: None,
+        jump: 0..0,
+        undecided: Vec::new(),
+    };
+}
+
+impl Account {
+    pub(super) fn new(
+        key: AccountKey,
+        reader: Reader,
+        partition: PartitionKey,
+        client: ClientKey,
+    ) -> Account {
+        Account {
+            key,
+            partition,
+            reader,
+            client,
+            is_selected: false,
+            is_mixed: false,
+            start: None,
+            position: None,
+            last: Stamp::default(),
+            passed: OffsetRanges::EMPTY,
+            tally: Tally::default(),
+            committed: None,
+            commits: 0,
+            exact_commits: 0,
+            has_tried_to_commit: false,
+            at_end: None,
+            age: Delays::default(),
+            until_commit: Delays::default(),
+            connection: 0,
+            is_exact: false,
+            is_out_of_range: false,
+            is_own_commit: false,
+            deliveries: Marks::default(),
+            uncommitted: None,
+            exceptions: None,
+        }
+    }
+
+    pub fn exceptions(&self) -> &Exceptions {
+        static NONE: Exceptions = Exceptions::NONE;
+        self.exceptions.as_deref().unwrap_or(&NONE)
+    }
+
+    pub(super) fn exceptions_mut(&mut self) -> &mut Exceptions {
+        self.exceptions.get_or_insert_with(|| Box::new(Exceptions::NONE))
+    }
+
+    /// Whether the capture has its Fetch requests.
+    pub fn has_fetched(&self) -> bool {
+        self.last.number > 0
+    }
+
+    /// The offset after all that it was given or has sought past.
+    pub fn given(&self) -> Option<i64> {
+        self.passed.end().max(self.position)
+    }
+
+    /// Books offsets that the reader has left behind without a response for them. Returns how many it has skipped.
+    pub(super) fn leave_out(&mut self, offsets: Range<i64>, is_observed: bool) -> u64 {
+        if offsets.is_empty() {
+            return 0;
+        }
+        let mut new = OffsetRanges::of(offsets);
+        let Exceptions { unobserved, deleted, .. } = self.exceptions();
+        [&self.passed, unobserved, deleted].into_iter().for_each(|known| new.subtract(known));
+        let Exceptions { skipped, unobserved, .. } = self.exceptions_mut();
+        for range in new.ranges() {
+            if is_observed {
+                skipped.insert(range.clone());
+            } else {
+                skipped.remove(range.clone());
+                unobserved.insert(range.clone());
+            }
+        }
+        if is_observed { new.count() } else { 0 }
+    }
+
+    /// Forgets its offsets, since the log has other records there from now on.
+    pub(super) fn forget_from(&mut self, offset: i64) {
+        self.passed.remove(offset..i64::MAX);
+        (self.is_exact, self.deliveries) = (false, Marks::default());
+    }
+}

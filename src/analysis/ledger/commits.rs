@@ -1,0 +1,60 @@
+//! The commits of groups, compared with what they were given.
+
+use super::{AccountKey, Commit, Entry, Ledger};
+use crate::analysis::cluster::Cluster;
+use crate::analysis::events::{Exchange, Offsets, Status};
+use crate::analysis::periods::between;
+
+impl Ledger {
+    pub(super) fn add_commits(&mut self, exchange: &Exchange, offsets: &Offsets, cluster: &Cluster) {
+        for row in &offsets.partitions {
+            let Some(key) = self.group_account(row.group, row.partition, exchange.client, cluster) else {
+                continue;
+            };
+            let account = self.accounts.at_mut(key.index());
+            account.is_selected |= exchange.is_selected();
+            account.has_tried_to_commit = true;
+            let Some(offset) = row.offset.filter(|_| row.status == Status::Succeeded) else { continue };
+            match exchange.transactional_id {
+                None => self.commit(key, offset, exchange, cluster),
+                Some(id)
+                    if account.uncommitted.replace((id, offset)).is_none_or(|(other, _)| other != id) =>
+                {
+                    if let Some(accounts) = self.uncommitted.get_or_default(&id) {
+                        accounts.push(key);
+                    }
+                }
+                Some(_) => {}
+            }
+        }
+    }
+
+    /// Applies or drops the commits of the transactions that an exchange has ended.
+    pub(super) fn end_transactions(&mut self, exchange: &Exchange, cluster: &Cluster) {
+        for ended in cluster.ended() {
+            for key in self.uncommitted.remove(&ended.key).unwrap_or_default() {
+                let pending =
+                    self.accounts.at_mut(key.index()).uncommitted.take_if(|(id, _)| *id == ended.key);
+                if let Some((_, offset)) = pending.filter(|_| ended.is_commit == Some(true)) {
+                    self.commit(key, offset, exchange, cluster);
+                }
+            }
+        }
+    }
+
+    fn commit(&mut self, key: AccountKey, offset: i64, exchange: &Exchange, cluster: &Cluster) {
+        let account = self.accounts.at_mut(key.index());
+        for delivery in account.deliveries.within(i64::MIN..offset) {
+            account.until_commit.add(between(delivery.time, exchange.last().time), delivery.records.into());
+        }
+        account.deliveries.remove_before(offset);
+        account.commits += 1;
+        let is_observed = account.is_exact
+            && self.readers.connections.get(&account.connection).is_some()
+            && cluster.coverage().is_complete_since(account.connection, account.last.time);
+        account.is_own_commit = is_observed && account.client == exchange.client;
+        let (before, given) = (account.committed.replace(offset), account.given().filter(|_| is_observed));
+        account.exact_commits += u64::from(given == Some(offset) && account.tally.delivered > 0);
+        self.news.push(Entry::Committed(key, Commit { offset, before, given }));
+    }
+}

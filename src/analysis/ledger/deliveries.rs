@@ -1,0 +1,228 @@
+//! What a Fetch response gives a reader.
+
+use std::ops::Range;
+
+use super::delays::{Mark, age};
+use super::ranges::length;
+use super::{Account, AccountKey, Charged, Delays, Delivery, Entry, Ledger, Reader, Transit};
+use crate::analysis::cluster::{ClientKey, Cluster, TopicKey};
+use crate::analysis::events::{Exchange, Fetch, Fetched, Handling, Status, batches, error_name};
+use crate::analysis::periods::between;
+use crate::budget::{Budget, Table};
+
+/// The number of open transactions of a partition whose delivered records are counted.
+const UNDECIDED: usize = 64;
+
+impl Transit {
+    pub(super) fn add(
+        all: &mut Table<(Reader, (TopicKey, ClientKey)), Transit>,
+        account: &Account,
+        topic: TopicKey,
+        write: &Mark,
+        delay: i64,
+    ) {
+        let key = (account.reader, (topic, write.client));
+        if let Some(transit) = all
+            .get_or_insert_with(&key, || (key, Transit { account: account.key, delays: Delays::default() }))
+        {
+            transit.delays.add(delay, write.records.into());
+        }
+    }
+}
+
+impl Ledger {
+    pub(super) fn add_fetch_response(
+        &mut self,
+        exchange: &Exchange,
+        fetch: &Fetch,
+        frame: &[u8],
+        cluster: &Cluster,
+    ) {
+        let fetcher = self.readers.connections.get_mut(&exchange.connection);
+        let before =
+            fetcher.and_then(|fetcher| std::mem::replace(&mut fetcher.answered, exchange.last().time));
+        let mut pause = between(before, exchange.request.time);
+        if !cluster.coverage().has_all_messages(exchange.connection, before, None) {
+            pause = 0;
+        }
+        for row in fetch.partitions.iter().filter(|row| row.status != Status::Unknown) {
+            if fetch.is_share {
+                self.add_acquired(exchange, row, cluster);
+            } else if let Some((key, delivery)) = self.add_fetched(exchange, fetch, row, frame, cluster) {
+                self.news.push(Entry::Delivered(key, Delivery { pause, ..delivery }));
+            }
+        }
+    }
+
+    fn add_fetched(
+        &mut self,
+        exchange: &Exchange,
+        fetch: &Fetch,
+        row: &Fetched,
+        frame: &[u8],
+        cluster: &Cluster,
+    ) -> Option<(AccountKey, Delivery)> {
+        let (place, response) = ((exchange.connection, row.partition), exchange.last());
+        let mut track = self.readers.tracks.get(&place).copied();
+        // A session does not repeat the fetch offset, and the capture can lack the request that changed it.
+        if row.next_offset.is_some()
+            && track.is_none_or(|known| {
+                known.request < exchange.request.number
+                    && !cluster.coverage().is_complete_since(place.0, self.account(known.account).last.time)
+            })
+        {
+            let (first, _) = batches(frame.get(row.place.clone())?).next()?;
+            let within = track
+                .map(|known| known.next)
+                .filter(|next| (first.base_offset..first.end_offset).contains(next));
+            track =
+                self.add_move(exchange, row.partition, within.unwrap_or(first.base_offset), false, cluster);
+        }
+        let (key, asked) = track.map(|track| (track.account, track.asked))?;
+        let account = self.accounts.at_mut(key.index());
+        // A member can get a response after another has taken over.
+        let is_current = account.connection == exchange.connection;
+        account.is_selected |= response.is_selected;
+        if let Status::Refused(code) = row.status {
+            account.is_out_of_range = error_name(code) == Some("OFFSET_OUT_OF_RANGE");
+            account.is_exact &= account.is_out_of_range;
+            return None;
+        }
+        if let Some(log_start) = row.log_start_offset {
+            account.learn_log_start(log_start, exchange.request);
+        }
+        let readable = row.last_stable_offset.filter(|_| fetch.is_read_committed).or(row.high_watermark);
+        let reaches_end = row.next_offset.or(Some(asked)) >= readable;
+        let was_at_end = std::mem::replace(&mut account.at_end, response.time.filter(|_| reaches_end));
+        let since_end = was_at_end.map(|time| between(time, response.time));
+        let offsets = Some(asked..row.next_offset?).filter(|offsets| !offsets.is_empty())?;
+        let waited = self.add_transits(key.index(), offsets.clone(), exchange);
+        let account = self.accounts.at_mut(key.index());
+        let mut delivery = Delivery { waited, since_end, reaches_end, offsets, ..Delivery::default() };
+        account.count(&mut delivery, exchange, fetch, row, frame, &self.budget);
+        account.pass(delivery.offsets.clone());
+        if is_current {
+            (account.position, account.last, account.is_exact) =
+                (Some(delivery.offsets.end), response, response.is_whole);
+        }
+        if let Some(time) = response.time.filter(|_| delivery.records > 0 && account.reader.group().is_some())
+        {
+            let offset = delivery.offsets.start.midpoint(delivery.offsets.end - 1);
+            account.deliveries.push(Mark {
+                offset,
+                time,
+                client: exchange.client,
+                records: delivery.records as u32,
+            });
+        }
+        self.readers.tracks.get_mut(&place)?.next = delivery.offsets.end;
+        Some((key, delivery))
+    }
+
+    /// The broker keeps the position of a share group, and says which records were delivered before.
+    fn add_acquired(&mut self, exchange: &Exchange, row: &Fetched, cluster: &Cluster) -> Option<()> {
+        let index = self.group_account(exchange.group()?, row.partition, exchange.client, cluster)?.index();
+        for (offsets, _) in &row.acquired {
+            self.add_transits(index, offsets.clone(), exchange);
+            self.accounts.at_mut(index).pass(offsets.clone());
+        }
+        let account = self.accounts.at_mut(index);
+        (account.client, account.last) = (exchange.client, exchange.last());
+        account.is_selected |= exchange.is_selected();
+        account.tally.delivered += row.delivered - row.repeated;
+        account.tally.repeated += row.repeated;
+        Some(())
+    }
+
+    /// Measures the sampled writes that an account gets for the first time. Returns the longest delay.
+    fn add_transits(&mut self, account: usize, offsets: Range<i64>, exchange: &Exchange) -> Option<i64> {
+        let (account, mut longest) = (self.accounts.at(account).1, None);
+        let new = account.passed.end().map_or(offsets.start, |end| end.max(offsets.start))..offsets.end;
+        for write in self.logs.get(&Charged(account.partition))?.writes.within(new) {
+            let delay = between(write.time, exchange.last().time);
+            Transit::add(&mut self.transits, account, account.partition.topic, write, delay);
+            longest = longest.max(Some(delay));
+        }
+        longest
+    }
+}
+
+impl Account {
+    fn count(
+        &mut self,
+        delivery: &mut Delivery,
+        exchange: &Exchange,
+        fetch: &Fetch,
+        row: &Fetched,
+        frame: &[u8],
+        budget: &Budget,
+    ) {
+        let (offsets, now) = (delivery.offsets.clone(), exchange.last().time);
+        let known = self.passed.count_within(offsets.clone());
+        let mut without_record = length(&offsets) - known;
+        for (batch, bytes, handling) in row.handled(frame, fetch.is_read_committed) {
+            let all = batch.records_in(bytes, offsets.start, std::slice::from_ref(&offsets), budget);
+            let old = if known == 0 {
+                0
+            } else {
+                batch.records_in(bytes, offsets.start, self.passed.ranges(), budget).min(all)
+            };
+            let new = all - old;
+            without_record = without_record.saturating_sub(new);
+            match handling {
+                Handling::Marker(marker) => {
+                    self.tally.markers += new;
+                    if let Some((marker, exceptions)) = marker.zip(self.exceptions.as_mut()) {
+                        let decided =
+                            exceptions.undecided.extract_if(.., |(id, _)| *id == marker.producer_id);
+                        delivery.aborted += decided
+                            .map(|(_, records)| if marker.is_commit { 0 } else { records })
+                            .sum::<u64>();
+                    }
+                }
+                Handling::Aborted => self.tally.aborted += new,
+                Handling::Delivered if new == 0 => delivery.repeated += old,
+                Handling::Delivered => {
+                    delivery.records += new;
+                    delivery.repeated += old;
+                    delivery.is_transactional |= batch.is_transactional;
+                    if let Some((oldest, newest)) =
+                        age(batch.base_timestamp, now).zip(age(batch.max_timestamp, now))
+                    {
+                        self.age.add_spread(oldest, newest, new);
+                        delivery.age = delivery.age.or(Some(oldest));
+                    }
+                    if let Some(producer) =
+                        batch.producer.filter(|_| batch.is_transactional && !fetch.is_read_committed)
+                    {
+                        self.await_marker(producer.id, new);
+                    }
+                }
+            }
+        }
+        self.tally.delivered += delivery.records;
+        self.tally.repeated += delivery.repeated;
+        self.tally.aborted_delivered += delivery.aborted;
+        self.tally.compacted = self.tally.compacted.saturating_add(without_record);
+    }
+
+    fn await_marker(&mut self, producer: i64, records: u64) {
+        let undecided = &mut self.exceptions_mut().undecided;
+        if let Some((_, known)) = undecided.iter_mut().find(|(id, _)| *id == producer) {
+            *known += records;
+        } else if undecided.len() < UNDECIDED {
+            undecided.push((producer, records));
+        }
+    }
+
+    fn pass(&mut self, offsets: Range<i64>) {
+        for again in Vec::from_iter(self.passed.within(offsets.clone())) {
+            self.exceptions_mut().repeated.insert(again);
+        }
+        if let Some(exceptions) = &mut self.exceptions {
+            exceptions.skipped.remove(offsets.clone());
+            exceptions.unobserved.remove(offsets.clone());
+        }
+        self.passed.insert(offsets);
+    }
+}

@@ -1,0 +1,168 @@
+//! What was written to a partition, and where its log starts and ends.
+
+use std::ops::Range;
+
+use super::delays::{Mark, Marks, age};
+use super::readers::SEARCHED;
+use super::{AccountKey, Charged, Delays, Entry, Ledger, OffsetRanges, Transit, Write};
+use crate::analysis::cluster::{ClientKey, Cluster, PartitionKey, TopicKey};
+use crate::analysis::events::{Details, Exchange, Listed, Outcome, Produced, Stamp, Status};
+
+#[derive(Default, Debug)]
+pub struct Log {
+    pub start: Option<i64>,
+    pub end: Option<i64>,
+    /// The offsets that were acknowledged to producers in the capture.
+    pub written: OffsetRanges,
+    /// The number of their records, and of those sent with acks=0.
+    pub records: u64,
+    /// The first and the last message that show it grow.
+    pub growth: Option<[Stamp; 2]>,
+    /// The client that wrote last.
+    pub producer: Option<ClientKey>,
+    /// Whether a write matches the filter.
+    pub is_selected: bool,
+    pub accounts: Vec<AccountKey>,
+    /// The lowest end that was seen.
+    first_end: i64,
+    incarnation: u32,
+    pub(super) writes: Marks,
+}
+
+/// What a producer wrote to a topic.
+#[derive(Default, Debug)]
+pub struct Sending {
+    pub records: u64,
+    pub is_selected: bool,
+    /// The times from the timestamps of records to their request, and from there to its response.
+    pub age: Delays,
+    pub until_acknowledgment: Delays,
+}
+
+impl Log {
+    /// The offsets that were added during the capture, by any producer.
+    pub fn arrived(&self) -> Range<i64> {
+        self.first_end..self.end.unwrap_or(self.first_end)
+    }
+
+    fn reach(&mut self, end: i64, message: Stamp) {
+        self.first_end = if self.end.is_some() { self.first_end.min(end) } else { end };
+        if self.end.is_some_and(|known| end > known) {
+            self.grow(message);
+        }
+        self.end = self.end.max(Some(end));
+    }
+
+    fn grow(&mut self, message: Stamp) {
+        self.growth.get_or_insert([message; 2])[1] = message;
+    }
+}
+
+impl Ledger {
+    /// The index of a log. A topic that was created again starts with empty books.
+    pub(super) fn open_log(&mut self, partition: PartitionKey, cluster: &Cluster) -> Option<usize> {
+        let (key, incarnation) = (Charged(partition), cluster.topic(partition.topic)?.incarnation);
+        let index = self.logs.index_or_insert_with(&key, || (key, Log { incarnation, ..Log::default() }))?;
+        let log = self.logs.at_mut(index);
+        if std::mem::replace(&mut log.incarnation, incarnation) != incarnation {
+            (log.start, log.end, log.written, log.writes) = Default::default();
+            log.accounts.iter().for_each(|key| self.accounts.at_mut(key.index()).forget_from(0));
+        }
+        Some(index)
+    }
+
+    pub(super) fn add_to_logs(&mut self, exchange: &Exchange, cluster: &Cluster) {
+        let mut bound = |partition, start: Option<i64>, end: Option<i64>| {
+            let Some(log) = self.open_log(partition, cluster).map(|index| self.logs.at_mut(index)) else {
+                return;
+            };
+            log.start = start.or(log.start);
+            if let Some(end) = end {
+                log.reach(end, exchange.last());
+            }
+        };
+        match &exchange.details {
+            Details::Fetch(fetch) => {
+                for row in fetch.partitions.iter().filter(|row| row.status == Status::Succeeded) {
+                    bound(row.partition, row.log_start_offset, row.high_watermark);
+                }
+            }
+            Details::ListOffsets(list) => {
+                for row in list.partitions.iter().filter(|row| row.status == Status::Succeeded) {
+                    match row.timestamp {
+                        Listed::EARLIEST => bound(row.partition, row.offset, None),
+                        Listed::LATEST if !list.is_read_committed => bound(row.partition, None, row.offset),
+                        _ => {}
+                    }
+                }
+            }
+            Details::Produce(produce) => {
+                for row in produce.partitions.iter().filter(|row| row.sent.records > 0) {
+                    if row.status == Status::Succeeded || exchange.outcome == Outcome::NotExpected {
+                        self.add_write(exchange, row, cluster);
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn add_write(&mut self, exchange: &Exchange, row: &Produced, cluster: &Cluster) {
+        let (partition, client, records) = (row.partition, exchange.client, row.sent.records);
+        let Some(index) = self.open_log(partition, cluster) else { return };
+        let log = self.logs.at_mut(index);
+        match row.base_offset.map(|base| base..base.saturating_add_unsigned(records)) {
+            // The retry of an idempotent producer is answered with the offset of the first attempt.
+            Some(offsets)
+                if exchange.details.producer().is_some()
+                    && log.written.count_within(offsets.clone()) == records =>
+            {
+                return;
+            }
+            Some(offsets) => {
+                log.reach(offsets.start, exchange.last());
+                log.reach(offsets.end, exchange.last());
+                log.written.insert(offsets);
+            }
+            None => log.grow(exchange.request),
+        }
+        log.records += records;
+        log.producer = Some(client);
+        log.is_selected |= exchange.is_selected();
+
+        let sent = exchange.request.time;
+        let ages = row.batch.and_then(|batch| {
+            let oldest = age(batch.base_timestamp, sent)?;
+            Some((oldest, age(batch.max_timestamp, sent).unwrap_or(oldest)))
+        });
+        if let Some(sending) = self.sendings.get_or_default(&(partition.topic, client)) {
+            sending.records += records;
+            sending.is_selected |= exchange.is_selected();
+            if let Some((oldest, newest)) = ages {
+                sending.age.add_spread(oldest, newest, records);
+            }
+            if let Some(latency) = exchange.latency() {
+                sending.until_acknowledgment.add(latency, records);
+            }
+        }
+        if let Some((offset, time)) = row.base_offset.zip(exchange.last().time) {
+            self.mark_write(index, partition.topic, Mark { offset, time, client, records: records as u32 });
+        }
+        self.news.push(Entry::Written(Write { partition, age: ages.map(|(oldest, _)| oldest) }));
+    }
+
+    fn mark_write(&mut self, log: usize, topic: TopicKey, mark: Mark) {
+        let Log { accounts, writes, .. } = self.logs.at_mut(log);
+        let readers = || accounts.iter().rev().take(SEARCHED).map(|key| self.accounts.at(key.index()).1);
+        // A waiting consumer can get a record before its producer gets the acknowledgment.
+        for account in readers().filter(|account| account.passed.end() > Some(mark.offset)) {
+            Transit::add(&mut self.transits, account, topic, &mark, 0);
+        }
+        if writes.is_full()
+            && let Some(slowest) = readers().filter_map(|account| account.given()).min()
+        {
+            writes.remove_before(slowest);
+        }
+        writes.push(mark);
+    }
+}

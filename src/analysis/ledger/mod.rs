@@ -1,0 +1,236 @@
+//! The ledger: what became of the offsets of each partition, for each of its readers.
+//!
+//! A [`Log`] has what was written to a partition, and an [`Account`] what one reader was given, skipped and
+//! committed there. Both keep ranges of offsets and a few samples of times, so memory follows the partitions and the
+//! readers, not the records. Rules, stories and charts follow the changes as [`Entry`] values.
+
+mod account;
+mod commits;
+mod delays;
+mod deliveries;
+mod log;
+mod moves;
+mod ranges;
+mod readers;
+pub(super) mod summary;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::hash::Hash;
+use std::ops::Range;
+
+pub use account::{Account, AccountKey, Reader, Tally};
+pub use delays::Delays;
+pub use log::{Log, Sending};
+pub use moves::{Move, StartReason};
+pub use ranges::OffsetRanges;
+
+use super::cluster::{ClientKey, Cluster, PartitionKey, TopicKey, TransactionKey};
+use super::events::{Details, Event, Exchange, Fetch};
+use crate::budget::{Budget, HeapSize, Share, Table};
+
+/// The accounts of all partitions.
+pub struct Ledger {
+    logs: Table<Charged<PartitionKey>, Log>,
+    accounts: Table<Charged<(Reader, PartitionKey)>, Account>,
+    readers: readers::Readers,
+    sendings: Table<(TopicKey, ClientKey), Sending>,
+    transits: Table<(Reader, (TopicKey, ClientKey)), Transit>,
+    /// The accounts with a commit in each open transaction.
+    uncommitted: Table<TransactionKey, Vec<AccountKey>>,
+    news: Vec<Entry>,
+    budget: Budget,
+}
+
+/// A key that also pays for the ranges and samples of its value. They are bounded, and mostly far from their bounds.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+struct Charged<K>(K);
+
+impl<K> HeapSize for Charged<K> {
+    fn heap_size(&self) -> usize {
+        384
+    }
+}
+
+/// The times from the acknowledgments of one producer to the deliveries to one reader.
+struct Transit {
+    /// An account of the reader, which can turn out to be that of a group.
+    account: AccountKey,
+    delays: Delays,
+}
+
+/// A change in the ledger.
+#[derive(Clone, Debug)]
+pub enum Entry {
+    Written(Write),
+    /// A reader starts, or continues somewhere else than where it was.
+    Moved(AccountKey, Move),
+    Delivered(AccountKey, Delivery),
+    Committed(AccountKey, Commit),
+}
+
+/// A batch that a broker accepted, or that was sent with acks=0.
+#[derive(Clone, Copy, Debug)]
+pub struct Write {
+    pub partition: PartitionKey,
+    /// The age of its first record when it was sent, in nanoseconds.
+    pub age: Option<i64>,
+}
+
+/// The batches of one partition in a response.
+#[derive(Clone, Default, Debug)]
+pub struct Delivery {
+    pub offsets: Range<i64>,
+    /// The records that the reader got for the first time, and those that it had got before.
+    pub records: u64,
+    pub repeated: u64,
+    /// The records that it has got and that a marker in this response aborts.
+    pub aborted: u64,
+    /// The time since the first new record was acknowledged, if that was captured, and since its timestamp.
+    pub waited: Option<i64>,
+    pub age: Option<i64>,
+    /// The time since the response before, if that left nothing to get.
+    pub since_end: Option<i64>,
+    /// The time before the request in which the connection had no Fetch request waiting; 0 if it is unknown.
+    pub pause: i64,
+    pub is_transactional: bool,
+    /// Whether nothing is left that the reader could get.
+    pub reaches_end: bool,
+}
+
+/// A commit that took effect.
+#[derive(Clone, Copy, Debug)]
+pub struct Commit {
+    pub offset: i64,
+    pub before: Option<i64>,
+    /// The offset after all that the reader was given, if the capture shows it.
+    pub given: Option<i64>,
+}
+
+fn table<K: Hash + Eq + HeapSize, V>(budget: &Budget) -> Table<K, V> {
+    Table::new(budget.account(Share::Tables, "the ledger lacks partitions or readers"))
+}
+
+impl Ledger {
+    pub fn new(budget: &Budget) -> Ledger {
+        Ledger {
+            logs: table(budget),
+            accounts: table(budget),
+            readers: readers::Readers::new(budget),
+            sendings: table(budget),
+            transits: table(budget),
+            uncommitted: table(budget),
+            news: Vec::new(),
+            budget: budget.clone(),
+        }
+    }
+
+    /// Adds an event, whether or not it matches the filter: the books would not balance otherwise.
+    pub fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
+        self.news.clear();
+        match *event {
+            Event::Requested(exchange, _) => {
+                if let Some(fetch) = consumer_fetch(exchange).filter(|fetch| !fetch.is_share) {
+                    self.add_fetch_request(exchange, fetch, cluster);
+                }
+            }
+            Event::Completed(exchange, frame) => {
+                self.end_transactions(exchange, cluster);
+                self.add_to_logs(exchange, cluster);
+                self.readers.add(exchange);
+                if let Some(fetch) = consumer_fetch(exchange) {
+                    self.add_fetch_response(exchange, fetch, frame, cluster);
+                } else if let Details::Commit(offsets) = &exchange.details {
+                    self.add_commits(exchange, offsets, cluster);
+                }
+            }
+            // Without its request, it is unknown whether a consumer or a follower got it, and from which offset.
+            Event::Unmatched(exchange, _) => {
+                self.end_transactions(exchange, cluster);
+                self.add_to_logs(exchange, cluster);
+            }
+            Event::Closed(closed) => self.close(closed.connection.number),
+            Event::Sent(_) => {}
+        }
+    }
+
+    /// The changes by the last event.
+    pub fn news(&self) -> &[Entry] {
+        &self.news
+    }
+
+    pub fn log(&self, partition: PartitionKey) -> Option<&Log> {
+        self.logs.get(&Charged(partition))
+    }
+
+    pub fn logs(&self) -> impl Iterator<Item = (PartitionKey, &Log)> {
+        self.logs.iter().map(|(key, log)| (key.0, log))
+    }
+
+    pub fn account(&self, key: AccountKey) -> &Account {
+        self.accounts.at(key.index()).1
+    }
+
+    pub fn accounts(&self) -> impl Iterator<Item = &Account> {
+        self.accounts.iter().map(|(_, account)| account)
+    }
+
+    pub fn sending(&self, topic: TopicKey, producer: ClientKey) -> Option<&Sending> {
+        self.sendings.get(&(topic, producer))
+    }
+
+    /// The accounts of each topic and reader, in the order of their partitions.
+    pub fn readings(&self) -> BTreeMap<(TopicKey, Reader), Vec<&Account>> {
+        let mut readings: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for account in self.accounts() {
+            readings.entry((account.partition.topic, self.reader_of(account))).or_default().push(account);
+        }
+        readings.values_mut().for_each(|accounts| accounts.sort_by_key(|account| account.partition));
+        readings
+    }
+
+    /// The producers of each topic.
+    pub fn producers(&self) -> BTreeMap<TopicKey, Vec<(ClientKey, &Sending)>> {
+        let mut topics: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for ((topic, client), sending) in self.sendings.iter() {
+            topics.entry(*topic).or_default().push((*client, sending));
+        }
+        topics
+    }
+
+    /// The times from acknowledgment to delivery for each topic and reader, by producer.
+    pub fn transits(&self) -> BTreeMap<(TopicKey, Reader), BTreeMap<ClientKey, Delays>> {
+        let mut all: BTreeMap<_, BTreeMap<_, Delays>> = BTreeMap::new();
+        for ((_, (topic, producer)), Transit { account, delays }) in self.transits.iter() {
+            let reader = self.reader_of(self.account(*account));
+            all.entry((*topic, reader)).or_default().entry(*producer).or_default().merge(delays);
+        }
+        all
+    }
+
+    /// The offsets that arrived during the capture, and that no reader in it has passed.
+    pub fn unread(&self, log: &Log) -> OffsetRanges {
+        let mut unread = OffsetRanges::of(log.arrived());
+        for account in log.accounts.iter().map(|key| self.account(*key)) {
+            unread.subtract(&account.passed);
+            unread.subtract(&account.exceptions().unobserved);
+        }
+        unread
+    }
+
+    /// The number of offsets from the position of a reader to the end of the log.
+    pub fn left(&self, account: &Account) -> Option<u64> {
+        Some(self.log(account.partition)?.end?.saturating_sub(account.position?).max(0) as u64)
+    }
+}
+
+/// Clients that the budget has no room for would look like one reader.
+fn consumer_fetch(exchange: &Exchange) -> Option<&Fetch> {
+    match &exchange.details {
+        Details::Fetch(fetch) if fetch.replica.is_none() && exchange.client != ClientKey::OTHERS => {
+            Some(fetch)
+        }
+        _ => None,
+    }
+}

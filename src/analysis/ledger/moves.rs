@@ -1,0 +1,239 @@
+//! Where a reader starts or jumps to, and why.
+
+use super::readers::{Answer, Fetcher, Lookup, Track};
+use super::{Account, Entry, Ledger};
+use crate::analysis::cluster::{Cluster, PartitionKey};
+use crate::analysis::events::{Exchange, Fetch, Stamp};
+use crate::analysis::periods::{MILLISECOND, SECOND, after};
+
+/// The reason for the offset at which a reader starts or continues.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum StartReason {
+    /// It is the committed offset of its group.
+    Committed,
+    /// It has asked for the beginning of the log.
+    Beginning,
+    /// It has asked for the end of the log.
+    End,
+    /// It has asked for the offset of a time.
+    Timestamp,
+    /// The client has chosen it, or has asked a broker that is not in the capture.
+    Chosen,
+    /// The capture lacks what came before.
+    Unknown,
+}
+
+impl StartReason {
+    /// The name in lower case.
+    pub fn name(self) -> &'static str {
+        match self {
+            StartReason::Committed => "committed",
+            StartReason::Beginning => "beginning",
+            StartReason::End => "end",
+            StartReason::Timestamp => "timestamp",
+            StartReason::Chosen => "chosen",
+            StartReason::Unknown => "unknown",
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct Move {
+    /// The position before it; `None` for the start.
+    pub from: Option<i64>,
+    pub to: i64,
+    /// The number of offsets after its position or its commit that it is seen to leave out.
+    pub skipped: u64,
+    pub reason: StartReason,
+    /// Whether the client has looked up the offset of its group first, as after a start or a rebalance.
+    pub has_resumed: bool,
+    /// Whether the group had none.
+    pub lacks_commit: bool,
+    /// Whether the broker had refused the former position.
+    pub was_out_of_range: bool,
+    pub is_new_connection: bool,
+    /// The Fetch request.
+    pub request: Stamp,
+    /// The numbers of the OffsetFetch and ListOffsets responses that it follows; 0 for none.
+    lookups: [u64; 2],
+}
+
+impl Move {
+    /// The numbers of the responses that it follows.
+    pub fn lookups(&self) -> impl Iterator<Item = u64> {
+        self.lookups.into_iter().filter(|number| *number > 0)
+    }
+}
+
+impl Lookup {
+    /// Without the answers that precede a request.
+    fn since(mut self, request: u64) -> Lookup {
+        for answer in [&mut self.committed, &mut self.beginning, &mut self.end, &mut self.by_time] {
+            if answer.message < request {
+                *answer = Answer::default();
+            }
+        }
+        self
+    }
+
+    fn reason(&self, offset: i64) -> Option<(StartReason, u64)> {
+        let answers = [
+            (StartReason::Committed, self.committed),
+            (StartReason::Beginning, self.beginning),
+            (StartReason::Timestamp, self.by_time),
+            (StartReason::End, self.end),
+        ];
+        let (reason, answer) = answers.into_iter().find(|(_, answer)| answer.offset == Some(offset))?;
+        Some((reason, if reason == StartReason::Committed { 0 } else { answer.message }))
+    }
+}
+
+impl Ledger {
+    pub(super) fn add_fetch_request(&mut self, exchange: &Exchange, fetch: &Fetch, cluster: &Cluster) {
+        let connection = exchange.connection;
+        let new = || {
+            (
+                connection,
+                Fetcher { broker: exchange.broker, due: None, answered: None, partitions: Vec::new() },
+            )
+        };
+        let Some(fetcher) = self.readers.connections.get_or_insert_with(&connection, new) else { return };
+        fetcher.due = exchange
+            .request
+            .time
+            .map(|sent| after(sent, i64::from(fetch.max_wait_ms) * MILLISECOND + SECOND));
+        for row in &fetch.partitions {
+            let Some(offset) = row.offset else { continue };
+            if let Some(track) = self.readers.tracks.get_mut(&(connection, row.partition)) {
+                let account = self.accounts.at_mut(track.account.index());
+                if account.connection == connection && account.position == Some(offset) {
+                    (track.asked, track.request) = (offset, exchange.request.number);
+                    account.stand_at(offset, exchange);
+                    continue;
+                }
+            }
+            self.add_move(exchange, row.partition, offset, true, cluster);
+        }
+    }
+
+    /// Puts the reader of a connection at an offset, which its request states or else its response implies.
+    pub(super) fn add_move(
+        &mut self,
+        exchange: &Exchange,
+        partition: PartitionKey,
+        to: i64,
+        is_stated: bool,
+        cluster: &Cluster,
+    ) -> Option<Track> {
+        let Exchange { connection, client, request, .. } = *exchange;
+        let track = self.readers.tracks.get(&(connection, partition)).copied();
+        let lookup = self.readers.lookups.remove(&(client, partition)).unwrap_or_default();
+        let lookup = lookup.since(track.map_or(0, |track| track.request));
+        let has_resumed = lookup.committed.message > 0;
+        let key = match (track, lookup.group.filter(|_| has_resumed)) {
+            (Some(track), _) if self.account(track.account).reader.group().is_some() => track.account,
+            (_, Some(group)) => self.group_account(group, partition, client, cluster)?,
+            (Some(track), None) => track.account,
+            (None, None) => self.client_account(exchange, partition, to, cluster)?,
+        };
+        let new = Track { account: key, asked: to, request: request.number, next: to };
+        let partitions = &mut self.readers.connections.get_mut(&connection)?.partitions;
+        if !self.readers.tracks.insert((connection, partition), new) {
+            return None;
+        }
+        partitions.extend(track.is_none().then_some(partition));
+
+        let is_contested = self.readers.is_busy(self.account(key), exchange);
+        let (account, coverage) = (self.accounts.at_mut(key.index()), cluster.coverage());
+        let is_new_connection = account.connection != connection;
+        if is_contested && !has_resumed && track.is_some_and(|track| track.next == to) {
+            // Two connections take turns, each at its own position.
+            account.is_mixed |= account.client == client && self.readers.has_several_groups(client);
+            account.exceptions_mut().rival = Some(account.client);
+        } else if account.position != Some(to) {
+            let is_observed = is_stated
+                && match (account.position, is_new_connection) {
+                    (None, _) => coverage.has_beginning(connection) && coverage.is_whole(connection),
+                    (Some(_), false) => {
+                        account.is_exact && coverage.is_complete_since(connection, account.last.time)
+                    }
+                    (Some(_), true) => {
+                        account.is_exact
+                            && [account.client, client]
+                                .iter()
+                                .all(|one| coverage.is_complete_since(*one, account.last.time))
+                    }
+                };
+            let unasked = if is_observed { StartReason::Chosen } else { StartReason::Unknown };
+            let (reason, listed) = lookup.reason(to).unwrap_or((unasked, 0));
+            let mut step = Move {
+                skipped: 0,
+                from: account.position,
+                to,
+                reason,
+                has_resumed,
+                lacks_commit: has_resumed && lookup.committed.offset.is_none(),
+                was_out_of_range: account.is_out_of_range,
+                is_new_connection,
+                request,
+                lookups: [lookup.committed.message, listed],
+            };
+            account.book(&mut step, lookup.committed.offset, is_observed);
+            self.news.push(Entry::Moved(key, step));
+        }
+        account.committed = lookup.committed.offset.or(account.committed);
+        account.stand_at(to, exchange);
+        Some(new)
+    }
+}
+
+impl Account {
+    fn stand_at(&mut self, offset: i64, exchange: &Exchange) {
+        (self.client, self.connection, self.last) = (exchange.client, exchange.connection, exchange.request);
+        (self.position, self.is_exact, self.is_out_of_range) = (Some(offset), true, false);
+        self.is_selected |= exchange.request.is_selected;
+    }
+
+    /// Books the offsets that a move leaves out. `committed` is what the client has just been told.
+    fn book(&mut self, step: &mut Move, committed: Option<i64>, is_observed: bool) {
+        self.start.get_or_insert(*step);
+        if let Some(exceptions) = &mut self.exceptions {
+            // The next marker can be that of another transaction.
+            exceptions.undecided.clear();
+            exceptions.rival = None;
+        }
+        if step.was_out_of_range && step.from > Some(step.to) {
+            return self.forget_from(step.to);
+        }
+        let from = step.from.or(committed).unwrap_or(step.to);
+        // A member that is not in the capture can have read up to the committed offset.
+        let resumed = committed.map_or(from, |committed| committed.min(step.to).max(from));
+        step.skipped =
+            self.leave_out(from..resumed, is_observed && self.is_own_commit && self.committed == committed);
+        let is_skipped = match step.reason {
+            // It can have fetched from a broker that is not in the capture.
+            StartReason::Chosen => !step.is_new_connection,
+            _ => is_observed,
+        };
+        step.skipped += self.leave_out(resumed..step.to, is_skipped);
+        if from < step.to {
+            self.exceptions_mut().jump = from..step.to;
+        }
+    }
+
+    /// Books what follows from the start of the log, which only the response after a move tells.
+    pub(super) fn learn_log_start(&mut self, log_start: i64, request: Stamp) {
+        if let Some(start) = self.start.filter(|start| start.request.number == request.number)
+            && start.lacks_commit
+            && start.reason == StartReason::End
+        {
+            self.leave_out(log_start..start.to, true);
+        }
+        let Some(exceptions) = self.exceptions.as_mut().filter(|all| !all.jump.is_empty()) else { return };
+        let jump = std::mem::take(&mut exceptions.jump);
+        let gone = jump.start..jump.end.min(log_start);
+        exceptions.skipped.within(gone.clone()).for_each(|range| exceptions.deleted.insert(range));
+        exceptions.skipped.remove(gone);
+    }
+}

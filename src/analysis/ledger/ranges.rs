@@ -1,0 +1,162 @@
+//! Sets of offsets in bounded memory.
+
+use std::fmt;
+use std::ops::Range;
+
+/// The number of ranges that are listed. Beyond it, the lowest ones are only counted.
+const KEPT: usize = 32;
+
+/// A set of offsets. It is displayed with inclusive ends: `0-19, 25`.
+#[derive(Clone, PartialEq, Eq, Default, Debug)]
+pub struct OffsetRanges {
+    ranges: Vec<Range<i64>>,
+    unlisted: u64,
+}
+
+/// The number of offsets in a range.
+pub(super) fn length(range: &Range<i64>) -> u64 {
+    if range.is_empty() { 0 } else { range.end.abs_diff(range.start) }
+}
+
+impl OffsetRanges {
+    pub(super) const EMPTY: OffsetRanges = OffsetRanges { ranges: Vec::new(), unlisted: 0 };
+
+    /// The highest 32 ranges, in ascending order.
+    pub fn ranges(&self) -> &[Range<i64>] {
+        &self.ranges
+    }
+
+    /// The number of offsets, including those before the listed ranges.
+    pub fn count(&self) -> u64 {
+        self.ranges.iter().map(length).fold(self.unlisted, u64::saturating_add)
+    }
+
+    /// The number of offsets before the listed ranges.
+    pub fn unlisted(&self) -> u64 {
+        self.unlisted
+    }
+
+    pub(in crate::analysis) fn of(range: Range<i64>) -> OffsetRanges {
+        let mut set = OffsetRanges::EMPTY;
+        set.insert(range);
+        set
+    }
+
+    /// Counts the offsets of another partition.
+    pub(in crate::analysis) fn add_count(&mut self, other: &OffsetRanges) {
+        self.unlisted = self.unlisted.saturating_add(other.count());
+    }
+
+    pub(super) fn end(&self) -> Option<i64> {
+        self.ranges.last().map(|last| last.end)
+    }
+
+    /// Its parts within a range.
+    pub(in crate::analysis) fn within(
+        &self,
+        Range { start, end }: Range<i64>,
+    ) -> impl Iterator<Item = Range<i64>> {
+        let later = &self.ranges[self.ranges.partition_point(|range| range.end <= start)..];
+        later
+            .iter()
+            .map(move |range| range.start.max(start)..range.end.min(end))
+            .take_while(|part| !part.is_empty())
+    }
+
+    pub(in crate::analysis) fn count_within(&self, range: Range<i64>) -> u64 {
+        self.within(range).map(|part| length(&part)).sum()
+    }
+
+    pub(in crate::analysis) fn insert(&mut self, new: Range<i64>) {
+        match self.ranges.last_mut() {
+            _ if new.is_empty() => return,
+            Some(last) if last.end == new.start => return last.end = new.end,
+            Some(_) => {}
+            None => self.ranges.reserve_exact(1),
+        }
+        let first = self.ranges.partition_point(|range| range.end < new.start);
+        let end = self.ranges.partition_point(|range| range.start <= new.end);
+        let joined = self.ranges.drain(first..end).fold(new, |a, b| a.start.min(b.start)..a.end.max(b.end));
+        self.ranges.insert(first, joined);
+        self.abridge();
+    }
+
+    pub(super) fn remove(&mut self, old: Range<i64>) {
+        let first = self.ranges.partition_point(|range| range.end <= old.start);
+        let end = self.ranges.partition_point(|range| range.start < old.end);
+        if first < end && !old.is_empty() {
+            let rest = [self.ranges[first].start..old.start, old.end..self.ranges[end - 1].end];
+            self.ranges.splice(first..end, rest.into_iter().filter(|part| !part.is_empty()));
+            self.abridge();
+        }
+    }
+
+    /// Removes all offsets that another set has or may have.
+    pub(super) fn subtract(&mut self, other: &OffsetRanges) {
+        if let Some(first) = other.ranges.first().filter(|_| other.unlisted > 0) {
+            self.remove(i64::MIN..first.start);
+        }
+        other.ranges.iter().for_each(|range| self.remove(range.clone()));
+    }
+
+    fn abridge(&mut self) {
+        if self.ranges.len() > KEPT {
+            self.unlisted = self.unlisted.saturating_add(length(&self.ranges.remove(0)));
+        }
+    }
+}
+
+impl fmt::Display for OffsetRanges {
+    /// More than three ranges are given by their number of offsets.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.ranges[..] {
+            _ if self.unlisted > 0 => write!(f, "{} offsets", self.count()),
+            [first, _, _, .., last] => write!(f, "{} of {}-{}", self.count(), first.start, last.end - 1),
+            few => few.iter().zip(["", ", ", ", "]).try_for_each(|(range, separator)| match length(range) {
+                1 => write!(f, "{separator}{}", range.start),
+                _ => write!(f, "{separator}{}-{}", range.start, range.end - 1),
+            }),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn ranges_are_a_set() {
+        let (mut random, mut set, mut model) =
+            (fastrand::Rng::with_seed(1), OffsetRanges::EMPTY, BTreeSet::new());
+        for _ in 0..2000 {
+            let start = random.i64(0..50);
+            let range = start..start + random.i64(-1..8);
+            assert_eq!(
+                set.count_within(range.clone()),
+                model.iter().filter(|one| range.contains(*one)).count() as u64
+            );
+            if random.bool() {
+                model.extend(range.clone());
+                set.insert(range);
+            } else {
+                model.retain(|offset| !range.contains(offset));
+                set.remove(range);
+            }
+            assert!(set.ranges.iter().cloned().flatten().eq(model.iter().copied()));
+            assert!(set.ranges.windows(2).all(|pair| pair[0].end < pair[1].start));
+        }
+    }
+
+    #[test]
+    fn many_ranges_keep_their_count() {
+        let mut set = OffsetRanges::EMPTY;
+        let texts = Vec::from_iter((0..100).map(|step| {
+            set.insert(step * 3..step * 3 + 2);
+            set.to_string()
+        }));
+        assert_eq!([&texts[1], &texts[3], &texts[99]], ["0-1, 3-4", "8 of 0-10", "200 offsets"]);
+        assert_eq!(set.ranges.len(), KEPT);
+    }
+}

@@ -1,0 +1,225 @@
+//! Which reader a Fetch request belongs to.
+//!
+//! A Fetch request does not name its group. It belongs to the group whose offset its client has just looked up, or
+//! whose offset it goes on to commit. A new connection continues the account that its client has left.
+
+use super::{Account, AccountKey, Charged, Ledger, Reader, table};
+use crate::analysis::cluster::{ClientKey, Cluster, GroupKey, PartitionKey};
+use crate::analysis::events::{Details, Exchange, Listed, Status};
+use crate::budget::{Budget, Table};
+use crate::capture::{Endpoint, Time};
+
+/// The number of accounts of a partition, the newest first, among which a predecessor is sought.
+pub(super) const SEARCHED: usize = 32;
+
+pub(super) struct Readers {
+    pub tracks: Table<(u64, PartitionKey), Track>,
+    pub connections: Table<u64, Fetcher>,
+    pub lookups: Table<(ClientKey, PartitionKey), Lookup>,
+    /// The group of which a client is a member; `OTHERS` if there are several.
+    groups: Table<ClientKey, GroupKey>,
+}
+
+/// A partition on a connection.
+#[derive(Clone, Copy)]
+pub(super) struct Track {
+    pub account: AccountKey,
+    /// The last fetch offset, which a session does not repeat, and the number of its request.
+    pub asked: i64,
+    pub request: u64,
+    /// The offset after the last response.
+    pub next: i64,
+}
+
+/// A connection with Fetch requests.
+pub(super) struct Fetcher {
+    pub broker: Endpoint,
+    /// The time by which a consumer that is still there has sent its next request.
+    pub due: Option<Time>,
+    /// The time of the last response.
+    pub answered: Option<Time>,
+    pub partitions: Vec<PartitionKey>,
+}
+
+/// What a client has asked about a partition since it last moved there.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Lookup {
+    pub group: Option<GroupKey>,
+    /// Whether it has asked for several groups, as consumers with the same client id do.
+    is_contested: bool,
+    /// The answer for the group, whose offset is `None` if it has none.
+    pub committed: Answer,
+    pub beginning: Answer,
+    pub end: Answer,
+    pub by_time: Answer,
+}
+
+#[derive(Clone, Copy, Default)]
+pub(super) struct Answer {
+    /// The number of the response; 0 if there is none.
+    pub message: u64,
+    pub offset: Option<i64>,
+}
+
+impl Readers {
+    pub fn new(budget: &Budget) -> Readers {
+        Readers {
+            tracks: table(budget),
+            connections: table(budget),
+            lookups: table(budget),
+            groups: table(budget),
+        }
+    }
+
+    pub fn add(&mut self, exchange: &Exchange) {
+        let (client, message) = (exchange.client, exchange.last().number);
+        match &exchange.details {
+            Details::Membership(_) => {
+                if let Some(group) = exchange.group()
+                    && let Some(known) = self.groups.get_or_insert_with(&client, || (client, group))
+                    && *known != group
+                {
+                    *known = GroupKey::OTHERS;
+                }
+            }
+            Details::CommittedOffsets(offsets) => {
+                for row in offsets.partitions.iter().filter(|row| row.status == Status::Succeeded) {
+                    let Some(lookup) = self.lookups.get_or_default(&(client, row.partition)) else { return };
+                    lookup.is_contested |= lookup.group.is_some_and(|other| other != row.group);
+                    lookup.group = Some(row.group).filter(|_| !lookup.is_contested);
+                    lookup.committed =
+                        lookup.group.map(|_| Answer { message, offset: row.offset }).unwrap_or_default();
+                }
+            }
+            Details::ListOffsets(list) => {
+                for row in list.partitions.iter().filter(|row| row.status == Status::Succeeded) {
+                    let Some(lookup) = self.lookups.get_or_default(&(client, row.partition)) else { return };
+                    let answer = match row.timestamp {
+                        Listed::EARLIEST => &mut lookup.beginning,
+                        Listed::LATEST => &mut lookup.end,
+                        _ => &mut lookup.by_time,
+                    };
+                    *answer = Answer { message, offset: row.offset };
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn group_of(&self, client: ClientKey) -> Option<GroupKey> {
+        self.groups.get(&client).copied().filter(|group| *group != GroupKey::OTHERS)
+    }
+
+    pub fn has_several_groups(&self, client: ClientKey) -> bool {
+        self.groups.get(&client) == Some(&GroupKey::OTHERS)
+    }
+
+    /// Whether another connection to the same broker still fetches for an account.
+    pub fn is_busy(&self, account: &Account, exchange: &Exchange) -> bool {
+        let other =
+            self.connections.get(&account.connection).filter(|_| account.connection != exchange.connection);
+        other.is_some_and(|other| other.broker == exchange.broker && other.due >= exchange.request.time)
+    }
+}
+
+impl Ledger {
+    /// The reader of an account. A member whose offsets the capture does not show is known by its heartbeats.
+    pub fn reader_of(&self, account: &Account) -> Reader {
+        let Reader::Client { client, instance: 0 } = account.reader else { return account.reader };
+        let group = self.readers.group_of(client).map(Reader::Group);
+        group.filter(|_| !self.has_twin(client, account.partition)).unwrap_or(account.reader)
+    }
+
+    fn find(&self, reader: Reader, partition: PartitionKey) -> Option<AccountKey> {
+        self.accounts.get(&Charged((reader, partition))).map(|account| account.key)
+    }
+
+    fn has_twin(&self, client: ClientKey, partition: PartitionKey) -> bool {
+        self.find(Reader::Client { client, instance: 1 }, partition).is_some()
+    }
+
+    fn recent_accounts(&self, partition: PartitionKey) -> impl Iterator<Item = &Account> {
+        let keys = self.log(partition).into_iter().flat_map(|log| log.accounts.iter().rev());
+        keys.take(SEARCHED).map(|key| self.account(*key))
+    }
+
+    fn open(
+        &mut self,
+        reader: Reader,
+        partition: PartitionKey,
+        client: ClientKey,
+        cluster: &Cluster,
+    ) -> Option<AccountKey> {
+        let (log, key) =
+            (self.open_log(partition, cluster)?, AccountKey(self.accounts.len().try_into().ok()?));
+        let is_added =
+            self.accounts.insert(Charged((reader, partition)), Account::new(key, reader, partition, client));
+        self.logs.at_mut(log).accounts.extend(is_added.then_some(key));
+        is_added.then_some(key)
+    }
+
+    /// The account of a group. It takes over what a member has read before its group was known.
+    pub(super) fn group_account(
+        &mut self,
+        group: GroupKey,
+        partition: PartitionKey,
+        by: ClientKey,
+        cluster: &Cluster,
+    ) -> Option<AccountKey> {
+        let reader = Some(Reader::Group(group)).filter(|_| group != GroupKey::OTHERS)?;
+        if let Some(key) = self.find(reader, partition) {
+            return Some(key);
+        }
+        let own = self
+            .find(Reader::Client { client: by, instance: 0 }, partition)
+            .filter(|_| !self.has_twin(by, partition));
+        let earlier = own
+            .or_else(|| Some(self.recent_accounts(partition).find(|one| self.reader_of(one) == reader)?.key));
+        let Some(key) = earlier else { return self.open(reader, partition, by, cluster) };
+        if self.accounts.rename(key.index(), Charged((reader, partition))) {
+            self.accounts.at_mut(key.index()).reader = reader;
+        }
+        Some(key)
+    }
+
+    /// The account for a connection that fetches a partition for the first time, and has looked up no group.
+    pub(super) fn client_account(
+        &mut self,
+        exchange: &Exchange,
+        partition: PartitionKey,
+        offset: i64,
+        cluster: &Cluster,
+    ) -> Option<AccountKey> {
+        let client = exchange.client;
+        let group = self.readers.group_of(client).map(Reader::Group);
+        let is_free = |account: &&Account| match account.client == client {
+            true => !self.readers.is_busy(account, exchange),
+            false => Some(account.reader) == group,
+        };
+        let free = self.recent_accounts(partition).filter(is_free);
+        if let Some(nearest) =
+            free.min_by_key(|account| account.position.or(account.committed).map(|at| at.abs_diff(offset)))
+        {
+            return Some(nearest.key);
+        }
+        for instance in 0..SEARCHED as u32 {
+            let reader = Reader::Client { client, instance };
+            match self.find(reader, partition) {
+                Some(key) if self.readers.is_busy(self.account(key), exchange) => {}
+                Some(key) => return Some(key),
+                None => return self.open(reader, partition, client, cluster),
+            }
+        }
+        let key = self.find(Reader::Client { client, instance: 1 }, partition)?;
+        self.accounts.at_mut(key.index()).is_mixed = true;
+        Some(key)
+    }
+
+    pub(super) fn close(&mut self, connection: u64) {
+        for partition in
+            self.readers.connections.remove(&connection).into_iter().flat_map(|closed| closed.partitions)
+        {
+            self.readers.tracks.remove(&(connection, partition));
+        }
+    }
+}

@@ -1,0 +1,148 @@
+//! The ledger in a few lines: who wrote what, who read it, how late, and what is left.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use super::{Account, Delays, Ledger, Sending, StartReason};
+use crate::analysis::cluster::{ClientKey, Cluster, TopicKey};
+use crate::analysis::names::{counted, listed};
+use crate::capture::duration;
+
+/// With a heading, these are 15 lines.
+const MAX_LINES: usize = 14;
+const MAX_READERS: usize = 3;
+
+#[derive(Default)]
+struct Topic {
+    records: u64,
+    written: Option<String>,
+    readers: Vec<(Reverse<u64>, String)>,
+    /// The partitions that were written to and have no reader, with their records.
+    unread: BTreeMap<i32, u64>,
+}
+
+/// One line for each of the busiest topics, and below it an indented one for each of its readers.
+pub(in crate::analysis) fn lines(ledger: &Ledger, cluster: &Cluster) -> Vec<String> {
+    let mut topics: BTreeMap<TopicKey, Topic> = BTreeMap::new();
+    for (topic, mut producers) in ledger.producers() {
+        producers.retain(|(_, sending)| sending.is_selected);
+        let records = producers.iter().map(|(_, sending)| sending.records).sum();
+        if records > 0 {
+            topics.insert(
+                topic,
+                Topic { records, written: Some(written(&producers, records, cluster)), ..Topic::default() },
+            );
+        }
+    }
+    let transits = ledger.transits();
+    for (key @ (topic, reader), accounts) in ledger.readings() {
+        if accounts.iter().any(|account| account.is_selected) {
+            let records = accounts.iter().map(|account| account.tally.delivered).sum();
+            let transit = transits.get(&key).map(|all| all.values().sum()).unwrap_or_default();
+            let topic = topics.entry(topic).or_default();
+            topic.records = topic.records.max(records);
+            topic.readers.push((
+                Reverse(records),
+                format!("  {} {}", reader.name(cluster), read(&accounts, records, transit, ledger)),
+            ));
+        }
+    }
+    for (partition, log) in ledger.logs().filter(|(_, log)| log.records > 0 && log.accounts.is_empty()) {
+        topics
+            .entry(partition.topic)
+            .and_modify(|topic| _ = topic.unread.insert(partition.index, log.records));
+    }
+    let mut topics = Vec::from_iter(topics);
+    topics.sort_by_key(|(_, topic)| Reverse(topic.records));
+    let (mut lines, mut left) = (Vec::new(), topics.len());
+    for (key, topic) in topics {
+        let own = topic.lines(key, cluster);
+        if lines.len() + own.len() + usize::from(left > 1) > MAX_LINES {
+            lines.push(format!("and {}", counted(left, "more topic")));
+            break;
+        }
+        lines.extend(own);
+        left -= 1;
+    }
+    if lines.is_empty() {
+        lines.push("the capture shows no records that were written or fetched".to_owned());
+    }
+    lines
+}
+
+impl Topic {
+    fn lines(mut self, key: TopicKey, cluster: &Cluster) -> Vec<String> {
+        let name = cluster.qualified(cluster.topic_name(key), cluster.cluster_of_topic(key));
+        let mark = if cluster.topic(key).is_some_and(|topic| topic.is_inferred) { " (inferred)" } else { "" };
+        let mut lines =
+            vec![format!("{name}{mark}: {}", self.written.as_deref().unwrap_or("no writes in the capture"))];
+        let count = self.readers.len();
+        self.readers.sort();
+        lines.extend(self.readers.into_iter().take(MAX_READERS).map(|(_, line)| line));
+        if count > MAX_READERS {
+            lines.push(format!("  and {}", counted(count - MAX_READERS, "more reader")));
+        }
+        if count == 0 && !self.unread.is_empty() {
+            lines.push("  no reader in the capture".to_owned());
+        } else if !self.unread.is_empty() {
+            let records = counted(self.unread.values().sum::<u64>(), "record");
+            let plural = if self.unread.len() > 1 { "s" } else { "" };
+            lines.push(format!(
+                "  no reader in the capture for {records} in partition{plural} {}",
+                listed(self.unread.keys())
+            ));
+        }
+        lines
+    }
+}
+
+/// A phrase with the mean of delays; empty if none was measured.
+fn timed(before: &str, delays: Delays, after: &str) -> String {
+    delays.mean().map(|mean| format!("{before}{}{after}", duration(mean as i64))).unwrap_or_default()
+}
+
+fn written(producers: &[(ClientKey, &Sending)], records: u64, cluster: &Cluster) -> String {
+    let who = match producers.len() {
+        ..=2 => listed(producers.iter().map(|(client, _)| cluster.client_name(*client))),
+        count => counted(count, "producer"),
+    };
+    let age = timed(", ", producers.iter().map(|(_, sending)| &sending.age).sum(), " old");
+    let answer = timed(
+        ", acknowledged in ",
+        producers.iter().map(|(_, sending)| &sending.until_acknowledgment).sum(),
+        "",
+    );
+    format!("{who} wrote {}{age}{answer}", counted(records, "record"))
+}
+
+fn read(accounts: &[&Account], records: u64, transit: Delays, ledger: &Ledger) -> String {
+    if !accounts.iter().any(|account| account.has_fetched()) {
+        return "commits offsets; its fetches are not in the capture".to_owned();
+    }
+    let sum = |count: &dyn Fn(&Account) -> Option<u64>| {
+        accounts.iter().filter_map(|one| count(one)).reduce(u64::saturating_add)
+    };
+    let is_from_end = accounts
+        .iter()
+        .any(|one| one.start.is_some_and(|start| start.reason == StartReason::End && start.to > 0));
+    let mut text = format!(
+        "{}got {}",
+        if is_from_end { "started at the end, " } else { "" },
+        counted(records, "record")
+    );
+    text += &match transit.mean() {
+        Some(_) => timed(" after ", transit, ""),
+        None => timed(", ", accounts.iter().map(|account| &account.age).sum(), " old"),
+    };
+    for (count, word) in [
+        (sum(&|one| Some(one.tally.repeated)), "again"),
+        (sum(&|one| Some(one.exceptions().skipped.count())), "skipped"),
+        (sum(&|one| Some(one.exceptions().deleted.count())), "deleted first"),
+        (sum(&|one| Some(one.exceptions().unobserved.count())), "not captured"),
+        (sum(&|one| one.given()?.saturating_sub(one.committed?).try_into().ok()), "not committed yet"),
+    ] {
+        text.extend(count.filter(|count| *count > 0).map(|count| format!(", {count} {word}")));
+    }
+    text.extend(sum(&|one| ledger.left(one)).map(|left| format!(", {left} left")));
+    text
+}
