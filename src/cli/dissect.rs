@@ -48,6 +48,10 @@ pub fn run(args: &Args) -> Result<Outcome, Error> {
     }
     let query = args.filter.query(catalogue)?;
     let has_logs = inputs.iter().any(|input| matches!(input, Source::Log(_)));
+    let has_only_frames = inputs.iter().all(|input| matches!(input, Source::Frames(_) | Source::Stream(_)));
+    if has_only_frames && part.is_none() && args.input.topic.is_some() {
+        say("note: --topic does not select frames; use --where 'topic == \"NAME\"'");
+    }
     if has_logs && query.as_ref().is_some_and(|query| !query.is_about_records()) {
         let message =
             "--where: log files have no messages; select batches by their records, as in record.key";

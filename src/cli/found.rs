@@ -53,8 +53,6 @@ impl Found {
             connections: Selection::default(),
             packets: Vec::new(),
             numbers: Numbers::default(),
-            topics: &filter.topics,
-            with_other_topics: 0,
             has_credentials: false,
             for_connections: account("later connections cannot be selected"),
             for_packets: needs_packets.then(|| account("later packets have no comments")),
@@ -65,8 +63,8 @@ impl Found {
             let text = if read.is_filtered_out { "" } else { "no message matches" };
             return Err(Error(text.to_owned()).into());
         }
-        if let count @ 1.. = search.with_other_topics {
-            say_notes([format!("messages are copied whole, and some ({count}) also name other topics")]);
+        if read.surplus.has_topics || read.surplus.has_rows {
+            say_notes(["messages are copied whole, so the result can include other topics or partitions"]);
         }
         say_notes(read.looseness);
         search.packets.sort_unstable();
@@ -106,19 +104,16 @@ pub fn read_messages(
 }
 
 /// Collects what matches.
-struct Search<'f> {
+struct Search {
     connections: Selection,
     packets: Vec<(u64, u64)>,
     numbers: Numbers,
-    /// The topics of the filter, and the number of matching messages that also name others.
-    topics: &'f [String],
-    with_other_topics: u64,
     has_credentials: bool,
     for_connections: Account,
     for_packets: Option<Account>,
 }
 
-impl Sink for Search<'_> {
+impl Sink for Search {
     fn connection(&mut self, _: u64, opening: &Opening) {
         if self.for_connections.take(CONNECTION) {
             self.connections.open(opening);
@@ -131,8 +126,6 @@ impl Sink for Search<'_> {
     }
 
     fn message(&mut self, message: &mut Message<'_>, _: &TopicNames) -> io::Result<()> {
-        let is_other = |topic| !self.topics.is_empty() && !self.topics.contains(topic);
-        self.with_other_topics += u64::from(message.summary.topics.iter().any(is_other));
         self.connections.select(message.connection);
         self.numbers.add(message.number);
         if let Some(request) = message.response_to {

@@ -32,10 +32,21 @@ pub struct Source {
     pub first: Option<u64>,
     /// Whether messages are checked against the rules beyond their layout.
     pub rules: bool,
-    /// Whether the sink applies the filter to the rows of messages.
-    pub has_rows: bool,
-    /// Whether the sink has no result for connections without messages.
-    pub needs_messages: bool,
+    /// What the sink makes of the messages.
+    pub product: Product,
+}
+
+/// The kind of a command's result. It decides in which ways that can be wider than the filter.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Product {
+    /// The messages themselves, and nothing for connections without any.
+    Messages,
+    /// Rows, to which the sink applies the filter again.
+    Rows,
+    /// Statistics or events, to which the sink applies only `--topic` again.
+    Summary,
+    /// Findings about all that the messages have.
+    Findings,
 }
 
 impl Source {
@@ -59,8 +70,7 @@ impl Source {
             ports: args.filter.port.clone(),
             first: args.filter.first,
             rules: false,
-            has_rows: false,
-            needs_messages: false,
+            product: Product::Summary,
         })
     }
 
@@ -88,13 +98,21 @@ impl Source {
             reader = reader.stop_on(signals::stop_flag());
         }
         let (read, result) = read(reader, self.inputs, sink);
-        if self.needs_messages && read.messages == 0 {
+        if self.product == Product::Messages && read.messages == 0 {
             output_files::keep_existing();
         }
         if signals::has_stopped() {
             say(format!("interrupted after {} messages; this is the result so far", read.messages));
         }
-        say_notes(read.looseness.filter(|_| !self.has_rows && result.is_ok()));
+        let is_wider = match self.product {
+            Product::Messages | Product::Rows => false,
+            Product::Summary => read.surplus.has_rows,
+            Product::Findings => read.surplus.has_rows || read.surplus.has_topics,
+        };
+        if is_wider && result.is_ok() {
+            say("note: filters select whole messages, so the result can include other topics or partitions");
+        }
+        say_notes(read.looseness.filter(|_| self.product != Product::Rows && result.is_ok()));
         (if read.is_malformed { Outcome::Malformed } else { Outcome::Fine }, result)
     }
 }

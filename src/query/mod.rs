@@ -7,6 +7,7 @@
 //! They also say which of these to show (`shown`). Tables apply an expression to each row (`rows`).
 
 mod aliases;
+mod breadth;
 mod condition;
 mod decoded;
 mod error;

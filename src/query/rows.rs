@@ -137,7 +137,7 @@ impl<'q> RowQuery<'q> {
 
 impl Condition {
     /// `all(…)` is always about the whole message.
-    fn depends_on_row(&self) -> bool {
+    pub(super) fn depends_on_row(&self) -> bool {
         match self {
             Condition::Property { property, all, .. } => matches!(property, Property::Topic) && !all,
             Condition::Field(field) => {
@@ -162,6 +162,6 @@ pub(super) fn can_be(wanted: bool, expr: &Expr<Condition>, is_true: &impl Fn(&Co
     }
 }
 
-fn accepts(matchers: &[Matcher], datum: Datum<'_>) -> bool {
+pub(super) fn accepts(matchers: &[Matcher], datum: Datum<'_>) -> bool {
     matchers.iter().any(|matcher| matcher.accepts(datum))
 }

@@ -29,7 +29,7 @@ pub use input::CaptureInput;
 pub(crate) use items::{Item, Items, Other};
 pub(crate) use reading::Reading;
 #[doc(hidden)]
-pub use sieve::Sieve;
+pub use sieve::{Sieve, Surplus};
 
 use crate::budget::{Budget, Incomplete};
 use crate::capture::tls::KeyLog;
@@ -97,6 +97,9 @@ pub struct Outcome {
     /// The result of [`Sieve::looseness`].
     #[doc(hidden)]
     pub looseness: Option<String>,
+    /// The result of [`Sieve::surplus`].
+    #[doc(hidden)]
+    pub surplus: Surplus,
 }
 
 impl<'d> Reader<'d> {

@@ -155,8 +155,10 @@ impl<'d> Reading<'d> {
     /// The result so far.
     pub(super) fn outcome(&self) -> Outcome {
         let Reading { decoding, selection } = self;
+        let (messages, sieve) = (decoding.session.messages(), selection.sieve.as_ref());
+        let beyond = sieve.filter(|_| !selection.has_enough()).and_then(|sieve| sieve.beyond(messages));
         Outcome {
-            messages: decoding.session.messages(),
+            messages,
             matched: selection.matched,
             is_malformed: selection.is_malformed,
             failed_inputs: decoding.failed_inputs,
@@ -164,8 +166,9 @@ impl<'d> Reading<'d> {
             incomplete: selection.budget.incomplete(),
             has_segments: decoding.has_segments,
             is_filtered_out: selection.is_empty(),
-            filter_notes: selection.sieve.iter().flat_map(Sieve::notes).collect(),
-            looseness: selection.sieve.as_ref().and_then(Sieve::looseness),
+            filter_notes: sieve.into_iter().flat_map(Sieve::notes).chain(beyond).collect(),
+            looseness: sieve.and_then(Sieve::looseness),
+            surplus: sieve.map(Sieve::surplus).unwrap_or_default(),
         }
     }
 }

@@ -58,6 +58,11 @@ impl Selection {
         self.sieve.is_some() && self.matched == 0 && self.first != Some(0)
     }
 
+    /// Whether as many messages have matched as are wanted.
+    pub fn has_enough(&self) -> bool {
+        self.first == Some(self.matched)
+    }
+
     fn filter(&self) -> Option<&Filter> {
         self.sieve.as_ref().map(Sieve::filter)
     }
@@ -215,6 +220,6 @@ impl Sink for Selected<'_> {
     }
 
     fn is_done(&self) -> bool {
-        self.state.first == Some(self.state.matched) || self.state.error.is_some()
+        self.state.has_enough() || self.state.error.is_some()
     }
 }

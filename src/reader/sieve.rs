@@ -1,7 +1,7 @@
 //! A filter that can say why no message has passed it, or why its result may not be the expected one.
 //!
 //! Until a message matches, the conditions are applied one after the other. The last condition that any message
-//! reaches is the one to explain. No condition is evaluated more often than by the filter itself.
+//! reaches is the one to explain.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -16,6 +16,18 @@ use crate::schema::Direction;
 const EXAMPLES: usize = 8;
 const MAX_NAME: usize = 249;
 
+const SEPARATE: &str = "a request and its response are separate messages, so their fields cannot be combined; the \
+                        tables of kdissect export can be joined by request_number";
+
+/// What the matching messages have besides the topics and partitions that a filter asks for.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub struct Surplus {
+    /// Whether they have topics that `--topic` does not name.
+    pub has_topics: bool,
+    /// Whether they have topics or partitions for which a condition of the expression is false.
+    pub has_rows: bool,
+}
+
 /// Applies a filter to messages.
 pub struct Sieve {
     filter: Filter,
@@ -23,10 +35,17 @@ pub struct Sieve {
     /// The last stage that any message has reached, and the messages that it has rejected.
     reached: usize,
     rejected: Rejected,
-    /// Whether several conditions can each be true for another partition of a message.
+    /// Whether several conditions can each be true for another topic of a message.
     has_loose_conditions: bool,
+    /// The same for the partitions of one topic.
+    has_loose_partitions: bool,
     /// The number of matching messages for which that can matter.
     mixed: u64,
+    surplus: Surplus,
+    /// The direction of the first matching message.
+    direction: Option<Direction>,
+    /// The stages that all matching messages have passed only for lack of a field, if these have one direction.
+    vacuous: Vec<usize>,
 }
 
 /// One condition.
@@ -70,8 +89,21 @@ impl Sieve {
             None => matches!(stage.subject, Subject::Topic | Subject::Error),
         };
         let has_loose_conditions = stages.iter().filter(is_loose).count() > 1;
-        let rejected = Rejected::default();
-        Sieve { filter, stages, reached: 0, rejected, has_loose_conditions, mixed: 0 }
+        let has_loose_partitions =
+            stages.iter().filter(is_loose).filter(|stage| stage.subject != Subject::Topic).count() > 1;
+        let vacuous = Vec::from_iter(0..stages.len());
+        Sieve {
+            filter,
+            stages,
+            reached: 0,
+            rejected: Rejected::default(),
+            has_loose_conditions,
+            has_loose_partitions,
+            mixed: 0,
+            surplus: Surplus::default(),
+            direction: None,
+            vacuous,
+        }
     }
 
     /// The conditions.
@@ -84,29 +116,66 @@ impl Sieve {
         let has_matched = self.reached == self.stages.len();
         let is_wanted =
             if has_matched { self.filter.wants(message, request) } else { self.sift(message, request) };
-        let summary = message.summary;
         if is_wanted {
-            self.mixed += u64::from(self.has_loose_conditions && summary.topics.len() > 1);
+            self.add_match(message);
         }
         is_wanted
     }
 
-    /// The reasons why no message has matched, and why matches may be missing.
+    /// The reasons why no message has matched, and why matches may be missing or unintended.
     pub fn notes(&self) -> Vec<String> {
         let mut notes = self.reasons();
         notes.extend(self.filter.query.as_ref().and_then(Query::unsearched));
+        if self.direction.is_some() {
+            let queries = self.vacuous.iter().filter_map(|stage| self.stages[*stage].filter.query.as_ref());
+            notes.extend(queries.map(|query| {
+                format!(
+                    "no matching message has a value for {}, so its negation is true for all; {SEPARATE}",
+                    query.subject()
+                )
+            }));
+        }
         notes
+    }
+
+    /// A note if some messages have matched, but a number is beyond the `last` one.
+    pub fn beyond(&self, last: u64) -> Option<String> {
+        let first = self.filter.numbers.iter().map(|range| *range.start()).find(|first| *first > last)?;
+        self.direction.map(|_| format!("no message {first}: the last one read is {last}"))
+    }
+
+    /// What else the matching messages have.
+    pub fn surplus(&self) -> Surplus {
+        self.surplus
     }
 
     /// A note on messages that may match although none of their partitions does.
     pub fn looseness(&self) -> Option<String> {
         (self.mixed > 0).then(|| {
             format!(
-                "some matching messages ({}) name several topics, and each condition can be true for a different \
-                 one; list --records and export --matching-rows apply all conditions to the same row",
+                "some matching messages ({}) name several topics or partitions, and each condition can be true \
+                 for a different one; list --records and export --matching-rows apply all conditions to the same row",
                 self.mixed
             )
         })
+    }
+
+    fn add_match(&mut self, message: &Message<'_>) {
+        let (topics, wanted) = (&message.summary.topics, &self.filter.topics);
+        let tree = &*message.tree;
+        let data = tree.data(message.frame.bytes);
+        let is_divided = (self.has_loose_partitions || !self.surplus.has_rows)
+            && self.filter.query.as_ref().is_some_and(|query| query.divides(topics, tree, data));
+        self.surplus.has_rows |= is_divided;
+        self.surplus.has_topics |= !wanted.is_empty() && topics.iter().any(|topic| !wanted.contains(topic));
+        self.mixed += u64::from(
+            self.has_loose_conditions && topics.len() > 1 || self.has_loose_partitions && is_divided,
+        );
+        let has_one_direction = *self.direction.get_or_insert(message.direction) == message.direction;
+        self.vacuous.retain(|stage| {
+            has_one_direction
+                && self.stages[*stage].filter.query.as_ref().is_some_and(|query| query.is_vacuous(tree, data))
+        });
     }
 
     fn sift(&mut self, message: &Message<'_>, request: Option<&Summary>) -> bool {
@@ -149,11 +218,7 @@ impl Sieve {
             None => responses == 0 && matches!(stage.subject, Subject::Error | Subject::Latency),
         };
         if lacks_subject && !before.is_empty() && (requests == 0 || responses == 0) {
-            notes.push(
-                "a request and its response are separate messages, so their fields cannot be combined; the \
-                 tables of kdissect export can be joined by request_number"
-                    .to_owned(),
-            );
+            notes.push(SEPARATE.to_owned());
         }
         notes
     }

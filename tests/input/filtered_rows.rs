@@ -187,6 +187,45 @@ fn a_wider_result_is_noted() {
 }
 
 #[test]
+fn summaries_and_copies_note_other_topics_and_partitions() {
+    let folder = tempfile::tempdir().unwrap();
+    let (input, output) = (folder.path().join("in.pcap"), folder.path().join("out.pcap"));
+    let partitions = [partition(0, 1, &[], &[]), partition(1, 0, &[], &[])];
+    let two_partitions = fetches(&[vec![topic("orders", &partitions)]]);
+    for (capture, commands, some, all) in [
+        (&two_topics(), &["stats", "check", "cut"][..], "--where=topic=='orders'", "--where=topic!='stock'"),
+        (&two_topics(), &["check", "cut", "scrub"][..], "--topic=orders", "--topic=orders,payroll"),
+        (&two_partitions, &["stats", "check", "scrub"][..], "--where=partition==1", "--where=partition<2"),
+    ] {
+        fs::write(&input, capture).unwrap();
+        for command in commands {
+            let errors = [some, all]
+                .map(|filter| kdissect([*command, filter, "-o"]).arg(&output).arg(&input).run().errors);
+            let are_noted = errors.each_ref().map(|text| text.contains("other topics or partitions"));
+            assert_eq!(are_noted, [true, false], "{command} {some}: {errors:?}");
+        }
+    }
+    let is_loose =
+        |filter| run(&format!("list --where {filter}"), &two_partitions).errors.contains("a different one");
+    assert_eq!(["partition==1&&error", "partition==1&&topic=='orders'"].map(is_loose), [true, false]);
+}
+
+#[test]
+fn a_condition_without_effect_is_noted() {
+    for (noted, quiet, file, note) in [
+        ("list --where acks==all&&!error", "list --responses --where !error", ERRORS, "its negation"),
+        ("list --where !error&&acks==all", "list --where !error", ERRORS, "its negation"),
+        ("list --message 1,143", "list --message 1,142", ERRORS, "no message 14"),
+        ("--message 1,143", "--message 1,142 --first 1", ERRORS, "no message 14"),
+        ("list --records --errors --api Produce", "list --records --api Metadata", ERRORS, "to responses"),
+        ("--topic orders", "--where topic=='orders'", "samples/conversation.bin", "does not select frames"),
+    ] {
+        let errors = [noted, quiet].map(|arguments| kdissect(arguments.split(' ')).arg(file).run().errors);
+        assert_eq!(errors.each_ref().map(|text| text.contains(note)), [true, false], "{noted}: {errors:?}");
+    }
+}
+
+#[test]
 fn matching_rows_of_one_message_do_not_replace_each_other() {
     let folder = tempfile::tempdir().unwrap();
     let export = |filter: &str| {

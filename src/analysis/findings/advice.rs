@@ -39,7 +39,9 @@ fn translate(advice: &str, library: Library) -> String {
         let original = mention.as_ref().map_or_else(|| word(rest), |mention| mention.text);
         match mention {
             Some(mention) => {
-                text.push_str(&mention.in_library(library));
+                let name = mention.in_library(library);
+                let bare = name.strip_prefix("the ").filter(|_| has_determiner(&text));
+                text.push_str(bare.unwrap_or(&name));
                 for note in mention.notes(library) {
                     if !notes.contains(&note) {
                         notes.push(note);
@@ -57,6 +59,16 @@ fn translate(advice: &str, library: Library) -> String {
 fn word(text: &str) -> &str {
     let end = text.find(|letter: char| !letter.is_ascii_alphanumeric() && !"._-".contains(letter));
     text[..end.unwrap_or(text.len())].trim_end_matches('.')
+}
+
+/// Whether a text ends in the middle of a noun phrase, such as "a longer", where no article can follow.
+fn has_determiner(before: &str) -> bool {
+    let last = before.strip_suffix(' ').and_then(|text| text.rsplit(' ').next()).unwrap_or_default();
+    // "lower" is also a verb.
+    before.to_lowercase().ends_with("a lower ")
+        || "a an the its own same common another longer shorter higher larger smaller"
+            .split(' ')
+            .any(|word| word.eq_ignore_ascii_case(last))
 }
 
 /// Whether the setting between two texts is that of a client. Brokers and topics have some of the same names, and
@@ -187,6 +199,16 @@ mod tests {
             translate("Use group.instance.id, or keep group.instance.id.", Kafkajs),
             "Use static membership, or keep static membership. kafkajs has no setting for static membership."
         );
+    }
+
+    #[test]
+    fn a_setting_in_words_has_one_article() {
+        for (before, article) in [("Try a", ""), ("Use its own", ""), ("A lower", ""), ("Or lower", "the ")] {
+            assert_eq!(
+                translate(&format!("{before} group.id."), Other),
+                format!("{before} {article}group id (group.id in Java).")
+            );
+        }
     }
 
     #[test]

@@ -9,7 +9,7 @@ use crate::cli::filter::CaptureArgs;
 use crate::cli::output_files;
 use crate::cli::report::ReportArgs;
 use crate::cli::rows::RecordListArgs;
-use crate::cli::source::{Source, definitions};
+use crate::cli::source::{Product, Source, definitions};
 use crate::cli::streams::{Output, written};
 use kdissect::capture::{Message, TopicNames};
 use kdissect::escape;
@@ -93,7 +93,7 @@ pub fn run(args: &ListArgs) -> Result<Outcome, Error> {
         return Ok(outcome);
     }
     let mut source = Source::open(&args.capture)?;
-    source.needs_messages = true;
+    source.product = Product::Messages;
     let failed = |path, error| Error(format!("{}: {error}", escape::file_name(path)));
     let columns: Vec<Column> = args.columns.iter().flat_map(ColumnArg::columns).copied().collect();
     let clock = Clock::new(args.capture.filter.time_form());

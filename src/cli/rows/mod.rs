@@ -12,7 +12,7 @@ use super::budget;
 use super::capture::{say_notes, tell};
 use super::exit::{Error, Outcome};
 use super::filter::CaptureArgs;
-use super::source::Source;
+use super::source::{Product, Source};
 use super::streams::say;
 use kdissect::capture::{Message, TopicNames};
 use kdissect::export::{RowCounts, RowReceiver, RowSelection, Rows, Table};
@@ -58,7 +58,7 @@ impl RowSource {
         let is_log = matches!(self, RowSource::Segments(_));
         let (mut outcome, result) = match self {
             RowSource::Captures(mut source) => {
-                source.has_rows = tables != [Table::Messages];
+                source.product = if tables == [Table::Messages] { Product::Messages } else { Product::Rows };
                 let mut filter = selection.filter.clone();
                 if selection.is_strict {
                     filter.query = filter.query.map(Query::for_rows);
@@ -112,6 +112,11 @@ fn explain_captures(counts: RowCounts, selection: &RowSelection, tables: &[Table
     let names = Vec::from_iter(tables.iter().map(|table| table.name())).join(" or ");
     if unmatched == 0 {
         say(format!("note: the selected messages ({messages}) have no {names}"));
+        if tables == [Table::Records] && (selection.filter.errors || selection.filter.slower_than.is_some()) {
+            say(
+                "note: errors and latencies belong to responses, and the records of a producer to its requests",
+            );
+        }
     } else {
         say(if tables == [Table::Records] { "no record matches" } else { "no row matches" });
         say(format!(

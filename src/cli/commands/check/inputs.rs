@@ -44,7 +44,9 @@ impl Inputs {
             }
         }
         if others.is_empty() {
-            return Ok(Inputs::Captures(Box::new(source::Source::of(args, captures)?)));
+            let mut source = source::Source::of(args, captures)?;
+            source.product = source::Product::Findings;
+            return Ok(Inputs::Captures(Box::new(source)));
         } else if !captures.is_empty() {
             return Err(Error(
                 "some inputs are packet captures and some are not; check them separately".to_owned(),
