@@ -105,12 +105,7 @@ pub fn draw(frame: &mut Frame<'_>, area: Rect, explorer: &mut Explorer, palette:
         let row = explorer.list.row(place);
         lines.push(line(&row, &columns, inside.width.into(), palette));
     }
-    if len == 0 && explorer.list.is_filtered() {
-        for reason in explorer.list.reasons() {
-            let clauses = reason.split_inclusive("; ").map(|text| kdissect::escape::line(text).into_owned());
-            lines.extend(clauses.map(|text| Line::styled(text, palette.style(Role::Note))));
-        }
-    }
+    lines.extend(reasons(explorer).into_iter().map(|text| Line::styled(text, palette.style(Role::Note))));
     frame.render_widget(Paragraph::new(lines), inside);
     if len > 0 {
         mark(frame, inside, 1 + selected - top, explorer.focus == Pane::List);
@@ -162,4 +157,14 @@ fn padded(column: &Column, text: &str) -> String {
     }
     let text = shortened(text, width);
     format!("{text}{}", " ".repeat(width.saturating_sub(columns(text.as_bytes()))))
+}
+
+/// The lines that say why the list is empty; none if it is not.
+pub fn reasons(explorer: &Explorer) -> Vec<String> {
+    if explorer.list.len().0 > 0 || !explorer.list.is_filtered() {
+        return Vec::new();
+    }
+    let reasons = explorer.list.reasons();
+    let clauses = reasons.iter().flat_map(|reason| reason.split_inclusive("; "));
+    clauses.map(|text| kdissect::escape::line(text).into_owned()).collect()
 }

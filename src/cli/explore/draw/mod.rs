@@ -27,7 +27,8 @@ const FEW_BYTES: u16 = 40;
 
 /// Draws the whole screen.
 pub fn draw(frame: &mut Frame<'_>, explorer: &mut Explorer, palette: Palette) {
-    let [list, tree, bytes, details, footer] = areas(frame.area(), explorer.list.len().0);
+    let lines = explorer.list.len().0 + self::list::reasons(explorer).len();
+    let [list, tree, bytes, details, footer] = areas(frame.area(), lines);
     self::list::draw(frame, list, explorer, palette);
     self::tree::draw(frame, tree, explorer, palette);
     self::bytes::draw(frame, bytes, explorer, palette);
