@@ -35,6 +35,7 @@ row() { # COMMAND ARGUMENT...
 echo "CPU time and peak memory, for one round and for ten"
 row list
 row stats
+row check
 row export -o "$scratch/tables"
 row cut
 row scrub

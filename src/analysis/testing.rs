@@ -173,7 +173,7 @@ impl<O: Sink> Conversation<O> {
                     .map(|(path, value)| (&**path, value))
                     .eq(set.iter().map(|(path, value)| (*path, value)))
         };
-        if let Some(kept) = self.frames.iter().find(is_it) {
+        if let Some(kept) = self.frames.iter().rev().take(64).find(is_it) {
             let mut frame = kept.frame.clone();
             let at = if direction == Direction::Request { 8 } else { 4 };
             frame[at..at + 4].copy_from_slice(&id.to_be_bytes());

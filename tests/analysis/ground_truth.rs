@@ -19,18 +19,40 @@ fn statistics_equal_what_the_admin_api_and_the_clients_report() {
 
     let mut differences = Vec::new();
     for (name, label) in labels {
-        let statistics = kdissect(["stats", "--format", "json", "--by", "group,topic,transactional-id"])
-            .arg(format!("{CAPTURES}/{name}.pcap.zst"))
-            .run()
-            .json();
+        let statistics =
+            kdissect(["stats", "--format", "json", "--by", "group,topic,transactional-id,ledger"])
+                .arg(format!("{CAPTURES}/{name}.pcap.zst"))
+                .run()
+                .json();
         for (key, reported) in label["reported"].as_object().unwrap() {
-            let counted = counterpart(&statistics, key);
-            if counted != *reported {
-                differences.push(format!("{name}: {key} is {counted}, expected {reported}"));
+            for counted in
+                [Some(counterpart(&statistics, key)), in_ledger(&statistics, key)].into_iter().flatten()
+            {
+                if counted != *reported {
+                    differences.push(format!("{name}: {key} is {counted}, expected {reported}"));
+                }
             }
         }
     }
     assert!(differences.is_empty(), "{}", differences.join("\n"));
+}
+
+/// The value in the ledger that corresponds to a key of the manifest, if it has one.
+fn in_ledger(statistics: &Json, key: &str) -> Option<Json> {
+    let rows = statistics["ledger"].as_array().unwrap().iter();
+    match key {
+        "consumedRecords" => {
+            Some(rows.map(|row| row["deliveredRecords"].as_u64().unwrap()).sum::<u64>().into())
+        }
+        "committedOffsets" => Some(committed_offsets(rows.filter(|row| !row["committedOffset"].is_null()))),
+        _ => None,
+    }
+}
+
+fn committed_offsets<'j>(rows: impl Iterator<Item = &'j Json>) -> Json {
+    rows.map(|row| (row["partition"].to_string(), row["committedOffset"].clone()))
+        .collect::<Map<_, _>>()
+        .into()
 }
 
 /// The value in the statistics that corresponds to a key of the manifest.
@@ -46,16 +68,7 @@ fn counterpart(statistics: &Json, key: &str) -> Json {
         "group" => cell("groups", "group"),
         "members" => cell("groups", "membersAtEnd"),
         "lag" => cell("groups", "lagRecords"),
-        "committedOffsets" => {
-            let entry = |row: &Json| (row["partition"].to_string(), row["committedOffset"].clone());
-            cell("groups", "offsets")
-                .as_array()
-                .into_iter()
-                .flatten()
-                .map(entry)
-                .collect::<Map<_, _>>()
-                .into()
-        }
+        "committedOffsets" => committed_offsets(cell("groups", "offsets").as_array().into_iter().flatten()),
         "committedTransactions" => cell("transactionalIds", "committed"),
         "abortedTransactions" => cell("transactionalIds", "aborted"),
         _ => panic!("the manifest has the unknown key {key}"),

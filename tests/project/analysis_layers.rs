@@ -6,7 +6,7 @@ use std::path::Path;
 use crate::common::files_below;
 
 /// The lower parts in their order. None may use a later one, or a part that is not listed.
-const LOWER: [&str; 10] = [
+const LOWER: [&str; 11] = [
     "api_keys", "names", "periods", "keys", "terms", "events", "settings", "coverage", "cluster", "pipeline",
 ];
 

@@ -14,10 +14,12 @@ pub fn check(input: &[u8]) {
     let findings = reader().rules(true).check(vec![CaptureInput::from_bytes("", input.to_vec())], |_| {});
     let mut out = Vec::new();
     text::write(&mut out, &findings, &Origin::default(), 100, &Theme::plain()).unwrap();
+    text::write_summary(&mut out, &findings, 100, &Theme::plain()).unwrap();
     json::write(&mut out, &findings, &Origin::default()).unwrap();
     output::check(&out);
 
-    let kinds = [Api, Client, Broker, Topic, Partition, Group, TransactionalId, ProducerId, Connection];
+    let kinds =
+        [Api, Client, Broker, Topic, Partition, Group, TransactionalId, ProducerId, Connection, Ledger, Flow];
     let mut statistics = reader().statistics(&kinds, 10);
     let outcome = reader().read_bytes("", input, &mut statistics).unwrap();
     assert_eq!(outcome.messages, findings.messages);

@@ -344,6 +344,7 @@ fn memory_does_not_grow_with_the_length_of_the_capture() {
         TableKind::Partition,
         TableKind::Group,
         TableKind::TransactionalId,
+        TableKind::Ledger,
     ];
     let mut talk =
         Conversation::new(Statistics::with_catalogue(&CATALOGUE, &Filter::default(), &kinds, 20, &budget));

@@ -252,8 +252,23 @@ pub(super) fn fetched(
         int("MinBytes", 1),
         int("Topics.Partitions.PartitionMaxBytes", 1000),
     ];
-    let response = [("Responses.Partitions.Records", records.unwrap_or(Value::Bytes(Vec::new())))];
+    let mut bytes = if let Some(Value::Bytes(bytes)) = records { bytes } else { Vec::new() };
+    let each =
+        crate::analysis::events::batches(&bytes).next().map_or(0, |(batch, _)| i64::from(batch.records));
     checked()
-        .repeat(count, 0, |talk, _| talk.exchange(50000, ("Fetch", 11), latency, &request, &response))
+        .repeat(count, 0, |talk, number| {
+            let offset = each * i64::from(number);
+            if let Some(base_offset) = bytes.first_chunk_mut() {
+                *base_offset = offset.to_be_bytes();
+            }
+            let request = [&request[..], &[int("Topics.Partitions.FetchOffset", offset)]].concat();
+            talk.exchange(
+                50000,
+                ("Fetch", 11),
+                latency,
+                &request,
+                &[("Responses.Partitions.Records", Value::Bytes(bytes.clone()))],
+            );
+        })
         .found()
 }

@@ -213,6 +213,12 @@ impl Ledger {
     pub fn unread(&self, log: &Log) -> OffsetRanges {
         let mut unread = OffsetRanges::of(log.arrived());
         for account in log.accounts.iter().map(|key| self.account(*key)) {
+            // It has read what precedes the first of its requests or commits that the capture has.
+            let before = match account.start {
+                Some(start) => (start.reason == StartReason::Unknown).then_some(start.to),
+                None => account.committed,
+            };
+            unread.remove(i64::MIN..before.unwrap_or(0));
             unread.subtract(&account.passed);
             unread.subtract(&account.exceptions().unobserved);
         }

@@ -125,11 +125,16 @@ fn read(accounts: &[&Account], records: u64, transit: Delays, ledger: &Ledger) -
     let is_from_end = accounts
         .iter()
         .any(|one| one.start.is_some_and(|start| start.reason == StartReason::End && start.to > 0));
-    let mut text = format!(
-        "{}got {}",
-        if is_from_end { "started at the end, " } else { "" },
-        counted(records, "record")
-    );
+    let is_resumed =
+        accounts.iter().all(|one| one.start.is_some_and(|start| start.reason == StartReason::Committed));
+    let start = if is_from_end {
+        "started at the end, "
+    } else if is_resumed {
+        "started at its commit, "
+    } else {
+        ""
+    };
+    let mut text = format!("{start}got {}", counted(records, "record"));
     text += &match transit.mean() {
         Some(_) => timed(" after ", transit, ""),
         None => timed(", ", accounts.iter().map(|account| &account.age).sum(), " old"),

@@ -17,6 +17,8 @@ pub(super) static KIND: Kind = Kind {
 };
 
 const COMMITS: u64 = 3;
+/// The commits that must be one short if others were exact.
+const IN_A_ROW: u64 = 10;
 
 pub(super) struct State(Rows<AccountKey, Commits, 128>);
 
@@ -94,10 +96,14 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let Report { cluster, ledger, .. } = *report;
+    let exact = ledger.accounts().filter(|account| account.exact_commits > 0);
+    let exact: foldhash::HashSet<_> =
+        exact.map(|account| (account.client, account.partition.topic)).collect();
     let all = state.0.iter().flat_map(|(key, commits)| {
         // A consumer that is busy with a record is one short now and then, but it is exact at other times.
         let account = ledger.account(key);
-        let is_short = (account.exact_commits == 0 || commits.short.evidence.count >= 10)
+        let is_short = (!exact.contains(&(account.client, account.partition.topic))
+            || commits.short.evidence.count >= IN_A_ROW)
             && cluster.coverage().is_whole(account.client);
         let kinds = [(Cause::Ahead, &commits.ahead), (Cause::Backward, &commits.backward)];
         let kinds = kinds.into_iter().chain(is_short.then_some((Cause::OneShort, &commits.short)));

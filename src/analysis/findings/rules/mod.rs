@@ -296,9 +296,9 @@ rules! {
     records_unread(State),
     aborted_records(State),
     separate_groups,
+    records_late(State),
     records_skipped(State),
     records_repeated(State),
-    records_late(State),
     // Stuck for other reasons.
     unknown_topic,
     slow_rebalance(State),

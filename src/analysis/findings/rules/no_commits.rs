@@ -28,10 +28,13 @@ pub(super) fn report(report: &mut Report<'_>) {
             continue;
         };
         let last = found.parts.iter().filter_map(|(account, ())| account.last.time).max();
-        let observed = cluster.coverage().longest_observed(account.client, start.request.time, last);
+        let observed = between(start.request.time, last);
         let has_tried = found.parts.iter().any(|(account, ())| account.has_tried_to_commit);
         // Commits by name cannot be told from those for other topics if only the id is known.
-        if observed >= SILENCE && !has_tried && cluster.topic(found.topic).is_some_and(|topic| topic.is_named)
+        if observed >= SILENCE
+            && !has_tried
+            && cluster.coverage().is_complete(account.client, start.request.time, last)
+            && cluster.topic(found.topic).is_some_and(|topic| topic.is_named)
         {
             let mut evidence = Evidence::of_move(&start);
             evidence.extend_to(last);

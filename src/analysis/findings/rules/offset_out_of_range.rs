@@ -181,7 +181,7 @@ mod tests {
             Warning,
             "from offset 40 to 500, which skips 460 records",
         );
-        assert_eq!(talk(0).found(), []);
+        assert_eq!(talk(0).found(), [("records-skipped", 1)]);
     }
 
     #[test]

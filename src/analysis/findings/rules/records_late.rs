@@ -101,8 +101,11 @@ impl State {
 
 /// The stage at which the records of a response have waited, and for how long.
 fn stage(delivery: &Delivery, fetch: &Fetch, latency: i64) -> Option<(Stage, i64)> {
-    // Without the producer, a timestamp tells the time, but a record was not there when the reader last had all.
-    let waited = delivery.waited.or(delivery.age.min(delivery.since_end)).filter(|waited| *waited >= LATE)?;
+    // Without the producer, a timestamp tells the time, unless it is from before the reader last had all.
+    let waited = delivery
+        .waited
+        .or(delivery.age.filter(|age| Some(age.saturating_sub(LATE / 2)) <= delivery.since_end))
+        .filter(|waited| *waited >= LATE)?;
     if fetch.min_bytes > 1 && latency >= LATE && i64::from(fetch.max_wait_ms) * MILLISECOND >= LATE {
         Some((Stage::Held, waited.min(latency)))
     } else if delivery.is_transactional && fetch.is_read_committed {

@@ -179,7 +179,6 @@ mod tests {
                 if committed > 0 {
                     talk.commit(committed);
                 }
-                talk.close(50100, true);
             })
         };
         talk(-1).assert_cause(

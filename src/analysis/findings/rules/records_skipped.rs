@@ -16,6 +16,7 @@ pub(super) static KIND: Kind = Kind {
 };
 
 const SKIPPED: u64 = 5;
+const HEAD_START: u64 = 100;
 
 /// The longest jump of each account.
 pub(super) struct State(Rows<AccountKey, Move, 0>);
@@ -65,7 +66,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let jumps = state.0.iter().filter(|(key, _)| ledger.account(*key).exceptions().skipped.count() > 0);
     for (cause, found) in report.imbalances(jumps.map(|(key, step)| (key, cause(step), step))) {
         let skipped = found.sum(|account, _| account.exceptions().skipped.count());
-        if skipped < SKIPPED {
+        // A producer that starts with a new group is a few records ahead of it.
+        let is_head_start = cause == Cause::NewGroup
+            && skipped < HEAD_START.min(found.sum(|account, _| account.tally.delivered) / 2);
+        if skipped < SKIPPED || is_head_start {
             continue;
         }
         let (place, (account, step)) = (found.place(cluster), found.parts[0]);

@@ -60,13 +60,14 @@ mod tests {
         let found = |groups: [&str; 2]| {
             let talk = checked().repeat(2, 0, |talk, run| {
                 talk.group(
-                    50000,
+                    50000 + run,
                     ("OffsetFetch", 5),
                     &[text("GroupId", groups[usize::from(run)])],
                     &[text("Topics.Name", "orders")],
                 );
                 talk.fetch(0, 30, 30, &[]);
                 talk.close(50100, true);
+                talk.client_host += 1;
             });
             talk.found()
         };

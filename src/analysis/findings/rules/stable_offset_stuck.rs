@@ -184,8 +184,8 @@ mod tests {
             checked().repeat(12, 1000, |talk, number| {
                 let stable = 15 + step * i64::from(number);
                 talk.fetch(
-                    stable,
-                    0,
+                    stable - step,
+                    step as usize,
                     20 + i64::from(number),
                     &[int("Responses.Partitions.LastStableOffset", stable)],
                 );
