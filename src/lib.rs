@@ -167,10 +167,11 @@ pub mod findings {
 pub mod statistics {
     #[doc(inline)]
     pub use crate::analysis::{
-        Api, ApiCounts, BrokerCounts, Client, ClientCounts, Codecs, CommittedOffset, ConnectionCounts,
-        ErrorCount, FailedConnection, GroupCounts, Lag, Latencies, Partition, PartitionCounts,
-        ProducerCounts, Protocol, Rebalances, RecordCounts, ResponseLatencies, Row, Software, Statistics,
-        Table, TableKind, TopicCounts, TransactionCounts, UsedVersions, Users,
+        Api, ApiCounts, BrokerCounts, Client, ClientCounts, ClientEnd, ClientProfile, ClientRole,
+        ClientSetting, Codecs, CommittedOffset, ConnectionCounts, ErrorCount, FailedConnection, GroupCounts,
+        KeySpread, Lag, Latencies, Partition, PartitionCounts, ProducerCounts, Protocol, Rebalances,
+        RecordCounts, ResponseLatencies, Row, Software, Statistics, Table, TableKind, TimeShares,
+        TopicCounts, TransactionCounts, UsedVersions, Users,
     };
     #[doc(inline)]
     pub use crate::analysis::{

@@ -9,6 +9,7 @@ mod group;
 mod ledger;
 mod partition;
 mod producer;
+mod profile;
 mod records;
 #[cfg(test)]
 mod tests;
@@ -23,6 +24,7 @@ pub use group::{CommittedOffset, GroupCounts};
 pub use ledger::{FlowCounts, LedgerCounts, Reading, RecordFlow};
 pub use partition::{Partition, PartitionCounts, TopicCounts};
 pub use producer::ProducerCounts;
+pub use profile::{ClientProfile, KeySpread};
 pub use records::{Codecs, RecordCounts};
 pub use transaction::TransactionCounts;
 
@@ -61,6 +63,7 @@ impl Tables {
             match kind {
                 TableKind::Api => Box::new(api::Apis::new(budget)),
                 TableKind::Client => Box::new(client::Clients::new(budget)),
+                TableKind::Profile => Box::new(profile::ProfileRows::new(budget)),
                 TableKind::Broker => Box::new(broker::BrokerRows::new(budget)),
                 TableKind::Topic | TableKind::Partition => {
                     Box::new(partition::Partitions::new(*kind == TableKind::Topic, filter, budget))
@@ -100,7 +103,7 @@ impl Tables {
 
     /// Whether a table needs the TCP segments.
     pub fn needs_segments(&self) -> bool {
-        self.kinds.contains(&TableKind::Connection)
+        self.kinds.contains(&TableKind::Connection) || self.kinds.contains(&TableKind::Profile)
     }
 
     /// Adds an event.

@@ -22,6 +22,7 @@ mod names;
 mod omissions;
 mod periods;
 mod pipeline;
+mod profiles;
 mod rebalances;
 mod rows;
 pub mod settings;
@@ -37,13 +38,14 @@ mod users;
 pub use api_versions::UsedVersions;
 pub use cluster::Lag;
 pub use counts::{
-    ApiCounts, BrokerCounts, ClientCounts, Codecs, CommittedOffset, ConnectionCounts, ErrorCount,
-    FailedConnection, GroupCounts, Partition, PartitionCounts, ProducerCounts, RecordCounts, Tables,
-    TopicCounts, TransactionCounts,
+    ApiCounts, BrokerCounts, ClientCounts, ClientProfile, Codecs, CommittedOffset, ConnectionCounts,
+    ErrorCount, FailedConnection, GroupCounts, KeySpread, Partition, PartitionCounts, ProducerCounts,
+    RecordCounts, Tables, TopicCounts, TransactionCounts,
 };
 pub use counts::{FlowCounts, LedgerCounts, Reading, RecordFlow};
 pub use latencies::{Latencies, ResponseLatencies};
 pub use ledger::{Delays, OffsetRanges, StartReason, Tally};
+pub use profiles::{ClientEnd, ClientRole, ClientSetting, TimeShares};
 pub use rebalances::Rebalances;
 pub use statistics::Statistics;
 pub use table::{Row, Table, TableKind};

@@ -10,7 +10,9 @@ use super::cluster::{ClientKey, Cluster, Placement};
 use super::events::flows::Flows;
 use super::events::reading::Reading;
 use super::events::scan::{self, Scanner};
-use super::events::{Closed, Details, Event, Exchange, Membership, Outcome, Sent, Stamp, refusals};
+use super::events::{
+    Closed, Details, Event, Exchange, Membership, Outcome, RoundTrip, Sent, Stamp, refusals,
+};
 use super::terms::ClientRef;
 use super::{Api, TlsParameters};
 use crate::budget::{Account, Budget, Share, Table};
@@ -350,6 +352,7 @@ impl<'c> Events<'c> {
 
     fn response(&mut self, exchange: &mut Exchange, stamp: Stamp, message: &Message<'_>, names: &TopicNames) {
         exchange.response = Some(stamp);
+        exchange.round_trip = self.flows.round_trip(exchange.from, exchange.broker);
         exchange.outcome = if scan::is_reliable(message) { Outcome::Answered } else { Outcome::Malformed };
         if exchange.outcome == Outcome::Answered {
             self.read(exchange, message, names);
@@ -454,6 +457,7 @@ impl Exchange {
             version,
             is_encrypted: sent.is_encrypted,
             in_flight: 0,
+            round_trip: RoundTrip::default(),
             request: sent.stamp,
             response: None,
             outcome: Outcome::Pending,

@@ -3,8 +3,8 @@
 use std::net::SocketAddr;
 
 use super::counts::{
-    ApiCounts, BrokerCounts, ClientCounts, ConnectionCounts, FailedConnection, GroupCounts, Partition,
-    PartitionCounts, ProducerCounts, TopicCounts, TransactionCounts,
+    ApiCounts, BrokerCounts, ClientCounts, ClientProfile, ConnectionCounts, FailedConnection, GroupCounts,
+    Partition, PartitionCounts, ProducerCounts, TopicCounts, TransactionCounts,
 };
 use super::{Api, Client, FlowCounts, LedgerCounts, Reading, RecordFlow};
 
@@ -36,6 +36,8 @@ pub enum TableKind {
     Ledger,
     /// The times from each producer to each reader.
     Flow,
+    /// The profile of each client.
+    Profile,
 }
 
 /// A table. Its rows are sorted by the number of requests or messages.
@@ -46,6 +48,8 @@ pub enum Table {
     Apis(Vec<Row<Api, ApiCounts>>),
     /// By client id and address.
     Clients(Vec<Row<Client, ClientCounts>>),
+    /// The profile of each client.
+    Profiles(Vec<Row<Client, ClientProfile>>),
     /// By the endpoint of the broker.
     Brokers(Vec<Row<SocketAddr, BrokerCounts>>),
     /// By topic.
@@ -74,6 +78,7 @@ impl Table {
         match self {
             Table::Apis(rows) => rows.is_empty(),
             Table::Clients(rows) => rows.is_empty(),
+            Table::Profiles(rows) => rows.is_empty(),
             Table::Brokers(rows) => rows.is_empty(),
             Table::Ledger(rows) => rows.is_empty(),
             Table::Flows(rows) => rows.is_empty(),

@@ -25,8 +25,11 @@ pub struct ConnectionCounts {
     /// The time from the first packet to FIN or RST, or to the end of the capture, in nanoseconds. It does not
     /// depend on which messages are counted.
     pub duration: Option<i64>,
-    /// The time from the first SYN to the ACK of the client, in nanoseconds. It is one round trip.
+    /// The time from the first SYN to the ACK of the client, in nanoseconds. It is one round trip. Without a
+    /// handshake, it is the sum of the shortest times in which the two sides acknowledged data.
     pub round_trip: Option<i64>,
+    /// Whether the round trip can be shorter, since the capture lacks the handshake.
+    pub is_round_trip_upper_bound: bool,
     /// The numbers of segments that the client and the broker sent again.
     pub retransmissions: [u64; 2],
     /// The number of those that had not been lost, as a D-SACK says.
@@ -135,6 +138,7 @@ impl Counter for Connections {
             missing: connection.missing,
             duration: connection.duration(cluster.times().map(|[_, last]| last)),
             round_trip: closed.round_trip,
+            is_round_trip_upper_bound: closed.round_trip.is_some() && flows[0].syns == 0,
             retransmissions: flows.map(|flow| flow.retransmissions.count + flow.spurious.count),
             spurious_retransmissions: flows[0].spurious.count + flows[1].spurious.count,
             full_windows: flows.map(|flow| flow.full_windows.count),

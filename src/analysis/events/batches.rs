@@ -148,7 +148,7 @@ impl Batch {
     }
 
     /// The records of a batch of magic 2, decompressed to at most `limit` bytes.
-    fn content<'b>(&self, bytes: &'b [u8], limit: usize) -> Option<Cow<'b, [u8]>> {
+    pub(in crate::analysis) fn content<'b>(&self, bytes: &'b [u8], limit: usize) -> Option<Cow<'b, [u8]>> {
         let records = bytes.get(RECORD_BATCH_OVERHEAD..).filter(|_| self.magic == 2)?;
         if self.codec == 0 {
             return Some(records.into());

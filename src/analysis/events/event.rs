@@ -1,6 +1,6 @@
 //! The events, and what the exchanges of all APIs have in common.
 
-use super::{Details, Flow, MemberAction, Node};
+use super::{Details, Flow, MemberAction, Node, RoundTrip};
 use crate::analysis::Api;
 use crate::analysis::keys::{ClientKey, ClusterKey, GroupKey, TopicKey, TransactionKey};
 use crate::capture::{ClosedConnection, ConnectFailure, ConnectionEnd, Endpoint, Latency, Side, Time};
@@ -82,6 +82,8 @@ pub struct Exchange {
     pub is_encrypted: bool,
     /// The number of earlier requests of the connection that had no response when this one was sent.
     pub in_flight: u32,
+    /// That of the connection, up to the response. Unknown unless segments are added.
+    pub round_trip: RoundTrip,
     pub request: Stamp,
     pub response: Option<Stamp>,
     pub outcome: Outcome,
@@ -150,7 +152,7 @@ pub struct Closed<'e> {
     pub is_selected: bool,
     /// The segments of the client and of the broker. Empty unless segments were added.
     pub flows: [Flow; 2],
-    /// The time from the last SYN to the ACK of the client, in nanoseconds.
+    /// The time from the last SYN to the ACK of the client, in nanoseconds. Without a handshake, an upper bound.
     pub round_trip: Option<i64>,
     /// The version of TLS and the cipher suite, if a handshake was captured.
     pub tls: Option<crate::analysis::TlsParameters>,

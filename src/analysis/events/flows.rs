@@ -1,6 +1,7 @@
 //! What TCP segments show about a connection: retransmissions, full receive windows and late acknowledgments.
 
 use super::retransmissions::{OldSegment, Retransmissions};
+use super::round_trip::{RoundTrip, Stopwatch};
 use crate::budget::{Budget, HeapSize, Share, Table};
 use crate::capture::{Endpoint, EndpointPair, Segment, Time};
 
@@ -85,6 +86,7 @@ struct Sender {
     syns: u8,
     is_opening: bool,
     is_unacknowledged: bool,
+    stopwatch: Stopwatch,
 }
 
 #[derive(Default)]
@@ -149,6 +151,7 @@ impl Flows {
             }
         }
         if let Some(number) = segment.acknowledgment.filter(|_| !segment.rst) {
+            other.stopwatch.acknowledged(number, now);
             if !std::mem::replace(&mut other.has_acknowledgments, true)
                 || number.wrapping_sub(other.acknowledged) as i32 > 0
             {
@@ -162,6 +165,8 @@ impl Flows {
         if segment.syn {
             (own.next, own.advanced, own.syns) = (sequence.wrapping_add(1), now, own.syns.saturating_add(1));
             own.is_opening = segment.acknowledgment.is_none();
+            own.stopwatch = Stopwatch::default();
+            own.stopwatch.sent(own.next, now);
             return;
         }
         if std::mem::take(&mut own.is_opening) && !segment.rst {
@@ -183,6 +188,7 @@ impl Flows {
             own.bytes += new_bytes as u64;
             (own.next, own.advanced) = (sequence.wrapping_add(length), now);
             (own.delay, own.is_unacknowledged) = (0, true);
+            own.stopwatch.sent(own.next, now);
         }
         let is_rare = is_old || follows_gap || was_held || is_full;
         if is_rare && rare.is_none() && self.rare.take(size_of::<Rare>()) {
@@ -220,9 +226,23 @@ impl Flows {
         }
     }
 
+    /// The round trip of an open connection.
+    pub fn round_trip(&self, client: Endpoint, broker: Endpoint) -> RoundTrip {
+        if self.pairs.is_empty() {
+            return RoundTrip::default();
+        }
+        let (key, first) = key(client, broker);
+        self.pairs.get(&key).map_or_else(RoundTrip::default, |Pair { senders, .. }| RoundTrip {
+            to_broker: senders[first].stopwatch.shortest,
+            to_client: senders[1 - first].stopwatch.shortest,
+            is_exact: senders.iter().all(|sender| sender.syns > 0),
+        })
+    }
+
     /// Removes a connection. Returns the flows of the client and of the broker, and the round trip.
     pub fn take(&mut self, client: Endpoint, broker: Endpoint) -> ([Flow; 2], Option<i64>) {
         let (key, first) = key(client, broker);
+        let by_acknowledgments = self.round_trip(client, broker).total();
         let Pair { senders, round_trip, rare } = self.pairs.remove(&key).unwrap_or_default();
         self.rare.release(rare.as_deref().map_or(0, size_of_val));
         let flow = |side: usize| {
@@ -238,7 +258,7 @@ impl Flows {
                 ..rare.as_ref().map_or_else(Flow::default, |rare| rare.flows[side])
             }
         };
-        ([first, 1 - first].map(flow), Some(round_trip).filter(|time| *time > 0))
+        ([first, 1 - first].map(flow), Some(round_trip).filter(|time| *time > 0).or(by_acknowledgments))
     }
 }
 

@@ -10,6 +10,7 @@ mod handling;
 pub(super) mod reading;
 pub(super) mod refusals;
 mod retransmissions;
+mod round_trip;
 pub(super) mod scan;
 mod truncated;
 
@@ -20,3 +21,4 @@ pub use flows::Flow;
 pub(crate) use flows::Occurrences;
 pub(super) use flows::extend;
 pub use handling::Handling;
+pub use round_trip::RoundTrip;

@@ -15,6 +15,7 @@ use crate::analysis::coverage::View;
 use crate::analysis::events::{Details, Event, Exchange, Outcome};
 use crate::analysis::ledger::{Ledger, summary};
 use crate::analysis::pipeline::Events;
+use crate::analysis::profiles::{Profiles, Purpose};
 use crate::budget::Budget;
 use crate::capture::{CaptureNote, ClosedConnection, Filter, Gap, Message, Segment, TopicNames};
 use crate::layout::Catalogue;
@@ -67,6 +68,7 @@ struct Judge {
     failures: Failures,
     not_judged: NotJudged,
     rules: Rules,
+    profiles: Profiles,
 }
 
 impl<'c, L: Listener> Check<'c, L> {
@@ -102,13 +104,14 @@ impl<'c, L: Listener> Check<'c, L> {
     /// Returns the findings, and what `finish` makes of the listener.
     pub fn finish<T>(mut self, finish: impl FnOnce(L, &Cluster, &Ledger) -> T) -> (Findings, T) {
         self.events.finish(&mut self.judge.with(&mut self.listener));
-        let Judge { messages, ledger, availability, failures, not_judged, rules, .. } = *self.judge;
+        let Judge { messages, ledger, availability, failures, not_judged, rules, profiles, .. } = *self.judge;
         let cluster = self.events.cluster();
         // A listener that cannot take notes any more still gets its result.
         _ = cluster.doubts().iter().try_for_each(|note| self.listener.note(note));
         let result = finish(self.listener, cluster, &ledger);
         let mut report = Report {
             catalogue: self.catalogue,
+            profiles: &profiles,
             cluster,
             ledger: &ledger,
             availability: &availability,
@@ -215,6 +218,7 @@ impl Judge {
             failures: Failures::new(budget),
             not_judged: NotJudged::default(),
             rules: Rules::new(budget),
+            profiles: Profiles::new(Purpose::Check, budget),
         }
     }
 
@@ -236,6 +240,7 @@ impl Judge {
         {
             self.ledger.news().iter().for_each(|entry| self.rules.booked(entry, exchange, &self.ledger));
         }
+        self.profiles.event(event, cluster);
         match *event {
             Event::Sent(sent) => {
                 self.client = sent.client;

@@ -19,6 +19,7 @@ mod kind;
 mod log_repair;
 mod members;
 mod not_judged;
+mod profiled;
 mod report;
 mod rows;
 mod rules;

@@ -14,6 +14,7 @@ use crate::analysis::cluster::{
 use crate::analysis::ledger::Ledger;
 use crate::analysis::names::short;
 pub(super) use crate::analysis::names::{counted, listed};
+use crate::analysis::profiles::Profiles;
 use crate::budget::Account;
 use crate::capture::{Endpoint, Time};
 use crate::layout::Catalogue;
@@ -23,6 +24,7 @@ const FINDING_SIZE: usize = 1 << 10;
 
 pub(super) struct Report<'r> {
     pub catalogue: &'r Catalogue,
+    pub profiles: &'r Profiles,
     pub cluster: &'r Cluster,
     pub ledger: &'r Ledger,
     pub availability: &'r Availability,

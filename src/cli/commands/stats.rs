@@ -68,6 +68,8 @@ pub enum TableArg {
     Api,
     /// Client id and address
     Client,
+    /// Clients with their settings, keys, waiting times and ends
+    Profile,
     /// Address and port of the broker
     Broker,
     /// Topics of produce and fetch requests
@@ -120,6 +122,7 @@ impl TableArg {
         match self {
             TableArg::Api => TableKind::Api,
             TableArg::Client => TableKind::Client,
+            TableArg::Profile => TableKind::Profile,
             TableArg::Broker => TableKind::Broker,
             TableArg::Topic => TableKind::Topic,
             TableArg::Partition => TableKind::Partition,

@@ -17,6 +17,7 @@
 //! - The last row can be the sum of all others. It has `"others":true` instead of a key.
 
 mod ledger;
+mod profiles;
 
 use std::io::{self, Write};
 use std::net::SocketAddr;
@@ -60,6 +61,7 @@ pub(crate) fn write_statistics(
             Table::Clients(rows) => {
                 json.rows("clients", rows, |json, client, counts| json.client(client, counts, catalogue))
             }
+            Table::Profiles(rows) => json.rows("profiles", rows, Json::profile),
             Table::Brokers(rows) => json.rows("brokers", rows, Json::broker),
             Table::Partitions(rows) => json.rows("partitions", rows, Json::partition),
             Table::Topics(rows) => json.rows("topics", rows, Json::topic),
@@ -456,6 +458,7 @@ impl Json<'_> {
         }
         self.int("durationNanoseconds", counts.duration)?;
         self.int("roundTripNanoseconds", counts.round_trip)?;
+        self.mark("isRoundTripUpperBound", counts.is_round_trip_upper_bound)?;
         self.text("endedBy", counts.end.map(|end| end.by.word()))?;
         self.text("endFlag", counts.end.map(|end| if end.flag == EndFlag::Reset { "RST" } else { "FIN" }))?;
         self.text("tlsVersion", counts.tls.map(|tls| version_name(tls.version)).as_deref())?;

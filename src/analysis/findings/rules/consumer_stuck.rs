@@ -219,6 +219,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             format!("keeps going back to the same {place} {offset} of {}", cluster.partition_name(partition));
         // The first attempt precedes the first return by a round, and the restart before it by up to another.
         let round = episode.evidence.duration() / (episode.evidence.count as i64 - 1);
+        let novelty = report.profiles.novelty_at(client, partition, offset);
         let finding = report
             .add(&KIND, client, &episode.evidence, detail)
             .may_begin_at(episode.evidence.first().map(|first| after(first, round.saturating_mul(-2))))
@@ -227,6 +228,9 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .fact("topic", cluster.topic_name(partition.topic))
             .fact("partition", partition.index)
             .fact("offset", offset);
+        if let Some(novelty) = novelty {
+            finding.and(format!("offset {} has its first {}", novelty.offset, novelty.change));
+        }
         if let Some(committed) = commits.committed {
             finding.and(format!("the committed offset is {committed}")).fact("committed", committed);
         }

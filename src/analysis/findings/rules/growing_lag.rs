@@ -1,5 +1,6 @@
 //! Consumer lag grows.
 
+mod cause;
 mod progress;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -7,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use progress::{IDLE, Progress, TREND, Trend};
 
 use super::prelude::*;
+use crate::analysis::profiles::Skew;
 
 pub(super) static KIND: Kind = Kind {
     id: "growing-lag",
@@ -207,6 +209,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let read = logs.get(&partition).map(|log| Read { partition, position, log });
         topics.entry((reader, partition.topic)).or_default().extend(read);
     }
+    let skews = report.profiles.skews();
     // Groups come first, and their members are not reported again.
     let mut reported = BTreeSet::new();
     let mut unknown = BTreeSet::new();
@@ -238,7 +241,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         };
         reported.extend(lagging.0.iter().map(|(read, _)| (read.position.client, topic)));
         let can_spread = lagging.0.iter().any(|(read, _)| members[&read.position.connection].busy > 1);
-        lagging.report(reader, &all, can_spread, report);
+        lagging.report(reader, &all, can_spread, skews.get(&topic), report);
     }
     if !unknown.is_empty() {
         report.not_judged(format!(
@@ -299,7 +302,14 @@ impl Lagging<'_> {
         evidence.duration() < IDLE && gain > self.sum(|trend| trend.arriving - trend.consumed)
     }
 
-    fn report(&self, reader: Reader, all: &[Read<'_>], can_spread: bool, report: &mut Report<'_>) {
+    fn report(
+        &self,
+        reader: Reader,
+        all: &[Read<'_>],
+        can_spread: bool,
+        skew: Option<&Skew<'_>>,
+        report: &mut Report<'_>,
+    ) {
         let cluster = report.cluster;
         let Some((read, longest)) = self.0.iter().max_by_key(|(_, trend)| trend.evidence.count) else {
             return;
@@ -329,6 +339,14 @@ impl Lagging<'_> {
                 "{arriving:.digits$} records per second arrive in {place}, and {consumed:.digits$} are {verb}"
             )
         };
+        let client = read.position.client;
+        let skew = skew.filter(|skew| partitions().any(|partition| partition == skew.partition));
+        let cause = cause::waiting(client, &evidence, report).or_else(|| cause::skewed(skew?, report));
+        let novelty = read
+            .position
+            .progress
+            .offset()
+            .and_then(|offset| report.profiles.novelty_at(client, read.partition, offset));
         let finding = match reader {
             Reader::Group(group) => report.add(&KIND, group, &evidence, detail("committed")),
             Reader::Client(client) => report.add(&KIND, client, &evidence, detail("fetched")),
@@ -352,6 +370,12 @@ impl Lagging<'_> {
                 .advise("If the delay matters, find out what held up the consumer at that time.");
         } else if self.awaits_turn(all, &evidence) {
             finding.and("the consumer is catching up in other partitions").rate(Info, true);
+        } else if let Some(novelty) = novelty.filter(|_| consumed * STALLED < arriving) {
+            finding
+                .and(format!("offset {} has its first {}", novelty.offset, novelty.change))
+                .advise(super::consumer_stopped::remedy(novelty.change));
+        } else if let Some(cause) = cause.filter(|_| consumed > 0.0) {
+            finding.and(cause.clause).advise(cause.action);
         } else if consumed * STALLED < arriving {
             finding.advise("The consumer has stalled. Look for a blocked thread, a paused partition, or a record that it cannot process.");
         } else if !can_spread && matches!(reader, Reader::Group(_)) {

@@ -3,13 +3,15 @@
 use std::collections::BTreeMap;
 
 use super::prelude::*;
+use crate::analysis::profiles::Skew;
 
 pub(super) static KIND: Kind = Kind {
     id: "hot-partition",
     severity: Info,
     title: "Most data goes to one partition",
     when: "For 1000 of its batches, one of three or more partitions gets 80 % of the bytes of its topic. \
-           Partitions without data count if their leader is in the capture.",
+           Partitions without data count if their leader is in the capture. Or one of several gets 80 % of \
+           200 records, most of them with one key.",
     why: "Its leader and its consumer do most of the work.",
     action: "Use keys with more different values, or no key, but only if the order does not matter: records \
              that share a key today are then consumed in any order.",
@@ -18,6 +20,8 @@ pub(super) static KIND: Kind = Kind {
 };
 
 const PARTITIONS: usize = 3;
+/// The number of records that show a dominant key.
+const KEYED_RECORDS: u64 = 200;
 /// The batches of a partition, each of which is weighed against the data for the others, in percent of its average
 /// batch. It takes many, since producers without keys fill one partition after the other.
 const HOT: Threshold = Threshold::times(1000).others_each(25.0);
@@ -60,24 +64,49 @@ impl Observer for State {
     }
 }
 
+/// A clause on the key behind a skew. `None` unless there is one, and the topic has other partitions.
+pub(super) fn by_key(skew: &Skew<'_>, report: &Report<'_>) -> Option<String> {
+    let (cluster, hot) = (report.cluster, skew.partition);
+    let key = skew.written.dominant_key().filter(|_| skew.records >= KEYED_RECORDS)?;
+    let has_others = match cluster.topic(hot.topic)?.partition_count {
+        Some(count) => (0..count as i32)
+            .any(|index| index != hot.index && report.shows_leader(PartitionKey { index, ..hot })),
+        None => hot.index > 0 || cluster.high_watermark(PartitionKey { index: 1, ..hot }).is_some(),
+    };
+    let (partition, producer) = (cluster.partition_name(hot), client_name(cluster, skew.client));
+    (has_others || skew.percent < 100).then(|| {
+        format!("{partition} gets {}% of the captured records, since {producer} sends {key}", skew.percent)
+    })
+}
+
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    let Report { cluster, availability, .. } = *report;
+    let Report { cluster, profiles, .. } = *report;
+    let skews = profiles.skews();
     let mut topics: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for (partition, written) in state.partitions.iter() {
         topics.entry(partition.topic).or_default().push((partition, written.episodes.worst()));
     }
     for (topic, written) in topics {
+        if let Some(skew) = skews.get(&topic)
+            && let Some(detail) = by_key(skew, report)
+        {
+            report
+                .add(&KIND, topic, &Evidence::of_batches(skew.written), detail)
+                .involves([Key::Partition(skew.partition), Key::Client(skew.client)])
+                .fact("partition", skew.partition.index);
+            continue;
+        }
         let mut episodes = written.iter().filter_map(|(partition, episode)| Some((*partition, (*episode)?)));
         // Partitions that take turns share the work.
         let (Some((hot, episode)), None) = (episodes.next(), episodes.next()) else { continue };
         let share = 100.0 / (100.0 + episode.others_each());
         let leader = |index| cluster.replicas(PartitionKey { topic, index })?.leader;
-        let is_captured = |node: &i32| {
-            Some(*node) == leader(hot.index)
-                || cluster.endpoints_of(cluster.node_of(hot, *node)).any(|at| availability.has_answered(at))
+        let is_captured = |index: &i32| {
+            leader(*index).is_some() && leader(*index) == leader(hot.index)
+                || report.shows_leader(PartitionKey { topic, index: *index })
         };
         let known = cluster.topic(topic).and_then(|topic| topic.partition_count).unwrap_or(0);
-        let count = (0..known as i32).filter_map(leader).filter(is_captured).count().max(written.len());
+        let count = (0..known as i32).filter(is_captured).count().max(written.len());
         if count >= PARTITIONS {
             let detail = format!(
                 "batches for partition {}, which has {:.0}% of the data of {count} partitions",
@@ -95,6 +124,23 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
 #[cfg(test)]
 mod tests {
     use crate::analysis::findings::testing::*;
+
+    #[test]
+    fn one_key_for_everything() {
+        let sent = |partition, keys: u16| {
+            checked().repeat(200, 20, |talk, number| {
+                let key = format!("tenant-{}", number % keys);
+                talk.produce_to(
+                    50000,
+                    partition,
+                    crate::analysis::profiles::tests::batch(0, 0, Some(key.as_bytes()), None),
+                );
+            })
+        };
+        sent(4, 1).assert_cause("hot-partition", Info, "the same key \"tenant-0\" in 100%");
+        // Other brokers can have the other partitions, and partition 0 can be the only one.
+        assert_eq!([sent(4, 9).found(), sent(0, 1).found()].concat(), []);
+    }
 
     #[test]
     fn most_data_in_one_partition() {

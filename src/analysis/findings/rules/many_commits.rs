@@ -1,14 +1,14 @@
 //! Offsets committed for almost each record.
 
 use super::prelude::*;
-use crate::analysis::findings::episodes::ConnectionEpisodes;
+use crate::analysis::profiles::Activity;
 
 pub(super) static KIND: Kind = Kind {
     id: "many-commits",
     severity: Info,
     title: "Offsets committed for almost each record",
-    when: "A consumer commits 500 times, ten times per second, and its offsets advance by at most two \
-           records for each commit.",
+    when: "A consumer's offsets advance by at most two records for each commit: 500 times at ten per second, or \
+           60 times over 2 s while it waits for commits half of the time.",
     why: "Each commit is a request and a record in __consumer_offsets.",
     action: "Commit every few seconds, after processing; a crash then repeats the records since the last \
              commit, so processing must tolerate that.",
@@ -16,48 +16,20 @@ pub(super) static KIND: Kind = Kind {
     explains: &[],
 };
 
-/// OffsetCommit requests, each of which is weighed against the records that it commits.
-const COMMITS: Threshold = Threshold::times(500).per_second(10).others_each(2.0);
+const COMMITS: u64 = 500;
+const LIMITING_COMMITS: u64 = 60;
+const LIMITING_TIME: i64 = 2 * SECOND;
 
-/// The offsets tell the number of records. Fetch responses come far ahead, and from brokers that may not be captured.
-pub(super) struct State {
-    commits: ConnectionEpisodes,
-    offsets: Rows<(GroupKey, PartitionKey), i64, 0>,
-}
-
-impl Observer for State {
-    fn new(budget: &Budget) -> State {
-        State { commits: ConnectionEpisodes::new(budget), offsets: Rows::new(budget) }
-    }
-
-    fn requested(&mut self, exchange: &Exchange, _: &[u8], _: &Cluster) {
-        let Details::Commit(commit) = &exchange.details else { return };
-        if exchange.api != OFFSET_COMMIT || !exchange.request.is_whole {
-            return;
+pub(super) fn report(report: &mut Report<'_>) {
+    for (client, rounds) in report.profiles.paced_by(Activity::Committing) {
+        let is_limiting = rounds.is_limiting() && between(rounds.first.time, rounds.last) >= LIMITING_TIME;
+        if rounds.records_each() > 2.0 || rounds.count < if is_limiting { LIMITING_COMMITS } else { COMMITS }
+        {
+            continue;
         }
-        let advances = commit.partitions.iter().filter_map(|one| {
-            let offset = one.offset?;
-            let before =
-                std::mem::replace(self.offsets.at_or((one.group, one.partition), || offset)?, offset);
-            u64::try_from(offset.saturating_sub(before)).ok()
-        });
-        let records = advances.fold(0, u64::saturating_add);
-        if let Some(episodes) = self.commits.of(exchange) {
-            episodes.healthy(exchange.request.time, records);
-            episodes.add(exchange.request, &COMMITS);
-        }
-    }
-
-    fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
-        self.commits.close(closed);
-    }
-}
-
-pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for (client, longest, evidence) in state.commits.clients() {
-        let detail = format!("OffsetCommit requests, {:.1} records for each", longest.others_each());
-        let finding = report.add(&KIND, client, &evidence, detail);
-        if longest.others == 0 {
+        let detail = format!("OffsetCommit requests, {:.1} records for each commit", rounds.records_each());
+        let finding = report.add_rounds(&KIND, client, &rounds, detail);
+        if rounds.records == 0 {
             finding.advise("Commit only when an offset has changed.");
         }
     }

@@ -18,11 +18,13 @@ mod broker_frozen;
 mod broker_unreachable;
 mod commit_mismatch;
 mod connection_churn;
+mod consumer_stopped;
 mod consumer_stuck;
 mod controller_listener;
 mod delayed_ack;
 mod empty_fetches;
 mod error_burst;
+mod fetch_limited;
 mod fetch_size;
 mod future_timestamps;
 mod growing_lag;
@@ -33,6 +35,7 @@ mod instance_fenced;
 mod invalid_sequence;
 mod invalid_timestamp;
 mod keeps_failing;
+mod keys_spread;
 mod late_heartbeats;
 mod log_truncated;
 mod many_commits;
@@ -41,6 +44,7 @@ mod no_brokers;
 mod no_commits;
 mod no_common_assignor;
 mod no_coordinator;
+mod no_keys;
 mod no_leader;
 mod no_response;
 mod no_timestamps;
@@ -66,6 +70,7 @@ mod removed_version;
 mod request_refused;
 mod request_timeout;
 mod retry_duplicates;
+mod retry_reordered;
 mod sasl_expected;
 mod secrets_unencrypted;
 mod separate_groups;
@@ -76,6 +81,7 @@ mod slow_rebalance;
 mod slow_responses;
 mod small_batches;
 mod small_fetches;
+mod small_transactions;
 mod stable_offset_stuck;
 mod throttled;
 mod tls_expected;
@@ -87,6 +93,7 @@ mod transactions_aborted;
 mod tunnel_refused;
 mod two_clusters;
 mod uncompressed;
+mod unfinished_work;
 mod unknown_topic;
 mod unsubscribed_assignment;
 mod unsupported_version;
@@ -283,12 +290,15 @@ rules! {
     records_deleted,
     offset_out_of_range(State),
     retry_duplicates(State),
+    retry_reordered(State),
     partitioner_mismatch(State),
+    keys_spread,
     // Stuck.
     unsubscribed_assignment(State),
     poll_interval_exceeded(State),
     session_expired(State),
     consumer_stuck(State),
+    consumer_stopped,
     stable_offset_stuck(State),
     // Imbalances of the ledger.
     commit_mismatch(State),
@@ -331,15 +341,19 @@ rules! {
     removed_version(State),
     // Efficiency.
     delayed_ack(State),
-    producer_waits(State),
-    acks_one(State),
-    no_commits,
+    small_transactions,
+    producer_waits,
+    many_commits,
+    fetch_limited,
+    hot_partition(State),
+    unfinished_work,
     small_batches(State),
     uncompressed(State),
     empty_fetches(State),
-    small_fetches(State),
     fetch_size(State),
-    many_commits(State),
-    hot_partition(State),
+    small_fetches(State),
+    no_keys,
+    no_commits,
     behind_fetch(State),
+    acks_one(State),
 }

@@ -1,77 +1,43 @@
 //! Producer waits for each response.
 
 use super::prelude::*;
-use crate::analysis::findings::episodes::ConnectionEpisodes;
+use crate::analysis::profiles::Activity;
 
 pub(super) static KIND: Kind = Kind {
     id: "producer-waits",
     severity: Info,
     title: "Producer waits for each response",
-    when: "On a connection, 500 Produce requests, 90 % of all in that time, follow a response at once with \
-           none in flight, and responses take 5 ms.",
-    why: "The latency of the broker limits the throughput.",
+    when: "A producer sends one Produce request after the other, and responses take 5 ms: 60 requests with at most \
+           two records for half of its time, or larger ones for 90 % (500 of them, unless they have 8 KiB).",
+    why: "The round trip and the latency of the broker limit the throughput.",
     action: "Send without waiting for each record, but check each result and flush before exiting, or \
              records are lost unnoticed. Increase batch.size and linger.ms.",
     reference: "Kafka documentation, max.in.flight.requests.per.connection",
     explains: &[],
 };
 
-const WAITING: Threshold = Threshold::times(500).percent(90);
-/// A request that follows a response within this time was waiting for it.
-const IMMEDIATELY: i64 = MILLISECOND;
-/// Waiting for faster responses costs little. This is their average; single ones count from half of it.
-const SLOW: i64 = 5 * MILLISECOND;
+const REQUESTS: u64 = 60;
+/// Batches of a moderate size can grow with the load, so waiting for them matters only if it goes on for long.
+const BATCHED_REQUESTS: u64 = 500;
+const FULL_REQUEST: u64 = 8 << 10;
 
-pub(super) struct State(ConnectionEpisodes<Waiting>);
-
-#[derive(Default)]
-struct Waiting {
-    total_latency: i64,
-    broker: Option<Endpoint>,
-    is_idempotent: bool,
-}
-
-impl Observer for State {
-    fn new(budget: &Budget) -> State {
-        State(ConnectionEpisodes::new(budget))
-    }
-
-    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Cluster) {
-        let (PRODUCE, Some(latency)) = (exchange.api, exchange.latency()) else { return };
-        let has_waited = exchange.in_flight == 0 && turn.idle.is_some_and(|idle| idle <= IMMEDIATELY);
-        if !has_waited || latency < SLOW / 2 {
-            self.0.healthy(exchange);
-        } else if let Some(episodes) = self.0.of(exchange) {
-            let waiting = episodes.add(exchange.request, &WAITING);
-            waiting.total_latency = waiting.total_latency.saturating_add(latency);
-            waiting.broker = Some(exchange.broker);
-            waiting.is_idempotent |= exchange.details.producer().is_some();
-        }
-    }
-
-    fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
-        self.0.close(closed);
-    }
-}
-
-pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for (client, longest, evidence) in state.0.clients() {
-        let latency = longest.facts.total_latency / longest.evidence.count as i64;
-        if latency < SLOW {
+pub(super) fn report(report: &mut Report<'_>) {
+    for (client, rounds) in report.profiles.paced_by(Activity::Producing) {
+        let can_grow = rounds.records_each() > 2.0 && rounds.bytes / rounds.count < FULL_REQUEST;
+        if !rounds.is_limiting() || rounds.count < if can_grow { BATCHED_REQUESTS } else { REQUESTS } {
             continue;
         }
         let detail =
-            format!("Produce requests sent right after a response; these take {}", duration(latency));
-        let in_flight = if longest.facts.is_idempotent {
-            "The producer is idempotent, so up to 5 requests in flight keep their order."
+            format!("Produce requests with {:.1} records, one in flight at a time", rounds.records_each());
+        let order = if rounds.is_idempotent {
+            "The producer is idempotent, so its records keep their order."
+        } else if report.library(client).has("enable.idempotence") {
+            "First set enable.idempotence=true and acks=all: without idempotence, a retry reorders records as soon \
+             as max.in.flight.requests.per.connection is above 1."
         } else {
-            "First set enable.idempotence=true and acks=all: without idempotence, a retry reorders records \
-             as soon as several requests are in flight."
+            "Its library has no idempotence, so a retry reorders records if several requests are in flight."
         };
-        report
-            .add(&KIND, client, &evidence, detail)
-            .involves(longest.facts.broker.map(Key::Broker))
-            .advise(format!("{in_flight} {}", KIND.action));
+        report.add_rounds(&KIND, client, &rounds, detail).advise(format!("{order} {}", KIND.action));
     }
 }
 
@@ -82,10 +48,12 @@ mod tests {
     #[test]
     fn producers_that_wait_for_slow_responses() {
         let found = batches(600, (10, 10), 10, 10);
-        assert_eq!(found, [("producer-waits", 599)]);
+        assert_eq!(found, [("producer-waits", 600)]);
         assert_eq!(batches(600, (10, 10), 12, 10), []);
         assert_eq!(batches(600, (10, 10), 2, 2), []);
         assert_eq!(batches(400, (10, 10), 10, 10), []);
+        assert_eq!(batches(80, (10, 1), 30, 25), [("producer-waits", 80)]);
+        assert_eq!(batches(80, (10, 1), 100, 25), []);
     }
 
     #[test]

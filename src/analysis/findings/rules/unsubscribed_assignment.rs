@@ -12,7 +12,7 @@ pub(super) static KIND: Kind = Kind {
           look at the topics of the leader.",
     action: "Let all members of a group subscribe to the same topics.",
     reference: "Kafka documentation, group.id",
-    explains: &[(Link::Group, &["rebalance-loop", "idle-members"])],
+    explains: &[(Link::Group, &["rebalance-loop", "idle-members", "unfinished-work"])],
 };
 
 pub(super) struct State {

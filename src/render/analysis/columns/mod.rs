@@ -2,6 +2,7 @@
 
 mod groups;
 mod ledger;
+mod profiles;
 mod records;
 mod traffic;
 
@@ -24,6 +25,7 @@ pub fn described(table: &Statistics, catalogue: &Catalogue) -> (&'static str, Bo
     match table {
         Statistics::Apis(rows) => ("By API and version", Box::new(apis(rows, catalogue))),
         Statistics::Clients(rows) => ("By client", Box::new(clients(rows, catalogue))),
+        Statistics::Profiles(rows) => ("Profiles of clients", Box::new(profiles::profiles(rows))),
         Statistics::Brokers(rows) => ("By broker", Box::new(brokers(rows))),
         Statistics::Topics(rows) => ("By topic", Box::new(topics(rows))),
         Statistics::Partitions(rows) => ("By partition", Box::new(partitions(rows))),

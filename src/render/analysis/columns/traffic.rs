@@ -179,7 +179,12 @@ pub(super) fn connections(rows: &[Row<u64, ConnectionCounts>]) -> Table<11> {
             some(counts.messages),
             number(counts.bytes),
             duration(counts.duration),
-            duration(counts.round_trip),
+            match counts.round_trip.filter(|_| is_one && counts.is_round_trip_upper_bound) {
+                Some(bound) => {
+                    Cell::measured(format!("<={}", crate::capture::duration(bound)), bound.unsigned_abs())
+                }
+                None => duration(counts.round_trip),
+            },
             some(counts.retransmissions.iter().sum()),
             some(counts.missing),
             Cell::plain(ended.unwrap_or_default()),

@@ -1,0 +1,76 @@
+//! Round trips, from the time between data and its acknowledgment.
+//!
+//! A capturer sees two legs: to the broker and back, and to the client and back. Their sum is the round trip,
+//! wherever the capturer is.
+
+use std::num::NonZeroU32;
+
+/// The shortest legs of a connection so far.
+#[derive(Clone, Copy, Default, Debug)]
+pub struct RoundTrip {
+    /// In microseconds.
+    pub(super) to_client: Option<NonZeroU32>,
+    pub(super) to_broker: Option<NonZeroU32>,
+    /// Whether the handshake was captured. Later acknowledgments can wait for data, so they give upper bounds.
+    pub is_exact: bool,
+}
+
+impl RoundTrip {
+    /// The time from the capturer to the client and back, in nanoseconds.
+    pub fn client_leg(&self) -> Option<i64> {
+        self.to_client.map(nanoseconds)
+    }
+
+    /// The sum of both legs, in nanoseconds.
+    pub fn total(&self) -> Option<i64> {
+        Some(self.client_leg()? + nanoseconds(self.to_broker?))
+    }
+}
+
+fn nanoseconds(microseconds: NonZeroU32) -> i64 {
+    i64::from(microseconds.get()) * 1000
+}
+
+/// Times one segment of a sender at a time, as TCP itself does (RFC 6298).
+#[derive(Default)]
+pub(super) struct Stopwatch {
+    /// The sequence number after the timed segment.
+    end: u32,
+    /// Its time in microseconds, which wrap around.
+    started: Option<NonZeroU32>,
+    pub shortest: Option<NonZeroU32>,
+}
+
+impl Stopwatch {
+    /// Notes new data. `now` is in nanoseconds, and 0 if unknown.
+    pub fn sent(&mut self, end: u32, now: i64) {
+        if self.started.is_none() {
+            (self.end, self.started) = (end, NonZeroU32::new((now / 1000) as u32));
+        }
+    }
+
+    pub fn acknowledged(&mut self, number: u32, now: i64) {
+        let is_reached = number.wrapping_sub(self.end) as i32 >= 0;
+        let Some(started) = self.started.take_if(|_| is_reached) else { return };
+        // The clocks of two interfaces can differ, which makes the time negative.
+        if let Ok(time) = u32::try_from(((now / 1000) as u32).wrapping_sub(started.get()) as i32) {
+            self.shortest = NonZeroU32::new(time.clamp(1, self.shortest.map_or(u32::MAX, NonZeroU32::get)));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn data_in_flight_and_delayed_acknowledgments_do_not_change_a_leg() {
+        let mut watch = Stopwatch::default();
+        for millisecond in 100..300_u32 {
+            let now = i64::from(millisecond) * 1_000_000;
+            watch.sent(millisecond, now);
+            watch.acknowledged(millisecond - if millisecond < 200 { 25 } else { 65 }, now);
+            assert_eq!(watch.shortest.map(nanoseconds), (millisecond >= 125).then_some(25_000_000));
+        }
+    }
+}

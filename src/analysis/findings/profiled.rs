@@ -1,0 +1,56 @@
+//! What the rules on profiles have in common.
+
+use super::diagnosis::Key;
+use super::report::Report;
+use super::{Evidence, Finding, Kind};
+use crate::analysis::cluster::{ClientKey, PartitionKey, TopicKey};
+use crate::analysis::profiles::{Rounds, TopicWritten};
+
+impl Report<'_> {
+    /// Adds a finding about a stretch of rounds. If the waiting limits the client, it says by how much.
+    pub fn add_rounds(
+        &mut self,
+        kind: &'static Kind,
+        client: ClientKey,
+        rounds: &Rounds,
+        detail: String,
+    ) -> &mut Finding {
+        let mut evidence = Evidence { count: rounds.count, ..Evidence::of(rounds.first) };
+        evidence.extend_to(rounds.last);
+        let finding = self.add(kind, client, &evidence, detail).involves(rounds.broker.map(Key::Broker));
+        if rounds.is_limiting() {
+            finding
+                .and(rounds.cost())
+                .fact("recordsPerSecond", (rounds.per_second() * rounds.records_each()).round() as i64)
+                .known("roundTripNanoseconds", rounds.round_trip.total());
+        }
+        finding
+    }
+
+    /// Whether the capture has responses of the leader of a partition, so that it would show requests for it.
+    pub fn shows_leader(&self, partition: PartitionKey) -> bool {
+        let cluster = self.cluster;
+        cluster.replicas(partition).and_then(|replicas| replicas.leader).is_some_and(|leader| {
+            cluster
+                .endpoints_of(cluster.node_of(partition, leader))
+                .any(|at| self.availability.has_answered(at))
+        })
+    }
+
+    /// Whether the capture [shows the leader](Self::shows_leader) of each partition of a topic.
+    pub fn shows_leaders(&self, topic: TopicKey) -> bool {
+        let count = self.cluster.topic(topic).and_then(|topic| topic.partition_count);
+        count.is_some_and(|count| {
+            (0..count as i32).all(|index| self.shows_leader(PartitionKey { topic, index }))
+        })
+    }
+}
+
+impl Evidence {
+    /// The batches that a client sent to a topic.
+    pub(super) fn of_batches(written: &TopicWritten) -> Evidence {
+        let mut evidence = Evidence { count: written.batches, ..Evidence::of(written.first) };
+        evidence.extend_to(written.last);
+        evidence
+    }
+}

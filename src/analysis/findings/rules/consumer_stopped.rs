@@ -1,0 +1,162 @@
+//! Consumer stops with records left.
+
+use std::collections::BTreeMap;
+
+use super::prelude::*;
+use crate::analysis::profiles::{Change, ClientEnd, Life, Novelty, TopicRead};
+
+pub(super) static KIND: Kind = Kind {
+    id: "consumer-stopped",
+    severity: Warning,
+    title: "Consumer stops with records left",
+    when: "A consumer with records left neither fetches nor commits for the last 5 s or more of the capture. \
+           It is a warning if its last records were its first with a codec, a format, a schema id, a null value or a large size, \
+           and it had committed others.",
+    why: "The remaining records are not processed. If a record is the reason, a restart stops at it again.",
+    action: "Unless it was stopped on purpose, look in the application's log for an error or a blocked thread at \
+             that time.",
+    reference: "KIP-334",
+    explains: &[(Link::Client, &["growing-lag"]), (Link::Topic, &["records-unread"])],
+};
+
+const SILENCE: i64 = 5 * SECOND;
+/// A consumer that goes on for longer after its last records was not stopped by them.
+const REACTION: i64 = 2 * SECOND;
+
+pub(super) fn report(report: &mut Report<'_>) {
+    let Report { cluster, profiles, .. } = *report;
+    let readers = || {
+        profiles
+            .read()
+            .filter_map(|(client, topic, read)| Some((client, topic, read, &profiles.of(client)?.life)))
+    };
+    let mut latest = BTreeMap::new();
+    for (_, topic, read, life) in readers() {
+        let time = latest.entry((life.group, topic)).or_insert(None);
+        *time = read.last.response.time.max(*time);
+    }
+    for (client, topic, read, life) in readers() {
+        let delivered = read.last.response.time;
+        let has_stopped = between(life.fetched_until.max(life.advanced), report.end()) >= SILENCE
+            && between(delivered, life.fetched.last) <= REACTION;
+        if !has_stopped
+            || life.is_partial
+            || life.end() == ClientEnd::ClosedByBroker
+            || !cluster.coverage().is_whole(client)
+        {
+            continue;
+        }
+        let committed = |partition| Some(cluster.group(life.group?)?.commits.get(&partition)?.value);
+        let has_more =
+            |partition, offset| cluster.high_watermark(partition).is_some_and(|end| end.value > offset);
+        let uncommitted = read.last_novelties().find(|one| committed(one.partition) <= Some(one.offset));
+        // Automatic commits on closing include the record that the application failed at.
+        let novelty = uncommitted.or_else(|| {
+            read.last_novelties().find(|one| {
+                let next = one.offset.saturating_add(1);
+                committed(one.partition) == Some(next) && has_more(one.partition, next)
+            })
+        });
+        let is_relieved = life.group.is_some() && latest[&(life.group, topic)] > delivered;
+        let is_unfinished = committed(read.last.partition) < Some(read.last.next_offset)
+            && has_more(read.last.partition, read.last.next_offset);
+        // Consumers without a group read as much as they like.
+        let is_expected_to_go_on = life.group.is_some() || first_codec(read, life).is_some();
+        if novelty.is_some() || is_unfinished && is_expected_to_go_on && !is_relieved && !life.was_refused {
+            add(client, life, read, novelty, report);
+        }
+    }
+}
+
+/// The codec of a consumer's records, if nothing shows that it can decompress them.
+fn first_codec(read: &TopicRead, life: &Life) -> Option<Change> {
+    (read.last.codec != 0 && read.is_first_delivery() && life.advanced.is_none())
+        .then_some(Change::Codec(read.last.codec))
+}
+
+fn add(client: ClientKey, life: &Life, read: &TopicRead, novelty: Option<&Novelty>, report: &mut Report<'_>) {
+    let (cluster, end) = (report.cluster, report.end());
+    let last = (read.last.partition, read.last.next_offset, read.last.response);
+    let (partition, offset, response) = novelty.map_or(last, |one| (one.partition, one.offset, one.response));
+    let left = cluster.lag_at(partition, offset).map_or(0, |lag| lag.records);
+    let mut detail = format!("stopped fetching at offset {offset} of {}", cluster.partition_name(partition));
+    let change = novelty.map(|one| one.change).or(first_codec(read, life));
+    if let Some(change) = change {
+        detail += &format!(", after its first {change}");
+    }
+    let finding = report
+        .add(&KIND, client, &Evidence::of(response), detail)
+        .and(format!("it {}, with at least {} left", life.end().name(), counted(left, "record")))
+        .rate(Info, novelty.is_none() || life.committed.requests == 0)
+        .lasts_until(end)
+        .involves([Key::Partition(partition)])
+        .involves(life.group.map(Key::Group))
+        .fact("topic", cluster.topic_name(partition.topic))
+        .fact("partition", partition.index)
+        .fact("offset", offset)
+        .known("group", life.group.map(|group| short(cluster.group_name(group))));
+    finding.record = novelty.map(|one| one.offset);
+    if let Some(change) = change {
+        finding.advise(format!("{} {}", KIND.action, remedy(change)));
+    }
+}
+
+/// Advice for a consumer that fails at a change.
+pub(super) fn remedy(change: Change) -> &'static str {
+    match change {
+        Change::Codec(_) => {
+            "If it lacks that codec, install it. Another `compression.type` in the producer helps only for later batches."
+        }
+        Change::Magic(_) => "If its library cannot read that format, upgrade it.",
+        Change::Size(_) => "Check its memory and its limits on size, such as max.partition.fetch.bytes.",
+        Change::Tombstone => "Let it handle null values, which delete their key.",
+        Change::SchemaId(_) | Change::Format(_) => {
+            "Let its deserializer read that value, or set the record aside: skipping it without a copy loses it."
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::analysis::findings::testing::*;
+    use crate::analysis::profiles::tests::batch;
+
+    /// Ten JSON records are committed, and then another one arrives.
+    fn after(value: Option<&[u8]>, codec: i16, then: fn(&mut Talk)) -> Talk {
+        let mut talk = checked();
+        let fetch = |talk: &mut Talk, offset, value, codec| {
+            talk.fetch(
+                offset,
+                1,
+                offset + 1,
+                &[("Responses.Partitions.Records", batch(offset, codec, None, value))],
+            );
+        };
+        for offset in 0..10 {
+            fetch(&mut talk, offset, Some(&b"{}"[..]), 0);
+            talk.commit(offset + 1);
+        }
+        fetch(&mut talk, 10, value, codec);
+        then(&mut talk);
+        talk.wait(6000);
+        talk.ping(50000);
+        talk
+    }
+
+    #[test]
+    fn it_names_what_was_new() {
+        let large = format!("[{}]", "1".repeat(20_000));
+        for (value, codec, text) in [
+            (Some(&b"{}"[..]), 2, "snappy"),
+            (None, 0, "tombstone"),
+            (Some(b"\0\0\0\0\x07a"), 0, "schema id 7"),
+            (Some(b"{\"a"), 0, "other than JSON"),
+            (Some(large.as_bytes()), 0, "size"),
+        ] {
+            after(value, codec, |_| {}).assert_cause("consumer-stopped", Warning, text);
+            assert_eq!(after(value, codec, |talk| talk.commit(11)).found(), []);
+            assert_eq!(after(value, codec, |talk| talk.lose(50000, true, 90)).found(), []);
+        }
+        assert_eq!(after(Some(b"{}"), 0, |_| {}).found(), []);
+    }
+}

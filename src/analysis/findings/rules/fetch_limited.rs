@@ -1,0 +1,58 @@
+//! Fetch size and round trip limit a consumer.
+
+use super::prelude::*;
+use crate::analysis::profiles::Activity;
+
+pub(super) static KIND: Kind = Kind {
+    id: "fetch-limited",
+    severity: Info,
+    title: "Fetch size and round trip limit a consumer",
+    when: "40 Fetch responses in a row reach the consumer's size limit and leave records behind. They take 5 ms each, \
+           and half of its time.",
+    why: "A consumer has one fetch in flight for each broker, so it gets at most its limit for each round trip.",
+    action: "Increase max.partition.fetch.bytes and fetch.max.bytes. The consumer can need that much memory for each \
+             partition and broker.",
+    reference: "KIP-74",
+    explains: &[(Link::Client, &["fetch-size"])],
+};
+
+const FETCHES: u64 = 40;
+
+pub(super) fn report(report: &mut Report<'_>) {
+    for (client, rounds) in report.profiles.paced_by(Activity::Fetching) {
+        let Some(limit) = rounds.limit.filter(|_| rounds.count >= FETCHES && rounds.is_limiting()) else {
+            continue;
+        };
+        let detail = format!("Fetch responses are cut at its limit of {} bytes", limit.bytes);
+        let action = format!("Increase {}. The consumer then needs more memory.", limit.setting);
+        report.add_rounds(&KIND, client, &rounds, detail).fact("limit", limit.bytes).advise(action);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::analysis::findings::testing::*;
+
+    #[test]
+    fn full_responses_that_the_consumer_waits_for() {
+        let found = |limit, latency, pause| {
+            let fetch = |talk: &mut Talk, number| {
+                let offset = 10 * i64::from(number);
+                let request = [
+                    int("ReplicaId", -1),
+                    int("Topics.Partitions.FetchOffset", offset),
+                    int("Topics.Partitions.PartitionMaxBytes", limit),
+                ];
+                let batch = records(10, 80, |batch| batch.base_offset = offset);
+                let response = [
+                    int("Responses.Partitions.HighWatermark", 9000),
+                    ("Responses.Partitions.Records", batch),
+                ];
+                talk.exchange(50000, ("Fetch", 11), latency, &request, &response);
+            };
+            checked().repeat(50, pause, fetch).found()
+        };
+        assert_eq!(found(1024, 30, 1), [("fetch-limited", 50)]);
+        assert_eq!([found(1 << 20, 30, 1), found(1024, 1, 0), found(1024, 30, 60)].concat(), []);
+    }
+}

@@ -1,0 +1,67 @@
+//! Producer spreads a key over partitions.
+
+use super::prelude::*;
+use crate::analysis::settings::KeyHash;
+
+pub(super) static KIND: Kind = Kind {
+    id: "keys-spread",
+    severity: Info,
+    title: "Producer spreads a key over partitions",
+    when: "One producer sends 20 records with keys that change their partition at least twice, while the number of \
+           partitions stays the same.",
+    why: "Kafka keeps the order only within a partition, so the records of a key are consumed out of order.",
+    action: "If the order of a key matters, let partitioner.class hash the key and set no partition. Let consumers \
+             catch up first, since the change moves keys.",
+    reference: "Kafka documentation, partitioner.class",
+    explains: &[],
+};
+
+const RECORDS: u64 = 20;
+
+pub(super) fn report(report: &mut Report<'_>) {
+    for (client, topic, written) in report.profiles.written() {
+        let records: u64 = written.spread_keys().map(|key| key.records).sum();
+        let Some(example) = written.spread_keys().next().filter(|_| records >= RECORDS) else { continue };
+        let name = report.cluster.topic_name(topic);
+        let detail = format!(
+            "sends the same key to different partitions of {name}, as a round-robin or random partitioner does ({} of {} that were followed)",
+            written.spread_keys().count(),
+            counted(written.keys.len(), "key")
+        );
+        let mut evidence = Evidence { messages: Vec::new(), ..Evidence::of_batches(written) };
+        example.moved_in.into_iter().for_each(|number| evidence.cite(number));
+        let way = KeyHash::Murmur2
+            .partitioner_in(report.library(client))
+            .map(|way| format!(" For murmur2, use {way}."));
+        report
+            .add(&KIND, client, &evidence, detail)
+            .involves([Key::Topic(topic)])
+            .fact("topic", name)
+            .known("key", example.text.as_deref())
+            .advise(format!("{}{}", KIND.action, way.unwrap_or_default()));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::analysis::findings::testing::*;
+    use crate::analysis::profiles::tests::batch;
+
+    #[test]
+    fn keys_that_keep_moving() {
+        let found = |partition: fn(u16) -> u16| {
+            let send = |talk: &mut Talk, number: u16| {
+                talk.produce_to(
+                    50000,
+                    partition(number).into(),
+                    batch(0, 0, Some(&[number as u8 % 4]), None),
+                );
+            };
+            checked().repeat(40, 100, send).found()
+        };
+        assert_eq!(found(|number| number % 3), [("keys-spread", 40)]);
+        assert_eq!(found(|number| number % 2), []);
+        // Partitions were added.
+        assert_eq!(found(|number| number % if number < 20 { 2 } else { 4 }), []);
+    }
+}

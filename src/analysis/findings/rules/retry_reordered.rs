@@ -1,0 +1,149 @@
+//! A retried batch is overtaken by a later one.
+
+use super::prelude::*;
+use crate::analysis::events::Batch;
+
+pub(super) static KIND: Kind = Kind {
+    id: "retry-reordered",
+    severity: Warning,
+    title: "A retried batch is overtaken by a later one",
+    when: "A batch without a producer id fails, a later batch of the same producer is written to the partition, and \
+           then the first one is.",
+    why: "The records are in the log in another order than they were sent.",
+    action: "Set enable.idempotence=true with acks=all. Or set max.in.flight.requests.per.connection=1, which lowers \
+             the throughput.",
+    reference: "Kafka documentation, max.in.flight.requests.per.connection",
+    explains: &[],
+};
+
+/// The number of failed batches that are kept for each producer and partition.
+const WINDOW: usize = 8;
+
+pub(super) struct State {
+    failed: Rows<(ClientKey, PartitionKey), Vec<Failed>, { WINDOW * size_of::<Failed>() }>,
+    found: Rows<(ClientKey, TopicKey), Reordered>,
+}
+
+struct Failed {
+    request: u64,
+    connection: u64,
+    crc: u32,
+    timestamp: i64,
+    overtaker: Option<Overtaker>,
+}
+
+#[derive(Clone, Copy)]
+struct Overtaker {
+    request: u64,
+    connection: u64,
+    offset: i64,
+}
+
+/// The batches of a topic, and the offsets of the first one and of the batch that overtook it.
+struct Reordered {
+    evidence: Evidence,
+    partition: PartitionKey,
+    offset: i64,
+    overtaker: i64,
+}
+
+impl Failed {
+    /// Whether a batch can be its retry. librdkafka appends newer records to one, which changes the checksum.
+    fn is_like(&self, batch: &Batch) -> bool {
+        self.crc == batch.crc || self.timestamp == batch.base_timestamp
+    }
+}
+
+impl Observer for State {
+    fn new(budget: &Budget) -> State {
+        State { failed: Rows::new(budget), found: Rows::new(budget) }
+    }
+
+    fn produced(&mut self, exchange: &Exchange, produce: &Produce, _: &Cluster) {
+        let Exchange { client, connection, request: Stamp { number: request, .. }, .. } = *exchange;
+        for sent in &produce.partitions {
+            let Some(batch) = sent.batch.as_ref().filter(|batch| batch.producer.is_none()) else { continue };
+            if sent.status.code().is_some() || matches!(exchange.outcome, Outcome::Unanswered(_)) {
+                let Some(all) = self.failed.at((client, sent.partition)) else { continue };
+                if !all.iter().any(|one| one.is_like(batch)) {
+                    all.drain(..all.len().saturating_sub(WINDOW - 1));
+                    all.push(Failed {
+                        request,
+                        connection,
+                        crc: batch.crc,
+                        timestamp: batch.base_timestamp,
+                        overtaker: None,
+                    });
+                }
+            } else if let Some(offset) = sent.base_offset {
+                self.written(exchange, sent.partition, batch, offset);
+            }
+        }
+    }
+}
+
+impl State {
+    fn written(&mut self, exchange: &Exchange, partition: PartitionKey, batch: &Batch, offset: i64) {
+        let Exchange { client, connection, request, .. } = *exchange;
+        let Some(all) = self.failed.get_mut((client, partition)) else { return };
+        let retried = all.iter().position(|one| one.is_like(batch)).map(|place| all.remove(place));
+        for earlier in
+            all.iter_mut().filter(|one| one.request < request.number && one.timestamp < batch.base_timestamp)
+        {
+            earlier.overtaker.get_or_insert(Overtaker { request: request.number, connection, offset });
+        }
+        let Some(failed @ Failed { overtaker: Some(later), .. }) = retried else { return };
+        // Batches on other connections can be those of another process.
+        if later.offset >= offset || ![failed.connection, connection].contains(&later.connection) {
+            return;
+        }
+        let new = || Reordered { evidence: Evidence::default(), partition, offset, overtaker: later.offset };
+        if let Some(Reordered { evidence, .. }) = self.found.at_or((client, partition.topic), new) {
+            evidence.cite(failed.request);
+            evidence.cite(later.request);
+            evidence.add(request);
+        }
+    }
+}
+
+pub(super) fn report(state: &State, report: &mut Report<'_>) {
+    let cluster = report.cluster;
+    for ((client, topic), Reordered { evidence, partition, offset, overtaker }) in state.found.iter() {
+        let detail = format!(
+            "a retry put records out of order in {}: those at offset {offset} were first sent before those at {overtaker}",
+            cluster.partition_name(*partition)
+        );
+        report
+            .add(&KIND, client, evidence, detail)
+            .involves([Key::Partition(*partition)])
+            .fact("topic", cluster.topic_name(topic))
+            .fact("offsets", vec![*overtaker, *offset]);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::analysis::findings::testing::*;
+
+    #[test]
+    fn the_retry_must_come_after_a_later_batch() {
+        const NOT_LEADER_OR_FOLLOWER: i64 = 6;
+        let is_found = |order: [i64; 3]| {
+            let mut talk = checked();
+            for (offset, created) in (-1..).zip(order) {
+                let id = talk.send_records(
+                    50000,
+                    &[(RECORDS, records(1, 1, |batch| batch.base_timestamp += created))],
+                );
+                let error = if offset < 0 { NOT_LEADER_OR_FOLLOWER } else { 0 };
+                talk.confirm(
+                    50000,
+                    id,
+                    &[int(PRODUCE_ERROR, error), int("Responses.PartitionResponses.BaseOffset", offset)],
+                );
+            }
+            talk.found().contains(&("retry-reordered", 1))
+        };
+        assert_eq!([[1, 2, 1], [1, 1, 2], [1, 2, 3]].map(is_found), [true, false, false]);
+    }
+}

@@ -1,0 +1,290 @@
+//! The steps of a client, from its first connection to its last.
+
+use crate::analysis::api_keys::{
+    END_TXN, GET_TELEMETRY_SUBSCRIPTIONS, INIT_PRODUCER_ID, PUSH_TELEMETRY, SASL_AUTHENTICATE,
+};
+use crate::analysis::cluster::{Cluster, GroupKey, PartitionKey, TopicKey};
+use crate::analysis::events::{
+    Closed, Details, Exchange, MemberAction, Membership, Outcome, Sent, Stamp, error_name,
+};
+use crate::analysis::periods::{MILLISECOND, after};
+use crate::capture::{Side, Time};
+
+/// The errors that are part of an ordinary start.
+const ROUTINE: [&str; 4] = [
+    "MEMBER_ID_REQUIRED",
+    "REBALANCE_IN_PROGRESS",
+    "COORDINATOR_LOAD_IN_PROGRESS",
+    "CONCURRENT_TRANSACTIONS",
+];
+
+/// The part that a client plays.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+#[non_exhaustive]
+pub enum ClientRole {
+    /// It sends records, or asks for a producer id.
+    Producer,
+    /// It fetches records, or is a member of a group.
+    Consumer,
+    /// It does both.
+    ProducerAndConsumer,
+    /// A broker that fetches as a follower.
+    Replica,
+    /// A tool, a probe, or a client that has not begun its work.
+    #[default]
+    Other,
+}
+
+/// The state of a client at the end of the capture.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+#[non_exhaustive]
+pub enum ClientEnd {
+    /// The capture does not show the end of all its connections.
+    #[default]
+    Connected,
+    /// It left its group.
+    LeftGroup,
+    /// It closed its connections.
+    Closed,
+    /// It closed its connections while it was a member of a group.
+    ClosedWithoutLeaving,
+    /// The broker closed its last connection.
+    ClosedByBroker,
+}
+
+impl ClientRole {
+    /// The role in words.
+    pub fn name(self) -> &'static str {
+        match self {
+            ClientRole::Producer => "producer",
+            ClientRole::Consumer => "consumer",
+            ClientRole::ProducerAndConsumer => "producer and consumer",
+            ClientRole::Replica => "replica",
+            ClientRole::Other => "other",
+        }
+    }
+}
+
+impl ClientEnd {
+    /// The state in words.
+    pub fn name(self) -> &'static str {
+        match self {
+            ClientEnd::Connected => "stayed connected",
+            ClientEnd::LeftGroup => "left its group",
+            ClientEnd::Closed => "closed its connections",
+            ClientEnd::ClosedWithoutLeaving => "closed its connections without leaving its group",
+            ClientEnd::ClosedByBroker => "was disconnected by the broker",
+        }
+    }
+}
+
+/// The requests of one kind.
+#[derive(Default)]
+pub(in crate::analysis) struct Work {
+    pub requests: u64,
+    pub records: u64,
+    /// The time of the last request.
+    pub last: Option<Time>,
+}
+
+#[derive(Clone, Copy)]
+pub(in crate::analysis) struct Assignment {
+    pub response: Stamp,
+    pub first: PartitionKey,
+    pub count: usize,
+}
+
+/// The Produce requests whose responses the client did not wait for, since the last one that it did.
+#[derive(Clone, Copy)]
+pub(in crate::analysis) struct Abandoned {
+    pub request: Stamp,
+    pub records: u64,
+}
+
+#[derive(Default)]
+pub(in crate::analysis) struct Life {
+    /// Whether a filter or a limit has left out some of its messages.
+    pub is_partial: bool,
+    pub first: Stamp,
+    /// Its last message.
+    pub last: Stamp,
+    pub requests: u64,
+    pub connections: u64,
+    ended_connections: u64,
+    last_end: Option<(Time, Side)>,
+    /// The first topic that it asked for by name, or subscribed to.
+    pub topic: Option<TopicKey>,
+    pub group: Option<GroupKey>,
+    pub has_coordinator: bool,
+    pub has_producer_id: bool,
+    pub has_asked_to_join: bool,
+    /// Whether a coordinator has sent it an assignment, even an empty one.
+    pub has_joined: bool,
+    is_member: bool,
+    has_left: bool,
+    is_replica: bool,
+    /// Whether it has sent requests that tools send, or has looked up offsets.
+    pub has_other_requests: bool,
+    pub was_refused: bool,
+    pub assignment: Option<Assignment>,
+    pub produced: Work,
+    pub fetched: Work,
+    pub committed: Work,
+    pub transactions: u64,
+    /// The number of records since it last ended a transaction.
+    pub records_in_transaction: u64,
+    /// The time up to which it had a Fetch request at a broker.
+    pub fetched_until: Option<Time>,
+    /// The time of the last commit that moved an offset forward.
+    pub advanced: Option<Time>,
+    abandoned: Option<Abandoned>,
+    /// The last answered Produce request, and the earliest time at which a reaction to its response can show.
+    answered: Option<(Abandoned, Time)>,
+}
+
+impl Assignment {
+    /// Its partitions in a sentence.
+    pub fn name(&self, cluster: &Cluster) -> String {
+        let first = cluster.partition_name(self.first);
+        if self.count == 1 { first } else { format!("{first} and {} more", self.count - 1) }
+    }
+}
+
+impl Work {
+    fn add(&mut self, exchange: &Exchange, records: u64) {
+        self.requests += 1;
+        self.records = self.records.saturating_add(records);
+        self.last = self.last.max(exchange.request.time);
+    }
+}
+
+impl Life {
+    pub fn role(&self) -> ClientRole {
+        let produces = self.produced.requests > 0 || self.has_producer_id;
+        match (produces, self.fetched.requests > 0 || self.is_member || self.has_left) {
+            _ if self.is_replica => ClientRole::Replica,
+            (true, true) => ClientRole::ProducerAndConsumer,
+            (true, false) => ClientRole::Producer,
+            (false, true) => ClientRole::Consumer,
+            (false, false) => ClientRole::Other,
+        }
+    }
+
+    /// The end of its last connection, if all have ended.
+    pub fn ended_at(&self) -> Option<Time> {
+        self.last_end.filter(|_| self.ended_connections >= self.connections).map(|(time, _)| time)
+    }
+
+    pub fn end(&self) -> ClientEnd {
+        match self.ended_at().and(self.last_end) {
+            _ if self.has_left => ClientEnd::LeftGroup,
+            None => ClientEnd::Connected,
+            Some((_, Side::Broker)) => ClientEnd::ClosedByBroker,
+            Some(_) if self.is_member => ClientEnd::ClosedWithoutLeaving,
+            Some(_) => ClientEnd::Closed,
+        }
+    }
+
+    /// The last records of a client that has ended, if it cannot have seen their acknowledgment.
+    pub fn abandoned(&self) -> Option<Abandoned> {
+        let end = self.ended_at()?;
+        let answered = self.answered.map(|(sent, _)| sent.request.number);
+        let unanswered = self.abandoned.filter(|sent| Some(sent.request.number) > answered);
+        unanswered.or(self.answered.filter(|(_, seen)| end < *seen).map(|(sent, _)| sent))
+    }
+
+    pub(super) fn connected(&mut self, sent: &Sent) {
+        if self.connections == 0 {
+            self.first = sent.stamp;
+        }
+        self.connections += 1;
+    }
+
+    pub(super) fn closed(&mut self, closed: &Closed<'_>) {
+        let Some((time, end)) = closed.time().zip(closed.connection.end) else { return };
+        self.ended_connections += 1;
+        if self.last_end.is_none_or(|(last, _)| last <= time) {
+            self.last_end = Some((time, end.by));
+        }
+    }
+
+    pub(super) fn completed(&mut self, exchange: &Exchange, records: u64) {
+        self.requests += 1;
+        if exchange.last().number > self.last.number {
+            self.last = exchange.last();
+        }
+        match &exchange.details {
+            // Clients try the newest version first, and expect a refusal.
+            Details::Versions(_) => return,
+            Details::Produce(_) => self.sent_records(exchange, records),
+            Details::Fetch(fetch) => {
+                self.fetched.add(exchange, records);
+                self.is_replica |= fetch.replica.is_some();
+                let wait = if exchange.outcome == Outcome::Pending { i64::MAX } else { 0 };
+                self.fetched_until =
+                    self.fetched_until.max(exchange.last().time.map(|time| after(time, wait)));
+            }
+            Details::Commit(_) => {
+                self.committed.add(exchange, records);
+                self.group = exchange.group().or(self.group);
+                self.advanced = self.advanced.max(exchange.request.time.filter(|_| records > 0));
+            }
+            Details::Metadata(metadata) if !metadata.is_for_all_topics => {
+                self.topic = self.topic.or(metadata.topics.first().map(|one| one.topic));
+            }
+            Details::Coordinators(all) => self.has_coordinator |= all.iter().any(|one| one.key_type == 0),
+            Details::Membership(member) => self.member(exchange, member),
+            Details::Transaction(_) if exchange.api == END_TXN => {
+                self.transactions += u64::from(exchange.succeeded());
+                self.records_in_transaction = 0;
+            }
+            Details::Transaction(_) => self.has_producer_id |= exchange.api == INIT_PRODUCER_ID,
+            Details::Metadata(_) | Details::Handshake(_) => {}
+            _ if matches!(exchange.api, SASL_AUTHENTICATE | GET_TELEMETRY_SUBSCRIPTIONS | PUSH_TELEMETRY) => {
+            }
+            _ => self.has_other_requests = true,
+        }
+        let is_routine = |code| error_name(code).is_some_and(|name| ROUTINE.contains(&name));
+        self.was_refused = self.was_refused || exchange.errors.iter().any(|error| !is_routine(error.code));
+    }
+
+    fn sent_records(&mut self, exchange: &Exchange, records: u64) {
+        /// A client that closes later than this has given up on a slow broker.
+        const AT_ONCE: i64 = 250 * MILLISECOND;
+        self.produced.add(exchange, records);
+        if exchange.transactional_id.is_some() {
+            self.records_in_transaction += records;
+        }
+        let sent = Abandoned { request: exchange.request, records };
+        match (exchange.outcome, exchange.response.and_then(|response| response.time)) {
+            (Outcome::Unanswered(Some(end)), _) if end.by == Side::Client && end.after < Some(AT_ONCE) => {
+                let records = records + self.abandoned.map_or(0, |earlier| earlier.records);
+                self.abandoned = Some(Abandoned { records, ..sent });
+            }
+            (_, Some(time)) => {
+                let leg = exchange.round_trip.client_leg().filter(|_| exchange.round_trip.is_exact);
+                (self.abandoned, self.answered) = (None, Some((sent, after(time, leg.unwrap_or(0) / 2))));
+            }
+            _ => {}
+        }
+    }
+
+    fn member(&mut self, exchange: &Exchange, member: &Membership) {
+        self.group = exchange.group().or(self.group);
+        self.has_asked_to_join |= member.action == MemberAction::Joins;
+        // A request without a response can be completed after the one with which the member left.
+        if member.action == MemberAction::Leaves || exchange.response.is_some() || !self.has_left {
+            self.has_left = member.action == MemberAction::Leaves;
+            self.is_member = !self.has_left;
+        }
+        self.topic = member.member.subscription.iter().flatten().next().copied().or(self.topic);
+        if !exchange.succeeded() || self.has_left {
+            return;
+        }
+        self.has_joined |= member.action != MemberAction::Joins;
+        if let Some(partitions) = &member.member.assignment {
+            let (response, count) = (exchange.last(), partitions.len());
+            self.assignment = partitions.first().map(|first| Assignment { response, first: *first, count });
+        }
+    }
+}

@@ -1,0 +1,123 @@
+//! The settings of a client, as far as its requests show them.
+
+use super::push;
+use crate::analysis::Protocol;
+use crate::analysis::events::{Details, Exchange};
+use crate::analysis::names::short;
+use crate::analysis::settings::{Library, Role, Value};
+use crate::budget::Account;
+use crate::compression::Codec;
+
+/// A setting of a client.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct ClientSetting {
+    /// Its name in the client's library, or else in Java.
+    pub name: String,
+    /// The last value that was sent. Times are in milliseconds.
+    pub value: String,
+    /// The default of the library, if it is known.
+    pub default: Option<String>,
+    /// Whether the library sends this value by default, if that is known.
+    pub is_default: Option<bool>,
+}
+
+/// Values by their keys in the table of settings.
+#[derive(Default)]
+pub(in crate::analysis) struct SentSettings(Vec<(&'static str, Value)>);
+
+impl SentSettings {
+    /// The settings in the terms of a library.
+    pub fn in_library(&self, library: Library) -> Vec<ClientSetting> {
+        let role = match self.0.iter().find(|(key, _)| *key == "enable.idempotence") {
+            Some((_, Value::Flag(true))) => Role::IdempotentProducer,
+            Some(_) => Role::Producer,
+            None => Role::Consumer,
+        };
+        let describe = |(key, value): &(&str, Value)| {
+            let config = library.config(key);
+            let name = config.or(Library::Java.config(key))?.name.clone()?;
+            let spell = |value: &Value| {
+                let plain = spelled(key, value);
+                let own = config.and_then(|config| {
+                    config.values.get(&plain)?.strip_prefix(name.as_str())?.strip_prefix('=')
+                });
+                own.map_or(plain, str::to_owned)
+            };
+            Some(ClientSetting {
+                value: spell(value),
+                default: config.and_then(|config| config.default_for(role)).map(spell),
+                is_default: config.and_then(|config| config.is_default(value, role)),
+                name,
+            })
+        };
+        self.0.iter().filter_map(describe).collect()
+    }
+
+    pub(super) fn add(&mut self, exchange: &Exchange, account: &mut Account) {
+        if !exchange.request.is_whole {
+            return;
+        }
+        let has_codec = self.0.iter().any(|(key, _)| *key == "compression.type");
+        let number = |number: Option<i32>| number.map(|number| Value::Number(number.into()));
+        let text = |text: &str| (!text.is_empty()).then(|| Value::Text(short(text)));
+        let mut set =
+            |key, value: Option<Value>| match (self.0.iter_mut().find(|(known, _)| *known == key), value) {
+                (Some((_, known)), Some(value)) => *known = value,
+                (None, Some(value)) => _ = push(&mut self.0, (key, value), account),
+                (_, None) => {}
+            };
+        match &exchange.details {
+            Details::Produce(produce) => {
+                set("acks", number(produce.acks.map(i32::from)));
+                set("produce-timeout", number(Some(produce.timeout_ms)));
+                let batches = produce.partitions.iter().filter_map(|one| one.batch);
+                let Some(batch) = batches.max_by_key(|batch| batch.codec) else { return };
+                set("enable.idempotence", Some(Value::Flag(batch.producer.is_some())));
+                // Some libraries send a batch uncompressed if it does not shrink.
+                if batch.codec != 0 || !has_codec {
+                    set("compression.type", text(Codec::numbered(batch.codec).map_or("none", Codec::name)));
+                }
+            }
+            Details::Fetch(fetch) if fetch.replica.is_none() && !fetch.is_share => {
+                set("fetch.min.bytes", number(Some(fetch.min_bytes)));
+                set("fetch.max.wait.ms", number(Some(fetch.max_wait_ms)));
+                set("fetch.max.bytes", number(fetch.max_bytes));
+                set(
+                    "max.partition.fetch.bytes",
+                    number(fetch.partitions.iter().find_map(|one| one.max_bytes)),
+                );
+                set("isolation.level", number(Some(fetch.is_read_committed.into())));
+            }
+            Details::Membership(member) => {
+                if matches!(member.protocol, Protocol::Classic | Protocol::Consumer) {
+                    set("group.protocol", text(member.protocol.name()));
+                }
+                let is_classic = member.protocol == Protocol::Classic;
+                let assignors =
+                    if is_classic { "partition.assignment.strategy" } else { "group.remote.assignor" };
+                set(assignors, text(&member.assignors.join(",")));
+                set("group.instance.id", member.member.instance_id.as_deref().and_then(text));
+                set("session.timeout.ms", number(member.session_timeout_ms));
+                set("rebalance-timeout", number(member.rebalance_timeout_ms));
+            }
+            Details::Transaction(steps) if exchange.transactional_id.is_some() => {
+                set("transaction.timeout.ms", number(steps.first().and_then(|step| step.timeout_ms)));
+            }
+            Details::Handshake(handshake) => set("sasl.mechanism", text(&handshake.mechanism)),
+            _ => {}
+        }
+    }
+}
+
+/// A value as Java spells it.
+fn spelled(key: &str, value: &Value) -> String {
+    match (key, value) {
+        ("acks", Value::Number(-1)) => "all".to_owned(),
+        ("isolation.level", Value::Number(0)) => "read_uncommitted".to_owned(),
+        ("isolation.level", _) => "read_committed".to_owned(),
+        (_, Value::Flag(flag)) => flag.to_string(),
+        (_, Value::Number(number)) => number.to_string(),
+        (_, Value::Text(text)) => text.clone(),
+    }
+}

@@ -1,0 +1,226 @@
+//! The records that a client sends to a topic, and how their keys spread over its partitions.
+
+use std::collections::BTreeMap;
+use std::hash::BuildHasher;
+
+use nom::combinator::iterator;
+
+use super::sample::MAX_BATCH;
+use super::{Profiles, insert, push};
+use crate::analysis::cluster::{ClientKey, PartitionKey, TopicKey};
+use crate::analysis::events::{Exchange, Produced, Stamp};
+use crate::analysis::settings::KeyHash;
+use crate::budget::Account;
+use crate::capture::{Endpoint, Time};
+use crate::codec::record::record;
+
+/// The number of keys that are followed.
+const KEYS: usize = 64;
+/// The number of records after which another key is tried. A prime does not fall in step with cyclic keys.
+const TRIAL: u64 = 31;
+/// The number of partitions that are counted.
+const PARTITIONS: usize = 4096;
+/// The longest key that is quoted, in bytes.
+const QUOTED: usize = 40;
+/// The number of keys that identify a partitioner.
+const IDENTIFYING: usize = 10;
+/// The percentage of the records from which a partition is hot, and a key the reason.
+const HOT: u64 = 80;
+const DOMINANT: u64 = 60;
+
+#[derive(Default)]
+pub(in crate::analysis) struct TopicWritten {
+    pub first: Stamp,
+    pub last: Option<Time>,
+    pub batches: u64,
+    /// The number of records by the index of their partition, in its order.
+    pub partitions: Vec<(i32, u64)>,
+    /// The number of records that were read, and of those without a key.
+    pub sampled: u64,
+    pub keyless: u64,
+    pub keys: Vec<KeyUse>,
+    pub has_more_keys: bool,
+    /// Bit N is set if a key is not where hash N of [`KeyHash::ALL`] puts it.
+    excluded_hashes: u8,
+    hashed: usize,
+}
+
+pub(in crate::analysis) struct KeyUse {
+    hash: u64,
+    /// `None` unless it is short, printable text.
+    pub text: Option<Box<str>>,
+    pub records: u64,
+    /// The number of times that the same process sent it to another partition than before.
+    moves: u32,
+    /// The numbers of the requests before and after the first move.
+    pub moved_in: [u64; 2],
+    place: Place,
+}
+
+#[derive(Clone, Copy)]
+struct Place {
+    request: u64,
+    partition: i32,
+    partition_count: Option<u32>,
+    connection: u64,
+    broker: Endpoint,
+    producer: Option<i64>,
+}
+
+/// A partition that gets most records of its topic.
+pub(in crate::analysis) struct Skew<'p> {
+    pub partition: PartitionKey,
+    pub records: u64,
+    pub percent: u64,
+    /// The client that sends most of them.
+    pub client: ClientKey,
+    pub written: &'p TopicWritten,
+}
+
+impl TopicWritten {
+    pub fn records(&self) -> u64 {
+        self.partitions.iter().map(|(_, records)| records).sum()
+    }
+
+    pub fn top_key(&self) -> Option<&KeyUse> {
+        self.keys.iter().max_by_key(|key| key.records)
+    }
+
+    /// The keys that keep changing their partition. A single move can come from new partitions.
+    pub fn spread_keys(&self) -> impl Iterator<Item = &KeyUse> {
+        self.keys.iter().filter(|key| key.moves >= 2)
+    }
+
+    /// The hash that explains the partitions of its keys.
+    pub fn partitioner(&self) -> Option<KeyHash> {
+        let fitting = KeyHash::ALL.into_iter().find(|hash| self.excluded_hashes & (1 << *hash as u8) == 0);
+        fitting.filter(|_| self.hashed >= IDENTIFYING)
+    }
+
+    /// A clause on the key that most records have, if there is one.
+    pub fn dominant_key(&self) -> Option<String> {
+        let key = self.top_key()?;
+        let percent = Some(key.records * 100 / self.sampled).filter(|percent| *percent >= DOMINANT)?;
+        let text = key.text.as_ref().map(|text| format!(" \"{text}\"")).unwrap_or_default();
+        let sampled = if self.sampled < self.records() { "sampled " } else { "" };
+        Some(format!("the same key{text} in {percent}% of its {sampled}records"))
+    }
+
+    pub(super) fn count(&mut self, exchange: &Exchange, sent: &Produced, account: &mut Account) {
+        if self.batches == 0 {
+            self.first = exchange.request;
+        }
+        self.last = exchange.request.time;
+        self.batches += 1;
+        let (index, records) = (sent.partition.index, sent.sent.records);
+        match self.partitions.binary_search_by_key(&index, |(index, _)| *index) {
+            Ok(place) => self.partitions[place].1 += records,
+            Err(place) if self.partitions.len() < PARTITIONS => {
+                _ = insert(&mut self.partitions, place, (index, records), account)
+            }
+            Err(_) => {}
+        }
+    }
+
+    pub(super) fn sample(
+        &mut self,
+        exchange: &Exchange,
+        sent: &Produced,
+        frame: &[u8],
+        partition_count: Option<u32>,
+        account: &mut Account,
+    ) {
+        let Some((batch, bytes)) = sent.batch.zip(frame.get(sent.place.clone())) else { return };
+        let Some(content) = batch.content(bytes, MAX_BATCH) else { return };
+        let place = Place {
+            request: exchange.request.number,
+            partition: sent.partition.index,
+            partition_count,
+            connection: exchange.connection,
+            broker: exchange.broker,
+            producer: batch.producer.map(|producer| producer.id),
+        };
+        for record in iterator(&*content, record) {
+            self.sampled += 1;
+            match record.key {
+                Some(key) => self.add_key(key, place, account),
+                None => self.keyless += 1,
+            }
+        }
+    }
+
+    fn add_key(&mut self, key: &[u8], place: Place, account: &mut Account) {
+        let hash = foldhash::fast::FixedState::default().hash_one(key);
+        if let Some(known) = self.keys.iter_mut().find(|known| known.hash == hash) {
+            known.records += 1;
+            // librdkafka treats an empty key as none.
+            if place.is_move_from(&known.place) && !key.is_empty() {
+                if known.moves == 0 {
+                    known.moved_in = [known.place.request, place.request];
+                }
+                known.moves = known.moves.saturating_add(1);
+            }
+            known.place = place;
+            return;
+        }
+        if self.keys.len() == KEYS {
+            self.has_more_keys = true;
+            // The last place is for a frequent key that comes late. Each candidate gets some records to prove itself.
+            let is_due = self.sampled.is_multiple_of(TRIAL);
+            if !is_due || self.keys.pop_if(|last| last.records <= TRIAL / 4).is_none() {
+                return;
+            }
+        } else if !account.take(QUOTED) {
+            return;
+        } else if let Some(count) = place.partition_count.filter(|count| *count > 1) {
+            self.hashed += 1;
+            for hash in KeyHash::ALL.into_iter().filter(|hash| hash.of(key) % count != place.partition as u32)
+            {
+                self.excluded_hashes |= 1 << hash as u8;
+            }
+        }
+        let is_quoted = key.len() <= QUOTED && key.iter().all(|byte| (b' '..=b'~').contains(byte));
+        let text = is_quoted.then(|| String::from_utf8_lossy(key).into());
+        push(&mut self.keys, KeyUse { hash, text, records: 1, moves: 0, moved_in: [0; 2], place }, account);
+    }
+}
+
+impl Place {
+    fn is_move_from(&self, before: &Place) -> bool {
+        let is_same_process = self.producer == before.producer
+            && (self.connection == before.connection || self.broker != before.broker);
+        is_same_process
+            && self.partition != before.partition
+            && self.partition_count == before.partition_count
+    }
+}
+
+impl Profiles {
+    /// The topics in which one partition gets most of the captured records. It can be their only one.
+    pub fn skews(&self) -> BTreeMap<TopicKey, Skew<'_>> {
+        let mut totals = BTreeMap::<TopicKey, u64>::new();
+        let mut partitions = BTreeMap::new();
+        for (client, topic, written) in self.written() {
+            for &(index, records) in &written.partitions {
+                let partition = PartitionKey { topic, index };
+                let skew = partitions.entry(partition).or_insert(Skew {
+                    partition,
+                    records: 0,
+                    percent: 0,
+                    client,
+                    written,
+                });
+                if records > skew.records {
+                    (skew.client, skew.written) = (client, written);
+                }
+                skew.records += records;
+                *totals.entry(topic).or_default() += records;
+            }
+        }
+        let all = partitions.into_values().map(|skew| Skew {
+            percent: skew.records.saturating_mul(100) / totals[&skew.partition.topic].max(1),
+            ..skew
+        });
+        all.filter(|skew| skew.percent >= HOT).map(|skew| (skew.partition.topic, skew)).collect()
+    }
+}
