@@ -18,7 +18,9 @@ use super::{Api, TlsParameters};
 use crate::budget::{Account, Budget, Share, Table};
 use crate::capture::tcp::CloseReason;
 use crate::capture::tls::Suite;
-use crate::capture::{CaptureNote, ClosedConnection, Gap, Identity, Message, Segment, TlsNote, TopicNames};
+use crate::capture::{
+    CaptureNote, ClosedConnection, Gap, Identity, Message, Reread, Segment, TlsNote, TopicNames,
+};
 use crate::layout::Catalogue;
 use crate::schema::Direction;
 
@@ -46,6 +48,7 @@ pub struct Events<'c> {
     pending_memory: usize,
     /// Whether a request was given up for lack of memory.
     has_forgotten: bool,
+    is_repeating: bool,
     /// An empty queue for the next request.
     spare: Option<Box<Pending>>,
 }
@@ -87,6 +90,7 @@ impl<'c> Events<'c> {
             pending: budget.account(Share::Tables, FORGOTTEN),
             pending_memory: 0,
             has_forgotten: false,
+            is_repeating: false,
             spare: None,
         }
     }
@@ -96,15 +100,24 @@ impl<'c> Events<'c> {
         &self.cluster
     }
 
-    /// Decides at the end of a capture which cluster each broker belongs to, and which topic ids and names are the
-    /// same. If events had other keys, starts again with that knowledge and returns true.
-    pub fn restart(&mut self) -> bool {
-        if !self.cluster.settle() {
-            return false;
+    /// Asks for the capture again if events had other keys than they would have with what is known by now.
+    pub fn reread(&mut self, step: Reread) -> bool {
+        match step {
+            Reread::Offer { is_end: true, .. } => self.is_repeating = self.cluster.settle(),
+            Reread::Offer { .. } => self.is_repeating = self.cluster.has_wrong_keys(),
+            Reread::Rewound => {
+                let new = Events { is_repeating: true, ..Events::new(self.scanner.catalogue, &self.budget) };
+                let earlier = std::mem::replace(self, new);
+                self.cluster.foresee(earlier.cluster);
+            }
+            Reread::CaughtUp => self.is_repeating = false,
         }
-        let earlier = std::mem::replace(self, Events::new(self.scanner.catalogue, &self.budget));
-        self.cluster.foresee(earlier.cluster);
-        true
+        self.is_repeating
+    }
+
+    /// Whether messages and notes come in another reading too. What does not depend on keys needs them only once.
+    pub fn is_repeating(&self) -> bool {
+        self.is_repeating
     }
 
     /// Uses the names of topic ids only from the message on that states them, as a filter does.

@@ -10,7 +10,7 @@ use super::pipeline::Events;
 use super::timeline::{OverTime, Timeline};
 use super::{Table, TableKind, Tables};
 use crate::budget::Budget;
-use crate::capture::{CaptureNote, ClosedConnection, Filter, Gap, Message, Segment, TopicNames};
+use crate::capture::{CaptureNote, ClosedConnection, Filter, Gap, Message, Reread, Segment, TopicNames};
 use crate::layout::Catalogue;
 use crate::reader::{Note, Sink};
 
@@ -27,7 +27,7 @@ pub struct Statistics<'d> {
 }
 
 struct Collected {
-    /// Whether the captures are being read for the second time. Notes and the timeline are complete by then.
+    /// Whether the captures are being read again. Notes and the timeline need each message only once.
     is_repeating: bool,
     tables: Tables,
     timeline: Option<Timeline>,
@@ -114,11 +114,13 @@ impl<'d> Statistics<'d> {
 
 impl Sink for Statistics<'_> {
     fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
+        self.messages += 1;
         self.events.message(message, names, true, &mut |event, cluster| self.collected.event(event, cluster));
         Ok(())
     }
 
     fn skip(&mut self, message: &Message<'_>, names: &TopicNames) {
+        self.messages += 1;
         // Members and lag are those at the end of the selected time.
         if self.filter.wants_time(message.first.time) {
             self.events
@@ -133,23 +135,21 @@ impl Sink for Statistics<'_> {
         Ok(())
     }
 
-    fn see(&mut self, _: &Message<'_>, _: &TopicNames) {
-        self.messages += 1;
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        self.collected.is_repeating = false;
-        Ok(())
-    }
-
-    fn restart(&mut self, messages: u64) -> bool {
+    fn reread(&mut self, step: Reread) -> bool {
         let Collected { is_repeating, tables, omissions, .. } = &mut self.collected;
-        // The messages of an earlier reader would not come again.
-        *is_repeating = self.messages <= messages && tables.are_scoped() && self.events.restart();
-        if *is_repeating {
-            tables.restart();
-            omissions.iter_mut().for_each(Omissions::restart);
+        match step {
+            // The messages of an earlier reader would not come again.
+            Reread::Offer { messages, .. } if messages != self.messages || !tables.are_scoped() => {
+                return false;
+            }
+            Reread::Rewound => {
+                self.messages = 0;
+                tables.restart();
+                omissions.iter_mut().for_each(Omissions::restart);
+            }
+            _ => {}
         }
+        *is_repeating = self.events.reread(step);
         *is_repeating
     }
 

@@ -6,7 +6,7 @@ use foldhash::{HashMap, HashMapExt};
 
 use super::{Statistics, Table, TableKind};
 use crate::budget::Budget;
-use crate::capture::{Filter, KeptSummaries, Packet, Session, Settings, Sink, Time};
+use crate::capture::{Filter, KeptSummaries, Packet, Reread, Session, Settings, Sink, Time};
 use crate::decode::{Decoder, Frame};
 use crate::encode::frame::{HeaderValues, assemble};
 use crate::encode::record_values::{Batch, Entry, Record, Records};
@@ -154,7 +154,8 @@ impl<O: Sink> Conversation<O> {
     /// Ends the capture.
     pub fn finish(mut self) -> O {
         self.session.finish(&mut self.output);
-        if self.output.restart(self.session.messages()) {
+        if self.output.reread(Reread::Offer { messages: self.session.messages(), is_end: true }) {
+            self.output.reread(Reread::Rewound);
             self.session = Session::new(&CATALOGUE, self.settings.clone());
             (0..self.captured.len()).for_each(|index| self.read(index));
             self.session.finish(&mut self.output);

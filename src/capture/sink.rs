@@ -25,10 +25,9 @@ pub trait Sink {
         Ok(())
     }
 
-    /// Called after files with this number of messages have been read. If it returns true, the sink has forgotten them,
-    /// and they are read once more.
+    /// Takes part in reading files again. Returns whether it wants them from the start.
     #[doc(hidden)]
-    fn restart(&mut self, _messages: u64) -> bool {
+    fn reread(&mut self, _step: Reread) -> bool {
         false
     }
 
@@ -86,6 +85,22 @@ pub trait Sink {
     fn is_done(&self) -> bool {
         false
     }
+}
+
+/// The steps by which a sink gets files again, once it knows what it should have known at their start.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Reread {
+    /// An offer, at the end and a few times near the start, where it costs little.
+    Offer {
+        /// The number of messages so far.
+        messages: u64,
+        /// Whether these are all.
+        is_end: bool,
+    },
+    /// The files start again.
+    Rewound,
+    /// What follows is new to the sink.
+    CaughtUp,
 }
 
 /// Something to say about the input that does not belong to one message: lost packets, TLS without its secrets, a

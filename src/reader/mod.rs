@@ -33,7 +33,7 @@ pub use sieve::{Sieve, Surplus};
 
 use crate::budget::{Budget, Incomplete};
 use crate::capture::tls::KeyLog;
-use crate::capture::{Filter, KeptSummaries, Settings};
+use crate::capture::{Filter, KeptSummaries, Reread, Settings};
 use crate::layout::Catalogue;
 use crate::tree::Limits;
 
@@ -168,20 +168,30 @@ impl<'d> Reader<'d> {
     #[doc(hidden)]
     pub fn read_until_error(
         self,
-        inputs: Vec<CaptureInput>,
+        mut inputs: Vec<CaptureInput>,
         sink: &mut (dyn Sink + Send),
     ) -> (Outcome, io::Result<()>) {
-        let again: Option<Vec<_>> = inputs.iter().map(CaptureInput::again).collect();
-        let second = self.without_keys();
-        let mut reading = self.read_once(inputs, sink);
-        let mut result = reading.finish(sink);
-        if let (Ok(outcome), Some(inputs)) = (&result, again)
-            && sink.restart(outcome.messages)
-        {
-            reading = Reader { keys: reading.into_keys(), ..second }.read_once(inputs, sink);
-            result = reading.finish(sink);
+        let again =
+            |inputs: &[CaptureInput]| inputs.iter().map(CaptureInput::again).collect::<Option<Vec<_>>>();
+        let (mut reader, mut repeated, mut is_malformed) = (self, Some(0), false);
+        loop {
+            let (next, next_inputs) = (reader.without_keys(), repeated.and_then(|_| again(&inputs)));
+            let mut reading = reader.read_once(inputs, next_inputs.as_ref().and(repeated), sink);
+            // A key log is only read once.
+            reading.selection.is_malformed |= is_malformed;
+            let result = reading.finish(sink).map(drop);
+            let (messages, is_interrupted) = (reading.selection.seen, reading.selection.is_interrupted);
+            let is_wanted = |_: &Vec<_>| {
+                result.is_ok() && (is_interrupted || sink.reread(Reread::Offer { messages, is_end: true }))
+            };
+            let Some(next_inputs) = next_inputs.filter(is_wanted) else {
+                sink.reread(Reread::CaughtUp);
+                return (reading.outcome(), result);
+            };
+            sink.reread(Reread::Rewound);
+            (repeated, is_malformed) = (is_interrupted.then_some(messages), reading.selection.is_malformed);
+            (reader, inputs) = (Reader { keys: reading.into_keys(), ..next }, next_inputs);
         }
-        (reading.outcome(), result.map(drop))
     }
 
     /// A copy of all that can be copied.
@@ -190,7 +200,12 @@ impl<'d> Reader<'d> {
         Reader { settings, filter, stop, keys: None, key_logs: Vec::new(), ..*self }
     }
 
-    fn read_once(self, inputs: Vec<CaptureInput>, sink: &mut (dyn Sink + Send)) -> Reading<'d> {
+    fn read_once(
+        self,
+        inputs: Vec<CaptureInput>,
+        repeated: Option<u64>,
+        sink: &mut (dyn Sink + Send),
+    ) -> Reading<'d> {
         // Streams have no size. Their messages must not wait until a batch for another thread is full.
         let size: Option<u64> = inputs.iter().map(|input| input.size).sum();
         let has_threads = size.is_some_and(|size| self.threads.unwrap_or_else(|| workers::are_useful(size)));
@@ -199,6 +214,7 @@ impl<'d> Reader<'d> {
         let (stop, topics) = (self.stop.clone(), self.settings.topic_names());
         let names = inputs.iter().map(|input| input.name.clone()).collect();
         let mut reading = Reading::new(self, names, size.is_none(), sink);
+        reading.selection.repeated = repeated;
         match size {
             None => reading.streams(inputs, stop.as_deref(), sink),
             Some(_) if has_relay => reading.relayed_files(inputs, topics, sink),

@@ -17,7 +17,7 @@ use crate::capture::{CaptureNote, KeptSummaries, Session, TopicNames};
 /// The state of reading. The sink is passed to each step, so that its owner can use it in between.
 pub(crate) struct Reading<'d> {
     decoding: Decoding<'d>,
-    selection: Selection,
+    pub(super) selection: Selection,
 }
 
 /// The part of the state that stays in the decoding thread.

@@ -6,12 +6,16 @@ use super::{Note, Sieve, Sink};
 use crate::budget::Budget;
 use crate::capture::tcp::Opening;
 use crate::capture::{
-    CaptureNote, CaptureNoteKind, ClosedConnection, Filter, Gap, Identity, Message, Segment, TopicNames,
+    CaptureNote, CaptureNoteKind, ClosedConnection, Filter, Gap, Identity, Message, Reread, Segment,
+    TopicNames,
 };
 
 /// The number of notes of one kind that are passed on as text. A capture may cause one for each packet. The others
 /// are counted in a last note, and [`Sink::see_note`] gets all of them.
 const MAX_NOTES_PER_KIND: u64 = 10;
+
+/// The numbers of messages after which a sink may start again.
+const OFFERS: [u64; 3] = [1 << 11, 1 << 14, 1 << 17];
 
 /// The filter, and what has passed it so far.
 #[derive(Default)]
@@ -24,6 +28,11 @@ pub(super) struct Selection {
     /// Whether the sink uses only the first section of each message.
     pub is_undivided: bool,
     pub matched: u64,
+    pub seen: u64,
+    /// The number of messages that the sink has had in an earlier reading; `None` if there will be no further one.
+    pub repeated: Option<u64>,
+    /// Whether the sink has asked to start again.
+    pub is_interrupted: bool,
     pub is_malformed: bool,
     /// The first error of the sink.
     error: Option<io::Error>,
@@ -141,6 +150,18 @@ impl Selected<'_> {
         self.sink.flush()
     }
 
+    /// Counts a message that the sink has had.
+    fn count(&mut self) {
+        let Some(repeated) = self.state.repeated.filter(|_| !self.state.is_interrupted) else { return };
+        self.state.seen += 1;
+        let messages = self.state.seen;
+        if messages == repeated {
+            self.sink.reread(Reread::CaughtUp);
+        } else if messages > repeated && OFFERS.contains(&messages) {
+            self.state.is_interrupted = self.sink.reread(Reread::Offer { messages, is_end: false });
+        }
+    }
+
     /// Passes on a note.
     pub fn tell(&mut self, note: &Note) {
         self.state.is_malformed |= note.is_error;
@@ -163,6 +184,7 @@ impl Sink for Selected<'_> {
         self.sink.see(message, names);
         if self.is_done() || self.state.sieve.as_mut().is_some_and(|sieve| !sieve.wants(message, request)) {
             self.sink.skip(message, names);
+            self.count();
             return Ok(());
         }
         message.tree.report_limits(&self.state.budget);
@@ -173,6 +195,7 @@ impl Sink for Selected<'_> {
         self.state.has_news = true;
         self.state.is_malformed |= message.is_malformed();
         self.state.keep(self.sink.message(message, names));
+        self.count();
         Ok(())
     }
 
@@ -220,6 +243,6 @@ impl Sink for Selected<'_> {
     }
 
     fn is_done(&self) -> bool {
-        self.state.has_enough() || self.state.error.is_some()
+        self.state.has_enough() || self.state.error.is_some() || self.state.is_interrupted
     }
 }

@@ -180,9 +180,18 @@ impl Clusters {
         key
     }
 
-    /// Goes back to the start of the capture, with what is settled.
+    /// Whether an endpoint has stated another cluster than it was taken for.
+    pub(super) fn has_misplaced(&self) -> bool {
+        self.places.iter().any(|(_, place)| {
+            place.served.zip(place.first_stated).is_some_and(|(served, stated)| served != stated)
+        })
+    }
+
+    /// Goes back to the start of the capture, with what is known.
     pub(super) fn rewind(&mut self) {
-        self.places.iter_mut().for_each(|(_, place)| place.stated = place.first_stated);
+        self.places
+            .iter_mut()
+            .for_each(|(_, place)| (place.stated, place.served) = (place.first_stated, None));
         self.is_mixed = false;
     }
 }

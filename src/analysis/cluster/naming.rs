@@ -178,15 +178,23 @@ impl Cluster {
         }
         self.infer_names();
         self.clusters.settle(|client| self.clients.name(client.0).map(|client| client.address));
-        self.clusters.is_mixed || !self.topics.late_names.is_empty()
+        self.clusters.is_mixed || self.has_wrong_keys()
     }
 
-    /// Takes over what an earlier reading has settled. Clients keep their keys.
+    /// Whether a message has shown that earlier ones got the wrong keys.
+    pub(in crate::analysis) fn has_wrong_keys(&self) -> bool {
+        let is_split =
+            self.clues.are_wanted && self.topics.named.iter().any(|(_, topic)| topic.renamed.is_some());
+        !self.topics.late_names.is_empty() && is_split || self.clusters.has_misplaced()
+    }
+
+    /// Takes over what an earlier reading has learned. Clients keep their keys.
     pub(in crate::analysis) fn foresee(&mut self, earlier: Cluster) {
         (self.clients, self.clusters) = (earlier.clients, earlier.clusters);
         self.clients.0.iter_mut().for_each(|(_, identity)| *identity = None);
         self.clusters.rewind();
         self.topics.late_names = earlier.topics.late_names;
-        (self.is_settled, self.clues.are_wanted) = (true, false);
+        (self.is_settled, self.clues.are_wanted) =
+            (earlier.is_settled, earlier.clues.are_wanted && !earlier.is_settled);
     }
 }

@@ -17,7 +17,7 @@ use crate::analysis::ledger::{Ledger, summary};
 use crate::analysis::pipeline::Events;
 use crate::analysis::profiles::{Profiles, Purpose};
 use crate::budget::Budget;
-use crate::capture::{CaptureNote, ClosedConnection, Filter, Gap, Message, Segment, TopicNames};
+use crate::capture::{CaptureNote, ClosedConnection, Filter, Gap, Message, Reread, Segment, TopicNames};
 use crate::layout::Catalogue;
 use crate::reader::{Note, Sink};
 
@@ -28,8 +28,6 @@ pub struct Check<'c, L = ()> {
     events: Events<'c>,
     judge: Box<Judge>,
     listener: L,
-    /// Whether the captures are being read for the second time. Their bytes have been judged by then.
-    is_repeating: bool,
     /// Receives the inputs that are not captures.
     pub conformance: Conformance<'c>,
     /// The ids of the findings and message rules to leave out.
@@ -84,16 +82,7 @@ impl<'c, L: Listener> Check<'c, L> {
         let judge = Box::new(Judge::new(filter.selects_messages(), budget));
         let (events, conformance) =
             (Events::new(catalogue, budget), Conformance::new(catalogue, budget, wording));
-        Check {
-            catalogue,
-            budget: budget.clone(),
-            events,
-            judge,
-            listener,
-            is_repeating: false,
-            conformance,
-            ignored: Vec::new(),
-        }
+        Check { catalogue, budget: budget.clone(), events, judge, listener, conformance, ignored: Vec::new() }
     }
 
     /// Returns the findings.
@@ -140,7 +129,7 @@ impl<'c, L: Listener> Check<'c, L> {
 impl<L: Listener> Sink for Check<'_, L> {
     fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
         self.events.message(message, names, true, &mut self.judge.with(&mut self.listener));
-        if !self.is_repeating {
+        if !self.events.is_repeating() {
             self.conformance.message(message, self.judge.client);
         }
         Ok(())
@@ -151,16 +140,15 @@ impl<L: Listener> Sink for Check<'_, L> {
     }
 
     fn note(&mut self, note: &Note) -> io::Result<()> {
-        if self.is_repeating { Ok(()) } else { self.listener.note(note) }
+        if self.events.is_repeating() { Ok(()) } else { self.listener.note(note) }
     }
 
-    fn restart(&mut self, _: u64) -> bool {
-        self.is_repeating = self.events.restart();
-        if self.is_repeating {
+    fn reread(&mut self, step: Reread) -> bool {
+        if step == Reread::Rewound {
             *self.judge = Judge::new(self.judge.is_filtered, &self.budget);
             self.listener.restart();
         }
-        self.is_repeating
+        self.events.reread(step)
     }
 
     fn see_note(&mut self, note: &CaptureNote) -> bool {
@@ -169,7 +157,7 @@ impl<L: Listener> Sink for Check<'_, L> {
         if !self.judge.is_filtered {
             self.judge.rules.note(note);
         }
-        if !self.is_repeating {
+        if !self.events.is_repeating() {
             self.conformance.note(note, self.judge.is_filtered);
         }
         // These are findings, or normal at the end of a connection.
