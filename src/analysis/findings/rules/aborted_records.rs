@@ -11,7 +11,7 @@ pub(super) static KIND: Kind = Kind {
     why: "Aborted records stay in the log. With read_uncommitted they are processed, and again as duplicates if the \
           producer retries.",
     action: "Set isolation.level=read_committed. Records then arrive only when their transaction ends.",
-    reference: "KIP-98",
+    reference: "KIP-98, isolation.level",
     explains: &[],
 };
 

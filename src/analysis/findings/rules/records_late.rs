@@ -10,7 +10,7 @@ pub(super) static KIND: Kind = Kind {
            broker holds, in an open transaction, or until a consumer that keeps up asks for them.",
     why: "They reach the application late, while brokers answer in time and the lag stays small.",
     action: "See where the time goes with `kdissect stats --by flow`.",
-    reference: "Kafka documentation, producer and consumer configs",
+    reference: "Kafka documentation, linger.ms and fetch.min.bytes",
     explains: &[],
 };
 

@@ -11,7 +11,7 @@ pub(super) static KIND: Kind = Kind {
     why: "The application never sees these records, and no error or lag shows it.",
     action: "Look for a seek in the application. To get the records, stop the group and reset its offsets, which \
              repeats all that it has read since.",
-    reference: "Kafka documentation, consumer position",
+    reference: "Kafka documentation, auto.offset.reset",
     explains: &[(Link::Group, &["no-commits"])],
 };
 
