@@ -4,10 +4,24 @@
 
 #[path = "../examples/fuzz/entries/mod.rs"]
 mod entries;
+#[path = "../examples/fuzz/seeds.rs"]
+mod seeds;
 
+use std::path::Path;
 use std::sync::LazyLock;
+
+const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 
 static ENTRY: LazyLock<String> =
     LazyLock::new(|| std::env::var("KDISSECT_FUZZ").expect("KDISSECT_FUZZ names the function"));
 
-libfuzzer_sys::fuzz_target!(|input: &[u8]| entries::run(&ENTRY, input));
+/// Writes the initial inputs to the directory in `KDISSECT_FUZZ_SEEDS`, if that is set.
+fn write_seeds() {
+    let Some(folder) = std::env::var_os("KDISSECT_FUZZ_SEEDS") else { return };
+    for (number, seed) in seeds::of(&ENTRY, &mut fastrand::Rng::with_seed(1)).iter().enumerate() {
+        let path = Path::new(&folder).join(format!("seed-{number}"));
+        std::fs::write(&path, seed).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    }
+}
+
+libfuzzer_sys::fuzz_target!(init: write_seeds(), |input: &[u8]| entries::run(&ENTRY, input));

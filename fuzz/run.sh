@@ -2,7 +2,9 @@
 # Fuzzes one function of examples/fuzz/entries with libFuzzer, guided by coverage. Needs a C++ compiler.
 #
 #   fuzz/run.sh NAME [OPTION-OF-LIBFUZZER | DIRECTORY-WITH-SEEDS]...
-#   fuzz/run.sh frames -max_total_time=60 samples/clients
+#   fuzz/run.sh frames -max_total_time=60
+#
+# The corpus in fuzz/corpus/NAME starts with the samples of this repository, and grows with each run.
 set -euo pipefail
 
 here=$(cd "$(dirname "$0")" && pwd)
@@ -12,7 +14,8 @@ export RUSTFLAGS="--cfg fuzzing -Cpasses=sancov-module"
 for option in level=4 inline-8bit-counters pc-table trace-compares; do
     RUSTFLAGS+=" -Cllvm-args=-sanitizer-coverage-$option"
 done
-mkdir -p "$here/corpus/$KDISSECT_FUZZ" "$here/artifacts"
+export KDISSECT_FUZZ_SEEDS="$here/corpus/$KDISSECT_FUZZ"
+mkdir -p "$KDISSECT_FUZZ_SEEDS" "$here/artifacts"
 # With a target, build scripts are not instrumented.
-exec cargo run --manifest-path "$here/Cargo.toml" --profile "${PROFILE:-release}" --example libfuzzer \
-    --target "$(rustc --print host-tuple)" -- -artifact_prefix="$here/artifacts/" "$here/corpus/$KDISSECT_FUZZ" "$@"
+exec cargo run --manifest-path "$here/Cargo.toml" --profile "${PROFILE:-release}" --example libfuzzer --features export \
+    --target "$(rustc --print host-tuple)" -- -artifact_prefix="$here/artifacts/" "$KDISSECT_FUZZ_SEEDS" "$@"

@@ -37,6 +37,7 @@ struct Args {
     entries: Vec<String>,
 }
 
+const REPOSITORY: &str = env!("CARGO_MANIFEST_DIR");
 const USAGE: &str = "usage: fuzz [--seconds N] [--seed N] [--input FILE] [ENTRY]...";
 
 fn args() -> Result<Args, Box<dyn Error>> {
@@ -51,13 +52,13 @@ fn args() -> Result<Args, Box<dyn Error>> {
             "--worker" => args.is_worker = true,
             name if entries::ENTRIES.iter().any(|(known, _)| *known == name) => args.entries.push(word),
             _ => {
-                let names = entries::ENTRIES.map(|(name, _)| name).join(", ");
+                let names = Vec::from_iter(entries::ENTRIES.iter().map(|(name, _)| *name)).join(", ");
                 return Err(format!("{USAGE}\nentries: {names}").into());
             }
         }
     }
     if args.entries.is_empty() {
-        args.entries = entries::ENTRIES.map(|(name, _)| name.to_owned()).to_vec();
+        args.entries = entries::ENTRIES.iter().map(|(name, _)| (*name).to_owned()).collect();
     }
     Ok(args)
 }
@@ -69,7 +70,7 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
         args.entries.iter().for_each(|entry| entries::run(entry, &input));
         return Ok(ExitCode::SUCCESS);
     }
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("target/fuzz");
+    let folder = Path::new(REPOSITORY).join("target/fuzz");
     fs::create_dir_all(&folder)?;
     if args.is_worker {
         work(&args, &folder)?;
@@ -103,11 +104,9 @@ fn work(args: &Args, folder: &Path) -> Result<(), Box<dyn Error>> {
     let seeds = seeds::of(name, &mut random);
     let mut last = File::create(folder.join(name))?;
     // The system ends a process that hangs.
-    let limit = libc::rlimit { rlim_cur: args.seconds + 60, rlim_max: args.seconds + 60 };
-    // SAFETY: `setrlimit` only reads `limit`.
-    unsafe { libc::setrlimit(libc::RLIMIT_CPU, &limit) };
+    entries::system::limit_cpu_time(args.seconds + 60);
     let mut inputs = 0u64;
-    while entries::cpu_time() < args.seconds as f64 {
+    while entries::system::cpu_time() < args.seconds as f64 {
         let input = mutation::mutated(&seeds, &mut random);
         // The file is up to date even if the process is killed.
         last.set_len(0)?;

@@ -57,6 +57,17 @@ pub fn of(entry: &str, random: &mut Rng) -> Vec<Vec<u8>> {
             [samples(&["hex", "json", "txt"]), texts.into(), frames.into_iter().map(hex).collect()].concat()
         }
         "analysis" | "captures" => samples(&["pcap", "pcapng"]),
+        "format_strings" => {
+            let formats = [r"%t-%p@%o %k=%s\n", r"%K\t%S %T %d\r\n", r"#%m %c [%h] 100%% \\"];
+            let seed = |request: Vec<u8>| formats.map(|format| [format.as_bytes(), &[0], &request].concat());
+            produce_requests().flat_map(seed).collect()
+        }
+        #[cfg(feature = "export")]
+        "stored_csv" => {
+            let csv =
+                |request: &[u8]| crate::entries::exports::table(request, kdissect::export::TextFormat::Csv);
+            produce_requests().flat_map(|request| [csv(&request), request]).collect()
+        }
         "tls" => tls(),
         "log_files" | "structures" => {
             samples(&["log", "index", "timeindex", "txnindex", "snapshot", "checkpoint", "metadata"])
@@ -121,7 +132,7 @@ impl Receiver for Segments {
 
 /// Returns the TLS connections of the sample whose secrets the entry knows.
 fn tls() -> Vec<Vec<u8>> {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("samples/captures/kafka_python_tls.pcap");
+    let path = Path::new(crate::REPOSITORY).join("samples/captures/kafka_python_tls.pcap");
     let (mut packets, mut layers) = (PacketReader::new(fs::File::open(path).unwrap()), Layers::new());
     let (mut tcp, mut segments) = (Tcp::new(Limits::default()), Segments::default());
     while let Some(packet) = packets.next_packet() {
@@ -138,7 +149,7 @@ fn tls() -> Vec<Vec<u8>> {
 
 /// Returns the samples with one of these file extensions.
 fn samples(extensions: &[&str]) -> Vec<Vec<u8>> {
-    let mut folders = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("samples")];
+    let mut folders = vec![Path::new(crate::REPOSITORY).join("samples")];
     let mut files = Vec::new();
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(folder).unwrap() {
@@ -154,6 +165,11 @@ fn samples(extensions: &[&str]) -> Vec<Vec<u8>> {
     }
     files.sort();
     files.iter().map(|path| fs::read(path).unwrap()).collect()
+}
+
+/// Returns the samples that begin with a Produce request.
+fn produce_requests() -> impl Iterator<Item = Vec<u8>> {
+    samples(&["bin"]).into_iter().filter(|frame| frame.get(4..7) == Some(&[0; 3]))
 }
 
 /// Creates random messages of all APIs.

@@ -24,6 +24,7 @@ pub use data_set::{DataSet, FileFormat, Written};
 pub use lines::{RecordFormat, RecordLines};
 pub use rows::{Origin, RowReceiver, Rows};
 pub use selection::{RowCounts, RowSelection};
+pub use stored::read_csv;
 pub use table::{Cell, Column, ColumnType, Header, Table};
 pub use text::{Shape, TextFormat, TextRows};
 

@@ -24,7 +24,7 @@ pub(super) fn read(
     let file = File::open(path)?;
     match format {
         FileFormat::Parquet => parquet(file, columns, receive),
-        FileFormat::Text(TextFormat::Csv) => csv(BufReader::new(file), columns, receive),
+        FileFormat::Text(TextFormat::Csv) => read_csv(BufReader::new(file), columns, receive),
         FileFormat::Text(TextFormat::Ndjson) => BufReader::new(file).lines().try_for_each(|line| {
             let row: Value = serde_json::from_str(&line?)?;
             let cells = columns.iter().map(|column| match &row[column] {
@@ -72,7 +72,15 @@ fn parquet(file: File, columns: &[&str], receive: &mut dyn FnMut(&[Vec<u8>])) ->
     Ok(())
 }
 
-fn csv(mut input: impl BufRead, columns: &[&str], receive: &mut dyn FnMut(&[Vec<u8>])) -> io::Result<()> {
+/// Passes on some columns of each row of CSV. A column that is missing is empty.
+///
+/// # Errors
+/// If `input` cannot be read.
+pub fn read_csv(
+    mut input: impl BufRead,
+    columns: &[&str],
+    receive: &mut dyn FnMut(&[Vec<u8>]),
+) -> io::Result<()> {
     let names = csv_row(&mut input)?.unwrap_or_default();
     let places =
         Vec::from_iter(columns.iter().map(|column| names.iter().position(|name| name == column.as_bytes())));

@@ -6,6 +6,8 @@ mod budget;
 mod captures;
 mod definitions;
 mod diff;
+#[cfg(feature = "export")]
+pub mod exports;
 mod frames;
 mod json;
 mod log_files;
@@ -15,11 +17,9 @@ mod queries;
 mod record_schemas;
 mod secrets;
 mod structures;
+pub mod system;
 mod text;
 mod tls;
-
-#[allow(unused_imports, reason = "libFuzzer measures the time itself")]
-pub use budget::cpu_time;
 
 use std::sync::LazyLock;
 
@@ -30,11 +30,13 @@ use kdissect::layout::Catalogue;
 pub type Entry = fn(&[u8]);
 
 /// All functions by name.
-pub const ENTRIES: [(&str, Entry); 14] = [
+pub const ENTRIES: &[(&str, Entry)] = &[
     ("analysis", analysis::check),
     ("captures", captures::check),
     ("definitions", definitions::check),
     ("diff", diff::check),
+    #[cfg(feature = "export")]
+    ("format_strings", exports::check_format),
     ("frames", frames::check),
     ("json", json::check),
     ("log_files", log_files::check),
@@ -42,6 +44,8 @@ pub const ENTRIES: [(&str, Entry); 14] = [
     ("queries", queries::check),
     ("record_schemas", record_schemas::check),
     ("secrets", secrets::check),
+    #[cfg(feature = "export")]
+    ("stored_csv", exports::check_csv),
     ("structures", structures::check),
     ("text", text::check),
     ("tls", tls::check),

@@ -1,0 +1,76 @@
+//! Format strings for records, and the CSV files of a data set.
+
+use std::io;
+
+use kdissect::export::{
+    RecordFormat, RecordLines, RowReceiver, Rows, Shape, Table, TextFormat, TextRows, read_csv,
+};
+use kdissect::{Direction, MessageRef, Reader, Sink, TopicNames};
+
+use super::{CATALOGUE, MAX_DECOMPRESSED, output};
+
+/// Interprets the bytes before the first zero as a format string, and those after it as requests. On a
+/// terminal, the lines of their records have no control characters other than those of the format.
+pub fn check_format(input: &[u8]) {
+    let mut parts = input.splitn(2, |byte| *byte == 0);
+    let text = String::from_utf8_lossy(parts.next().unwrap_or_default());
+    let Ok(format) = text.parse::<RecordFormat>() else { return };
+    // The size of the output is the product of both lengths.
+    let requests = parts.next().filter(|_| text.len() <= 100).unwrap_or_default();
+    let mut out = Vec::new();
+    write_records(requests, &mut RecordLines::new(&mut out, Some(format), true));
+    assert!(out.is_empty() || out.ends_with(b"\n"));
+    let own = text.replace("\\t", "\t").replace("\\r", "\r");
+    output::check(String::from_utf8(out).unwrap().replace(|letter| own.contains(letter), "").as_bytes());
+}
+
+/// Interprets any bytes as a CSV file, and as requests whose records are written as CSV. The rows that are
+/// read back are those of the same table as JSON lines.
+pub fn check_csv(input: &[u8]) {
+    const COLUMNS: [&str; 3] = ["partition", "value_size", "sequence"];
+    read_csv(input, &COLUMNS, &mut |cells| assert_eq!(cells.len(), COLUMNS.len())).unwrap();
+
+    let json = String::from_utf8(table(input, TextFormat::Ndjson)).unwrap();
+    let mut lines = json.lines();
+    let mut compare = |cells: &[Vec<u8>]| {
+        let line = lines.next().expect("CSV has no more rows than JSON");
+        for (column, cell) in COLUMNS.iter().zip(cells) {
+            let value = if cell.is_empty() { "null" } else { str::from_utf8(cell).unwrap() };
+            assert!(line.contains(&format!("\"{column}\":{value},")), "{column} is not {value}: {line}");
+        }
+    };
+    read_csv(&table(input, TextFormat::Csv)[..], &COLUMNS, &mut compare).unwrap();
+    assert_eq!(lines.next(), None);
+}
+
+/// The table of the records in some requests.
+pub fn table(requests: &[u8], format: TextFormat) -> Vec<u8> {
+    let shape = Shape { has_schemas: false, is_exact: false };
+    let mut rows = TextRows::new(Vec::new(), format, Table::Records, shape).unwrap();
+    write_records(requests, &mut rows);
+    rows.into_inner()
+}
+
+fn write_records(requests: &[u8], out: &mut (dyn RowReceiver + Send)) {
+    let sink = Records { rows: Rows::new(&CATALOGUE, &[Table::Records], false, String::new()), out };
+    let [client, broker] = [50_000, 9092].map(|port| std::net::SocketAddr::from(([127, 0, 0, 1], port)));
+    let reader = Reader::with_catalogue(&CATALOGUE).max_decompressed(MAX_DECOMPRESSED).threads(false);
+    let mut connection = reader.connection(client, broker, sink);
+    connection.feed(Direction::Request, requests).unwrap();
+    connection.finish().unwrap();
+}
+
+struct Records<'o> {
+    rows: Rows<'static>,
+    out: &'o mut (dyn RowReceiver + Send),
+}
+
+impl Sink for Records<'_> {
+    fn needs_segments(&self) -> bool {
+        false
+    }
+
+    fn message(&mut self, message: &mut MessageRef<'_>, names: &TopicNames) -> io::Result<()> {
+        self.rows.message(message, names, self.out)
+    }
+}
