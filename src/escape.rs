@@ -5,10 +5,14 @@
 //! file names, definitions or arguments must be escaped with this module before it is printed. There are
 //! three notations: `\u{202e}` for people, `\u202e` in JSON, and `\xff` for a byte that is not valid UTF-8.
 
+mod terminal;
+
 use std::borrow::Cow;
 use std::fmt::Write as _;
 use std::io::{self, Write};
 use std::path::Path;
+
+pub use terminal::TerminalFilter;
 
 /// Whether a character is printed without escaping: letters, digits, symbols, emoji, and the ASCII space.
 ///

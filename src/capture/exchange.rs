@@ -221,6 +221,10 @@ impl<T: Default> Exchange<T> {
             unexpected.overtaken_by = request.number;
         }
         let heading = request.response(decoder, frame, tree);
+        if tree.is_doubted() {
+            // Its request shows that it is a message of its own, but the bytes after it can be secret.
+            self.suspicion.update(decoder, &heading, tree, false, self.pending.apis().map(|(key, _)| key));
+        }
         if request.tokens_follow() {
             self.raw_tokens = true;
         } else {

@@ -23,6 +23,7 @@ mod parts;
 mod progress;
 mod report;
 mod rows;
+mod secret_arguments;
 mod segments;
 mod settings;
 mod signals;

@@ -15,7 +15,7 @@ use clap::ArgMatches;
 use super::exit::{Error, Outcome};
 use super::key_log;
 use super::log_files::files_in;
-use super::streams::say;
+use super::streams::{Guarded, say};
 use kdissect::escape;
 use kdissect::output_file::{self, Access, FileId, PendingFile};
 use kdissect::text_file::has_extension;
@@ -67,14 +67,14 @@ pub fn begin(matches: &ArgMatches) -> Result<(), Error> {
 ///
 /// # Errors
 /// If it cannot be created, or is an input.
-pub fn create(path: &Path) -> io::Result<File> {
+pub fn create(path: &Path) -> io::Result<Guarded<File>> {
     if FileId::of(path).zip(INPUTS.get()).is_some_and(|(id, inputs)| inputs.contains_key(&id)) {
         return Err(io::Error::other("is both input and output"));
     }
     super::signals::watch();
     let (file, pending) = output_file::create(path)?;
     PENDING.lock().unwrap_or_else(PoisonError::into_inner).push(pending);
-    Ok(file)
+    Ok(file.into())
 }
 
 /// Records that the outputs can have secrets or decrypted data.

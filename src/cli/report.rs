@@ -20,7 +20,7 @@ use kdissect::analysis::findings::{Check, Findings, Listener};
 use kdissect::analysis::history::{Charts, INTERVAL};
 use kdissect::analysis::{TableKind, Tables};
 use kdissect::capture::{CaptureNote, Filter, Identity, Message, TopicNames};
-use kdissect::decode::{Decoder, Heading};
+use kdissect::decode::{Decoder, Heading, Interpretation};
 use kdissect::escape;
 use kdissect::layout::Catalogue;
 use kdissect::render::analysis::findings::WORDING;
@@ -109,7 +109,6 @@ pub fn write_of(
     interval: Option<i64>,
 ) -> Result<(Findings, Outcome), Error> {
     let (catalogue, filter) = definitions(args)?;
-    let origin = inputs.origin(args);
     // Whoever gets the report does not have the directory.
     let name = |path: &PathBuf| {
         path.file_name().map_or_else(|| "capture".to_owned(), |name| escape::file_name(name.as_ref()))
@@ -123,7 +122,7 @@ pub fn write_of(
     };
     let mut check = Check::new(catalogue, &filter, budget::get(), WORDING, collected);
     check.ignored = ignored.to_vec();
-    let outcome = inputs.read((catalogue, &filter), &mut check)?;
+    let (outcome, origin) = inputs.read(args, (catalogue, &filter), &mut check)?;
     let (findings, (tables, history, failed)) =
         check.finish(|Collected { tables, charts, failed }, cluster, _| {
             (tables.finish(cluster), charts.finish(top, cluster), failed)
@@ -223,14 +222,10 @@ struct Evidence<'e> {
 impl Evidence<'_> {
     /// Decodes a message again with its records, which the statistics do not need.
     fn decode(&mut self, message: &Message<'_>) -> Option<Heading> {
-        match message.identity {
-            Identity::Request => Some(self.decoder.request(message.frame, &mut self.tree)),
-            Identity::Response(request) => {
-                let api = (request.api_key, request.api_version);
-                Some(self.decoder.response_with(message.frame, api, request.enveloped, &mut self.tree))
-            }
-            _ => None,
-        }
+        matches!(message.identity, Identity::Request | Identity::Response(_)).then(|| {
+            let interpretation = Interpretation::of(message.frame, message.heading, message.tree);
+            self.decoder.interpreted(message.frame, &interpretation, &mut self.tree)
+        })
     }
 }
 

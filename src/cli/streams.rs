@@ -1,12 +1,23 @@
 //! Standard output and standard error, including their errors.
+//!
+//! Whatever a command writes to a terminal or a pager passes a [`TerminalFilter`] here. Pipes and files get the
+//! exact bytes.
 
 use std::fmt::Display;
 use std::fs::File;
 use std::io::{self, IsTerminal, Stdout, Write};
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use super::exit::Error;
-use super::pager;
-use kdissect::escape;
+use super::{pager, secret_arguments};
+use kdissect::escape::{self, TerminalFilter};
+
+static HAS_STYLES: AtomicBool = AtomicBool::new(true);
+
+/// Records that the format of the output has no colors, so that any in it are from the input.
+pub fn forbid_styles() {
+    HAS_STYLES.store(false, Relaxed);
+}
 
 /// Prints a line to standard error.
 ///
@@ -22,15 +33,17 @@ pub fn say_lines(message: impl Display) {
 }
 
 fn say_escaped(message: &str) {
-    let line = format!("kdissect: {message}\n");
-    if !pager::take_error(&line) {
-        write_error(&line);
-    }
+    write_error(&format!("kdissect: {message}\n"));
 }
 
-/// Writes text to standard error without escaping. Ignores errors.
+/// Writes lines to standard error, without secret arguments, and without control characters other than colors.
+/// Ignores errors.
 pub fn write_error(text: &str) {
-    let _ = io::stderr().lock().write_all(text.as_bytes());
+    let mut filter = TerminalFilter::new(true);
+    let text = filter.feed(secret_arguments::hide(text).as_bytes()) + &filter.finish();
+    if !pager::take_error(&text) {
+        let _ = io::stderr().lock().write_all(text.as_bytes());
+    }
 }
 
 /// The columns and rows of the terminal that standard output is; `None` if it is none.
@@ -43,32 +56,30 @@ pub fn terminal() -> Option<(usize, usize)> {
 /// Standard output, or a file in its place.
 pub enum Output {
     /// As it is written.
-    Plain(Stream),
+    Plain(Guarded<Stream>),
     /// A file.
-    File(File),
+    File(Guarded<File>),
 }
 
 impl Output {
     /// Standard output as it is.
     pub fn plain() -> Output {
-        Output::Plain(Stream(io::stdout()))
+        Output::Plain(Guarded::new(Stream(io::stdout()), io::stdout().is_terminal()))
     }
 
     /// Standard output to show something. On a terminal, a pager is started if it is long and `has_pager`.
     pub fn show(has_pager: bool) -> Output {
-        let stream = Stream(io::stdout());
-        let Some(terminal) = terminal() else { return Output::Plain(stream) };
-        if has_pager {
+        if let Some(terminal) = terminal().filter(|_| has_pager) {
             pager::begin(terminal);
         }
-        Output::Plain(stream)
+        Output::plain()
     }
 
     /// Whether it is a terminal.
     pub fn is_terminal(&self) -> bool {
         match self {
-            Output::Plain(_) => io::stdout().is_terminal(),
-            Output::File(file) => file.is_terminal(),
+            Output::Plain(stream) => stream.filter.is_some(),
+            Output::File(file) => file.filter.is_some(),
         }
     }
 }
@@ -85,6 +96,46 @@ impl Write for Output {
         match self {
             Output::Plain(stream) => stream.flush(),
             Output::File(file) => file.flush(),
+        }
+    }
+}
+
+/// A destination that gets no control characters if it is a terminal.
+pub struct Guarded<W: Write> {
+    out: W,
+    filter: Option<TerminalFilter>,
+}
+
+impl<W: Write> Guarded<W> {
+    fn new(out: W, is_terminal: bool) -> Guarded<W> {
+        Guarded { out, filter: is_terminal.then(|| TerminalFilter::new(HAS_STYLES.load(Relaxed))) }
+    }
+}
+
+impl From<File> for Guarded<File> {
+    fn from(file: File) -> Guarded<File> {
+        let is_terminal = file.is_terminal();
+        Guarded::new(file, is_terminal)
+    }
+}
+
+impl<W: Write> Write for Guarded<W> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        match &mut self.filter {
+            Some(filter) => self.out.write_all(filter.feed(bytes).as_bytes()).map(|()| bytes.len()),
+            None => self.out.write(bytes),
+        }
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.out.flush()
+    }
+}
+
+impl<W: Write> Drop for Guarded<W> {
+    fn drop(&mut self) {
+        if let Some(filter) = &mut self.filter {
+            _ = self.out.write_all(filter.finish().as_bytes());
         }
     }
 }

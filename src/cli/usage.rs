@@ -17,7 +17,7 @@ use super::args::Args;
 use super::exit::{self, Outcome};
 use super::output_files;
 use super::settings::has_colors;
-use super::streams::{print, say, write_error};
+use super::streams::{forbid_styles, print, say, write_error};
 use kdissect::escape;
 use kdissect::text_file::has_extension;
 
@@ -33,10 +33,19 @@ pub fn arguments() -> Result<Args, ExitCode> {
     super::budget::set(&matches);
     output_files::begin(&matches).map_err(|error| exit::status(Err(error)))?;
     hint_at_html(&matches);
+    if !is_text(&matches) {
+        forbid_styles();
+    }
     // Parts of messages have no size field either.
     args.input.no_size |= args.part.is_some();
     args.input.takes_tokens = args.part.payload.is_some();
     Ok(args)
+}
+
+/// Whether the output is text for people, as opposed to another `--format`.
+fn is_text(matches: &ArgMatches) -> bool {
+    let matches = matches.subcommand().map_or(matches, |(_, command)| command);
+    matches.try_get_raw("format").ok().flatten().is_none_or(|mut formats| formats.all(|name| name == "text"))
 }
 
 /// Says so if a file that is named as a page gets text, although the command can write HTML.

@@ -5,13 +5,16 @@ use super::cursor::{Cursor, Scope};
 use super::decoder::{Decoder, Heading};
 use super::fields::{FieldDecoder, Route};
 use super::frame::Frame;
+use super::interpretation::Interpretation;
 use super::message::layout_ids;
 use crate::layout::{Flags, Node, builtin};
 use crate::schema::{Bindings, Direction, Rules, Secrecy, Versions};
-use crate::tree::{Limit, Tree};
+use crate::tree::{DiagnosticKind, Limit, Limits, ReadAs, Tree};
 
 /// Longer frames are not checked against all sensitive messages, since these are short.
 const MAX_DISGUISED: usize = 1 << 20;
+/// No API with secrets comes near this version.
+const MAX_VERSION: u8 = 20;
 
 /// Whether unrecognized bytes of a connection may be part of a secret.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
@@ -22,6 +25,13 @@ pub(crate) enum Suspicion {
     Tokens,
     /// A message that can carry a secret was malformed. The following bytes may be the rest of it.
     Rest,
+    /// Such a message did not end with its frame. The next frame may be the rest of it even if it is well-formed.
+    Overrun,
+}
+
+/// Whether a text has a password, a token or a key, to judge by its shape.
+pub fn text_has_secret(text: &str) -> bool {
+    Bindings::get().shapes().has_secret(text.as_bytes())
 }
 
 impl Suspicion {
@@ -34,38 +44,81 @@ impl Suspicion {
         &mut self,
         decoder: &Decoder<'_>,
         heading: &Heading,
-        tree: &Tree,
+        tree: &mut Tree,
         is_guess: bool,
         awaited: impl IntoIterator<Item = i16>,
     ) -> bool {
         let is_token = tree.nodes.first().is_some_and(|root| root.is_builtin(builtin::SASL_TOKEN));
         let is_sensitive =
             is_token || *self != Suspicion::None && decoder.catalogue().is_sensitive_api(heading.api_key);
+        if *self == Suspicion::Overrun {
+            *self = Suspicion::Rest;
+            if is_guess {
+                return true;
+            }
+        }
         if tree.is_sound() {
             let is_handshake = heading.api_key.is_some_and(|key| Rules::get().is_handshake(key));
             *self = if is_handshake || is_sensitive { Suspicion::Tokens } else { Suspicion::None };
             return false;
         }
+        let awaits_secret = awaited.into_iter().any(|key| decoder.catalogue().is_sensitive_api(Some(key)));
+        if awaits_secret || *self != Suspicion::None {
+            // A size that is too large takes in the next frame.
+            conceal_after(trailing(tree), tree);
+        }
         let falls = match self {
             Suspicion::None => {
                 let is_unknown = is_guess || heading.api_key.is_none();
-                is_unknown && awaited.into_iter().any(|key| decoder.catalogue().is_sensitive_api(Some(key)))
+                is_unknown && awaits_secret
             }
             Suspicion::Tokens => !is_token && (is_guess || heading.header_version.is_none()),
             // At a real start of a message, the API is known and the client id is valid.
-            Suspicion::Rest => !is_token && (heading.client_id.is_none() || heading.header_version.is_none()),
+            Suspicion::Rest | Suspicion::Overrun => {
+                !is_token && (heading.client_id.is_none() || heading.header_version.is_none())
+            }
         };
-        if is_sensitive
+        if falls
+            || is_sensitive
             || decoder.catalogue().is_sensitive_api(heading.api_key)
             || tree.nodes.iter().any(Node::is_secret)
         {
-            *self = Suspicion::Rest;
+            // If only the input ended, the next frame begins where the size says.
+            *self = if tree.is_doubted() { Suspicion::Overrun } else { Suspicion::Rest };
         }
         falls
     }
 }
 
 impl Decoder<'_> {
+    /// Whether the bytes of a frame that was decoded into `tree` must not be repeated. Its records are searched
+    /// too, even if they were skipped.
+    pub fn may_have_secret(&self, frame: Frame<'_>, heading: &Heading, tree: &Tree) -> bool {
+        let (mut decoder, mut whole) = (Decoder::new(self.catalogue()), Tree::new());
+        decoder.limits = Limits { records: true, ..self.limits };
+        decoder.interpreted(frame, &Interpretation::of(frame, heading, tree), &mut whole);
+        whole.has_next_section() || whole.is_limited() || !whole.secret_ranges(frame.bytes).is_empty()
+    }
+
+    /// Finds a request that can carry secrets inside a frame, where a wrong size has put it.
+    fn misplaced_request_at(&self, frame: Frame<'_>, tree: &Tree) -> Option<usize> {
+        let catalogue = self.catalogue();
+        let is_key = |key: u8| catalogue.is_sensitive_api(Some(key.into()));
+        // Directly after a message, a size and an API key suffice.
+        let next = trailing(tree)
+            .filter(|at| matches!(frame.bytes.get(*at..), Some([0, _, _, _, 0, key, ..]) if is_key(*key)));
+        // Elsewhere it takes a version and a client id too. The previous frame may have the first byte of the key.
+        let is_header = |at: &usize| match &frame.bytes[*at..] {
+            [key, 0, 0..=MAX_VERSION, _, _, _, _, 0, len @ 1..=255, rest @ ..] if is_key(*key) => {
+                frame.bytes[..*at].last().is_none_or(|high| *high == 0)
+                    && rest.iter().take(usize::from(*len)).all(|byte| matches!(byte, b' '..=b'~'))
+            }
+            _ => false,
+        };
+        let is_undecoded = |at: &usize| *at != frame.header_at() + 1 || tree.read_as != ReadAs::Request;
+        next.or_else(|| (0..frame.bytes.len().min(MAX_DISGUISED)).filter(is_header).find(is_undecoded))
+    }
+
     /// Like [`Decoder::unrecognized`], but conceals the whole frame.
     pub(crate) fn unrecognized_secret(&mut self, frame: Frame<'_>, tree: &mut Tree) -> Heading {
         let heading = self.unrecognized(frame, tree);
@@ -104,7 +157,8 @@ impl Decoder<'_> {
         tree: &mut Tree,
     ) {
         let shapes = Bindings::get().shapes();
-        conceal_after(shapes.token_at(frame.bytes), frame, tree);
+        conceal_after(shapes.token_at(frame.bytes), tree);
+        conceal_after(self.misplaced_request_at(frame, tree), tree);
         if frame.bytes.len() > MAX_DISGUISED {
             return;
         }
@@ -143,7 +197,7 @@ impl Decoder<'_> {
 
     /// Conceals what is certainly part of a SASL token in a frame that can be interpreted in several ways.
     pub(crate) fn conceal_marked(&mut self, frame: Frame<'_>, tree: &mut Tree) {
-        conceal_after(Bindings::get().shapes().marked_token_at(frame.bytes), frame, tree);
+        conceal_after(Bindings::get().shapes().marked_token_at(frame.bytes), tree);
     }
 
     /// Conceals what would be secret if the frame were a particular message, provided that it matches that
@@ -198,10 +252,17 @@ pub(crate) enum Form {
     Beginning { reach: usize },
 }
 
+/// The offset of the bytes that a frame has after its message.
+fn trailing(tree: &Tree) -> Option<usize> {
+    let found =
+        tree.diagnostics.iter().find(|found| matches!(found.kind, DiagnosticKind::Trailing { .. }))?;
+    Some(found.offset as usize)
+}
+
 /// Conceals a frame from offset `start` on, if there is one.
-fn conceal_after(start: Option<usize>, frame: Frame<'_>, tree: &mut Tree) {
+fn conceal_after(start: Option<usize>, tree: &mut Tree) {
     if let Some(start) = start {
-        tree.conceal_ranges(std::slice::from_ref(&(start..frame.bytes.len())));
+        tree.conceal_ranges(std::slice::from_ref(&(start..usize::MAX)));
     }
 }
 

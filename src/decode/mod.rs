@@ -14,6 +14,7 @@ pub mod receiver;
 pub mod records;
 mod token;
 
+pub use conceal::text_has_secret;
 pub use decoder::{Decoder, Heading};
 pub use frame::Frame;
 pub use interpretation::Interpretation;

@@ -66,6 +66,8 @@ pub struct Conversation {
     /// The number of decoded frames.
     seen: u64,
     suspicion: Suspicion,
+    /// Whether the last frame can carry a secret, and only its size field says that this ended with it.
+    may_continue: bool,
     /// The number of the request that the last frame answered.
     response_to: Option<u64>,
     budget: Budget,
@@ -84,6 +86,7 @@ impl Conversation {
             is_fresh: true,
             seen: 0,
             suspicion: Suspicion::default(),
+            may_continue: false,
             response_to: None,
             budget: Budget::default(),
             has_dropped: false,
@@ -137,6 +140,13 @@ impl Conversation {
             return frame;
         }
         let bare = Frame::unsized_bytes(frame.bytes);
+        // Almost any bytes match some message, and so does the rest of a secret.
+        if (self.may_continue || self.suspicion == Suspicion::Overrun)
+            && !names_client(bare)
+            && self.expected(bare).is_none()
+        {
+            return frame;
+        }
         match self.best_fit(decoder, bare) {
             Some(fit) if fit.grade >= Grade::Flawed && fit.is_significant() => {
                 let sized = self.best_fit(decoder, frame);
@@ -194,6 +204,10 @@ impl Conversation {
         if is_guess && self.has_dropped {
             self.budget.report("responses were not paired with their requests");
         }
+        if self.may_continue && !has_plausible_size(frame) && self.response_to.is_none() {
+            self.suspicion = Suspicion::Overrun;
+        }
+        self.may_continue = frame.sized && tree.root_layout().is_some_and(|layout| layout.is_sensitive);
         let (heading, reason) = match self.suspicion.update(decoder, &heading, tree, is_guess, awaited) {
             true => (decoder.unrecognized_secret(frame, tree), Reason::Nothing),
             false => (heading, reason),
@@ -355,6 +369,13 @@ fn are_frames(mut input: &[u8]) -> bool {
         input = rest;
     }
     true
+}
+
+/// Whether a frame is complete, or at least has a size that text cannot be mistaken for.
+fn has_plausible_size(frame: Frame<'_>) -> bool {
+    frame.size().is_some_and(|size| {
+        (0..1 << 20).contains(&size) || usize::try_from(size) == Ok(frame.content().len())
+    })
 }
 
 /// Decodes a frame as the first of its possible responses.

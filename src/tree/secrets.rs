@@ -202,7 +202,7 @@ impl Tree {
 
     /// Conceals all leaves that overlap one of the given ranges of the frame. The ranges must be in ascending
     /// order.
-    pub(crate) fn conceal_ranges(&mut self, ranges: &[Range<usize>]) {
+    pub fn conceal_ranges(&mut self, ranges: &[Range<usize>]) {
         for index in 0..self.nodes.len() {
             let node = self.nodes[index];
             let (start, stop) = (node.start() as usize, node.stop() as usize);

@@ -3,6 +3,7 @@
 
 pub mod batches;
 pub mod capture_files;
+pub mod commands;
 pub mod cut_captures;
 pub mod limited;
 pub mod messages;

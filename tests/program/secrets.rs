@@ -4,8 +4,10 @@
 
 mod captured;
 use crate::common;
+mod commands;
 mod logs;
 mod messages;
+mod misframed;
 mod needles;
 mod plant;
 mod views;
@@ -50,8 +52,8 @@ fn cut_messages_hide_their_secrets() {
     let mut leaks = Leaks::default();
     for planted in oldest_and_newest(planted(&mut decoder, true)) {
         let (needles, cuts) = (planted.needles(), cuts(&mut decoder, &planted));
-        for wanted in planted.wanted() {
-            for &length in &cuts {
+        for length in cuts {
+            for wanted in planted.wanted() {
                 let output = planted.views(&mut decoder, wanted, &planted.frame[..length]);
                 leaks.look(&needles, &output, || format!("{} as {wanted:?}, {length} bytes", planted.name));
             }

@@ -181,24 +181,23 @@ fn definitions_of_a_user_are_only_text() {
                 "fields": [ {{ "name": "Note", "type": "string", "versions": "0+", "about": "</pre><script>alert(1)</script>" }} ] }}"#
         )
     };
-    let files =
-        [("a", message("../<b>PingRequest", "request")), ("b", message("../<b>PingResponse", "response"))];
-    let files = files.map(|(name, text)| (name.to_owned(), text));
-    if catalogue.overlay(&files).is_err() {
-        // Such a name is refused before it gets here.
-        return;
+    let files = |api: &str| {
+        [("Request", "request"), ("Response", "response")]
+            .map(|(suffix, kind)| (kind.to_owned(), message(&format!("{api}{suffix}"), kind)))
+    };
+    // Names become paths and links.
+    for api in ["../Ping", "<b>Ping"] {
+        assert!(Catalogue::embedded().overlay(&files(api)).is_err(), "{api}");
     }
-    let site = Site::new(&catalogue);
+    catalogue.overlay(&files("Ping")).unwrap();
+    let (site, mut out) = (Site::new(&catalogue), Vec::new());
     for page in site.pages() {
-        let path = site.path(page);
-        assert!(!path.contains(".."), "{path}");
-        if path.contains("900") {
-            let mut out = Vec::new();
+        if site.path(page).to_lowercase().contains("ping") {
             site.write(&mut out, page).unwrap();
-            let html = String::from_utf8(out).unwrap();
-            assert!(!html.contains("alert(1)</script>") && !html.contains("<b>Ping"), "{path}");
         }
     }
+    let html = String::from_utf8(out).unwrap();
+    assert!(html.contains("&lt;script&gt;alert(1)") && !html.contains("<script>alert(1)"));
 }
 
 /// Kafka's own generator of the protocol guide, where there is a JDK and the jar.

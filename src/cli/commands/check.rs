@@ -136,8 +136,7 @@ fn write(inputs: Inputs, args: &CheckArgs) -> Result<(Findings, Outcome), Error>
     let (catalogue, filter) = definitions(&args.capture)?;
     let mut check = Check::new(catalogue, &filter, budget::get(), WORDING, Notes);
     check.ignored.clone_from(&args.ignore);
-    let origin = inputs.origin(&args.capture);
-    let outcome = inputs.read((catalogue, &filter), &mut check)?;
+    let (outcome, origin) = inputs.read(&args.capture, (catalogue, &filter), &mut check)?;
     let findings = check.findings();
     args.report.write(!args.capture.color.no_pager, |out| match args.format {
         Form::Json => json::write(out, &findings, &origin),

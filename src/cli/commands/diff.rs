@@ -393,12 +393,14 @@ impl Message {
     /// Decodes a response again, as the API and version that the other message suggests.
     fn decode_again(&mut self, decoder: &mut Decoder<'_>, (key, version): (i16, i16)) {
         if (self.heading.api_key, self.heading.api_version) != (Some(key), Some(version)) {
+            let secrets = self.tree.secret_ranges(&self.bytes);
             self.heading = decoder.response(
                 Frame { bytes: &self.bytes, sized: self.is_sized },
                 key,
                 version,
                 &mut self.tree,
             );
+            self.tree.conceal_ranges(&secrets);
         }
     }
 

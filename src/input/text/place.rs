@@ -132,10 +132,13 @@ impl<'a> Piece<'a> {
     /// Returns the piece for an error message: shortened if it is long, and only described if it may contain
     /// a secret.
     pub(super) fn show(self) -> String {
-        if payload::may_have_secret(self.text.as_bytes()) {
+        const LONGEST: usize = 24;
+        /// The hex digits of eight bytes, whose meaning is unknown.
+        const DATA: usize = 16;
+        let is_data = self.text.chars().take(LONGEST).filter(char::is_ascii_hexdigit).count() >= DATA;
+        if is_data || payload::may_have_secret(self.text.as_bytes()) {
             return format!("a word of {} characters", self.text.chars().count());
         }
-        const LONGEST: usize = 24;
         let mut shown: String = self.text.chars().take(LONGEST).map(printable).collect();
         if self.text.chars().nth(LONGEST).is_some() {
             shown.push('…');

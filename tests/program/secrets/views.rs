@@ -1,11 +1,14 @@
 //! All output about an input, without the option to show secrets.
 
+use std::cell::RefCell;
+use std::collections::VecDeque;
+
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use kdissect::decode::{Decoder, Frame};
+use kdissect::decode::{Decoder, Frame, Heading};
 use kdissect::diff;
 use kdissect::input::conversation::{Conversation, Reason, Wanted};
-use kdissect::layout::Catalogue;
+use kdissect::layout::{Catalogue, Node};
 use kdissect::matching::names::{Alternative, alternatives};
 use kdissect::render::diff::json::write_diff as write_json_diff;
 use kdissect::render::diff::text::{Side, write_diff};
@@ -19,9 +22,17 @@ use kdissect::render::message::svg::write_svg;
 use kdissect::render::printer::{AboutFrame, Form, Printer};
 use kdissect::render::{Docs, Options, Theme, View};
 use kdissect::schema::Direction;
-use kdissect::tree::Tree;
+use kdissect::tree::{Diagnostic, Tree};
 
 use crate::common;
+
+/// Everything that the views of a frame depend on.
+type Decoded = (Vec<u8>, Heading, Vec<Node>, Vec<Diagnostic>, Vec<kdissect::matching::Candidate>);
+
+thread_local! {
+    /// The last outputs. Most frames are decoded in several ways with the same result, and views are slow.
+    static RECENT: RefCell<VecDeque<(Decoded, Vec<u8>)>> = RefCell::default();
+}
 
 /// Returns the output of all views of the frames of an input.
 pub fn all(catalogue: &Catalogue, decoder: &mut Decoder<'_>, wanted: Wanted, input: &[u8]) -> Vec<u8> {
@@ -51,7 +62,24 @@ pub fn frame_views(
         Reason::Fits(candidates) => alternatives(decoder.catalogue(), candidates),
         _ => Vec::new(),
     };
-    message(View::new(tree, frame, &heading, catalogue), &alternatives, out);
+    let decoded = (
+        frame.bytes.to_vec(),
+        heading.clone(),
+        tree.nodes.to_vec(),
+        tree.diagnostics.to_vec(),
+        reason.candidates().to_vec(),
+    );
+    RECENT.with_borrow_mut(|recent| {
+        let known = recent.iter().position(|(other, _)| *other == decoded).and_then(|at| recent.remove(at));
+        let entry = known.unwrap_or_else(|| {
+            let mut views = Vec::new();
+            message(View::new(tree, frame, &heading, catalogue), &alternatives, &mut views);
+            (decoded, views)
+        });
+        out.extend_from_slice(&entry.1);
+        recent.push_front(entry);
+        recent.truncate(8);
+    });
 }
 
 /// Returns the output of all views of a message.
@@ -99,7 +127,7 @@ fn nodes(view: View<'_>, out: &mut Vec<u8>) {
 }
 
 /// A page with its bytes as they are. In base64 any four letters occur by chance.
-fn with_plain_bytes(page: &str) -> Vec<u8> {
+pub fn with_plain_bytes(page: &str) -> Vec<u8> {
     let mut parts = page.split("\"spaces\":");
     let mut plain = parts.next().unwrap().as_bytes().to_vec();
     for part in parts {

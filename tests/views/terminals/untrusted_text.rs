@@ -6,8 +6,9 @@ use std::path::Path;
 
 use serde_json::json;
 
-use super::{folder, frames, kdissect, text};
+use super::{folder, frames, in_terminal, kdissect, text};
 use crate::common::capture_files::{Captured, Order, Pcap, pcap};
+use crate::common::commands::outputs;
 use crate::common::packets::{Layer, TcpSegment, link_type, wrap};
 
 /// Characters that change the colors or the title of a terminal, move the cursor back, begin a line that
@@ -136,7 +137,9 @@ fn messages_and_the_names_of_their_files() {
 fn captures() {
     let folder = folder("captures");
     let (mut client, mut broker) = (1000, 5000);
-    let messages = frames(&messages());
+    let mut messages = frames(&messages());
+    // A second message of a kind, to compare.
+    messages.push(messages[5].clone());
     let packets = messages.iter().enumerate().map(|(index, frame)| {
         let mut segment = TcpSegment::v4(frame);
         let is_response = matches!(index, 1 | 3);
@@ -161,22 +164,49 @@ fn captures() {
     fs::write(folder.join(&name), &capture).unwrap();
     fs::write(folder.join(format!("{HARMFUL}.cut")), &capture[..capture.len() - 5]).unwrap();
     fs::write(folder.join(format!("{HARMFUL}.none")), &capture[..24]).unwrap();
-    for view in VIEWS.into_iter().chain(MARKUP) {
-        send(&folder, &[view, &[name.as_str()]].concat(), true);
-    }
-    for color in ["auto", "always"] {
-        send(&folder, &["list", "--color", color, &name], true);
-        send(&folder, &["list", "--color", color, &format!("{HARMFUL}.cut")], true);
-        send(&folder, &["list", "--color", color, &format!("{HARMFUL}.none")], true);
-        send(&folder, &["list", "--color", color, "--topic", HARMFUL, "--client-id", HARMFUL, &name], true);
-    }
+    every_output(&folder, &name);
+    send(&folder, &["list", &format!("{HARMFUL}.cut")], true);
+    send(&folder, &["list", &format!("{HARMFUL}.none")], true);
+    send(&folder, &["list", "--topic", HARMFUL, "--client-id", HARMFUL, &name], true);
     for form in ["text", "json"] {
         send(&folder, &["follow", "--format", form, "--client-id", HARMFUL, &name], true);
-        send(&folder, &["check", "--format", form, &name], false);
     }
     // The name of a topic is shown next to its id, if another message has both.
     let tree = text(&kdissect(&folder).args(["--view", "tree", "--api", "Fetch", &name]).output().unwrap());
     assert!(tree.contains("bZlUgAAAQACAAAAAAAAAAA (evil\\u{1b}"), "{tree}");
+}
+
+/// Shows a capture in each way. Exact data is only safe on a terminal; all else is safe in a pipe too.
+fn every_output(folder: &Path, capture: &str) {
+    let on_terminal = |arguments: &[&str], rows| {
+        let (shown, status) =
+            in_terminal(folder, (100, rows), arguments, &[("PAGER", "sed s/evil/paged/")], "");
+        // A quoted field of CSV keeps its lines.
+        let lines = if arguments.contains(&"csv") { shown.replace("\t\nforged", "") } else { shown.clone() };
+        assert_eq!(harmful(&lines), None, "{arguments:?}");
+        assert!(status < 2 || shown.contains("terminal"), "{arguments:?}: {shown}");
+        shown
+    };
+    for output in outputs() {
+        let arguments = output.for_capture(capture, "6,7");
+        let is_exact =
+            |word: &&str| matches!(*word, "csv" | "raw" | "--record-format" | "cut" | "scrub" | "decrypt");
+        if arguments.iter().any(is_exact) {
+            on_terminal(&arguments, 1000);
+            continue;
+        }
+        let ran = kdissect(folder).args(&arguments).env("FORCE_COLOR", "1").output().unwrap();
+        let shown = text(&ran);
+        assert!(ran.status.code() < Some(2) && !ran.stdout.is_empty(), "{arguments:?}: {shown}");
+        assert_eq!(harmful(&shown), None, "{arguments:?}");
+    }
+    let csv = ["export", "--format", "csv", "--tables", "records", capture];
+    assert!(on_terminal(&csv, 1000).contains(r"evil\u{1b}[5m"));
+    assert!(text(&kdissect(folder).args(csv).output().unwrap()).contains(HARMFUL));
+    // Nothing but the filter escapes the text of a format.
+    let lines = ["list", "-f", "evil\u{1b}[2J", capture];
+    assert!(on_terminal(&lines, 3).contains(r"paged\u{1b}[2J"));
+    assert!(on_terminal(&[&lines[..], &["-o", "/dev/tty"]].concat(), 3).contains(r"evil\u{1b}[2J"));
 }
 
 #[test]

@@ -8,11 +8,12 @@ use crate::cli::args::InputArgs;
 
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::filter::CaptureArgs;
-use crate::cli::inputs::{LogBytes, LogInput, Source, sources};
+use crate::cli::inputs::{Input, LogBytes, LogInput, Source, sources};
 use crate::cli::streams::{say, written};
 use crate::cli::{budget, settings, source};
 use kdissect::analysis::findings::{Check, Conformance, Listener};
 use kdissect::capture::Filter;
+use kdissect::codec::hex;
 use kdissect::decode::Decoder;
 use kdissect::input::frame_stream::FrameStream;
 use kdissect::layout::Catalogue;
@@ -69,7 +70,7 @@ impl Inputs {
     }
 
     /// The arguments that show the same messages with the same numbers. Filters do not change these.
-    pub fn origin(&self, args: &CaptureArgs) -> Origin {
+    fn origin(&self, args: &CaptureArgs) -> Origin {
         let option = |name: &str, value| [Some(name.to_owned()), value];
         let mut words: Vec<_> =
             args.filter.port.iter().flat_map(|port| option("--port", Some(port.to_string()))).collect();
@@ -92,7 +93,7 @@ impl Inputs {
                     .iter()
                     .flat_map(|version| option("--api-version", Some(version.to_string()))),
             );
-            words.extend(input.hex.iter().map(|hex| Some(format!("--hex={hex}"))));
+            words.extend(sources.iter().filter(|source| is_pasted(source)).map(hex_argument));
             is_piped &= input.hex.is_empty();
             for source in sources {
                 if let Source::Log(log) = source {
@@ -105,26 +106,34 @@ impl Inputs {
         origin
     }
 
-    /// Passes the inputs to a check.
+    /// Passes the inputs to a check. Also returns how findings can refer to them.
     ///
     /// # Errors
     /// If one cannot be read.
     pub fn read(
         self,
+        args: &CaptureArgs,
         definitions: (&Catalogue, &Filter),
         check: &mut Check<'_, impl Listener + Send>,
-    ) -> Result<Outcome, Error> {
+    ) -> Result<(Outcome, Origin), Error> {
+        let mut origin = self.origin(args);
         match self {
             Inputs::Captures(mut source) => {
                 source.rules = true;
                 let (outcome, result) = source.read(definitions, false, check);
                 // The reader does not look into records.
                 let has_bad_records = outcome == Outcome::Fine && check.conformance.is_malformed();
-                written(result).map(|()| if has_bad_records { Outcome::Malformed } else { outcome })
+                written(result).map(|()| (if has_bad_records { Outcome::Malformed } else { outcome }, origin))
             }
             Inputs::Others(sources, input) => {
-                read_others(sources, &input, definitions.0, &mut check.conformance)?;
-                Ok(if check.conformance.is_malformed() { Outcome::Malformed } else { Outcome::Fine })
+                let has_pasted_secret = read_others(sources, &input, definitions.0, &mut check.conformance)?;
+                if has_pasted_secret {
+                    origin.arguments.clear();
+                }
+                Ok((
+                    if check.conformance.is_malformed() { Outcome::Malformed } else { Outcome::Fine },
+                    origin,
+                ))
             }
         }
     }
@@ -137,12 +146,24 @@ fn word(path: &Path) -> Option<String> {
     Some(if text.starts_with('-') { format!("./{text}") } else { text.to_owned() })
 }
 
+/// Whether the bytes of an input are on the command line.
+fn is_pasted(source: &Source) -> bool {
+    matches!(source, Source::Frames(Input { name, .. }) | Source::Log(LogInput { name, .. }) if name.starts_with("--hex"))
+}
+
+/// Pasted frames as an argument. It has only their bytes, since the text around these is not searched for secrets.
+fn hex_argument(source: &Source) -> Option<String> {
+    let Source::Frames(Input { bytes: Ok(bytes), .. }) = source else { return None };
+    Some(format!("--hex={}", hex::digits(bytes)))
+}
+
+/// Returns whether a pasted frame may have a secret.
 fn read_others(
     sources: Vec<Source>,
     input: &InputArgs,
     catalogue: &Catalogue,
     found: &mut Conformance<'_>,
-) -> Result<(), Error> {
+) -> Result<bool, Error> {
     let (mut decoder, mut tree) = (Decoder::new(catalogue), Tree::new());
     decoder.limits =
         Limits { decompressed: budget::decompressed(), records: false, rules: true, ..Limits::default() };
@@ -150,7 +171,9 @@ fn read_others(
         .within(Limits { records: true, ..decoder.limits }, budget::get());
     // A response can be in another file than its request.
     let mut frames = Frames::new(settings::wanted(input, catalogue)?).within(budget::get());
+    let mut has_secret = false;
     for source in sources {
+        let is_pasted = is_pasted(&source);
         let (name, begun, rest): (_, _, Box<dyn Read>) = match source {
             Source::Frames(input) => match input.bytes {
                 Ok(bytes) if bytes.is_empty() => return Err(failed(&input.name, "empty input")),
@@ -173,13 +196,15 @@ fn read_others(
             frames.read(&mut stream, &mut decoder, &mut tree).map_err(|error| failed(&name, error))?
         {
             found.frame(&name, &frame, &tree);
+            has_secret |=
+                is_pasted && (place.is_lost || decoder.may_have_secret(frame.frame, &frame.heading, &tree));
             if place.is_lost {
                 say(format!("{name}: {LOST}"));
                 break;
             }
         }
     }
-    Ok(())
+    Ok(has_secret)
 }
 
 fn failed(name: &str, error: impl std::fmt::Display) -> Error {

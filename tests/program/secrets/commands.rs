@@ -1,0 +1,95 @@
+//! Secrets in the input and the arguments of each command, in each format.
+
+use std::fs;
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use kdissect::codec::hex;
+use kdissect::decode::Decoder;
+use kdissect::layout::Catalogue;
+use kdissect::schema::Direction;
+
+use super::captured::{Sent, capture};
+use super::messages::Leaks;
+use super::needles::Needles;
+use super::plant::{Planter, secret};
+use super::{logs, views};
+use crate::common::commands::{COMMANDS, outputs};
+use crate::common::make_frame;
+use crate::common::program::{Run, kdissect};
+
+/// The status, and the output of both streams.
+fn run(arguments: &[&str]) -> (i32, Vec<u8>) {
+    let ran = kdissect(arguments).run();
+    let out = if arguments.contains(&"html") { views::with_plain_bytes(ran.text()) } else { ran.bytes };
+    (ran.status, [out, ran.errors.into_bytes()].concat())
+}
+
+/// A SaslAuthenticate request with the body of v1, which is malformed as v2.
+fn login(version: u8, password: &str) -> Vec<u8> {
+    let sized = |bytes: &[u8]| [&(bytes.len() as u32).to_be_bytes(), bytes].concat();
+    let token = sized(format!("\0dana\0{password}").as_bytes());
+    sized(&[&[0, 36, 0, version, 0, 0, 0, version, 0, 2, b'm', b'e'][..], &token].concat())
+}
+
+#[test]
+fn no_output_has_a_secret_unless_it_is_asked_for() {
+    let (catalogue, records, password) = (Catalogue::embedded(), logs::connect(), secret(600));
+    let layout = catalogue.body_layout(Direction::Request, 0, 9).unwrap();
+    let body = Planter::carrying(layout, records.topic, &records.batch(0)).message();
+    let produce = make_frame(&mut Decoder::new(&catalogue), (Direction::Request, 0, 9), &body, 7, "me");
+    let frames = [login(0, &password), login(1, "other"), produce, login(2, &password)];
+    let sent = frames.each_ref().map(|bytes| Sent { by_client: true, bytes, kept: usize::MAX });
+    let file = tempfile::NamedTempFile::new().unwrap();
+    fs::write(&file, capture(&sent, true)).unwrap();
+    let needles = Needles::new(records.secrets.iter().chain([&password]).map(String::as_bytes));
+    let (mut leaks, pasted) = (Leaks::default(), hex::digits(&frames[3]));
+    // These two copy packets, to a file that only its owner can read.
+    for output in outputs().iter().filter(|output| !matches!(output.command, "cut" | "decrypt")) {
+        let arguments = output.for_capture(file.path().to_str().unwrap(), "1,2");
+        let (status, out) = run(&arguments);
+        assert!(status < 2 || arguments.contains(&"raw"), "{arguments:?}: {}", out.escape_ascii());
+        leaks.look(&needles, &out, || arguments.join(" "));
+        if output.accepts("--hex") {
+            let out = run(&[&output.arguments[..], &["--hex", &pasted, "--hex", &pasted]].concat()).1;
+            leaks.look(&needles, &out, || format!("{output:?} with --hex"));
+        }
+        if output.command.is_empty() || arguments.iter().any(|word| word.contains("record")) {
+            let out = run(&[&arguments[..], &["--show-secrets"]].concat()).1;
+            assert!(needles.find(&out).is_some(), "{arguments:?}");
+        }
+    }
+    leaks.none();
+}
+
+#[test]
+fn a_suggested_command_repeats_only_bytes_without_secrets() {
+    let command = |text: &str| {
+        let found = kdissect(["check", "--format", "json", "--request", "--hex", text]).run().json();
+        found["findings"][0].get("command").expect(text).as_str().map(str::to_owned)
+    };
+    let heartbeat = "0000000e000c00000000000100026d650009";
+    let expected = format!("kdissect --request '--hex={heartbeat}'");
+    assert_eq!(command(&format!("{heartbeat} # password=abc")), Some(expected));
+    assert_eq!(command(&format!("{heartbeat}{}", hex::digits(&login(1, "abc")))), None);
+}
+
+#[test]
+fn errors_do_not_quote_arguments_with_secrets() {
+    let password = secret(601);
+    let (needles, mut leaks) = (Needles::new([password.as_bytes()]), Leaks::default());
+    let frame = login(1, &password);
+    let url = format!("file://dana:{password}@registry/");
+    let texts = [hex::digits(&frame), hex::pairs(&frame), STANDARD.encode(&frame), url];
+    // The argument of `site` is a directory to create.
+    for (command, text) in COMMANDS.keys().filter(|name| *name != "site").zip(texts.iter().cycle()) {
+        let arguments = Vec::from_iter(command.split_whitespace().chain([text.as_str()]));
+        leaks.look(&needles, &run(&arguments).1, || arguments.join(" "));
+    }
+    let mistyped = format!("[0, 0, 0, 9, 0x{}]", hex::digits(password.as_bytes()));
+    leaks.look(&needles, &run(&["--hex", &mistyped]).1, || mistyped);
+    leaks.none();
+    for harmless in ["captures/absent", "secrets/password.pcap", "0000000c001200000000000100026d65"] {
+        assert!(kdissect([harmless]).run().errors.contains(harmless), "{harmless}");
+    }
+}

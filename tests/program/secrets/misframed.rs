@@ -1,0 +1,135 @@
+//! Wrong sizes, lengths and versions move a secret into other fields and other frames. It stays marked as
+//! secret there. Other tests check that no view shows what is marked.
+
+use std::io;
+
+use kdissect::decode::{Decoder, Frame};
+use kdissect::input::conversation::Wanted;
+use kdissect::layout::Catalogue;
+use kdissect::reader::Frames;
+use kdissect::render::message::diagnostics::malformed_texts;
+use kdissect::schema::Direction;
+use kdissect::tree::Tree;
+use kdissect::{MessageRef, Note, Reader, Sink, TopicNames};
+
+use super::captured::{Sent, capture};
+use super::messages::{Leaks, Planted, oldest_and_newest, planted};
+
+const HEARTBEAT: &[u8] = b"\0\0\0\x1d\0\x0c\0\0\0\0\0\x06\0\x02me\0\x06orders\0\0\0\x07\0\x03m-1";
+const HEARTBEAT_RESPONSE: &[u8] = b"\0\0\0\x06\0\0\0\x06\0\0";
+
+/// The bytes that are not marked as secret, with the diagnostics and notes.
+#[derive(Default)]
+struct Visible(Vec<u8>);
+
+impl Visible {
+    fn add(&mut self, frame: Frame<'_>, tree: &Tree) {
+        let mut bytes = frame.bytes.to_vec();
+        tree.secret_ranges(frame.bytes).into_iter().for_each(|range| bytes[range].fill(b'*'));
+        self.0.extend(bytes);
+        self.0.extend(malformed_texts(tree).concat().bytes());
+    }
+}
+
+impl Sink for Visible {
+    fn message(&mut self, message: &mut MessageRef<'_>, _: &TopicNames) -> io::Result<()> {
+        self.add(message.frame, message.tree);
+        Ok(())
+    }
+
+    fn note(&mut self, note: &Note) -> io::Result<()> {
+        self.0.extend(note.to_string().bytes());
+        Ok(())
+    }
+}
+
+fn visible(decoder: &mut Decoder<'_>, wanted: Wanted, mut input: &[u8]) -> Vec<u8> {
+    let (mut frames, mut tree, mut out) = (Frames::new(wanted), Tree::new(), Visible::default());
+    while let Some(found) = frames.split(&mut input, decoder, &mut tree) {
+        out.add(found.frame, &tree);
+    }
+    out.0
+}
+
+fn with_size(frame: &[u8], size: usize) -> Vec<u8> {
+    [&(size as u32).to_be_bytes(), &frame[4..]].concat()
+}
+
+/// The bytes that a sender with one fault writes in place of a message, each with the name of the fault.
+fn faults(planted: &Planted) -> Vec<(String, Vec<u8>)> {
+    let (frame, size) = (&planted.frame[..], planted.frame.len() - 4);
+    let is_request = planted.message.0 == Direction::Request;
+    let neighbor = if is_request { HEARTBEAT } else { HEARTBEAT_RESPONSE };
+    let mut all = Vec::new();
+    for wrong in (0..size + 6).chain([(size as u32).swap_bytes() as usize, usize::MAX]) {
+        all.push((format!("size {wrong}"), with_size(frame, wrong)));
+        all.push((format!("followed size {wrong}"), [&with_size(frame, wrong), neighbor].concat()));
+    }
+    for len in neighbor.len() - 6..=neighbor.len() + size {
+        all.push((format!("previous size {len}"), [&with_size(neighbor, len), frame].concat()));
+    }
+    let secret = planted.secrets.last().map_or(&[][..], String::as_bytes);
+    if let Some(end) = (0..=frame.len()).rfind(|end| frame[..*end].ends_with(secret)) {
+        // The secret is longer than its length and the size say, as when characters are counted for bytes.
+        for extra in 4..secret.len() {
+            all.push((
+                format!("uncounted {extra}"),
+                [&frame[..end], &secret[..extra], &frame[end..]].concat(),
+            ));
+        }
+    }
+    for version in (0..10).filter(|_| is_request) {
+        all.push((format!("version {version}"), [&frame[..7], &[version], &frame[8..]].concat()));
+    }
+    all
+}
+
+/// Tries a share of all faults of all messages with secrets.
+fn sweep(one_in: u32) {
+    let catalogue = Catalogue::embedded();
+    let (mut decoder, mut leaks) = (Decoder::new(&catalogue), Leaks::default());
+    let mut random = fastrand::Rng::with_seed(5);
+    for planted in oldest_and_newest(planted(&mut decoder, false)) {
+        let (needles, before) = (planted.needles(), [HEARTBEAT, &planted.before].concat());
+        // Long messages get no more attempts than short ones.
+        let one_in = 1 + (one_in - 1) * (1 + planted.frame.len() as u32 / 100);
+        for (fault, bytes) in faults(&planted).into_iter().filter(|_| random.u32(..one_in) == 0) {
+            let mut look = |way: &str, out: &[u8]| {
+                leaks.look(&needles, out, || format!("{}, {fault}, {way}", planted.name))
+            };
+            look("detected", &visible(&mut decoder, Wanted::Any, &[&before[..], &bytes].concat()));
+            look("specified", &visible(&mut decoder, planted.wanted()[1], &bytes));
+            let sent = |by_client, bytes| Sent { by_client, bytes, kept: usize::MAX };
+            let file = capture(&[sent(true, &before), sent(planted.before.is_empty(), &bytes)], true);
+            let mut out = Visible::default();
+            Reader::with_catalogue(&catalogue).threads(false).read_bytes("", &file, &mut out).unwrap();
+            look("captured", &out.0);
+        }
+    }
+    leaks.none();
+}
+
+#[test]
+fn some_faults_of_each_message() {
+    sweep(12);
+}
+
+#[test]
+#[ignore = "takes minutes"]
+fn all_faults_of_each_message() {
+    sweep(1);
+}
+
+#[test]
+fn the_rest_of_a_password_is_hidden_and_the_next_message_is_not() {
+    let catalogue = Catalogue::embedded();
+    let mut decoder = Decoder::new(&catalogue);
+    let login = b"\0\0\0\x20\0\x24\0\x01\0\0\0\x02\0\x02me\0\0\0\x10\0dana\0Hn4tRw8Zpc";
+    let needles = super::Needles::new([&b"Hn4tRw8Zpc"[..]]);
+    for size in 12..login.len() - 4 {
+        let short = with_size(login, size);
+        assert_eq!(needles.find(&visible(&mut decoder, Wanted::Any, &short)), None, "{size}");
+        let followed = [&short[..4 + size], HEARTBEAT].concat();
+        assert!(visible(&mut decoder, Wanted::Any, &followed).ends_with(HEARTBEAT), "{size}");
+    }
+}
