@@ -67,7 +67,7 @@ fn is_unfinished(bytes: &[u8]) -> bool {
         [0x1b, b'[', codes @ ..] => {
             bytes.len() < MAX_STYLE && codes.iter().all(|byte| matches!(byte, b'0'..=b'9' | b';'))
         }
-        [0xc0.., rest @ ..] if rest.len() < 3 => {
+        [0xc0..=0xff, rest @ ..] if rest.len() < 3 => {
             str::from_utf8(bytes).is_err_and(|error| error.valid_up_to() == 0 && error.error_len().is_none())
         }
         _ => false,

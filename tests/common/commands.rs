@@ -85,7 +85,7 @@ impl Output {
 /// Each command that writes a capture to standard output, in each of its formats, views and tables.
 pub fn outputs() -> Vec<Output> {
     let mut all = Vec::new();
-    // `explore` waits for keys.
+    // `explore` waits for keys: see `terminal::explore`.
     for command in
         COMMANDS.keys().filter(|name| !WITHOUT_CAPTURES.contains(&name.as_str()) && *name != "explore")
     {

@@ -8,7 +8,7 @@ use parquet::file::reader::{FileReader, SerializedFileReader};
 use serde_json::Value;
 
 use crate::common::program::{Ran, Run, kdissect};
-use crate::common::{files, files_below, samples};
+use crate::common::{commands, files, files_below, samples};
 
 /// The listing of the newest release, which has only what the earlier ones lack.
 const LISTING: &str = "tests/compatibility/4b15caf/interface.txt";
@@ -24,21 +24,11 @@ fn run(arguments: &str) -> Ran {
 
 /// Adds the options of each command and their possible values, from the completions for Bash.
 fn options(facts: &mut BTreeSet<String>) {
-    let (mut command, mut option) = (String::new(), "");
-    for line in run("completions bash").text().lines().map(str::trim) {
-        if let Some(name) = line.strip_prefix("kdissect").and_then(|rest| rest.strip_suffix(')')) {
-            command = name.replace("__subcmd", "").replace("__", " ");
-        } else if command.starts_with(" help") {
-            continue;
-        } else if let Some(words) = line.strip_prefix("opts=\"") {
-            let words =
-                words.trim_end_matches('"').split_whitespace().filter(|word| !word.contains(['[', '<']));
-            facts.extend(words.map(|word| format!("accepts{command} {word}")));
-        } else if line.starts_with('-') {
-            option = line.trim_end_matches(')');
-        } else if let Some(values) = line.strip_prefix("COMPREPLY=($(compgen -W \"") {
-            let values = values.split('"').next().unwrap().split(' ');
-            facts.extend(values.map(|value| format!("accepts{command} {option} {value}")));
+    for (command, options) in commands::parse(run("completions bash").text()) {
+        for (option, values) in options {
+            let fact = format!("accepts {}", format!("{command} {option}").trim_start());
+            facts.extend(values.iter().map(|value| format!("{fact} {value}")));
+            facts.insert(fact);
         }
     }
 }

@@ -1,7 +1,5 @@
 //! `kdissect explore` in a terminal: keys go in, and an emulator shows what is on the screen.
 
-mod terminal;
-
 use crate::common::{self, program};
 
 use std::fs;
@@ -9,7 +7,7 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 use common::samples;
-use terminal::Terminal;
+use common::terminal::Terminal;
 
 fn sample(name: &str) -> String {
     samples().join(name).display().to_string()

@@ -8,6 +8,7 @@ use kdissect::codec::hex;
 use kdissect::decode::Decoder;
 use kdissect::layout::Catalogue;
 use kdissect::schema::Direction;
+use tempfile::NamedTempFile;
 
 use super::captured::{Sent, capture};
 use super::messages::Leaks;
@@ -17,6 +18,7 @@ use super::{logs, views};
 use crate::common::commands::{COMMANDS, outputs};
 use crate::common::make_frame;
 use crate::common::program::{Run, kdissect};
+use crate::common::terminal::explore;
 
 /// The status, and the output of both streams.
 fn run(arguments: &[&str]) -> (i32, Vec<u8>) {
@@ -32,18 +34,33 @@ fn login(version: u8, password: &str) -> Vec<u8> {
     sized(&[&[0, 36, 0, version, 0, 0, 0, version, 0, 2, b'm', b'e'][..], &token].concat())
 }
 
-#[test]
-fn no_output_has_a_secret_unless_it_is_asked_for() {
-    let (catalogue, records, password) = (Catalogue::embedded(), logs::connect(), secret(600));
+/// A capture of four requests with a password and with secrets in records.
+fn planted_capture(password: &str) -> (NamedTempFile, Needles) {
+    let (catalogue, records) = (Catalogue::embedded(), logs::connect());
     let layout = catalogue.body_layout(Direction::Request, 0, 9).unwrap();
     let body = Planter::carrying(layout, records.topic, &records.batch(0)).message();
     let produce = make_frame(&mut Decoder::new(&catalogue), (Direction::Request, 0, 9), &body, 7, "me");
-    let frames = [login(0, &password), login(1, "other"), produce, login(2, &password)];
+    let frames = [login(0, password), login(1, "other"), produce, login(2, password)];
     let sent = frames.each_ref().map(|bytes| Sent { by_client: true, bytes, kept: usize::MAX });
-    let file = tempfile::NamedTempFile::new().unwrap();
+    let file = NamedTempFile::new().unwrap();
     fs::write(&file, capture(&sent, true)).unwrap();
-    let needles = Needles::new(records.secrets.iter().chain([&password]).map(String::as_bytes));
-    let (mut leaks, pasted) = (Leaks::default(), hex::digits(&frames[3]));
+    (file, Needles::new(records.secrets.iter().map(String::as_bytes).chain([password.as_bytes()])))
+}
+
+#[test]
+#[ignore = "needs script"]
+fn explore_has_no_secret_unless_it_is_asked_for() {
+    let (file, needles) = planted_capture(&secret(600));
+    let found = |options: &str| needles.find(explore(file.path(), options, 4).screens.as_bytes());
+    assert_eq!(found(""), None);
+    assert!(found("--show-secrets").is_some());
+}
+
+#[test]
+fn no_output_has_a_secret_unless_it_is_asked_for() {
+    let password = secret(600);
+    let (file, needles) = planted_capture(&password);
+    let (mut leaks, pasted) = (Leaks::default(), hex::digits(&login(2, &password)));
     // These two copy packets, to a file that only its owner can read.
     for output in outputs().iter().filter(|output| !matches!(output.command, "cut" | "decrypt")) {
         let arguments = output.for_capture(file.path().to_str().unwrap(), "1,2");

@@ -8,8 +8,9 @@ use serde_json::json;
 
 use super::{folder, frames, in_terminal, kdissect, text};
 use crate::common::capture_files::{Captured, Order, Pcap, pcap};
-use crate::common::commands::outputs;
+use crate::common::commands::{Output, outputs};
 use crate::common::packets::{Layer, TcpSegment, link_type, wrap};
+use crate::common::terminal::explore;
 
 /// Characters that change the colors or the title of a terminal, move the cursor back, begin a line that
 /// looks like the program's output, reorder text, or are invisible. The word before them shows that the text
@@ -133,12 +134,10 @@ fn messages_and_the_names_of_their_files() {
     }
 }
 
-#[test]
-fn captures() {
-    let folder = folder("captures");
+/// A capture of the messages, with the last one twice so that `diff` has two of a kind.
+fn capture() -> Vec<u8> {
     let (mut client, mut broker) = (1000, 5000);
     let mut messages = frames(&messages());
-    // A second message of a kind, to compare.
     messages.push(messages[5].clone());
     let packets = messages.iter().enumerate().map(|(index, frame)| {
         let mut segment = TcpSegment::v4(frame);
@@ -159,12 +158,33 @@ fn captures() {
     let begin = TcpSegment { sequence: 999, acknowledgment: None, syn: true, ..TcpSegment::v4(b"") };
     let begin = Captured::whole(1_700_000_000_000_000_000, wrap(&begin, &[Layer::Ethernet, Layer::Ip]));
     let packets: Vec<Captured> = std::iter::once(begin).chain(packets).collect();
-    let capture = pcap(&packets, Order::Little, Pcap::Nanoseconds, link_type(Layer::Ethernet));
+    pcap(&packets, Order::Little, Pcap::Nanoseconds, link_type(Layer::Ethernet))
+}
+
+/// Whether an output has the exact bytes of the input, so that it is only made safe for a terminal.
+fn is_exact(output: &Output) -> bool {
+    is_binary(output) || output.arguments.iter().any(|word| matches!(*word, "csv" | "--record-format"))
+}
+
+fn is_binary(output: &Output) -> bool {
+    output.arguments.iter().any(|word| matches!(*word, "raw" | "cut" | "scrub" | "decrypt"))
+}
+
+#[test]
+fn captures() {
+    let (folder, capture) = (folder("captures"), capture());
     let name = format!("{HARMFUL}.pcap");
     fs::write(folder.join(&name), &capture).unwrap();
     fs::write(folder.join(format!("{HARMFUL}.cut")), &capture[..capture.len() - 5]).unwrap();
     fs::write(folder.join(format!("{HARMFUL}.none")), &capture[..24]).unwrap();
-    every_output(&folder, &name);
+    for output in outputs().iter().filter(|output| !is_exact(output)) {
+        let arguments = output.for_capture(&name, "6,7");
+        // An error would show the text too, in the name of the file.
+        let ran = kdissect(&folder).args(&arguments).output().unwrap();
+        assert!(String::from_utf8_lossy(&ran.stdout).contains("evil"), "{arguments:?}: {}", text(&ran));
+        send(&folder, &arguments, true);
+    }
+    send(&folder, &["--full-values", "--docs", "full", &name], true);
     send(&folder, &["list", &format!("{HARMFUL}.cut")], true);
     send(&folder, &["list", &format!("{HARMFUL}.none")], true);
     send(&folder, &["list", "--topic", HARMFUL, "--client-id", HARMFUL, &name], true);
@@ -176,8 +196,24 @@ fn captures() {
     assert!(tree.contains("bZlUgAAAQACAAAAAAAAAAA (evil\\u{1b}"), "{tree}");
 }
 
-/// Shows a capture in each way. Exact data is only safe on a terminal; all else is safe in a pipe too.
-fn every_output(folder: &Path, capture: &str) {
+#[test]
+#[ignore = "needs script"]
+fn a_capture_in_explore() {
+    let file = folder("explore").join(format!("{HARMFUL}.pcap"));
+    fs::write(&file, capture()).unwrap();
+    let explored = explore(&file, "", 7);
+    assert!(explored.screens.contains(r"evil\u{1b}[5m"), "{}", explored.screens);
+    // It moves the cursor, and switches modes of the terminal.
+    let own = regex::Regex::new(r"\x1b\[([0-9;]*H|\?[0-9]+[hl])").unwrap();
+    assert_eq!(harmful(&own.replace_all(&explored.sent, "")), None);
+}
+
+#[test]
+#[ignore = "needs script"]
+fn exact_data_on_a_terminal() {
+    let folder = &folder("exact");
+    fs::write(folder.join("a.pcap"), capture()).unwrap();
+    let capture = "a.pcap";
     let on_terminal = |arguments: &[&str], rows| {
         let (shown, status) =
             in_terminal(folder, (100, rows), arguments, &[("PAGER", "sed s/evil/paged/")], "");
@@ -187,18 +223,9 @@ fn every_output(folder: &Path, capture: &str) {
         assert!(status < 2 || shown.contains("terminal"), "{arguments:?}: {shown}");
         shown
     };
-    for output in outputs() {
-        let arguments = output.for_capture(capture, "6,7");
-        let is_exact =
-            |word: &&str| matches!(*word, "csv" | "raw" | "--record-format" | "cut" | "scrub" | "decrypt");
-        if arguments.iter().any(is_exact) {
-            on_terminal(&arguments, 1000);
-            continue;
-        }
-        let ran = kdissect(folder).args(&arguments).env("FORCE_COLOR", "1").output().unwrap();
-        let shown = text(&ran);
-        assert!(ran.status.code() < Some(2) && !ran.stdout.is_empty(), "{arguments:?}: {shown}");
-        assert_eq!(harmful(&shown), None, "{arguments:?}");
+    for output in outputs().iter().filter(|output| is_exact(output)) {
+        let shown = on_terminal(&output.for_capture(capture, "6,7"), 1000);
+        assert!(shown.contains(if is_binary(output) { "terminal" } else { "evil" }), "{output:?}: {shown}");
     }
     let csv = ["export", "--format", "csv", "--tables", "records", capture];
     assert!(on_terminal(&csv, 1000).contains(r"evil\u{1b}[5m"));

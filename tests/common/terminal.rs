@@ -1,6 +1,7 @@
 //! A terminal with a program in it.
 
 use std::io::{Read, Write};
+use std::path::Path;
 use std::process::{Child, ChildStdin, Command, Stdio};
 use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
@@ -32,14 +33,18 @@ pub struct End {
 impl Terminal {
     /// Runs a line of the shell, in which `$KDISSECT` is the program, in a terminal with so many columns.
     pub fn run(line: &str, columns: u16) -> Terminal {
-        let line = format!("stty cols {columns} rows {LINES}; {line}");
+        Terminal::with_size(line, columns, LINES)
+    }
+
+    fn with_size(line: &str, columns: u16, lines: u16) -> Terminal {
+        let line = format!("stty cols {columns} rows {lines}; {line}");
         let mut command = Command::new("script");
         command.args(["-qec", &line, "/dev/null"]).env("KDISSECT", program::PATH);
         command.env("TERM", "xterm-256color").env("SHELL", "/bin/sh");
         command.stdin(Stdio::piped()).stdout(Stdio::piped());
         let mut child = command.spawn().expect("script");
         let (keys, mut output) = (child.stdin.take(), child.stdout.take().unwrap());
-        let screen = Arc::new(Mutex::new(vt100::Parser::new(LINES, columns, 0)));
+        let screen = Arc::new(Mutex::new(vt100::Parser::new(lines, columns, 0)));
         let shown = Arc::clone(&screen);
         let reader = thread::spawn(move || {
             let (mut sent, mut chunk) = (Vec::new(), [0; 4096]);
@@ -79,4 +84,33 @@ impl Terminal {
         assert!(!parser.screen().alternate_screen() && !parser.screen().hide_cursor());
         End { status, sent: String::from_utf8_lossy(&sent).into_owned() }
     }
+}
+
+/// The output of `explore` for all messages of a file.
+pub struct Explored {
+    /// The text of each screen.
+    pub screens: String,
+    /// Everything that was sent to the terminal.
+    pub sent: String,
+}
+
+/// Opens each message of a file in `explore`, on a screen with room for all of its fields.
+pub fn explore(file: &Path, options: &str, messages: usize) -> Explored {
+    /// Each redraw ends with it.
+    const HIDE_CURSOR: &str = "\x1b[?25l";
+    let (columns, lines) = (240, 160);
+    let line = format!("COLORFGBG='15;0' \"$KDISSECT\" explore {options} '{}'", file.display());
+    let mut terminal = Terminal::with_size(&line, columns, lines);
+    for number in 1..=messages {
+        terminal.wait_for(&format!("message {number} of {messages}"));
+        terminal.press(if number < messages { "]" } else { "q" });
+    }
+    let End { status, sent } = terminal.end();
+    assert_eq!(status, 0);
+    let (mut parser, mut screens) = (vt100::Parser::new(lines, columns, 0), String::new());
+    for redraw in sent.split_inclusive(HIDE_CURSOR) {
+        parser.process(redraw.as_bytes());
+        screens += &parser.screen().contents();
+    }
+    Explored { screens, sent }
 }
