@@ -15,6 +15,8 @@ use crate::tree::{DiagnosticKind, Limit, Limits, ReadAs, Tree};
 const MAX_DISGUISED: usize = 1 << 20;
 /// No API with secrets comes near this version.
 const MAX_VERSION: u8 = 20;
+/// The bytes of a header, or of a header and a length, that come before any secret.
+const MIN_BEFORE_SECRET: usize = 8;
 
 /// Whether unrecognized bytes of a connection may be part of a secret.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
@@ -52,7 +54,9 @@ impl Suspicion {
         let is_sensitive =
             is_token || *self != Suspicion::None && decoder.catalogue().is_sensitive_api(heading.api_key);
         if *self == Suspicion::Overrun {
-            *self = Suspicion::Rest;
+            if !is_guess || !tree.is_doubted() {
+                *self = Suspicion::Rest;
+            }
             if is_guess {
                 return true;
             }
@@ -78,7 +82,9 @@ impl Suspicion {
                 !is_token && (heading.client_id.is_none() || heading.header_version.is_none())
             }
         };
+        let may_shift_secret = awaits_secret && heading.direction == Direction::Response && tree.is_doubted();
         if falls
+            || may_shift_secret
             || is_sensitive
             || decoder.catalogue().is_sensitive_api(heading.api_key)
             || tree.nodes.iter().any(Node::is_secret)
@@ -100,21 +106,37 @@ impl Decoder<'_> {
         whole.has_next_section() || whole.is_limited() || !whole.secret_ranges(frame.bytes).is_empty()
     }
 
+    /// Whether bytes begin with the API key and version of a request that can carry secrets.
+    pub(crate) fn has_sensitive_key(&self, bytes: &[u8]) -> bool {
+        matches!(bytes, [0, key, 0, 0..=MAX_VERSION, ..] if self.is_sensitive_key(*key))
+    }
+
+    /// Whether a frame begins with the header of a request that can carry secrets, with a readable client id.
+    pub(crate) fn has_sensitive_header(&self, frame: Frame<'_>) -> bool {
+        self.is_sensitive_header_at(frame.bytes, frame.header_at() + 1)
+    }
+
+    /// `at` is the offset of the second byte of the API key, since the previous frame may have the first.
+    fn is_sensitive_header_at(&self, bytes: &[u8], at: usize) -> bool {
+        let Some([key, 0, 0..=MAX_VERSION, _, _, _, _, 0, len @ 1..=255, rest @ ..]) = bytes.get(at..) else {
+            return false;
+        };
+        self.is_sensitive_key(*key)
+            && bytes[..at].last().is_none_or(|high| *high == 0)
+            && rest.iter().take(usize::from(*len)).all(|byte| matches!(byte, b' '..=b'~'))
+    }
+
+    fn is_sensitive_key(&self, key: u8) -> bool {
+        self.catalogue().is_sensitive_api(Some(key.into()))
+    }
+
     /// Finds a request that can carry secrets inside a frame, where a wrong size has put it.
     fn misplaced_request_at(&self, frame: Frame<'_>, tree: &Tree) -> Option<usize> {
-        let catalogue = self.catalogue();
-        let is_key = |key: u8| catalogue.is_sensitive_api(Some(key.into()));
         // Directly after a message, a size and an API key suffice.
-        let next = trailing(tree)
-            .filter(|at| matches!(frame.bytes.get(*at..), Some([0, _, _, _, 0, key, ..]) if is_key(*key)));
-        // Elsewhere it takes a version and a client id too. The previous frame may have the first byte of the key.
-        let is_header = |at: &usize| match &frame.bytes[*at..] {
-            [key, 0, 0..=MAX_VERSION, _, _, _, _, 0, len @ 1..=255, rest @ ..] if is_key(*key) => {
-                frame.bytes[..*at].last().is_none_or(|high| *high == 0)
-                    && rest.iter().take(usize::from(*len)).all(|byte| matches!(byte, b' '..=b'~'))
-            }
-            _ => false,
-        };
+        let next = trailing(tree).filter(|at| {
+            matches!(frame.bytes.get(*at..), Some([0, _, _, _, 0, key, ..]) if self.is_sensitive_key(*key))
+        });
+        let is_header = |at: &usize| self.is_sensitive_header_at(frame.bytes, *at);
         let is_undecoded = |at: &usize| *at != frame.header_at() + 1 || tree.read_as != ReadAs::Request;
         next.or_else(|| (0..frame.bytes.len().min(MAX_DISGUISED)).filter(is_header).find(is_undecoded))
     }
@@ -138,10 +160,19 @@ impl Decoder<'_> {
     ) {
         if is_sensitive {
             tree.conceal_from(0, frame.bytes, 0);
+            tree.conceal_overflow(frame.bytes);
         }
         let is_known = heading.header_version.is_some();
-        if is_known && !tree.is_doubted() {
+        // The header of a request has moved into the size field, which makes the frame look truncated.
+        let is_shifted = || {
+            !tree.is_sound() && (0..frame.header_at()).any(|at| self.is_sensitive_header_at(frame.bytes, at))
+        };
+        if is_known && !tree.is_doubted() && !is_shifted() {
             return;
+        }
+        if !is_known && self.catalogue().is_sensitive_api(heading.api_key) {
+            // Nothing was decoded, as after an invalid size.
+            conceal_after(Some(frame.header_at() + MIN_BEFORE_SECRET), tree);
         }
         self.conceal_disguised(frame, &[heading.direction], Form::Whole, tree);
         forget_hidden(frame, heading, tree);

@@ -212,6 +212,10 @@ impl Conversation {
             true => (decoder.unrecognized_secret(frame, tree), Reason::Nothing),
             false => (heading, reason),
         };
+        // A size that is much too small leaves too little of a request to identify it.
+        if (is_guess || heading.api_key.is_none()) && decoder.has_sensitive_key(frame.content()) {
+            self.suspicion = Suspicion::Overrun;
+        }
         self.is_fresh = false;
         self.seen += 1;
         self.remember(&heading);
@@ -254,6 +258,9 @@ impl Conversation {
             {
                 return (heading, Reason::Paired);
             }
+        }
+        if heading.header_version.is_some() && decoder.has_sensitive_header(frame) {
+            return (heading, Reason::Certain);
         }
         match judge(decoder.catalogue(), frame) {
             // `tree` still has the decoded request.

@@ -125,6 +125,25 @@ impl Tree {
         self.conceal_diagnostics(first, doubt);
     }
 
+    /// Conceals numbers that directly follow a secret and begin with text. They have the end of the secret if its
+    /// length is too small.
+    pub(crate) fn conceal_overflow(&mut self, frame: &[u8]) {
+        let mut secret_end = None;
+        for node in &mut self.nodes[..] {
+            if node.kind() == Kind::Int
+                && node.len() >= 4
+                && secret_end == Some(node.start())
+                && let Some(text) = frame.get(node.start() as usize..).and_then(|rest| rest.get(..4))
+                && text.iter().all(|byte| matches!(byte, b' '..=b'~'))
+            {
+                *node = node.hidden();
+            }
+            if node.is_secret() {
+                secret_end = Some(node.stop());
+            }
+        }
+    }
+
     /// Conceals all config values that have a field to mark them as secret. The field that was read may
     /// belong to a different config.
     fn conceal_unflagged(&mut self, first: usize) {

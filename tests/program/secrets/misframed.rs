@@ -84,8 +84,10 @@ fn faults(planted: &Planted) -> Vec<(String, Vec<u8>)> {
     all
 }
 
-/// Tries a share of all faults of all messages with secrets.
-fn sweep(one_in: u32) {
+/// Tries a sample of the faults. `KDISSECT_ONE_FAULT_IN=1` tries all of them, which takes minutes.
+#[test]
+fn faults_of_each_message() {
+    let one_in: u32 = std::env::var("KDISSECT_ONE_FAULT_IN").map_or(12, |number| number.parse().unwrap());
     let catalogue = Catalogue::embedded();
     let (mut decoder, mut leaks) = (Decoder::new(&catalogue), Leaks::default());
     let mut random = fastrand::Rng::with_seed(5);
@@ -110,17 +112,6 @@ fn sweep(one_in: u32) {
 }
 
 #[test]
-fn some_faults_of_each_message() {
-    sweep(12);
-}
-
-#[test]
-#[ignore = "takes minutes"]
-fn all_faults_of_each_message() {
-    sweep(1);
-}
-
-#[test]
 fn the_rest_of_a_password_is_hidden_and_the_next_message_is_not() {
     let catalogue = Catalogue::embedded();
     let mut decoder = Decoder::new(&catalogue);
@@ -131,5 +122,20 @@ fn the_rest_of_a_password_is_hidden_and_the_next_message_is_not() {
         assert_eq!(needles.find(&visible(&mut decoder, Wanted::Any, &short)), None, "{size}");
         let followed = [&short[..4 + size], HEARTBEAT].concat();
         assert!(visible(&mut decoder, Wanted::Any, &followed).ends_with(HEARTBEAT), "{size}");
+    }
+}
+
+/// With some sizes, the first part is a well-formed response.
+#[test]
+fn the_rest_of_a_password_is_hidden_with_any_client_id() {
+    let catalogue = Catalogue::embedded();
+    let mut decoder = Decoder::new(&catalogue);
+    let needles = super::Needles::new([&b"Hn4tRw8Zpc"[..]]);
+    for client_id in [&b"\xff\xff"[..], b"\0\0", b"\0\x01x"] {
+        let login = [&b"size\0\x24\0\x01\0\0\0\x02"[..], client_id, b"\0\0\0\x10\0dana\0Hn4tRw8Zpc"].concat();
+        for size in 0..login.len() {
+            let shown = visible(&mut decoder, Wanted::Any, &with_size(&login, size));
+            assert_eq!(needles.find(&shown), None, "{client_id:?}, {size}");
+        }
     }
 }

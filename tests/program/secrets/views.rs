@@ -27,7 +27,7 @@ use kdissect::tree::{Diagnostic, Tree};
 use crate::common;
 
 /// Everything that the views of a frame depend on.
-type Decoded = (Vec<u8>, Heading, Vec<Node>, Vec<Diagnostic>, Vec<kdissect::matching::Candidate>);
+type Decoded = (Vec<u8>, Heading, Vec<Node>, Vec<Diagnostic>, Vec<Alternative>);
 
 thread_local! {
     /// The last outputs. Most frames are decoded in several ways with the same result, and views are slow.
@@ -67,7 +67,7 @@ pub fn frame_views(
         heading.clone(),
         tree.nodes.to_vec(),
         tree.diagnostics.to_vec(),
-        reason.candidates().to_vec(),
+        alternatives.clone(),
     );
     RECENT.with_borrow_mut(|recent| {
         let known = recent.iter().position(|(other, _)| *other == decoded).and_then(|at| recent.remove(at));
