@@ -56,7 +56,6 @@ pub fn of(entry: &str, random: &mut Rng) -> Vec<Vec<u8>> {
             .map(Vec::from);
             [samples(&["hex", "json", "txt"]), texts.into(), frames.into_iter().map(hex).collect()].concat()
         }
-        "analysis" | "captures" => samples(&["pcap", "pcapng"]),
         "format_strings" => {
             let formats = [r"%t-%p@%o %k=%s\n", r"%K\t%S %T %d\r\n", r"#%m %c [%h] 100%% \\"];
             let seed = |request: Vec<u8>| formats.map(|format| [format.as_bytes(), &[0], &request].concat());
@@ -68,6 +67,7 @@ pub fn of(entry: &str, random: &mut Rng) -> Vec<Vec<u8>> {
                 |request: &[u8]| crate::entries::exports::table(request, kdissect::export::TextFormat::Csv);
             produce_requests().flat_map(|request| [csv(&request), request]).collect()
         }
+        "analysis" | "captures" => [samples(&["pcap", "pcapng"]), refused_tunnels()].concat(),
         "tls" => tls(),
         "log_files" | "structures" => {
             samples(&["log", "index", "timeindex", "txnindex", "snapshot", "checkpoint", "metadata"])
@@ -103,6 +103,45 @@ pub fn of(entry: &str, random: &mut Rng) -> Vec<Vec<u8>> {
             frames.enumerate().map(|(at, frame)| [vec![at as u8], frame].concat()).collect()
         }
     }
+}
+
+/// Returns captures in which a proxy refuses a tunnel.
+fn refused_tunnels() -> Vec<Vec<u8>> {
+    let conversations: [&[&[u8]]; 3] = [
+        &[b"\x05\x01\x02", b"\x05\x02", b"\x01\x02me\x02pw", b"\x01\x01"],
+        &[b"\x05\x01\0", b"\x05\0", b"\x05\x01\0\x03\x05kafka\x23\x84", b"\x05\x05\0\x01\0\0\0\0\0\0"],
+        &[b"CONNECT kafka:9092 HTTP/1.1\r\n\r\n", b"HTTP/1.1 407 No\r\nContent-Length: 2\r\n\r\nno"],
+    ];
+    conversations.map(nflog_capture).into()
+}
+
+/// Returns an NFLOG capture with timestamps. After the handshake, the client and the server take turns.
+fn nflog_capture(turns: &[&[u8]]) -> Vec<u8> {
+    const LINKTYPE_NFLOG: u32 = 239;
+    const SYN: u8 = 2;
+    const ACK: u8 = 16;
+    let mut file = [0xa1b2_c3d4, 0x0002_0004, 0, 0, 0xffff, LINKTYPE_NFLOG].map(u32::to_be_bytes).concat();
+    let (mut ports, mut next) = ([50000_u16, 1080], [1000_u32, 5000]);
+    let handshake = [(SYN, &[][..]), (SYN | ACK, &[][..])];
+    for (second, (flags, data)) in
+        (1_u32..).zip(handshake.into_iter().chain(turns.iter().map(|data| (ACK, *data))))
+    {
+        let length = 40 + data.len() as u8;
+        let timestamp = [&[0, 20, 0, 3][..], &u64::from(second).to_be_bytes(), &[0; 8]].concat();
+        let ip = [0x45, 0, 0, length, 0, 0, 0, 0, 64, 6, 0, 0, 127, 0, 0, 1, 127, 0, 0, 1];
+        let tcp = [
+            ports.map(u16::to_be_bytes).concat(),
+            next.map(u32::to_be_bytes).concat(),
+            vec![0x50, flags, 1, 0, 0, 0, 0, 0],
+        ]
+        .concat();
+        let packet = [&[2, 0, 0, 1][..], &timestamp, &[0, 4 + length, 0, 9], &ip, &tcp, data].concat();
+        file.extend([second + 1, 0, packet.len() as u32, packet.len() as u32].map(u32::to_be_bytes).concat());
+        file.extend(packet);
+        next = [next[1], next[0] + data.len() as u32 + u32::from(flags != ACK)];
+        ports.reverse();
+    }
+    file
 }
 
 /// Collects the segments of each connection in the format of the entry `tls`.

@@ -39,7 +39,8 @@ const EXPECTED: &[(&str, &[&str])] = &[
             "password-unencrypted: billing-service-old-plain 1",
         ],
     ),
-    ("java_admin", &["request-refused: shop-admin 1", "secrets-unencrypted: shop-admin 1"]),
+    // Its refused DescribeDelegationToken is a probe of a listener without authentication.
+    ("java_admin", &["secrets-unencrypted: shop-admin 1"]),
     (
         "kf_ck_admin",
         &[

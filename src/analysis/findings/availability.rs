@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use foldhash::HashSet;
+use foldhash::HashMap;
 
 use super::Evidence;
 use super::episode_log::note;
@@ -19,6 +19,8 @@ const BACKOFF: i64 = 10 * SECOND;
 const SHUTDOWN: i64 = 60 * SECOND;
 /// The number of the latest outages that a connection can belong to. Connections are reported when they end.
 const RECENT: usize = 8;
+/// The failed attempts that one connection to the same port with the other IP version accounts for.
+const TWIN_ATTEMPTS: u64 = 4;
 /// The memory of an outage with its callers, in bytes.
 const OUTAGE_MEMORY: usize = 2 * size_of::<Outage>() + 128;
 
@@ -46,6 +48,8 @@ pub(super) struct History {
     pub answers: Periods,
     pub outages: Vec<Outage>,
     pub is_kafka_port: bool,
+    /// The number of connections that were answered or failed.
+    connections: u64,
     /// Whether it answered a request without TLS.
     pub is_plaintext: bool,
     /// The times at which it ended connections.
@@ -95,7 +99,9 @@ impl Availability {
     /// Adds the first response of a connection.
     pub fn connected(&mut self, route @ (host, endpoint): Route, time: Option<Time>) {
         self.update_route(route, |used| used.is_answered = true);
-        for outage in self.endpoints.get_mut(endpoint).into_iter().flat_map(History::recent) {
+        let Some(history) = self.endpoints.get_mut(endpoint) else { return };
+        history.connections += 1;
+        for outage in history.recent() {
             if outage.attempts.last() <= time && outage.callers.contains(&host) {
                 outage.reconnected = outage.reconnected.or(time);
             }
@@ -146,6 +152,7 @@ impl Availability {
         let (host, endpoint, start) = (connection.client.address, connection.broker, connection.first.time);
         if let Some(failure) = connection.failure {
             if is_selected && let Some(history) = self.endpoints.at(endpoint) {
+                history.connections += 1;
                 history.is_kafka_port |= connection.is_kafka_port;
                 if let Some(outage) = history.add_attempt(start, &mut self.outages) {
                     outage.refused += u64::from(failure != ConnectFailure::Unanswered);
@@ -223,11 +230,17 @@ impl Availability {
     pub fn unreachable(&self) -> impl Iterator<Item = (Endpoint, &Outage)> {
         // A name can have an address of each IP version, and clients try both.
         let answering = self.iter().filter(|(_, history)| history.answers.last().is_some());
-        let ports: HashSet<_> = answering.map(|(at, _)| (at.port, at.address.is_ipv4())).collect();
+        let mut ports: HashMap<_, u64> = HashMap::default();
+        for (at, history) in answering {
+            *ports.entry((at.port, at.address.is_ipv4(), at.address.is_loopback())).or_default() +=
+                history.connections.max(1);
+        }
         self.iter().filter_map(move |(at, history)| {
             let outage = history.outages.first().filter(|_| history.answers.last().is_none())?;
             let is_cut_off = || outage.callers.iter().any(|host| self.reached_by(*host).next().is_none());
-            let has_twin = ports.contains(&(at.port, !at.address.is_ipv4()));
+            let twins = ports.get(&(at.port, !at.address.is_ipv4(), at.address.is_loopback()));
+            let has_twin =
+                twins.is_some_and(|connections| history.connections <= connections * TWIN_ATTEMPTS);
             ((outage.is_lasting() || is_cut_off()) && !has_twin).then_some((at, outage))
         })
     }

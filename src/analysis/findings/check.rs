@@ -191,6 +191,9 @@ impl<L: Listener> Sink for Check<'_, L> {
 
     fn see_segment(&mut self, segment: &Segment<'_>) {
         self.events.segment(segment);
+        if segment.window == 0 && !segment.rst && !segment.syn {
+            self.judge.rules.full_window(segment);
+        }
     }
 }
 
@@ -264,9 +267,6 @@ impl Judge {
     }
 
     fn details(&mut self, exchange: &Exchange, cluster: &Cluster) {
-        if !exchange.errors.is_empty() {
-            self.rules.refused(exchange, cluster);
-        }
         match (&exchange.details, exchange.group()) {
             (Details::Metadata(metadata), _) if is_whole(exchange) => {
                 self.rules.advertised(exchange, metadata)

@@ -1,5 +1,6 @@
 //! What rules know at the end of the input, and where they put their findings.
 
+use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 
 use super::advice;
@@ -81,9 +82,37 @@ impl Report<'_> {
                     *topic = cluster.canonical(*topic);
                 }
             }
+            qualify(finding, cluster);
             advice::adapt(finding, cluster);
         }
         self.findings
+    }
+}
+
+/// Says which of several clusters the names in a finding belong to, and which names of topics are inferred.
+fn qualify(finding: &mut Finding, cluster: &Cluster) {
+    let (mut scopes, mut inferred) = (BTreeSet::new(), BTreeSet::new());
+    for key in &finding.keys {
+        scopes.insert(match *key {
+            Key::Topic(topic) | Key::Partition(PartitionKey { topic, .. }) => {
+                if cluster.topic(cluster.canonical(topic)).is_some_and(|topic| topic.is_inferred) {
+                    inferred.insert(short(cluster.topic_name(topic)));
+                }
+                cluster.cluster_of_topic(topic)
+            }
+            Key::Group(group) => cluster.cluster_of_group(group),
+            Key::Transaction(id) => cluster.cluster_of_transaction(id),
+            _ => continue,
+        });
+    }
+    if let Some(label) =
+        scopes.first().filter(|_| scopes.len() == 1).and_then(|only| cluster.cluster_label(*only))
+    {
+        finding.and(format!("the cluster is {label}")).fact("cluster", label);
+    }
+    if !inferred.is_empty() {
+        finding.and(format!("the topic name is inferred for {}", listed(inferred.iter())));
+        finding.fact("inferredTopics", Vec::from_iter(inferred));
     }
 }
 
@@ -148,5 +177,39 @@ impl About for GroupKey {
 impl About for TransactionKey {
     fn describe(self, cluster: &Cluster) -> (Subject, Vec<Key>) {
         (Subject::TransactionalId(short(cluster.transactional_id(self))), vec![Key::Transaction(self)])
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::analysis::findings::testing::*;
+
+    #[test]
+    fn a_cluster_is_named_if_there_are_several() {
+        for (other, is_named) in [("east", true), ("west", false)] {
+            let mut talk = checked();
+            talk.metadata(50000, "10.0.0.2", &[text("ClusterId", "west")]);
+            talk.produce(50000, 1, 87);
+            (talk.broker, talk.client_host) = ((3, 9092), 9);
+            talk.metadata(50001, "10.0.0.3", &[text("ClusterId", other)]);
+            assert_eq!(
+                talk.details().iter().any(|(_, detail)| detail.ends_with("the cluster is west")),
+                is_named
+            );
+        }
+    }
+
+    #[test]
+    fn an_inferred_name_is_marked() {
+        for (size, is_marked) in [(10, true), (11, false)] {
+            let mut talk = checked();
+            talk.produce(50000, 1, 0);
+            let id = |path| (path, Value::Uuid([7; 16]));
+            let response =
+                [id("Responses.TopicId"), ("Responses.Partitions.Records", records(1, size, |_| {}))];
+            talk.exchange(50001, ("Fetch", 13), 1, &[int("ReplicaId", -1), id("Topics.TopicId")], &response);
+            talk.produce(50000, 1, 87);
+            assert_eq!(talk.details()[0].1.ends_with("inferred for orders"), is_marked);
+        }
     }
 }

@@ -349,6 +349,11 @@ impl Connection {
             if self.has_unseen && !self.is_captured[flow.index()] {
                 receiver.not_captured(self.id, flow);
             }
+            if self.is_captured[flow.index()]
+                && let time @ Some(_) = self.streams[flow.index()].missed_fin()
+            {
+                receiver.fin_or_rst(self.id, flow, EndFlag::Fin, PacketRef { number: 0, time });
+            }
         }
         if self.setup != Setup::Over {
             receiver.never_established(self.id, self.setup == Setup::Refused);

@@ -434,6 +434,12 @@ impl Stream {
             && self.position(acknowledgment) == self.buffer.end().unwrap_or(self.next) + 1
     }
 
+    /// The time at which a FIN that is not in the capture was acknowledged. Before the connection is closed, it can
+    /// be a byte of data that is still to come.
+    pub fn missed_fin(&self) -> Option<Time> {
+        self.acknowledged_at.filter(|_| self.fin.is_none() && self.acknowledged == Some(self.next + 1))
+    }
+
     /// Whether an acknowledgment shows that a stream without any segment so far has advanced.
     pub fn has_advanced_unseen(&self, acknowledgment: u32) -> bool {
         self.acknowledged_sequence.is_some_and(|before| before != acknowledgment)

@@ -23,7 +23,8 @@ use recording::{Packet, Recording};
 
 /// The recordings that `cargo test` tries.
 const SAMPLE: &str = "healthy/idle.librdkafka,lost/offset_reset.kafkajs,slow/slow_responses.librdkafka,\
-                      stuck/open_transaction.kafkajs,connecting/bootstrap_refused.kafkajs,java_transactions";
+                      stuck/open_transaction.kafkajs,connecting/bootstrap_refused.kafkajs,java_transactions,\
+                      connecting/advertised_refused.librdkafka";
 
 /// A violation of a law by one variant of a recording.
 struct Violation {

@@ -33,7 +33,8 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (client, evidence) in state.0.iter().filter(|(_, evidence)| evidence.count >= COUNT) {
-        report.add(&KIND, client, evidence, "Produce requests with acks=1");
+        let action = super::acks_zero::action(report.library(client));
+        report.add(&KIND, client, evidence, "Produce requests with acks=1").advise(action);
     }
 }
 

@@ -1,6 +1,7 @@
 //! Records sent without acknowledgment.
 
 use super::prelude::*;
+use crate::analysis::settings::Library;
 
 pub(super) static KIND: Kind = Kind {
     id: "acks-zero",
@@ -30,8 +31,18 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (client, evidence) in state.0.iter() {
-        report.add(&KIND, client, evidence, "Produce requests with acks=0");
+        let action = action(report.library(client));
+        report.add(&KIND, client, evidence, "Produce requests with acks=0").advise(action);
     }
+}
+
+/// The advice to wait for all replicas.
+pub(super) fn action(library: Library) -> &'static str {
+    if library.has("enable.idempotence") {
+        return KIND.action;
+    }
+    "Set acks=all if consumers tolerate duplicates: this library has no idempotence, so a retry can write \
+     records twice. Each write then waits for the replicas."
 }
 
 #[cfg(test)]
@@ -42,5 +53,18 @@ mod tests {
     fn any_request_counts() {
         assert_eq!(sent(0, 2, records(1, 10, |_| {})), [("acks-zero", 2)]);
         assert_eq!(sent(-1, 100, records(1, 10, |_| {})), []);
+    }
+
+    #[test]
+    fn idempotence_is_advised_only_where_it_exists() {
+        for (id, advice) in [
+            ("sarama", "Producer.Idempotent=true"),
+            ("shop@web (github.com/segmentio/kafka-go)", "has no idempotence"),
+        ] {
+            let mut talk = checked();
+            talk.client_id = id;
+            talk.send_records(50000, &[int("Acks", 0)]);
+            assert!(talk.findings()[0].action.contains(advice), "{id}");
+        }
     }
 }

@@ -62,6 +62,7 @@ pub(super) struct State {
 }
 
 struct Write {
+    partition: PartitionKey,
     times: [Time; 2],
     host: IpAddr,
 }
@@ -103,7 +104,7 @@ impl Observer for State {
                 for sent in &produce.partitions {
                     self.waiting.set(
                         (sent.partition, times[1].0 / SECOND),
-                        Write { times, host: exchange.from.address },
+                        Write { partition: sent.partition, times, host: exchange.from.address },
                     );
                 }
                 return;
@@ -162,12 +163,15 @@ impl State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let pauses = state.pauses();
+    let mut writes: Vec<&Write> = state.waiting.iter().map(|(_, write)| write).collect();
+    writes.sort_by_key(|write| write.times[1]);
     for near in pauses.chunk_by(|a, b| a.broker == b.broker && between(a.end, b.start) < RECURRING) {
-        near.iter().for_each(|pause| judge(state, report, pause, near.len() > 1));
+        near.iter().for_each(|pause| judge(&writes, report, pause, near.len() > 1));
     }
 }
 
-fn judge(state: &State, report: &mut Report<'_>, pause: &Silence, recurs: bool) {
+/// `writes` are in the order of their ends.
+fn judge(writes: &[&Write], report: &mut Report<'_>, pause: &Silence, recurs: bool) {
     let Report { cluster, availability, .. } = *report;
     let Silence { broker, start, end, .. } = *pause;
     let responses = View::from(broker).responses();
@@ -200,11 +204,14 @@ fn judge(state: &State, report: &mut Report<'_>, pause: &Silence, recurs: bool) 
         finding.and("other brokers answered meanwhile");
     }
     let mut topics = Vec::new();
-    for ((partition, _), Write { times: [from, to], host }) in state.waiting.iter() {
+    let later = &writes[writes.partition_point(|write| write.times[1] < start)..];
+    for &&Write { partition, times: [from, _], host } in
+        later.iter().take_while(|write| between(end, write.times[1]) < SECOND)
+    {
         // Without Metadata, a write of the same host that waits just then is taken to need this broker.
         let needs_it =
-            || node.and_then(|node| cluster.has_replica(node, partition)).unwrap_or(hosts.contains(host));
-        if *from < end && *to >= start && between(end, *to) < SECOND && needs_it() {
+            || node.and_then(|node| cluster.has_replica(node, partition)).unwrap_or(hosts.contains(&host));
+        if from < end && needs_it() {
             finding.involves([Key::Partition(partition)]);
             topics.push(cluster.topic_name(partition.topic));
         }

@@ -1,5 +1,7 @@
 //! Broker cannot be reached.
 
+use std::net::IpAddr;
+
 use super::prelude::*;
 
 pub(super) static KIND: Kind = Kind {
@@ -8,7 +10,7 @@ pub(super) static KIND: Kind = Kind {
     title: "Broker cannot be reached",
     when: "Connections to a Kafka port fail, and the address neither answers nor is advertised in the \
            capture. It is info if other brokers answer the same hosts, and a warning if they then still \
-           try for 20 s.",
+           try for 20 s. It is info if the capture has only the packets that the hosts send.",
     why: "Refused means that nothing listens there. No answer means that the host is down, or that a \
           firewall or a route drops the packets.",
     action: "Check that the broker runs and listens there. If it listens elsewhere, correct \
@@ -21,7 +23,26 @@ pub(super) static KIND: Kind = Kind {
 const INSISTENT_ATTEMPTS: u64 = 5;
 const INSISTENT_TIME: i64 = 20 * SECOND;
 
-pub(super) fn report(report: &mut Report<'_>) {
+/// The hosts with a connection of which only their own direction was captured.
+pub(super) struct State(Rows<IpAddr, (), 0>);
+
+impl Observer for State {
+    fn new(budget: &Budget) -> State {
+        State(Rows::new(budget))
+    }
+
+    fn closed(&mut self, closed: &Closed<'_>, cluster: &Cluster) {
+        let connection = closed.connection;
+        if connection.is_kafka
+            && !closed.flows[0].has_acknowledgments
+            && !cluster.coverage().has_all_messages(View::from(connection.number).responses(), None, None)
+        {
+            self.0.at(connection.client.address);
+        }
+    }
+}
+
+pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let Report { availability, cluster, .. } = *report;
     let is_silent = availability.iter().all(|(_, history)| history.answers.last().is_none());
     for (endpoint, outage) in availability.unreachable() {
@@ -31,8 +52,13 @@ pub(super) fn report(report: &mut Report<'_>) {
             continue;
         }
         let attempts = &outage.attempts;
-        let cut_off =
-            outage.callers.iter().copied().find(|host| availability.reached_by(*host).next().is_none());
+        let is_one_way = |host: &IpAddr| state.0.get(*host).is_some();
+        let cut_off = outage
+            .callers
+            .iter()
+            .copied()
+            .filter(|host| availability.reached_by(*host).next().is_none())
+            .min_by_key(is_one_way);
         let finding = report
             .add(&KIND, endpoint, attempts, outage.failure())
             .involves(outage.callers.iter().copied().map(Key::Host))
@@ -44,6 +70,12 @@ pub(super) fn report(report: &mut Report<'_>) {
                 && coverage.observed(view, attempts.first(), attempts.last()) <= attempts.duration() / 2
         };
         match cut_off {
+            Some(host) if is_one_way(&host) => {
+                finding.detail = "connection attempts fail".to_owned();
+                finding
+                    .and(format!("the capture lacks the packets to {host}, which would show why"))
+                    .rate(Info, true)
+            }
             Some(host) if is_unseen(host) => finding
                 .and("the capture does not show whether other brokers answer")
                 .rate(Info, true)

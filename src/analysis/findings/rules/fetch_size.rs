@@ -6,7 +6,7 @@ pub(super) static KIND: Kind = Kind {
     id: "fetch-size",
     severity: Info,
     title: "Fetch limit below the size of a batch",
-    when: "Ten times, the first batch of a partition is larger than the limit of the consumer.",
+    when: "Ten times in 5 minutes, the first batch of a partition is larger than the limit of the consumer.",
     why: "Each response then has a single batch of the partition.",
     action: "Increase max.partition.fetch.bytes above the size of batches. The consumer can need that much \
              memory for each partition.",
@@ -15,10 +15,16 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// Single large records are unavoidable.
-const COUNT: u64 = 10;
+const OFTEN: Threshold = Threshold::times(10).within(300 * SECOND);
 
-/// The responses to each client, and the largest batch with its limit.
-pub(super) struct State(Rows<ClientKey, (Evidence, (i64, i64))>);
+pub(super) struct State(Rows<(ClientKey, TopicKey), Episodes<Largest>, 256>);
+
+/// The largest batch, and the limit that it exceeded.
+#[derive(Default)]
+struct Largest {
+    size: i64,
+    limit: i64,
+}
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
@@ -30,9 +36,11 @@ impl Observer for State {
             let (size, limit) =
                 (i64::from(fetched.first_batch_size), i64::from(fetched.max_bytes.unwrap_or(0)));
             if limit > 0 && size > limit {
-                self.0.update(exchange.client, |found| {
-                    found.0.add(exchange.last());
-                    found.1 = found.1.max((size, limit));
+                self.0.update((exchange.client, fetched.partition.topic), |episodes| {
+                    let largest = episodes.add(exchange.last(), &OFTEN);
+                    if size > largest.size {
+                        *largest = Largest { size, limit };
+                    }
                 });
             }
         }
@@ -40,9 +48,13 @@ impl Observer for State {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for (client, (evidence, (size, limit))) in state.0.iter().filter(|(_, found)| found.0.count >= COUNT) {
+    for ((client, _), episodes) in state.0.iter() {
+        let Some(Episode { evidence, facts: Largest { size, limit }, .. }) = episodes.worst() else {
+            continue;
+        };
         report
             .add(&KIND, client, evidence, format!("batches of up to {size} bytes with a limit of {limit}"))
+            .episode((), *size)
             .fact("bytes", *size)
             .fact("limit", *limit);
     }
@@ -58,5 +70,6 @@ mod tests {
         assert_eq!(found(10, 20), [("fetch-size", 10)]);
         assert_eq!(found(10, 5), []);
         assert_eq!(found(9, 20), []);
+        assert_eq!(fetched(-1, 10, (60_000, 60_000), Some(records(20, 100, |_| {}))), []);
     }
 }

@@ -129,7 +129,7 @@ mod prelude {
     };
     pub(super) use crate::analysis::names::short;
     pub(super) use crate::budget::Budget;
-    pub(super) use crate::capture::{CaptureNote, Endpoint, Side, Time, duration};
+    pub(super) use crate::capture::{CaptureNote, Endpoint, Segment, Side, Time, duration};
 }
 
 use prelude::*;
@@ -150,9 +150,6 @@ pub(super) trait Observer {
     /// A request of any API with its outcome. The following methods get those of their APIs afterwards.
     fn completed(&mut self, _: &Exchange, _: &Turn, _: &Cluster) {}
 
-    /// A response with an error code.
-    fn refused(&mut self, _: &Exchange, _: &Cluster) {}
-
     /// A complete Metadata response.
     fn advertised(&mut self, _: &Exchange, _: &Metadata) {}
 
@@ -167,6 +164,9 @@ pub(super) trait Observer {
     fn booked(&mut self, _: &Entry, _: &Exchange, _: &Ledger) {}
 
     fn closed(&mut self, _: &Closed<'_>, _: &Cluster) {}
+
+    /// A segment of any connection that announces a full receive window.
+    fn full_window(&mut self, _: &Segment<'_>) {}
 
     fn note(&mut self, _: &CaptureNote) {}
 }
@@ -227,13 +227,13 @@ macro_rules! rules {
                 sent(sent: &Sent)
                 requested(exchange: &Exchange, frame: &[u8], cluster: &Cluster)
                 completed(exchange: &Exchange, turn: &Turn, cluster: &Cluster)
-                refused(exchange: &Exchange, cluster: &Cluster)
                 advertised(exchange: &Exchange, metadata: &Metadata)
                 produced(exchange: &Exchange, produce: &Produce, cluster: &Cluster)
                 fetched(exchange: &Exchange, fetch: &Fetch, cluster: &Cluster)
                 member(exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster)
                 booked(entry: &Entry, exchange: &Exchange, ledger: &Ledger)
                 closed(closed: &Closed<'_>, cluster: &Cluster)
+                full_window(segment: &Segment<'_>)
                 note(note: &CaptureNote));
         }
     };
@@ -278,7 +278,7 @@ rules! {
     broker_down,
     no_leader,
     no_coordinator,
-    broker_unreachable,
+    broker_unreachable(State),
     advertised_unused(State),
     black_hole(State),
     throttled(State),

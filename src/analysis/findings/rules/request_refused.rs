@@ -138,9 +138,12 @@ fn advice(failure: &Failure) -> Option<&'static str> {
             "The broker has no usable replica of the partition. Check its log directories and any \
              reassignment, and that the client refreshes its metadata."
         }
-        "INVALID_TXN_STATE" | "TRANSACTION_ABORTABLE" => {
-            "Abort the transaction, which discards its records, and send them again in a new one. Check \
-             whether it outlasted transaction.timeout.ms, or had ended already."
+        "INVALID_TXN_STATE" => {
+            "Check whether the transaction outlasted transaction.timeout.ms, or had ended already. Send its \
+             records again only if it was aborted: after a commit, that doubles them."
+        }
+        "TRANSACTION_ABORTABLE" => {
+            "Abort the transaction, which discards its records, and send them again in a new one."
         }
         "INVALID_TRANSACTION_TIMEOUT" => {
             "Lower transaction.timeout.ms, which aborts transactions that take longer. Or increase the \

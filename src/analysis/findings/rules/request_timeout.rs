@@ -179,4 +179,19 @@ mod tests {
         talk(5000, &[2000; 3]).assert_cause("request-timeout", Warning, "wait 5000 ms");
         assert_eq!(talk(5000, &[2000, 300, 4000]).found(), []);
     }
+
+    #[test]
+    fn an_acknowledgment_shows_a_missed_fin() {
+        let found = |length| {
+            let mut talk = checked();
+            talk.ping(50000);
+            talk.send_records(50000, &[]);
+            talk.acknowledge(50000, false, 512);
+            talk.wait(1500);
+            talk.lose(50000, true, length);
+            talk.found()
+        };
+        assert_eq!(found(1), [("request-timeout", 1)]);
+        assert_eq!(found(0), []);
+    }
 }

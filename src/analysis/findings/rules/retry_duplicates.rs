@@ -4,7 +4,9 @@ use std::{collections::VecDeque, hash::BuildHasher};
 
 use super::prelude::*;
 use crate::analysis::events::Batch;
+use crate::analysis::findings::episode_log::note;
 use crate::budget::{Account, Share};
+use crate::capture::tcp::EndFlag;
 use crate::codec::record_batch::RECORD_BATCH_OVERHEAD;
 use crate::compression::Codec;
 
@@ -13,7 +15,8 @@ pub(super) static KIND: Kind = Kind {
     severity: Error,
     title: "Retries without idempotence duplicate records",
     when: "The same records are sent again without a producer id while they have no response, or after they \
-           timed out. It is a warning if the offsets do not show whether the first attempt was written.",
+           timed out. It is a warning if the offsets do not show whether the first attempt was written, and \
+           info if RST then was the only reply to it.",
     why: "The broker cannot recognize the retry. If it wrote the first attempt, consumers get the records twice.",
     action: "Set enable.idempotence=true and acks=all, and find out why the response did not come in time.",
     reference: "KIP-98",
@@ -36,7 +39,11 @@ const MAX_DECOMPRESSED: usize = 1 << 20;
 pub(super) struct State {
     writers: Rows<(ClientKey, PartitionKey), Writer, 768>,
     copies: Copies,
-    found: Rows<(ClientKey, TopicKey), Duplicates, 320>,
+    found: Rows<(ClientKey, TopicKey), Duplicates, 448>,
+    /// The last connection that the broker's side reset while a batch had no response. Its end is reported next.
+    reset: Option<u64>,
+    /// Those of them whose last data was never acknowledged.
+    rejected: Rows<u64, (), 0>,
 }
 
 #[derive(Default)]
@@ -71,6 +78,7 @@ struct Attempt {
 /// The other one of two attempts with the same records.
 #[derive(Clone, Copy)]
 struct Twin {
+    connection: u64,
     request: u64,
     records: u32,
     /// `None` if it may not have been written.
@@ -100,13 +108,21 @@ struct Duplicates {
     evidence: Evidence,
     records: i64,
     involved: Vec<Key>,
+    /// The connections of the first attempts.
+    connections: Vec<u64>,
     /// The partition and the two offsets of the first duplicate.
     offsets: Option<(PartitionKey, i64, i64)>,
 }
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { writers: Rows::new(budget), copies: Copies::new(budget), found: Rows::new(budget) }
+        State {
+            writers: Rows::new(budget),
+            copies: Copies::new(budget),
+            found: Rows::new(budget),
+            reset: None,
+            rejected: Rows::new(budget),
+        }
     }
 
     fn requested(&mut self, exchange: &Exchange, frame: &[u8], _: &Cluster) {
@@ -161,7 +177,18 @@ impl Observer for State {
         }
     }
 
+    fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
+        if self.reset == Some(closed.connection.number) && !closed.flows[0].is_acknowledged {
+            self.rejected.at(closed.connection.number);
+        }
+    }
+
     fn produced(&mut self, exchange: &Exchange, produce: &Produce, cluster: &Cluster) {
+        if let Outcome::Unanswered(Some(end)) = exchange.outcome
+            && (end.by, end.flag) == (Side::Broker, EndFlag::Reset)
+        {
+            self.reset = Some(exchange.connection);
+        }
         if exchange.response.is_none() && exchange.outcome != Outcome::Unknown {
             return;
         }
@@ -190,6 +217,7 @@ impl Observer for State {
             let is_certain =
                 attempt.twin.is_some() || cluster.coverage().has_all_messages(exchange.client, end_time, now);
             self.found.update((exchange.client, sent.partition.topic), |found| {
+                note(&mut found.connections, twin.connection);
                 found.evidence.cite(twin.request);
                 found.evidence.add(exchange.request);
                 found.records += i64::from(twin.records);
@@ -306,7 +334,12 @@ impl Writer {
                 && (is_late || other.content.timestamp == attempt.content.timestamp);
             if is_retry || attempt.repeats == Some(other.request) {
                 let records = other.records.min(attempt.records);
-                other.twin = Some(Twin { request: attempt.request, records, offset: Some(base) });
+                other.twin = Some(Twin {
+                    connection: attempt.connection,
+                    request: attempt.request,
+                    records,
+                    offset: Some(base),
+                });
             }
         }
         if attempt.twin.is_some() {
@@ -320,6 +353,7 @@ impl Writer {
         }
         self.take(first.request);
         Some(Twin {
+            connection: first.connection,
             request: first.request,
             records: first.records,
             offset: end.filter(|_| gap == Some(records)),
@@ -339,11 +373,18 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             "sent at least {} to {name} again without a producer id",
             counted(found.records, "record")
         );
+        let has_idempotence = report.library(client).has("enable.idempotence");
         let finding = report
             .add(&KIND, client, &found.evidence, detail)
             .involves(found.involved.iter().copied())
             .fact("topic", name)
             .fact("records", found.records);
+        if !has_idempotence {
+            finding.advise(
+                "This library has no idempotence: let consumers tolerate duplicates, or use another one. Find \
+                 out why the response did not come in time.",
+);
+        }
         match found.offsets {
             Some((partition, first, second)) => finding
                 .and(format!(
@@ -351,6 +392,9 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                     cluster.partition_name(partition)
                 ))
                 .fact("offsets", vec![first, second]),
+            None if found.connections.iter().all(|number| state.rejected.get(*number).is_some()) => {
+                finding.and("the first attempt got only RST, so it was probably not written").rate(Info, true)
+            }
             None => finding.and("they are duplicates if the first attempt was written").rate(Warning, true),
         };
     }
@@ -407,5 +451,21 @@ mod tests {
             sent.into_iter().for_each(|(port, id)| talk.confirm(port, id, &[]));
         });
         assert_eq!(talk.found(), []);
+    }
+
+    #[test]
+    fn an_attempt_that_only_gets_rst_was_probably_not_written() {
+        for (has_arrived, severity) in [(true, Warning), (false, Info)] {
+            let mut talk = checked();
+            talk.ping(50000);
+            talk.send_records(50000, &[]);
+            if has_arrived {
+                talk.acknowledge(50000, false, 512);
+            }
+            talk.reset(50000, false);
+            talk.wait(100);
+            talk.produce(50001, 1, 0);
+            assert!(talk.causes().contains(&("retry-duplicates", severity)));
+        }
     }
 }

@@ -53,8 +53,10 @@ impl Observer for State {
         self.members.add(exchange, group, member);
     }
 
-    fn refused(&mut self, exchange: &Exchange, cluster: &Cluster) {
-        if let (Details::Commit(offsets), Some(group)) = (&exchange.details, exchange.group()) {
+    fn completed(&mut self, exchange: &Exchange, _: &Turn, cluster: &Cluster) {
+        if let (Details::Commit(offsets), Some(group)) = (&exchange.details, exchange.group())
+            && !exchange.errors.is_empty()
+        {
             self.judge(exchange, MemberKey::new(group, &offsets.member_id), cluster);
         }
     }

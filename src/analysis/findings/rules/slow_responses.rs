@@ -27,8 +27,14 @@ const SERIOUS: i64 = 5 * SECOND;
 const HICCUP: i64 = SECOND;
 const LATE: Threshold = Threshold::times(1).percent(5).pause(300 * SECOND);
 
-/// By broker and API key.
-pub(super) struct State(EpisodeLog<(Endpoint, i16), Delays>);
+pub(super) struct State {
+    /// By broker and API key.
+    late: EpisodeLog<(Endpoint, i16), Delays>,
+    /// The last time that a client began to use a connection to a broker.
+    connected: Rows<(ClientKey, Endpoint), Option<Time>, 0>,
+    /// The number of overdue requests whose client has connected again.
+    left_behind: u64,
+}
 
 #[derive(Default)]
 struct Delays {
@@ -51,9 +57,16 @@ struct Delays {
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(EpisodeLog::keeping(budget, |Episode { facts, .. }: &Episode<Delays>| {
+        let late = EpisodeLog::keeping(budget, |Episode { facts, .. }: &Episode<Delays>| {
             facts.longest >= VERY_SLOW || facts.total >= NOTABLE
-        }))
+        });
+        State { late, connected: Rows::new(budget), left_behind: 0 }
+    }
+
+    fn sent(&mut self, sent: &Sent) {
+        if sent.is_first_of_client {
+            self.connected.set((sent.client, sent.ends[1]), sent.stamp.time);
+        }
     }
 
     fn completed(&mut self, exchange: &Exchange, turn: &Turn, cluster: &Cluster) {
@@ -61,6 +74,12 @@ impl Observer for State {
         let is_pending = exchange.outcome == Outcome::Pending
             && turn.delay >= Some(SERIOUS)
             && cluster.coverage().has_all_messages(exchange.broker, None, None);
+        // Nor does a connection that ends during a blackout, except that its client opens another one.
+        if is_pending && self.connected.get((exchange.client, exchange.broker)) > Some(&exchange.request.time)
+        {
+            self.left_behind += 1;
+            return;
+        }
         let Some(delay) = turn.delay.filter(|_| exchange.response.is_some() || is_pending) else { return };
         let key = (exchange.broker, exchange.api);
         let (written, is_replicated) = match &exchange.details {
@@ -69,15 +88,15 @@ impl Observer for State {
         };
         if delay < SLOW {
             // Prompt responses to other clients or for other partitions say nothing about the slow ones.
-            if let Some(Episode { facts: delays, .. }) = self.0.current(key)
+            if let Some(Episode { facts: delays, .. }) = self.late.current(key)
                 && delays.clients.contains(&exchange.client)
                 && (written.is_empty() || written.iter().any(|sent| delays.written.contains(&sent.partition)))
             {
-                self.0.update(key, |episodes| episodes.healthy(exchange.last().time, 1));
+                self.late.update(key, |episodes| episodes.healthy(exchange.last().time, 1));
             }
             return;
         }
-        self.0.update(key, |episodes| {
+        self.late.update(key, |episodes| {
             let delays = episodes.add(exchange.last(), &LATE);
             delays.start = delays.start.or(turn.times.map(|[_, end]| after(end, -delay)));
             if delays.total < HICCUP {
@@ -107,7 +126,11 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
-    for ((broker, api), Episode { evidence, others, facts: delays, .. }) in state.0.iter() {
+    if state.left_behind > 0 {
+        let requests = counted(state.left_behind, "request");
+        report.not_judged(format!("{requests} without a response, after which the client connected again"));
+    }
+    for ((broker, api), Episode { evidence, others, facts: delays, .. }) in state.late.iter() {
         let (name, late) = (report.catalogue.api_name(api).into_owned(), evidence.count);
         let longest = duration(delays.longest);
         let detail = match late {
@@ -223,6 +246,7 @@ mod tests {
     fn a_missing_last_response_counts_only_if_the_capturer_misses_nothing() {
         let found = |misses_packets: bool| {
             let mut talk = checked();
+            talk.ping(50001);
             talk.ping(50000);
             talk.request(50000, "Metadata", 9, &[]);
             talk.acknowledge(50000, false, 512);
@@ -236,5 +260,21 @@ mod tests {
         };
         assert_eq!(found(false), [("slow-responses", 1)]);
         assert_eq!(found(true), []);
+    }
+
+    #[test]
+    fn a_connection_can_have_ended_unseen_if_its_client_opens_another() {
+        let found = |next: &'static str| {
+            let mut talk = checked();
+            talk.ping(50000);
+            talk.send_records(50000, &[]);
+            talk.acknowledge(50000, false, 512);
+            talk.wait(9000);
+            talk.client_id = next;
+            talk.ping(50001);
+            talk.found()
+        };
+        assert_eq!(found("order-service"), []);
+        assert_eq!(found("search"), [("slow-responses", 1)]);
     }
 }

@@ -1,7 +1,7 @@
 //! Client throttled by a quota.
 
 use super::prelude::*;
-use crate::analysis::cluster::ClusterKey;
+use crate::analysis::findings::episode_log::{EpisodeLog, note};
 
 pub(super) static KIND: Kind = Kind {
     id: "throttled",
@@ -24,50 +24,48 @@ pub(super) static KIND: Kind = Kind {
 
 pub(super) const CODES: &[&str] = &["THROTTLING_QUOTA_EXCEEDED"];
 
-pub(super) struct State(Rows<(ClientKey, ClusterKey), Throttled, 256>);
+const THROTTLED: Threshold = Threshold::times(1).pause(60 * SECOND);
+
+pub(super) struct State(EpisodeLog<(ClientKey, ClusterKey), Throttled>);
 
 #[derive(Default)]
 struct Throttled {
-    evidence: Evidence,
     /// From the first throttled request to the end of the last wait.
     start: Option<Time>,
     end: Option<Time>,
     /// The longest wait, and its API key.
     longest_ms: i32,
     api: i16,
-    /// The first [`BROKERS`] that throttled it.
     brokers: Vec<Endpoint>,
 }
 
-const BROKERS: usize = 8;
 /// CreateTopics, DeleteTopics and CreatePartitions.
 const MUTATIONS: [i16; 3] = [19, 20, 37];
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(Rows::new(budget))
+        State(EpisodeLog::new(budget))
     }
 
     fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
         if exchange.throttle_ms > 0 {
-            self.0.update((exchange.client, exchange.cluster), |throttled| {
+            self.0.update((exchange.client, exchange.cluster), |episodes| {
                 let wait = i64::from(exchange.throttle_ms) * MILLISECOND;
-                throttled.evidence.add(exchange.last());
+                let throttled = episodes.add(exchange.last(), &THROTTLED);
                 throttled.start = throttled.start.or(exchange.request.time);
                 throttled.end = throttled.end.max(exchange.last().time.map(|time| after(time, wait)));
                 if exchange.throttle_ms > throttled.longest_ms {
                     (throttled.longest_ms, throttled.api) = (exchange.throttle_ms, exchange.api);
                 }
-                if throttled.brokers.len() < BROKERS && !throttled.brokers.contains(&exchange.broker) {
-                    throttled.brokers.push(exchange.broker);
-                }
+                note(&mut throttled.brokers, exchange.broker);
             });
         }
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for ((client, _), Throttled { evidence, start, end, longest_ms, api, brokers }) in state.0.iter() {
+    for ((client, cluster), Episode { evidence, facts, .. }) in state.0.iter() {
+        let Throttled { start, end, longest_ms, api, brokers } = facts;
         let quota = match *api {
             PRODUCE => "producer_byte_rate or request_percentage",
             FETCH | SHARE_FETCH => "consumer_byte_rate or request_percentage",
@@ -83,10 +81,11 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .involves(brokers.iter().copied().map(Key::Broker))
             .may_begin_at(*start)
             .lasts_until(*end)
+            .episode((cluster, quota), i64::from(*longest_ms))
             .fact("throttleMs", *longest_ms);
     }
     for failure in report.refused(CODES) {
-        if failure.success.is_none() || state.0.get((failure.client, failure.cluster)).is_none() {
+        if failure.success.is_none() || state.0.current((failure.client, failure.cluster)).is_none() {
             report.add_failure(&KIND, failure).advise(
                 "Repeat the request after the throttle time, or increase the quota controller_mutation_rate.",
             );
@@ -111,5 +110,18 @@ mod tests {
         assert_eq!(findings[0].detail, "responses with up to 250 ms to wait");
         assert_eq!(findings[0].subject.to_string(), "client order-service at 10.0.0.1");
         assert!(found(0).is_empty());
+    }
+
+    #[test]
+    fn a_quota_explains_nothing_between_its_episodes() {
+        let causes = |pause| {
+            let talk = checked().repeat(3, pause, |talk, round| match round {
+                1 => talk.produce(50000, 6000, 0),
+                _ => talk.exchange(50000, ("Fetch", 11), 1, &[], &[int("ThrottleTimeMs", 250)]),
+            });
+            talk.causes()
+        };
+        assert_eq!(causes(100), [("throttled", Warning)]);
+        assert_eq!(causes(600_000), [("throttled", Warning), ("slow-responses", Warning)]);
     }
 }

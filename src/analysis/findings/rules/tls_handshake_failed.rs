@@ -1,13 +1,14 @@
 //! TLS handshake failed.
 
 use super::prelude::*;
+use crate::analysis::findings::time::Periods;
 
 pub(super) static KIND: Kind = Kind {
     id: "tls-handshake-failed",
     severity: Error,
     title: "TLS handshake failed",
     when: "A side ends the handshake with a fatal alert. No key log is needed. Ports of well-known other \
-           services are skipped.",
+           services are skipped. It is a warning if the failures end with a handshake that succeeds.",
     why: "The client cannot send any request.",
     action: "Look at the log of the side that sent the alert. Check the certificates for their issuer, \
              their names and their dates.",
@@ -18,7 +19,14 @@ pub(super) static KIND: Kind = Kind {
 /// A route, whether the client sent the alert, and its name if it is readable.
 type Alerts = (Route, bool, Option<&'static str>);
 
-pub(super) struct State(Rows<Alerts, Handshakes>);
+/// Clients try again within this time. A later success can be that of another process.
+const BACKOFF: i64 = 10 * SECOND;
+
+pub(super) struct State {
+    failed: Rows<Alerts, Handshakes>,
+    /// The starts of the connections whose handshake succeeded.
+    succeeded: Rows<Route, Periods, 256>,
+}
 
 #[derive(Default)]
 struct Handshakes {
@@ -30,16 +38,23 @@ struct Handshakes {
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(Rows::new(budget))
+        State { failed: Rows::new(budget), succeeded: Rows::new(budget) }
     }
 
     fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
         let connection = closed.connection;
         let may_be_kafka =
             connection.is_kafka_port || !matches!(connection.broker.port, ..1024 | 4433 | 8443);
+        if may_be_kafka
+            && closed.tls.is_some()
+            && connection.failed_handshake.is_none()
+            && connection.has_data == [true; 2]
+        {
+            self.succeeded.update(route(closed), |starts| starts.add(connection.first.time));
+        }
         let Some(failed) = connection.failed_handshake.filter(|_| may_be_kafka) else { return };
         let name = failed.alert.map(|alert| alert.name().unwrap_or("of an unknown kind"));
-        self.0.update(
+        self.failed.update(
             (route(closed), failed.by == Side::Client, name),
             |Handshakes { evidence, expiry, without_name }| {
                 *without_name += u64::from(connection.has_server_name == Some(false));
@@ -51,7 +66,7 @@ impl Observer for State {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for ((route, by_client, alert), Handshakes { evidence, expiry, without_name }) in state.0.iter() {
+    for ((route, by_client, alert), Handshakes { evidence, expiry, without_name }) in state.failed.iter() {
         let side = if by_client { "client" } else { "broker" };
         let name = alert.map_or("an encrypted alert".to_owned(), |name| format!("the alert {name}"));
         let finding =
@@ -76,7 +91,14 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         if name_matters && *without_name == evidence.count {
             finding.and("the ClientHello has no server name (SNI)").action += super::tls_refused::SERVER_NAME;
         }
-        finding.standing().fact("sender", side).known("alert", alert).known("certificateExpired", expired);
+        // With successes between the failures, the host has several clients, and one of them still fails.
+        let success = evidence.first().and_then(|first| state.succeeded.get(route)?.next(first));
+        if (1..=BACKOFF).contains(&between(evidence.last(), success)) {
+            finding.and("then a handshake of this host succeeded").rate(Warning, true).lasts_until(success);
+        } else {
+            finding.standing();
+        }
+        finding.fact("sender", side).known("alert", alert).known("certificateExpired", expired);
     }
 }
 
@@ -121,19 +143,23 @@ fn advice(by_client: bool, alert: Option<&str>) -> &'static str {
 mod tests {
     use crate::analysis::findings::testing::*;
 
+    fn handshake(talk: &mut Talk, port: u16, succeeds: bool) {
+        let hello = |start: &[u8], end: &[u8]| [start, &[7; 32], end].concat();
+        talk.send(port, true, &hello(b"\x16\x03\x01\0\x2d\x01\0\0\x29\x03\x03", b"\0\0\x02\xc0\x2f\x01\0"));
+        if succeeds {
+            talk.send(port, false, &hello(b"\x16\x03\x03\0\x2a\x02\0\0\x26\x03\x03", b"\0\xc0\x2f\0"));
+        } else {
+            talk.send(port, false, b"\x15\x03\x03\0\x02\x02\x46");
+            talk.reset(port, false);
+        }
+    }
+
     #[test]
     fn an_alert_to_a_hello() {
         let talk = |port: u16| {
             let mut talk = checked();
             talk.broker = (2, port);
-            talk.send(
-                50000,
-                true,
-                &[&b"\x16\x03\x01\0\x2d\x01\0\0\x29\x03\x03"[..], &[7; 32], b"\0\0\x02\xc0\x2f\x01\0"]
-                    .concat(),
-            );
-            talk.send(50000, false, b"\x15\x03\x03\0\x02\x02\x46");
-            talk.reset(50000, false);
+            handshake(&mut talk, 50000, false);
             talk
         };
         talk(9092).assert_cause(
@@ -142,5 +168,17 @@ mod tests {
             "broker ends the handshake with the alert protocol_version",
         );
         assert_eq!(talk(443).found(), []);
+    }
+
+    #[test]
+    fn only_a_success_that_ends_the_failures_is_a_recovery() {
+        for (successes, pause, severity) in
+            [(0b1100, 1500, Warning), (0b1010, 1500, Error), (0b1100, 60_000, Error)]
+        {
+            let talk = checked().repeat(4, pause, |talk, round| {
+                handshake(talk, 50000 + round, (successes >> round) & 1 == 1)
+            });
+            assert_eq!(talk.causes(), [("tls-handshake-failed", severity)]);
+        }
     }
 }

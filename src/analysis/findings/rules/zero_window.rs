@@ -6,32 +6,50 @@ pub(super) static KIND: Kind = Kind {
     id: "zero-window",
     severity: Warning,
     title: "Receive window full",
-    when: "A side of a connection announces a full receive window five times.",
+    when: "A side of a connection announces a full receive window five times within a minute.",
     why: "The sender must stop until the receiver has read its data.",
     action: "Find out why the receiver does not read. A larger receive buffer only helps with short bursts.",
     reference: "RFC 9293, section 3.8.6",
     explains: &[],
 };
 
-const COUNT: u64 = 5;
+const FULL: Threshold = Threshold::times(5).within(60 * SECOND);
 
-pub(super) struct State(super::packet_loss::Segments);
+pub(super) struct State {
+    /// By the sender and the receiver of the segments.
+    open: Rows<[Endpoint; 2], Episodes, 256>,
+    /// By route, and whether the window is the broker's.
+    found: Rows<(Route, bool), Episodes, 256>,
+}
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(Rows::new(budget))
+        State { open: Rows::new(budget), found: Rows::new(budget) }
+    }
+
+    fn full_window(&mut self, segment: &Segment<'_>) {
+        self.open
+            .update([segment.source, segment.destination], |full| _ = full.add_time(segment.time, &FULL));
     }
 
     fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
-        super::packet_loss::collect(&mut self.0, closed, |flow| {
-            Some(&flow.full_windows).filter(|full| full.count >= COUNT)
-        });
+        let (client, broker) = (closed.connection.client, closed.connection.broker);
+        for ends @ [sender, _] in [[client, broker], [broker, client]] {
+            if let Some(full) = self.open.remove(ends)
+                && closed.connection.is_kafka
+                && full.worst().is_some()
+            {
+                self.found.update((route(closed), sender == broker), |all| all.absorb(full));
+            }
+        }
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for ((route, side), evidence) in state.0.iter() {
-        let action = if side == Side::Broker.word() {
+    for ((route, is_broker), episodes) in state.found.iter() {
+        let Some(evidence) = &episodes.total() else { continue };
+        let side = if is_broker { Side::Broker } else { Side::Client }.word();
+        let action = if is_broker {
             "Look for a quota or for slow requests, during which the broker does not read. For short bursts, \
              increase the broker's socket.receive.buffer.bytes."
         } else {
@@ -54,16 +72,17 @@ mod tests {
 
     #[test]
     fn windows_that_are_full() {
-        let found = |window: u16| {
+        let found = |window: u16, pause| {
             let mut talk = checked();
             talk.exchange(50000, ("Metadata", 9), 1, &[], &[]);
             for _ in 0..6 {
                 talk.acknowledge(50000, true, window);
-                talk.wait(100);
+                talk.wait(pause);
             }
             talk.found()
         };
-        assert_eq!(found(0), [("zero-window", 6)]);
-        assert_eq!(found(1), []);
+        assert_eq!(found(0, 100), [("zero-window", 6)]);
+        assert_eq!(found(1, 100), []);
+        assert_eq!(found(0, 600_000), []);
     }
 }
