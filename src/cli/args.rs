@@ -8,7 +8,9 @@ use clap::{Parser, ValueEnum};
 use super::budget::LimitArgs;
 use super::commands::Command;
 use super::filter::FilterArgs;
+use super::related::{Relation, relation};
 use kdissect::escape;
+use kdissect::render::message::outline::Selection;
 use kdissect::render::printer::{Form, Format, MESSAGE_FORMATS};
 
 const EXAMPLES: &str = "\
@@ -220,6 +222,24 @@ pub struct OutputArgs {
     /// with a path (Topics[0].Name)
     #[arg(long, value_name = "PLACE")]
     pub at: Option<String>,
+
+    /// Show only these fields and all errors, with one line for each structure: FetchOffset,HighWatermark
+    ///
+    /// "body" stands for all fields outside of records, and "error" for none but the errors. topic=NAME,
+    /// partition=N and offset=N leave out other topics, partitions and records.
+    #[arg(long, value_name = "NAMES")]
+    #[arg(conflicts_with_all = ["view", "format", "at", "max_depth", "max_elements", "records"])]
+    pub fields: Option<Selection>,
+
+    /// Maximum number of lines that --fields shows of each message
+    #[arg(long, value_name = "N", requires = "fields")]
+    pub max_lines: Option<usize>,
+
+    /// Add related messages to --message: pair (the request or response of each), previous:API or next:API (an
+    /// exchange of the same client before or after the first)
+    #[arg(long, value_name = "RELATED", value_delimiter = ',', value_parser = relation)]
+    #[arg(requires = "message", help_heading = "Captures")]
+    pub with: Vec<Relation>,
 }
 
 /// Parses the name of an output format.

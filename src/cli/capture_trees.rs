@@ -7,8 +7,9 @@ use std::thread;
 use super::capture::{read, reader, say_notes};
 use super::dissect::{Diagnostics, Dissector, RunError};
 use super::inputs::CaptureInput;
+use super::related;
 use super::streams::say;
-use kdissect::capture::{Filter, Message, TopicNames};
+use kdissect::capture::{CaptureNote, Filter, Message, TopicNames};
 use kdissect::decode::{Frame, Heading};
 use kdissect::reader::workers::{Work, Workers};
 use kdissect::render::capture::about::About;
@@ -48,8 +49,11 @@ impl Dissector<'_> {
         let apis: Vec<String> = args.input.api.iter().cloned().collect();
         let versions: Vec<i16> = args.input.api_version.iter().copied().collect();
         let catalogue = self.catalogue;
-        let filter =
+        let mut filter =
             args.filter.filter(&apis, &versions, args.input.topic.as_slice(), direction, catalogue)?;
+        filter
+            .numbers
+            .extend(related::numbers(args, &inputs, catalogue)?.iter().map(|number| *number..=*number));
         let reader = reader(catalogue, &args.filter)?
             .limits(self.decoder.limits)
             .undivided(self.is_undivided)
@@ -237,6 +241,13 @@ impl<'scope, 'a: 'scope> Sink for Trees<'_, 'scope, '_, 'a> {
             }
             hint => self.show(message, names, hint),
         }
+    }
+
+    fn see_note(&mut self, note: &CaptureNote) -> bool {
+        // Notes about all connections would bury the outline of a few messages.
+        let is_excerpt =
+            self.dissector.printer.outline.is_some() && !self.dissector.args.filter.message.is_empty();
+        !is_excerpt || note.is_error() || matches!(note, CaptureNote::Unanswered { .. })
     }
 
     fn note(&mut self, note: &Note) -> io::Result<()> {

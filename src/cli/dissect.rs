@@ -96,8 +96,8 @@ pub fn run(args: &Args) -> Result<Outcome, Error> {
         decoder.limits.elements = usize::MAX;
     }
     // Text continues with the next section, or leaves out what the user has asked it to.
-    let is_undivided =
-        !printer.has_sections() && args.output.format != Form::Page && args.output.at.is_none();
+    let is_undivided = printer.outline.is_some()
+        || !printer.has_sections() && args.output.format != Form::Page && args.output.at.is_none();
     if is_undivided {
         decoder.limits = decoder.limits.undivided(super::budget::get());
     }

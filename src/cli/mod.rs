@@ -21,6 +21,7 @@ mod packet_files;
 mod pager;
 mod parts;
 mod progress;
+mod related;
 mod report;
 mod rows;
 mod secret_arguments;

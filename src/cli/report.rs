@@ -18,6 +18,7 @@ use kdissect::analysis::cluster::Cluster;
 use kdissect::analysis::events::Event;
 use kdissect::analysis::findings::{Check, Findings, Listener};
 use kdissect::analysis::history::{Charts, INTERVAL};
+use kdissect::analysis::ledger::Ledger;
 use kdissect::analysis::{TableKind, Tables};
 use kdissect::capture::{CaptureNote, Filter, Identity, Message, TopicNames};
 use kdissect::decode::{Decoder, Heading, Interpretation};
@@ -124,8 +125,8 @@ pub fn write_of(
     check.ignored = ignored.to_vec();
     let (outcome, origin) = inputs.read(args, (catalogue, &filter), &mut check)?;
     let (findings, (tables, history, failed)) =
-        check.finish(|Collected { tables, charts, failed }, cluster, _| {
-            (tables.finish(cluster), charts.finish(top, cluster), failed)
+        check.finish(|Collected { tables, charts, failed }, cluster, ledger| {
+            (tables.finish(cluster), charts.finish(top, cluster, ledger), failed)
         });
     let printer = Printer::new(catalogue, Form::Html, Options::default(), Theme::plain());
     let messages = match is_kept {
@@ -134,7 +135,7 @@ pub fn write_of(
             let mut wanted = evidence(&findings, &history);
             // What the client asked for often explains an error.
             wanted.extend(wanted.clone().iter().filter_map(|response| failed.get(response)));
-            messages(args, catalogue, &printer, wanted)?
+            messages(args, catalogue, &printer, &findings, wanted)?
         }
         Some(false) => {
             say("note: the report has no messages, since its input cannot be read twice");
@@ -172,6 +173,10 @@ impl Listener for Collected {
         tell(note)
     }
 
+    fn booked(&mut self, event: &Event<'_>, ledger: &Ledger) {
+        self.charts.booked(event, ledger);
+    }
+
     fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
         self.tables.event(event, cluster);
         self.charts.event(event, cluster);
@@ -189,6 +194,7 @@ fn messages(
     args: &CaptureArgs,
     catalogue: &'static Catalogue,
     printer: &Printer<'_>,
+    findings: &Findings,
     wanted: BTreeSet<u64>,
 ) -> Result<Messages, Error> {
     let Some(last) = wanted.last().copied() else { return Ok(Messages::default()) };
@@ -200,7 +206,7 @@ fn messages(
         decoder,
         clock: Clock::new(TimeForm::Absolute),
         tree: Tree::new(),
-        messages: Messages::default(),
+        messages: Messages::of(findings),
     };
     // All messages are numbered, whatever the filter.
     let mut source = Source::open(args)?;
@@ -246,7 +252,7 @@ impl Sink for Evidence<'_> {
             None => (&*message.tree, message.heading),
         };
         let view = self.printer.view(tree, message.frame, heading).with_names(names);
-        self.messages.numbers.insert(message.number);
+        self.messages.add(message.number, view);
         self.printer.entry(&mut self.messages.html, entry, view, None)
     }
 

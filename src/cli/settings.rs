@@ -16,6 +16,7 @@ use kdissect::escape;
 use kdissect::input::conversation::Wanted;
 use kdissect::layout::Catalogue;
 use kdissect::layout::record_schemas::RecordSchemas;
+use kdissect::render::message::outline::Outline;
 use kdissect::render::printer::{Form, Printer};
 use kdissect::render::{Docs, Options, RecordsDepth, Theme};
 use kdissect::schema::Api;
@@ -167,6 +168,7 @@ pub fn options(output: &OutputArgs) -> Options {
         all_rows: output.view == ViewArg::Bytes,
         // Omitted elements are counted, which requires the whole tree.
         by_section: output.max_depth.is_none()
+            && output.fields.is_none()
             && output.max_elements.is_none()
             && output.records == RecordsArg::Full,
     }
@@ -187,7 +189,9 @@ pub fn printer<'a>(output: &OutputArgs, theme: Theme, catalogue: &'a Catalogue) 
         Form::Html => Options { full_values: output.full_values, ..Options::default() },
         _ => options(output),
     };
-    Printer { show_secrets: output.show_secrets, ..Printer::new(catalogue, form, options, theme) }
+    let max_lines = output.max_lines.unwrap_or(usize::MAX);
+    let outline = output.fields.clone().map(|selection| Outline { selection, max_lines });
+    Printer { outline, show_secrets: output.show_secrets, ..Printer::new(catalogue, form, options, theme) }
 }
 
 /// Limits for decoding: elements that are not shown need not be decoded.

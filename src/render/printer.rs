@@ -10,6 +10,7 @@ use super::message::html::{Document, Entry};
 use super::message::json::write_json_with_hints;
 use super::message::markdown::{self, write_markdown};
 use super::message::nodes::{write_explained, write_nodes};
+use super::message::outline::Outline;
 use super::message::page::{legend, title, write_message, write_title};
 use super::message::raw::write_raw;
 use super::message::svg::write_picture;
@@ -110,6 +111,8 @@ pub struct Printer<'p> {
     pub document: Document,
     /// Whether bytes are shown beside their fields; see [`Printer::annotated`].
     pub is_annotated: bool,
+    /// The only fields to show in text.
+    pub outline: Option<Outline>,
     /// The budget that limits the size of a page, and to which incomplete output is reported.
     pub budget: Budget,
 }
@@ -140,6 +143,7 @@ impl<'p> Printer<'p> {
             show_secrets: false,
             document: Document::default(),
             is_annotated: false,
+            outline: None,
             budget: Budget::default(),
         }
     }
@@ -234,7 +238,7 @@ impl<'p> Printer<'p> {
         }
         self.begin_input(out, about.is_first)?;
         about.notes.iter().try_for_each(|note| self.note(out, note))?;
-        if self.form == Form::Bytes {
+        if self.form == Form::Bytes || self.outline.is_some() {
             write_title(out, view, &self.theme)?;
         }
         self.message(out, view)
@@ -249,13 +253,18 @@ impl<'p> Printer<'p> {
                 "--format svg shows one message, but the input has more; select one, for example with --first 1",
             )),
             (false, _) => out.write_all(b"\n"),
-            (true, Form::Page) if !self.is_annotated => out.write_all(&legend(&self.theme)),
+            (true, Form::Page) if !self.is_annotated && self.outline.is_none() => {
+                out.write_all(&legend(&self.theme))
+            }
             (true, _) => Ok(()),
         }
     }
 
     /// Writes the text of a message.
     pub fn message(&self, out: &mut dyn Write, view: View<'_>) -> io::Result<()> {
+        if let Some(outline) = &self.outline {
+            return outline.write(out, view, None, &self.options, &self.theme);
+        }
         match self.form {
             _ if self.is_dump() => {
                 self.comments(out, Role::Heading, &title(view))?;

@@ -38,7 +38,8 @@ fn a_report_has_its_evidence() {
         .map(|entry| serde_json::from_str::<Json>(entry).unwrap()["number"].as_u64().unwrap())
         .collect();
     let linked = between(&html, "href=\"#", "\"");
-    let linked: BTreeSet<u64> = linked.iter().filter_map(|target| target.parse().ok()).collect();
+    let linked: BTreeSet<u64> =
+        linked.iter().filter_map(|target| target.split(':').next()?.parse().ok()).collect();
     // The requests of failed responses are there, too.
     let others: Vec<&u64> = embedded.difference(&linked).collect();
     assert_eq!((linked.is_subset(&embedded), others), (true, vec![&13, &15, &31, &51, &135, &141]));
@@ -52,7 +53,7 @@ fn a_report_has_its_evidence() {
         }
     }
     // Links lead to parts of the page, and nothing is loaded.
-    for id in between(&html, "href=\"#", "\"").iter().filter(|id| id.parse::<u64>().is_err()) {
+    for id in between(&html, "href=\"#", "\"").iter().filter(|id| !id.starts_with(char::is_numeric)) {
         assert!(html.contains(&format!("id=\"{id}\"")), "{id}");
     }
     assert!(!html.contains("src=") && !html.contains("url(") && !html.contains("href=\"http"));

@@ -5,3 +5,4 @@ mod capture_reports;
 mod findings;
 mod incidents;
 mod laws;
+mod proofs;

@@ -8,6 +8,7 @@ use kdissect::decode::Decoder;
 use kdissect::input::conversation::{Conversation, Wanted};
 use kdissect::render::message::diagnostics::malformed_texts;
 use kdissect::render::message::json::write_json;
+use kdissect::render::message::outline::Outline;
 use kdissect::render::message::page::write_message;
 use kdissect::render::message::tree::write_tree;
 use kdissect::render::{Options, Theme, View};
@@ -55,6 +56,8 @@ pub fn all_views(view: View<'_>) -> Vec<u8> {
     let mut text = Vec::new();
     write_message(&mut text, view, &Options { all_rows: true, ..Options::default() }, &Theme::plain())
         .unwrap();
+    let outline = Outline { selection: "body,key,value,partition=0".parse().unwrap(), max_lines: 100 };
+    outline.write(&mut text, view, None, &Options::default(), &Theme::plain()).unwrap();
     write_json(&mut text, view, &[]).unwrap();
     malformed_texts(view.tree).iter().for_each(|diagnostic| text.extend(diagnostic.as_bytes()));
     output::check(&text);

@@ -1,21 +1,27 @@
-//! What happened over time, for the charts of reports: messages, topics, groups and connections.
+//! What happened over time, for the charts of reports: messages, topics, offsets, groups and connections.
 
 mod connections;
+mod flows;
 mod groups;
+mod offsets;
 mod topics;
 
 pub use connections::{Client, Connection};
+pub(crate) use flows::{Flow, Party};
 pub use groups::Group;
 pub(crate) use groups::{Exchange, Member, Rebalance};
+pub(crate) use offsets::{Level, Progress};
 pub(crate) use topics::Throughput;
 
 use super::cluster::Cluster;
 use super::events::{Event, extend};
+use super::ledger::Ledger;
 use super::timeline::{OverTime, Timeline, Track};
 use crate::budget::{Account, Budget, Share};
 use crate::capture::Time;
 use connections::Connections;
 use groups::Groups;
+use offsets::Offsets;
 use topics::Topics;
 
 /// The default interval, in nanoseconds. After some doublings it is a second.
@@ -28,6 +34,7 @@ pub struct Charts {
     interval: i64,
     timeline: Timeline,
     topics: Topics,
+    offsets: Offsets,
     groups: Groups,
     connections: Connections,
     times: Option<[Time; 2]>,
@@ -45,6 +52,12 @@ pub struct History {
     pub groups: Vec<Group>,
     /// The clients with the most connections.
     pub clients: Vec<Client>,
+    /// All topics with their producers and readers.
+    pub(crate) flows: Vec<Flow>,
+    /// All partitions. Those of findings are shown first, which are only known later.
+    pub(crate) offsets: Vec<Progress>,
+    /// The maximum number of both to show.
+    pub(crate) top: usize,
 }
 
 impl Charts {
@@ -55,6 +68,7 @@ impl Charts {
             interval,
             timeline: Timeline::new(interval, memory),
             topics: Topics::new(interval, memory, budget),
+            offsets: Offsets::new(interval, memory, budget),
             groups: Groups::new(budget),
             connections: Connections::new(budget),
             times: None,
@@ -86,11 +100,23 @@ impl Charts {
         }
     }
 
+    /// Adds what an event has changed in the ledger.
+    pub fn booked(&mut self, event: &Event<'_>, ledger: &Ledger) {
+        if let Event::Requested(exchange, _) | Event::Completed(exchange, _) | Event::Unmatched(exchange, _) =
+            event
+        {
+            self.offsets.add(exchange, ledger);
+        }
+    }
+
     /// Returns at most `top` APIs, topics, groups and clients.
-    pub fn finish(self, top: usize, cluster: &Cluster) -> History {
-        let Charts { timeline, topics, groups, connections, times, .. } = self;
+    pub fn finish(self, top: usize, cluster: &Cluster, ledger: &Ledger) -> History {
+        let Charts { timeline, topics, offsets, groups, connections, times, .. } = self;
         History {
             times,
+            top,
+            flows: flows::flows(ledger, cluster),
+            offsets: offsets.finish(ledger, cluster),
             over_time: timeline.finish(top),
             topics: topics.finish(top, cluster),
             groups: groups.finish(top, cluster),

@@ -52,6 +52,11 @@ pub(super) enum Routine {
     ProduceUnanswered,
     Commit,
     Acknowledge,
+    /// A request for offsets in words, with a digest of what it asks for. The text of its event is the answer.
+    Question {
+        question: &'static str,
+        subject: u64,
+    },
     /// Anything else, in words such as "asked for metadata".
     Other(&'static str),
 }
@@ -224,6 +229,10 @@ impl Fold {
             Routine::Commit if count == 1 => format!("committed offsets: {}", event.text),
             Routine::Commit => format!("committed offsets {count} times, the last: {}", event.text),
             Routine::Acknowledge => format!("{}{times}", event.text),
+            Routine::Question { question, .. } if count == 1 => format!("{question}: {}", event.text),
+            Routine::Question { question, .. } => {
+                format!("{question}{times}, the last answer: {}", event.text)
+            }
             Routine::Other(text) => format!("{text}{times}"),
         };
         if repeated > 0 {

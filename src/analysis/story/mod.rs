@@ -4,6 +4,7 @@
 //! request and its response are one event. What clients do all the time, such as heartbeats, is folded until
 //! something else happens.
 
+mod answers;
 mod event;
 mod names;
 mod partitions;
@@ -17,8 +18,9 @@ use std::net::IpAddr;
 
 use super::Api;
 use super::api_keys::{JOIN_GROUP, SASL_AUTHENTICATE};
-use super::cluster::{ClientKey, Cluster, GroupKey};
+use super::cluster::{ClientKey, Cluster, GroupKey, TopicKey};
 use super::events::{self, Closed, Details, Exchange, Outcome, Stamp};
+use super::ledger::{Entry, Ledger};
 use super::names::short;
 use super::omissions::Omissions;
 use super::pipeline::Events;
@@ -27,6 +29,7 @@ use crate::capture::tcp::Opening;
 use crate::capture::{CaptureNote, ClosedConnection, Endpoint, Gap, Message, Side, Time, TopicNames};
 use crate::layout::Catalogue;
 use crate::schema::Direction;
+use answers::KnownTopic;
 pub use event::Event;
 use event::{Narrator, Step};
 use names::{Name, Names};
@@ -54,10 +57,20 @@ struct Teller<'c> {
     /// The last generation of each group.
     generations: Table<Option<GroupKey>, i32>,
     omissions: Omissions,
+    ledger: Ledger,
+    known_topics: Table<(ClientKey, TopicKey), KnownTopic>,
+    /// The topics that clients read for the selected groups.
+    subscriptions: Table<(ClientKey, TopicKey), ()>,
+    /// Whether the current message was added by [`Story::add_without_group`].
+    lacks_group: bool,
 }
 
 fn table<K: Hash + Eq + HeapSize, V>(budget: &Budget) -> Table<K, V> {
     Table::new(budget.account(Share::Tables, "the story lacks connections, or confuses clients"))
+}
+
+fn has_whole_answer(exchange: &Exchange) -> bool {
+    exchange.outcome == Outcome::Answered && exchange.last().is_whole
 }
 
 impl<'c> Story<'c> {
@@ -74,6 +87,10 @@ impl<'c> Story<'c> {
             names: Names::new(budget),
             generations: table(budget),
             omissions: Omissions::new(budget),
+            ledger: Ledger::new(budget),
+            known_topics: table(budget),
+            subscriptions: table(budget),
+            lacks_group: false,
         };
         Story { events: Events::new(catalogue, budget), teller }
     }
@@ -91,11 +108,21 @@ impl<'c> Story<'c> {
             .message(message, names, is_selected, &mut |event, cluster| self.teller.event(event, cluster));
     }
 
+    /// Adds a message that would match the filter if it named one of its groups. Fetch, ListOffsets and Metadata
+    /// never do, but tell where the members read.
+    pub fn add_without_group(&mut self, message: &Message<'_>, names: &TopicNames) {
+        self.teller.lacks_group = !self.teller.selection.is_by_producer();
+        self.add(message, names, false);
+        self.teller.lacks_group = false;
+    }
+
     /// Adds a connection at its end, whether or not it matches the filter.
     pub fn add_closed(&mut self, closed: &ClosedConnection, is_selected: bool) {
         self.events.closed(closed, &mut |event, cluster| {
             if is_selected {
                 self.teller.event(event, cluster);
+            } else {
+                self.teller.ledger.event(event, cluster);
             }
         });
         self.teller.opened.remove(&closed.number);
@@ -139,6 +166,10 @@ impl Teller<'_> {
         if !self.selection.topics.is_empty() {
             self.omissions.event(event, cluster);
         }
+        self.ledger.event(event, cluster);
+        if let Requested(exchange, _) | Completed(exchange, _) = event {
+            self.moves(exchange, cluster);
+        }
         match event {
             Sent(sent)
                 if (sent.api, sent.direction) == (Api::Token, Direction::Request)
@@ -158,9 +189,11 @@ impl Teller<'_> {
                 _ = self.name(exchange, cluster)
             }
             Completed(exchange, _) if self.selection.wants(exchange, cluster) => {
+                self.subscribe(exchange);
                 let name = self.name(exchange, cluster);
                 self.completed(exchange, &self.names.text(name, cluster), cluster);
             }
+            Completed(exchange, _) if self.lacks_group => self.answered_member(exchange, cluster),
             // The next request of the connection has the client id.
             Unmatched(exchange, _) if self.selection.wants(exchange, cluster) => {
                 let name = self.names.name(exchange.client, exchange.from, cluster);
@@ -168,6 +201,64 @@ impl Teller<'_> {
             }
             Closed(closed) => self.closed(closed, cluster),
             _ => {}
+        }
+    }
+
+    /// Tells where a reader starts or jumps to.
+    fn moves(&mut self, exchange: &Exchange, cluster: &Cluster) {
+        let Teller { ledger, selection, lacks_group, .. } = &*self;
+        let moves = ledger.news().iter().filter_map(|entry| {
+            let Entry::Moved(key, step) = entry else { return None };
+            let account = ledger.account(*key);
+            let is_member =
+                ledger.reader_of(account).group().is_some_and(|group| selection.has_group(group, cluster));
+            (*lacks_group && is_member || selection.wants(exchange, cluster))
+                .then_some((account.partition, step))
+        });
+        let steps = Sentences { exchange, api: "", cluster, selection }.moves(moves);
+        self.tell(steps, exchange, cluster);
+    }
+
+    /// Notes the topics that a member of a selected group reads.
+    fn subscribe(&mut self, exchange: &Exchange) {
+        let topics: Vec<TopicKey> = match &exchange.details {
+            _ if self.selection.groups.is_empty() => return,
+            Details::Membership(facts) => facts.member.subscription.clone().unwrap_or_default(),
+            Details::Commit(offsets) | Details::CommittedOffsets(offsets) => {
+                offsets.partitions.iter().map(|row| row.partition.topic).collect()
+            }
+            _ => return,
+        };
+        for topic in topics {
+            self.subscriptions.insert((exchange.client, topic), ());
+        }
+    }
+
+    /// Tells what a member of a selected group learns about its topics.
+    fn answered_member(&mut self, exchange: &Exchange, cluster: &Cluster) {
+        let sentences = Sentences { exchange, api: "", cluster, selection: &self.selection };
+        let is_read =
+            |topic| sentences.wants(topic) && self.subscriptions.get(&(exchange.client, topic)).is_some();
+        let step = match &exchange.details {
+            _ if !has_whole_answer(exchange) => None,
+            Details::Metadata(metadata) => sentences.metadata(metadata, &mut self.known_topics, is_read),
+            Details::ListOffsets(list) if list.partitions.iter().any(|row| is_read(row.partition.topic)) => {
+                sentences.listed_offsets(list)
+            }
+            _ => None,
+        };
+        self.tell(step, exchange, cluster);
+    }
+
+    /// Adds steps of an exchange, whose connection need not be part of the story.
+    fn tell(&mut self, steps: impl IntoIterator<Item = Step>, exchange: &Exchange, cluster: &Cluster) {
+        for step in steps {
+            let name = match self.selection.wants(exchange, cluster) {
+                true => self.name(exchange, cluster),
+                false => self.names.name(exchange.client, exchange.from, cluster),
+            };
+            let client = self.names.text(name, cluster);
+            self.narrator.add(self.placed(step, &client, exchange.api, [exchange.request, exchange.last()]));
         }
     }
 
@@ -253,6 +344,11 @@ impl Teller<'_> {
     fn answered(&mut self, exchange: &Exchange, api: &str, cluster: &Cluster) -> Vec<Step> {
         let sentences = Sentences { exchange, api, cluster, selection: &self.selection };
         match &exchange.details {
+            Details::Metadata(metadata) if has_whole_answer(exchange) => {
+                if let Some(news) = sentences.metadata(metadata, &mut self.known_topics, |_| true) {
+                    return std::iter::once(news).chain(sentences.refusals()).collect();
+                }
+            }
             _ if !exchange.succeeded() => {}
             Details::Handshake(handshake) => {
                 self.authentications.insert(exchange.connection, (short(&handshake.mechanism), 0));

@@ -33,7 +33,7 @@ pub(super) fn limited(mut parts: impl Iterator<Item = String>) -> String {
 }
 
 /// Sorted numbers as ranges: `0-4, 7`.
-fn ranges(numbers: &[i64]) -> String {
+pub(super) fn ranges(numbers: &[i64]) -> String {
     let runs = numbers.chunk_by(|a, b| b.saturating_sub(*a) == 1);
     let runs = runs.map(|run| match run {
         [one] => one.to_string(),

@@ -1,6 +1,6 @@
 //! Messages of a transactional id or a producer id.
 
-use crate::analysis::cluster::{Cluster, TransactionKey};
+use crate::analysis::cluster::{Cluster, GroupKey, TransactionKey};
 use crate::analysis::events::{Details, Exchange, Producer, TransactionStep};
 
 /// Selects messages by producer. Without any ids, all are selected.
@@ -12,8 +12,8 @@ pub struct Selection {
     pub producer_ids: Vec<i64>,
     /// Whether the beginning and the end of connections are part of the story.
     pub connections: bool,
-    /// Whether all messages are about the same group, so that sentences need not name it.
-    pub has_one_group: bool,
+    /// The groups of the filter. If there is only one, sentences need not name it.
+    pub groups: Vec<String>,
     /// The topics of the filter. Others in the same messages are left out.
     pub topics: Vec<String>,
     /// Whether failed connections of any host are told, and not only those of the clients in the story.
@@ -21,6 +21,11 @@ pub struct Selection {
 }
 
 impl Selection {
+    /// Whether the filter names a group.
+    pub(super) fn has_group(&self, group: GroupKey, cluster: &Cluster) -> bool {
+        self.groups.iter().any(|name| name == cluster.group_name(group))
+    }
+
     /// Whether only the messages of some producers are selected.
     pub(super) fn is_by_producer(&self) -> bool {
         !(self.transactional_ids.is_empty() && self.producer_ids.is_empty())

@@ -31,7 +31,7 @@ pub(super) fn plain(text: impl Into<String>) -> Step {
     Step::of("", text.into(), None)
 }
 
-fn routine(routine: Routine, text: String) -> Step {
+pub(super) fn routine(routine: Routine, text: String) -> Step {
     Step { routine: Some(routine), ..plain(text) }
 }
 
@@ -54,6 +54,8 @@ impl Sentences<'_> {
                 }
             }
             Details::Commit(offsets) => self.committed(offsets),
+            Details::CommittedOffsets(offsets) => self.committed_offsets(offsets),
+            Details::ListOffsets(list) => self.listed_offsets(list),
             _ if !refusals.is_empty() => None,
             Details::Versions(versions) => Some(plain(match &*versions.software_name {
                 "" => "asked for the API versions".to_owned(),
@@ -61,9 +63,6 @@ impl Sentences<'_> {
             })),
             Details::Metadata(_) if exchange.api == METADATA => {
                 Some(routine(Routine::Other("asked for metadata"), String::new()))
-            }
-            Details::CommittedOffsets(_) => {
-                Some(routine(Routine::Other("asked for the committed offsets"), String::new()))
             }
             _ if !exchange.last().is_whole || !exchange.request.is_whole => Some(self.other([])),
             Details::Handshake(handshake) => {
@@ -78,9 +77,6 @@ impl Sentences<'_> {
                 steps.extend(wanted.map(|step| plain(self.transaction(step))));
                 None
             }
-            Details::ListOffsets(list) => {
-                Some(self.other(list.partitions.iter().map(|row| row.partition.topic)))
-            }
             Details::Other(topics) => Some(self.other(topics.iter().copied())),
             Details::Metadata(_) => Some(self.other([])),
         };
@@ -90,14 +86,14 @@ impl Sentences<'_> {
     /// The group in words.
     pub fn group(&self) -> String {
         match self.exchange.group() {
-            Some(group) if !self.selection.has_one_group => {
+            Some(group) if self.selection.groups.len() != 1 => {
                 format!("group {}", short(self.cluster.group_name(group)))
             }
             _ => "the group".to_owned(),
         }
     }
 
-    fn wants(&self, topic: TopicKey) -> bool {
+    pub fn wants(&self, topic: TopicKey) -> bool {
         is_selected(&self.selection.topics, self.cluster.topic_name(topic))
     }
 
@@ -250,7 +246,7 @@ impl Sentences<'_> {
     }
 
     /// One sentence for each error code.
-    fn refusals(&self) -> Vec<Step> {
+    pub fn refusals(&self) -> Vec<Step> {
         let mut codes: BTreeMap<i16, BTreeSet<TopicKey>> = BTreeMap::new();
         for error in
             self.exchange.errors.iter().filter(|error| error.topic.is_none_or(|topic| self.wants(topic)))

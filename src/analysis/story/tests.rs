@@ -80,8 +80,9 @@ fn producers_are_followed_by_either_of_their_ids() {
 
 #[test]
 fn offsets_and_groups_are_named() {
-    let commit = |has_one_group| {
-        told(Selection { has_one_group, ..Selection::default() }, |talk| {
+    let commit = |has_one_group: bool| {
+        let groups = Vec::from_iter(has_one_group.then(|| "billing".to_owned()));
+        told(Selection { groups, ..Selection::default() }, |talk| {
             let request = [
                 ("GroupId", Value::from("billing")),
                 ("Topics.Name", Value::from("orders")),

@@ -12,7 +12,7 @@ use crate::cli::source::{Source, definitions};
 use crate::cli::streams::{Output, say, written};
 use kdissect::analysis::story::{Event, Selection, Story};
 use kdissect::capture::tcp::Opening;
-use kdissect::capture::{CaptureNote, ClosedConnection, Gap, Message, Time, TopicNames};
+use kdissect::capture::{CaptureNote, ClosedConnection, Filter, Gap, Message, Time, TopicNames};
 use kdissect::render::Options;
 use kdissect::render::printer::{FORMATS, Form, Printer};
 use kdissect::{Note, Sink};
@@ -69,7 +69,7 @@ pub fn run(args: &FollowArgs) -> Result<Outcome, Error> {
         transactional_ids: args.transactional_id.clone(),
         producer_ids: args.producer_id.clone(),
         connections: is_by_connection && !is_by_name,
-        has_one_group: filter.groups.len() == 1,
+        groups: filter.groups.clone(),
         topics: filter.topics.clone(),
         all_failures: !filter.connections.is_empty(),
     };
@@ -77,11 +77,21 @@ pub fn run(args: &FollowArgs) -> Result<Outcome, Error> {
     let printer = Printer::new(catalogue, args.format, options, settings::theme(&args.capture.color));
     let out = BufWriter::new(Output::show(!args.capture.color.no_pager));
     let lines = Lines { printer, out, time: args.capture.filter.time, previous: None, has_events: false };
-    let mut told =
-        Told { story: Story::new(catalogue, selection, budget::get()), lines, has_messages: false };
+    // The story selects the topics within a message itself.
+    let any_group = (!filter.groups.is_empty()).then(|| Filter {
+        groups: Vec::new(),
+        topics: Vec::new(),
+        ..filter.clone()
+    });
+    let mut told = Told {
+        story: Story::new(catalogue, selection, budget::get()),
+        lines,
+        any_group,
+        has_messages: false,
+    };
     let (outcome, result) = source.read((catalogue, &filter), false, &mut told);
     written(result)?;
-    let Told { story, mut lines, has_messages } = told;
+    let Told { story, mut lines, has_messages, .. } = told;
     let (start, notes) = (story.start(), story.notes());
     let result = story.finish().iter().try_for_each(|event| lines.write(event, start));
     written(result.and_then(|()| lines.out.flush()))?;
@@ -103,6 +113,8 @@ pub fn run(args: &FollowArgs) -> Result<Outcome, Error> {
 struct Told<'c> {
     story: Story<'c>,
     lines: Lines<'c>,
+    /// The filter without its groups, if it has any.
+    any_group: Option<Filter>,
     /// Whether any message matches the filter, which does not have the ids of producers.
     has_messages: bool,
 }
@@ -148,7 +160,13 @@ impl Sink for Told<'_> {
     }
 
     fn skip(&mut self, message: &Message<'_>, names: &TopicNames) {
-        self.story.add(message, names, false);
+        if self.any_group.as_ref().is_some_and(|filter| filter.wants(message, None)) {
+            self.story.add_without_group(message, names);
+            // If this fails, so does writing the events that are still held back.
+            _ = self.write();
+        } else {
+            self.story.add(message, names, false);
+        }
     }
 
     fn needs_segments(&self) -> bool {

@@ -66,6 +66,13 @@ impl<'p> LogPrinter<'p> {
     /// Writes a part of a segment or an index.
     pub fn part(&mut self, out: &mut dyn Write, part: Part, view: View<'_>) -> io::Result<()> {
         let base_offset = self.file.base_offset();
+        if let (Writer::Text(text), Some(outline), PartKind::Tree) =
+            (&mut self.writer, &self.printer.outline, part.kind)
+        {
+            let piece = Piece { elements: text.progress.shown as usize, base_offset, is_last: false };
+            text.progress.shown += text::entries_in(view.tree);
+            return outline.write(out, view, Some(piece), &self.printer.options, &self.printer.theme);
+        }
         match (&mut self.writer, self.file.kind) {
             (Writer::Text(text), _) if self.printer.is_dump() && part.kind != PartKind::Tree => {
                 write_note(self.printer, out, |out| text.part(out, part, view, base_offset))?;

@@ -10,6 +10,7 @@ pub mod json;
 mod json_form;
 pub mod markdown;
 pub mod nodes;
+pub mod outline;
 pub mod page;
 #[cfg(test)]
 mod payload_tests;

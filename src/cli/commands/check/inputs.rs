@@ -75,9 +75,13 @@ impl Inputs {
         let mut words: Vec<_> =
             args.filter.port.iter().flat_map(|port| option("--port", Some(port.to_string()))).collect();
         words.extend(args.filter.keylog.iter().flat_map(|path| option("--keylog", word(path))));
-        words.extend(args.schemas.schemas.iter().flat_map(|path| option("--schemas", word(path))));
-        let mut origin =
-            Origin { has_dates: args.filter.time_form() == TimeForm::Absolute, ..Origin::default() };
+        // Without its definitions, a message would be shown as something else.
+        words.extend(args.schemas.schemas.iter().map(|path| word(path)).filter(Option::is_none));
+        let mut origin = Origin {
+            schemas: schema_options(args),
+            has_dates: args.filter.time_form() == TimeForm::Absolute,
+            ..Origin::default()
+        };
         let mut is_piped = args.files.is_empty();
         if let Inputs::Others(sources, input) = self {
             words.extend(
@@ -137,6 +141,22 @@ impl Inputs {
             }
         }
     }
+}
+
+/// The options for definitions and for the schemas of records.
+fn schema_options(args: &CaptureArgs) -> Vec<String> {
+    let mut words = Vec::new();
+    for (name, paths) in
+        [("--schemas", &args.schemas.schemas), ("--schema-registry", &args.values.schema_registry)]
+    {
+        words.extend(paths.iter().filter_map(|path| word(path)).flat_map(|path| [name.to_owned(), path]));
+    }
+    for (name, values) in
+        [("--key-schema", &args.values.key_schema), ("--value-schema", &args.values.value_schema)]
+    {
+        words.extend(values.iter().map(|value| format!("{name}={value}")));
+    }
+    words
 }
 
 /// A path as an argument, if another process can read the same from it.

@@ -2,6 +2,7 @@
 
 mod explanation;
 pub mod json;
+pub mod proof;
 pub mod text;
 
 pub use explanation::{write_explanation, write_reference};
@@ -26,6 +27,8 @@ pub const WORDING: Wording = Wording {
 pub struct Origin {
     /// The arguments with which the program reads the same inputs again. Empty if it cannot.
     pub arguments: Vec<String>,
+    /// The options that name definitions, and schemas of keys and values.
+    pub schemas: Vec<String>,
     /// The argument for each log file, by its name in findings.
     pub log_files: std::collections::HashMap<String, String>,
     /// Whether times are dates instead of seconds since the first message.
@@ -35,30 +38,25 @@ pub struct Origin {
 impl Origin {
     /// The command for a POSIX shell that shows the evidence of a finding.
     fn command(&self, finding: &Finding) -> Option<String> {
-        let numbers: Vec<String> = finding.evidence.messages.iter().map(u64::to_string).collect();
-        let (start, arguments) = match &finding.subject {
-            Subject::File(name) => {
-                (String::new(), self.log_files.get(name).map_or(&*self.arguments, std::slice::from_ref))
-            }
-            _ if numbers.is_empty() => (" stats --by connection".to_owned(), &*self.arguments),
-            _ if finding.record.is_some() => (
-                format!(" --message {} --where 'record.offset == {}'", numbers[0], finding.record?),
-                &*self.arguments,
-            ),
-            _ => (format!(" --message {}", numbers.join(",")), &*self.arguments),
-        };
-        let words: Vec<String> = arguments.iter().map(|word| quoted(word)).collect::<Option<_>>()?;
-        (!words.is_empty()).then(|| format!("kdissect{start} {}", words.join(" ")))
+        let log_file =
+            if let Subject::File(name) = &finding.subject { self.log_files.get(name) } else { None };
+        let inputs = log_file.map_or(&*self.arguments, std::slice::from_ref);
+        let proof = proof::arguments(finding, self.has_dates);
+        let words = proof.iter().chain(&self.schemas).chain(inputs).map(|word| quoted(word));
+        let words: Vec<String> = words.collect::<Option<_>>()?;
+        (!inputs.is_empty()).then(|| format!("kdissect {}", words.join(" ")))
+    }
+
+    /// The clock of findings whose input began at `start`.
+    pub(super) fn clock(&self, start: Option<Time>) -> Timescale {
+        Timescale { start: start.filter(|_| !self.has_dates) }
     }
 
     /// How often it happened, and when.
     pub(super) fn frequency(&self, evidence: &Evidence, start: Option<Time>) -> String {
         let count = if evidence.count == 1 { "once".to_owned() } else { format!("{} times", evidence.count) };
         let Some((start, [first, last])) = start.zip(evidence.times) else { return count };
-        let text = |time: Time| match self.has_dates {
-            true => Clock::new(TimeForm::Absolute).text(Some(time)),
-            false => format!("{:.3} s", time.0.saturating_sub(start.0).max(0) as f64 / 1e9),
-        };
+        let text = |time| self.clock(Some(start)).text(time);
         match first == last {
             true => format!("{count} at {}", text(first)),
             false => format!("{count} from {} to {}", text(first), text(last)),
@@ -66,10 +64,27 @@ impl Origin {
     }
 }
 
+/// The form of times in findings, and in the charts beside them.
+#[derive(Clone, Copy)]
+pub(super) struct Timescale {
+    /// The start of relative times; `None` for dates.
+    pub start: Option<Time>,
+}
+
+impl Timescale {
+    pub fn text(self, time: Time) -> String {
+        match self.start {
+            None => Clock::new(TimeForm::Absolute).text(Some(time)),
+            Some(start) => format!("{:.3} s", time.0.saturating_sub(start.0).max(0) as f64 / 1e9),
+        }
+    }
+}
+
 /// A word for a POSIX shell. `None` if it has characters that cannot be printed.
 fn quoted(word: &str) -> Option<String> {
-    let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "_-./,:+".contains(letter);
-    if !word.is_empty() && word.chars().all(is_plain) {
+    let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "_-./,:+=".contains(letter);
+    // zsh expands a word that begins with an equals sign.
+    if !word.is_empty() && !word.starts_with('=') && word.chars().all(is_plain) {
         return Some(word.to_owned());
     }
     word.chars().all(escape::is_printed).then(|| format!("'{}'", word.replace('\'', r"'\''")))

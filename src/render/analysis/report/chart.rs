@@ -7,11 +7,10 @@ use maud::{Markup, html};
 use super::Escaped;
 use crate::analysis::timeline::Axis;
 use crate::capture::Time;
-use crate::render::analysis::timeline::clock;
-use crate::render::dates::Dates;
+use crate::render::analysis::findings::Timescale;
 
 /// The height of a chart in its own units.
-const HEIGHT: f64 = 100.0;
+pub const HEIGHT: f64 = 100.0;
 
 /// The minimum height of a bar, in the same units.
 const MIN_HEIGHT: f64 = 4.0;
@@ -45,6 +44,11 @@ pub struct Bar {
 impl Chart {
     /// The chart with a caption.
     pub fn figure(&self, caption: &str) -> Markup {
+        self.figure_with(&html! { (caption) }, &html! {})
+    }
+
+    /// The chart with further shapes, in its own units.
+    pub fn figure_with(&self, caption: &Markup, shapes: &Markup) -> Markup {
         let columns = self.columns.max(1);
         // One path for each color takes much less space than an element for each bar.
         let mut paths: Vec<(&str, String)> = Vec::new();
@@ -68,6 +72,7 @@ impl Chart {
                             path.line d=(format!("M0 {:.1}H{columns}", (1.0 - height) * HEIGHT)) {}
                         }
                         @for (class, path) in &paths { path class=(class) d=(path) {} }
+                        (shapes)
                     }
                     @for (height, label) in &self.heights {
                         span.height style=(format!("top:{:.1}%", (1.0 - height) * 100.0)) { (label) }
@@ -91,18 +96,14 @@ pub fn places(places: &[(f64, String)]) -> Markup {
 }
 
 /// The labels of an axis.
-pub fn axis_ends(axis: &Axis) -> Vec<(f64, String)> {
-    ends([axis.start, Time(axis.start.0.saturating_add(axis.length.saturating_mul(axis.columns as i64)))])
+pub fn axis_ends(axis: &Axis, clock: Timescale) -> Vec<(f64, String)> {
+    ends(
+        [axis.start, Time(axis.start.0.saturating_add(axis.length.saturating_mul(axis.columns as i64)))],
+        clock,
+    )
 }
 
 /// Labels for two times at the ends of a chart.
-pub fn ends([start, end]: [Time; 2]) -> Vec<(f64, String)> {
-    vec![(0.0, time_of_day(start)), (1.0, time_of_day(end))]
-}
-
-/// The time of day with milliseconds.
-pub fn time_of_day(time: Time) -> String {
-    let time = Time(time.0 - time.0.rem_euclid(1_000_000));
-    let text = clock(&mut Dates::default(), time, 1_000_000);
-    text.split_once('T').map_or_else(|| text.clone(), |(_, time)| time.trim_end_matches('Z').to_owned())
+pub fn ends([start, end]: [Time; 2], clock: Timescale) -> Vec<(f64, String)> {
+    vec![(0.0, clock.text(start)), (1.0, clock.text(end))]
 }

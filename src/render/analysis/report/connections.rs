@@ -2,15 +2,16 @@
 
 use maud::{Markup, html};
 
-use super::chart::{ends, places, time_of_day};
+use super::chart::{ends, places};
 use super::groups::Lane;
-use super::table::details;
+use super::table::{details, moment};
 use crate::analysis::history::{Client, Connection, History};
 use crate::capture::{Side, duration};
+use crate::render::analysis::findings::Timescale;
 use crate::render::table::{Cell, Table};
 
 /// A lane for each client and broker.
-pub fn section(history: &History) -> Markup {
+pub fn section(history: &History, clock: Timescale) -> Markup {
     let Some(times) = history.times.filter(|_| !history.clients.is_empty()) else { return html! {} };
     let lane = |client: &Client| {
         let resets = client.connections.iter().filter(|connection| connection.is_reset).count();
@@ -28,8 +29,8 @@ pub fn section(history: &History) -> Markup {
         Lane { name, label, bars: client.connections.iter().map(bar).collect() }.markup(times)
     };
     html! {
-        div.lanes { @for client in &history.clients { (lane(client)) } (places(&ends(times))) }
-        (details("connections-data", "Data", &table(history)))
+        div.lanes { @for client in &history.clients { (lane(client)) } (places(&ends(times, clock))) }
+        (details("connections-data", "Data", &table(history, clock)))
     }
 }
 
@@ -50,7 +51,7 @@ fn end(connection: &Connection) -> String {
     format!("{} by the {side}", if connection.is_reset { "reset" } else { "closed" })
 }
 
-fn table(history: &History) -> Table<7> {
+fn table(history: &History, clock: Timescale) -> Table<7> {
     let mut table = Table::new(["connection", "client id", "address", "broker", "start", "duration", "end"]);
     for client in &history.clients {
         table.rows.extend(client.connections.iter().map(|connection| {
@@ -60,7 +61,7 @@ fn table(history: &History) -> Table<7> {
                 Cell::plain(client.id.clone()),
                 Cell::plain(client.address.to_string()),
                 Cell::plain(client.broker.to_string()),
-                Cell::plain(time_of_day(connection.times[0])),
+                moment(connection.times[0], clock),
                 Cell::measured(length(connection), nanoseconds.cast_unsigned()),
                 Cell::plain(end(connection)),
             ]

@@ -4,10 +4,10 @@ use maud::{Markup, html};
 
 use super::chart::{self, Bar, Chart};
 use super::groups::{self, Lane};
-use super::{Escaped, Report, folded, over_time};
+use super::{Escaped, Report, folded, offsets, over_time};
 use crate::analysis::findings::{Finding, Subject};
 use crate::capture::Time;
-use crate::render::analysis::findings::{actions, checked};
+use crate::render::analysis::findings::{Timescale, actions, checked, proof};
 use crate::render::message::html::incomplete;
 
 /// The number of findings of a kind that are shown at once.
@@ -35,6 +35,7 @@ pub fn section(report: &Report<'_>) -> Markup {
                     @for action in actions(&causes[..causes.len().min(OPEN)]) { " " strong { (Escaped(action)) } }
                     " " span.when { "(" (kind.reference) ")" }
                 }
+                @if let Some(chart) = offsets::of_finding(&causes[0], report) { (chart) }
                 @if place == 0 || causes[0].series.is_some() {
                     (illustration(&causes[0], consequences, report).unwrap_or_default())
                 }
@@ -50,6 +51,7 @@ pub fn section(report: &Report<'_>) -> Markup {
 
 fn item(finding: &Finding, report: &Report<'_>) -> Markup {
     let Finding { subject, detail, evidence, .. } = finding;
+    let fields = proof::fields(finding);
     html! {
         li {
             @if finding.cause.is_some() { (finding.kind.title) ", " }
@@ -58,7 +60,7 @@ fn item(finding: &Finding, report: &Report<'_>) -> Markup {
                 (report.origin.frequency(evidence, report.findings.start))
                 @for (place, number) in evidence.messages.iter().enumerate() {
                     @if place > 0 { ", " } @else if evidence.messages.len() == 1 { ", message " } @else { ", messages " }
-                    @if matches!(subject, Subject::File(_)) { (number) } @else { (report.evidence.link(*number)) }
+                    @if matches!(subject, Subject::File(_)) { (number) } @else { (report.evidence.link_to(*number, &fields)) }
                 }
             }
         }
@@ -68,6 +70,7 @@ fn item(finding: &Finding, report: &Report<'_>) -> Markup {
 /// The times of a cause and of its consequences, below the chart that shows it best.
 fn illustration(cause: &Finding, consequences: &[Finding], report: &Report<'_>) -> Option<Markup> {
     let (history, times) = (report.history, cause.evidence.times?);
+    let clock = report.clock();
     let ends = history.times.map_or(times, |[start, end]| [start.min(times[0]), end.max(times[1])]);
     let group = history.groups.iter().find(|group| cause.subject == Subject::Group(group.name.clone()));
     let lane = |finding: &Finding| {
@@ -78,19 +81,19 @@ fn illustration(cause: &Finding, consequences: &[Finding], report: &Report<'_>) 
     };
     Some(html! {
         @if let Some((name, points)) = &cause.series {
-            (series(name, points, ends).figure(name))
+            (series(name, points, ends, clock).figure(name))
         } @else {
-            @if group.is_none() { (over_time::around(history, times)) }
+            @if group.is_none() { (over_time::around(history, times, clock)) }
             div.lanes {
                 @for lane in std::iter::once(cause).chain(consequences.iter().take(OPEN)).filter_map(lane) { (lane) }
-                @if let Some(group) = group { (groups::lanes(group, ends)) } @else { (chart::places(&chart::ends(ends))) }
+                @if let Some(group) = group { (groups::lanes(group, ends, clock)) } @else { (chart::places(&chart::ends(ends, clock))) }
             }
         }
     })
 }
 
 /// A bar for each known value.
-fn series(name: &str, points: &[(Time, i64)], ends: [Time; 2]) -> Chart {
+fn series(name: &str, points: &[(Time, i64)], ends: [Time; 2], clock: Timescale) -> Chart {
     let most = points.iter().map(|(_, value)| *value).max().unwrap_or(0).max(1);
     let bar = |(time, value): &(Time, i64)| Bar {
         column: (groups::place(*time, ends) * (COLUMNS - 1) as f64) as usize,
@@ -103,6 +106,6 @@ fn series(name: &str, points: &[(Time, i64)], ends: [Time; 2]) -> Chart {
         columns: COLUMNS,
         bars: points.iter().map(bar).collect(),
         heights: vec![(1.0, most.to_string())],
-        places: chart::ends(ends),
+        places: chart::ends(ends, clock),
     }
 }

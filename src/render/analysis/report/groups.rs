@@ -2,12 +2,13 @@
 
 use maud::{Markup, html};
 
-use super::chart::{self, places, time_of_day};
-use super::table::details;
+use super::chart::{self, places};
+use super::table::{details, moment};
 use super::{Escaped, Messages, folded, rebalance};
 use crate::analysis::history::{Group, History, Member, Rebalance};
 use crate::capture::{Time, duration};
 use crate::layout::Catalogue;
+use crate::render::analysis::findings::Timescale;
 use crate::render::table::{Cell, Table};
 
 /// The width of a lane in its own units.
@@ -55,16 +56,16 @@ pub fn place(time: Time, [start, end]: [Time; 2]) -> f64 {
 }
 
 /// The groups, and the sequence of the longest rebalance.
-pub fn section(history: &History, evidence: &Messages, catalogue: &Catalogue) -> Markup {
+pub fn section(history: &History, evidence: &Messages, clock: Timescale, catalogue: &Catalogue) -> Markup {
     let Some(ends) = history.times else { return html! {} };
     let numbered: Vec<_> = history.groups.iter().enumerate().collect();
     let groups = |groups: &[(usize, &Group)]| {
         html! {
             @for (number, group) in groups {
                 h3 { (Escaped(&group.name)) }
-                div.lanes { (lanes(group, ends)) }
+                div.lanes { (lanes(group, ends, clock)) }
                 @if !group.rebalances.is_empty() {
-                    (details(&format!("rebalances-{number}"), &counted(group), &rebalances(group)))
+                    (details(&format!("rebalances-{number}"), &counted(group), &rebalances(group, clock)))
                 }
             }
         }
@@ -83,10 +84,10 @@ fn counted(group: &Group) -> String {
 }
 
 /// The lanes of the members of a group and of its rebalances.
-pub fn lanes(group: &Group, ends: [Time; 2]) -> Markup {
+pub fn lanes(group: &Group, ends: [Time; 2], clock: Timescale) -> Markup {
     let lane = |member: &Member| {
         let state = if member.has_left { ", then left" } else { "" };
-        let [from, to] = member.times.map(time_of_day);
+        let [from, to] = member.times.map(|time| clock.text(time));
         let about = format!("connection {}, from {from} to {to}{state}", member.connection);
         let name = member_name(member);
         let label = format!("{name}: {about}");
@@ -94,7 +95,7 @@ pub fn lanes(group: &Group, ends: [Time; 2]) -> Markup {
     };
     let bar = |rebalance: &Rebalance| {
         let generation = rebalance.generation;
-        let [from, _] = rebalance.times.map(time_of_day);
+        let [from, _] = rebalance.times.map(|time| clock.text(time));
         let about = format!("generation {generation} at {from}, after {}", duration(rebalance.duration()));
         (rebalance.times, "rebalances", about)
     };
@@ -102,7 +103,7 @@ pub fn lanes(group: &Group, ends: [Time; 2]) -> Markup {
     let bars = group.rebalances.iter().map(bar).collect();
     let rebalances = Lane { name: "rebalances".to_owned(), label, bars };
     // The generations, as far as there is space for their numbers.
-    let mut labels = chart::ends(ends);
+    let mut labels = chart::ends(ends, clock);
     let mut next = 0.2;
     for rebalance in &group.rebalances {
         let place = place(rebalance.times[1], ends);
@@ -127,15 +128,15 @@ pub fn member_name(member: &Member) -> String {
     }
 }
 
-fn rebalances(group: &Group) -> Table<4> {
+fn rebalances(group: &Group, clock: Timescale) -> Table<4> {
     let mut table = Table::new(["generation", "start", "end", "duration"]);
     table.rows.extend(group.rebalances.iter().map(|rebalance| {
         let length = rebalance.duration();
-        let [start, end] = rebalance.times.map(time_of_day);
+        let [start, end] = rebalance.times;
         [
             Cell::right(rebalance.generation.to_string()),
-            Cell::plain(start),
-            Cell::plain(end),
+            moment(start, clock),
+            moment(end, clock),
             Cell::measured(duration(length), length.max(0).cast_unsigned()),
         ]
     }));

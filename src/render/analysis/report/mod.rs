@@ -5,25 +5,29 @@ mod chart;
 mod connections;
 mod findings;
 mod groups;
+mod map;
+mod offsets;
 mod over_time;
 mod rebalance;
 mod table;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 
 use maud::{Markup, PreEscaped, html};
 
 use super::columns::described;
-use super::findings::{Origin, checked};
+use super::findings::{Origin, Timescale, checked, proof};
 use crate::analysis::Table;
 use crate::analysis::findings::Findings;
 use crate::analysis::history::History;
 use crate::capture::{Time, duration};
 use crate::layout::Catalogue;
+use crate::render::View;
 use crate::render::capture::clock::rfc3339;
 use crate::render::message::html::escape::Escaped;
 use crate::render::message::html::{Head, VIEWER_STYLE, write_viewer};
+use crate::render::message::outline::Selection;
 
 const STYLE: &str = include_str!("report.css");
 const SCRIPT: &str = include_str!("report.js");
@@ -44,6 +48,12 @@ pub struct Report<'r> {
     pub evidence: &'r Messages,
 }
 
+impl Report<'_> {
+    fn clock(&self) -> Timescale {
+        self.origin.clock(self.findings.start)
+    }
+}
+
 /// Messages inside a report.
 #[derive(Default, Debug)]
 pub struct Messages {
@@ -51,12 +61,42 @@ pub struct Messages {
     pub numbers: BTreeSet<u64>,
     /// Their elements, as the printer writes them.
     pub html: Vec<u8>,
+    /// The paths at which links open, by message and by the fields of a proof.
+    paths: BTreeMap<u64, BTreeMap<String, Option<String>>>,
 }
 
 impl Messages {
+    /// Prepares for the messages of findings.
+    pub fn of(findings: &Findings) -> Messages {
+        let mut messages = Messages::default();
+        for finding in &findings.list {
+            for number in &finding.evidence.messages {
+                messages.paths.entry(*number).or_default().insert(proof::fields(finding), None);
+            }
+        }
+        messages
+    }
+
+    /// Notes that the report has a message, and finds the fields in it that prove findings.
+    pub fn add(&mut self, number: u64, view: View<'_>) {
+        self.numbers.insert(number);
+        for (fields, path) in self.paths.get_mut(&number).into_iter().flatten() {
+            *path = fields.parse::<Selection>().ok().and_then(|selection| selection.first_path(view));
+        }
+    }
+
     /// The number of a message, as a link if the report has the message.
     fn link(&self, number: u64) -> Markup {
         html! { @if self.numbers.contains(&number) { a href={ "#" (number) } { (number) } } @else { (number) } }
+    }
+
+    /// A link that opens a message at the first of the fields of a proof.
+    fn link_to(&self, number: u64, fields: &str) -> Markup {
+        let Some(Some(path)) = self.paths.get(&number).and_then(|paths| paths.get(fields)) else {
+            return self.link(number);
+        };
+        let path = path.replace('%', "%25").replace('[', "%5B").replace(']', "%5D");
+        html! { a href={ "#" (number) ":" (Escaped(&path)) } { (number) } }
     }
 }
 
@@ -94,12 +134,18 @@ pub(crate) fn write_report(
             div.evidence { (PreEscaped(String::from_utf8_lossy(&evidence.html))) }
         }
     };
+    let summary = html! {
+        @for line in &findings.summary { p.happened.reader[line.starts_with(' ')] { (Escaped(line.trim_start())) } }
+    };
+    let clock = report.clock();
     let mut sections = vec![
+        ("summary", "What happened", summary),
         ("findings", "Diagnosis", findings::section(report)),
+        ("records", "Records", html! { (map::section(history)) (offsets::section(report)) }),
         ("statistics", "Statistics", statistics),
-        ("over-time", "Over time", over_time::section(history, catalogue)),
-        ("groups", "Groups", groups::section(history, evidence, catalogue)),
-        ("connections", "Connections", connections::section(history)),
+        ("over-time", "Over time", over_time::section(history, clock, catalogue)),
+        ("groups", "Groups", groups::section(history, evidence, clock, catalogue)),
+        ("connections", "Connections", connections::section(history, clock)),
         ("evidence", "Evidence", messages),
     ];
     sections.retain(|(_, _, content)| !content.0.is_empty());

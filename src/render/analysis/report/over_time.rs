@@ -9,6 +9,7 @@ use crate::analysis::history::History;
 use crate::analysis::timeline::{Axis, Buckets, IntervalCounts, Track};
 use crate::capture::{Time, duration};
 use crate::layout::Catalogue;
+use crate::render::analysis::findings::Timescale;
 use crate::render::analysis::timeline::{columns_table, name};
 
 /// The maximum number of columns of a chart.
@@ -19,26 +20,26 @@ const OPEN: usize = 6;
 const PER_DECADE: usize = 8;
 
 /// The charts.
-pub fn section(history: &History, catalogue: &Catalogue) -> Markup {
+pub fn section(history: &History, clock: Timescale, catalogue: &Catalogue) -> Markup {
     let Some(axis) = history.over_time.axis(COLUMNS) else { return html! {} };
     let columns = history.over_time.total.columns(&axis);
     let most = columns.iter().map(|counts| counts.bytes).max().unwrap_or(0);
     let bars = amounts(&columns, most, "requests", |counts| counts.bytes);
     html! {
-        p.prose { "Each column is " (duration(axis.length)) ". Times are in UTC." }
+        p.prose { "Each column is " (duration(axis.length)) "." }
         div.multiples {
             h3 { "All messages" }
-            (messages(&columns, &axis))
-            (plain(&axis, bars, "throughput", rate(most, &axis)).figure("throughput"))
+            (messages(&columns, &axis, clock))
+            (plain(&axis, clock, bars, "throughput", rate(most, &axis)).figure("throughput"))
         }
         (details("over-time-data", "Data", &columns_table(&columns, &axis)))
-        (latencies(history, &axis, catalogue))
-        (topics(history, &axis))
+        (latencies(history, &axis, clock, catalogue))
+        (topics(history, &axis, clock))
     }
 }
 
 /// The messages and the longest latencies, with those of a period in the color of errors.
-pub fn around(history: &History, [from, to]: [Time; 2]) -> Markup {
+pub fn around(history: &History, [from, to]: [Time; 2], clock: Timescale) -> Markup {
     let Some(axis) = history.over_time.axis(COLUMNS) else { return html! {} };
     let columns = history.over_time.total.columns(&axis);
     let longest = |counts: &IntervalCounts| counts.latencies.max().unwrap_or(0);
@@ -48,26 +49,26 @@ pub fn around(history: &History, [from, to]: [Time; 2]) -> Markup {
     for bar in bars.iter_mut().filter(|bar| (column(from)..=column(to)).contains(&bar.column)) {
         bar.class = "errors";
     }
-    let latency = plain(&axis, bars, "longest latency", duration_of(most));
-    html! { div.multiples { (messages(&columns, &axis)) (latency.figure("longest latency, red during the finding")) } }
+    let latency = plain(&axis, clock, bars, "longest latency", duration_of(most));
+    html! { div.multiples { (messages(&columns, &axis, clock)) (latency.figure("longest latency, red during the finding")) } }
 }
 
-fn messages(columns: &[IntervalCounts], axis: &Axis) -> Markup {
+fn messages(columns: &[IntervalCounts], axis: &Axis, clock: Timescale) -> Markup {
     let most = columns.iter().map(|counts| counts.messages).max().unwrap_or(0);
     let mut bars = amounts(columns, most, "requests", |counts| counts.messages);
     bars.extend(amounts(columns, most, "errors", |counts| counts.errors));
     let errors: u64 = columns.iter().map(|counts| counts.errors).sum();
-    plain(axis, bars, "messages", most.to_string()).figure(&format!("messages, {errors} with errors"))
+    plain(axis, clock, bars, "messages", most.to_string()).figure(&format!("messages, {errors} with errors"))
 }
 
 /// A chart with one label at the top.
-fn plain(axis: &Axis, bars: Vec<Bar>, subject: &str, most: String) -> Chart {
+fn plain(axis: &Axis, clock: Timescale, bars: Vec<Bar>, subject: &str, most: String) -> Chart {
     Chart {
         label: format!("{subject} over time, at most {most}"),
         columns: axis.columns,
         bars,
         heights: vec![(1.0, most)],
-        places: axis_ends(axis),
+        places: axis_ends(axis, clock),
     }
 }
 
@@ -123,7 +124,7 @@ impl Scale {
     }
 }
 
-fn latencies(history: &History, axis: &Axis, catalogue: &Catalogue) -> Markup {
+fn latencies(history: &History, axis: &Axis, clock: Timescale, catalogue: &Catalogue) -> Markup {
     let Some(scale) = Scale::new(&history.over_time.total.all().latencies) else { return html! {} };
     let apis = history.over_time.apis.iter().filter_map(|(api, track)| {
         let (name, all) = (name(*api, catalogue), track.all().latencies);
@@ -132,7 +133,7 @@ fn latencies(history: &History, axis: &Axis, catalogue: &Catalogue) -> Markup {
         let about = format!("p50 {}, p99 {}, max {}", percentile(50.0), percentile(99.0), duration_of(max));
         Some(html! {
             h4 { (Escaped(&name)) " " span.when { (about) } }
-            (over_time(track, axis, &scale, &format!("latency of {name} over time: {about}")).figure("over time"))
+            (over_time(track, axis, clock, &scale, &format!("latency of {name} over time: {about}")).figure("over time"))
             (histogram(&all, &scale, &format!("histogram of the latency of {name}: {about}")).figure("histogram"))
         })
     });
@@ -151,7 +152,13 @@ fn duration_of(nanoseconds: u64) -> String {
     duration(i64::try_from(nanoseconds).unwrap_or(i64::MAX))
 }
 
-fn over_time(track: &Track<IntervalCounts>, axis: &Axis, scale: &Scale, label: &str) -> Chart {
+fn over_time(
+    track: &Track<IntervalCounts>,
+    axis: &Axis,
+    clock: Timescale,
+    scale: &Scale,
+    label: &str,
+) -> Chart {
     let columns = track.columns(axis);
     let bar = |(column, counts): (usize, &IntervalCounts)| {
         let [from, to] = [50.0, 99.0].map(|percentage| counts.latencies.percentile(percentage));
@@ -162,7 +169,7 @@ fn over_time(track: &Track<IntervalCounts>, axis: &Axis, scale: &Scale, label: &
         columns: axis.columns,
         bars: columns.iter().enumerate().filter_map(bar).collect(),
         heights: scale.labels(),
-        places: axis_ends(axis),
+        places: axis_ends(axis, clock),
     }
 }
 
@@ -183,7 +190,7 @@ fn histogram(latencies: &Buckets, scale: &Scale, label: &str) -> Chart {
     }
 }
 
-fn topics(history: &History, axis: &Axis) -> Markup {
+fn topics(history: &History, axis: &Axis, clock: Timescale) -> Markup {
     if history.topics.is_empty() {
         return html! {};
     }
@@ -197,7 +204,7 @@ fn topics(history: &History, axis: &Axis) -> Markup {
                 @let fetched = amounts(&columns, most, "responses", |data| data.fetched);
                 h4 { (Escaped(topic)) }
                 @for (name, bars) in [("produced", produced), ("fetched", fetched)] {
-                    (plain(axis, bars, &format!("data {name}, topic {topic}"), rate(most, axis)).figure(name))
+                    (plain(axis, clock, bars, &format!("data {name}, topic {topic}"), rate(most, axis)).figure(name))
                 }
             }
         }

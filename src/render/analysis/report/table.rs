@@ -3,7 +3,9 @@
 use maud::{Markup, html};
 
 use super::Escaped;
-use crate::render::table::AnyTable;
+use crate::capture::Time;
+use crate::render::analysis::findings::Timescale;
+use crate::render::table::{AnyTable, Cell};
 use crate::render::theme::Role;
 
 /// A table with its heading, without empty columns.
@@ -15,6 +17,11 @@ pub fn with_heading(heading: &str, table: &dyn AnyTable) -> Markup {
 /// A table that opens on request.
 pub fn details(id: &str, summary: &str, table: &dyn AnyTable) -> Markup {
     html! { details { summary id=(id) { (summary) } (rows(id, table)) } }
+}
+
+/// A cell with a time, which is sorted as one.
+pub fn moment(time: Time, clock: Timescale) -> Cell {
+    Cell::measured(clock.text(time), time.0.max(0).cast_unsigned())
 }
 
 /// Content that can be wider than the page. `id` is that of its heading.

@@ -1,0 +1,61 @@
+//! Who writes to each topic and who reads it, by the ledger.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use crate::analysis::cluster::{Cluster, TopicKey};
+use crate::analysis::ledger::Ledger;
+
+/// A topic with its producers and readers, each with the most records first.
+#[derive(Default)]
+pub struct Flow {
+    pub topic: String,
+    pub producers: Vec<Party>,
+    pub readers: Vec<Party>,
+}
+
+/// The producers or readers of a topic that have the same name.
+pub struct Party {
+    pub name: String,
+    /// The records that it wrote or got; `None` if the capture has only its commits.
+    pub records: Option<u64>,
+}
+
+/// All topics, the busiest first.
+pub(super) fn flows(ledger: &Ledger, cluster: &Cluster) -> Vec<Flow> {
+    let mut topics: BTreeMap<TopicKey, Flow> = BTreeMap::new();
+    for (topic, producers) in ledger.producers() {
+        for (client, sending) in producers.into_iter().filter(|(_, sending)| sending.is_selected) {
+            let party = Party { name: cluster.client_name(client), records: Some(sending.records) };
+            topics.entry(topic).or_default().producers.push(party);
+        }
+    }
+    for ((topic, reader), accounts) in ledger.readings() {
+        if accounts.iter().any(|account| account.is_selected) {
+            let fetched = accounts.iter().filter(|account| account.has_fetched());
+            let records = fetched.map(|account| account.tally.delivered).reduce(u64::saturating_add);
+            topics.entry(topic).or_default().readers.push(Party { name: reader.name(cluster), records });
+        }
+    }
+    let named = |(topic, flow): (TopicKey, Flow)| Flow {
+        topic: cluster.qualified(cluster.topic_name(topic), cluster.cluster_of_topic(topic)),
+        producers: merged(flow.producers),
+        readers: merged(flow.readers),
+    };
+    let mut flows: Vec<Flow> = topics.into_iter().map(named).collect();
+    flows.sort_by_cached_key(|flow| {
+        Reverse(flow.producers.iter().chain(&flow.readers).map(|party| party.records).max())
+    });
+    flows
+}
+
+fn merged(parties: Vec<Party>) -> Vec<Party> {
+    let mut sums: BTreeMap<String, Option<u64>> = BTreeMap::new();
+    for Party { name, records } in parties {
+        let sum = sums.entry(name).or_default();
+        *sum = sum.iter().copied().chain(records).reduce(u64::saturating_add);
+    }
+    let mut parties: Vec<Party> = sums.into_iter().map(|(name, records)| Party { name, records }).collect();
+    parties.sort_by_key(|party| Reverse(party.records));
+    parties
+}

@@ -1,0 +1,152 @@
+//! The map of records: from producers over topics to their readers.
+
+use maud::{Markup, html};
+
+use super::Escaped;
+use super::table::{details, scrolled};
+use crate::analysis::history::{Flow, History, Party};
+use crate::render::shortened;
+use crate::render::table::{Cell, Table};
+
+/// The sizes of a box and the distances between boxes, in pixels.
+const BOX_WIDTH: usize = 220;
+const BOX_HEIGHT: usize = 36;
+const GAP: usize = 120;
+const ROW: usize = 46;
+/// The height of the titles.
+const TOP: usize = 24;
+/// The number of characters that fit in a box.
+const LETTERS: usize = 30;
+
+/// The boxes of the producers or of the readers, and their lines to topics.
+#[derive(Default)]
+struct Side<'s> {
+    names: Vec<&'s str>,
+    lines: Vec<Line>,
+    /// The number of lines whose box there is no room for.
+    omitted: usize,
+}
+
+struct Line {
+    /// The rows of its ends.
+    party: usize,
+    topic: usize,
+    records: Option<u64>,
+}
+
+impl<'s> Side<'s> {
+    /// The boxes are in the order of their first topics, so that few lines cross.
+    fn new(topics: impl Iterator<Item = &'s [Party]>, top: usize) -> Side<'s> {
+        let mut side = Side::default();
+        for (topic, parties) in topics.enumerate() {
+            for Party { name, records } in parties {
+                if side.names.len() < top && !side.names.contains(&name.as_str()) {
+                    side.names.push(name);
+                }
+                match side.names.iter().position(|known| known == name) {
+                    Some(party) => side.lines.push(Line { party, topic, records: *records }),
+                    None => side.omitted += 1,
+                }
+            }
+        }
+        side
+    }
+
+    fn boxes(&self, column: usize, verb: &str) -> Markup {
+        html! {
+            @for (row, name) in self.names.iter().enumerate() {
+                @let own = self.lines.iter().filter(|line| line.party == row);
+                (node(column, row, name, &amount(verb, own.filter_map(|line| line.records).reduce(u64::saturating_add))))
+            }
+        }
+    }
+}
+
+/// The map, and its numbers as a table.
+pub fn section(history: &History) -> Markup {
+    let flows = &history.flows[..history.flows.len().min(history.top)];
+    if flows.is_empty() {
+        return html! {};
+    }
+    let producers = Side::new(flows.iter().map(|flow| &*flow.producers), history.top);
+    let readers = Side::new(flows.iter().map(|flow| &*flow.readers), history.top);
+    let most =
+        producers.lines.iter().chain(&readers.lines).filter_map(|line| line.records).max().unwrap_or(0);
+    let rows = flows.len().max(producers.names.len()).max(readers.names.len());
+    let map = html! {
+        svg.map role="img" aria-label="map from producers over topics to readers" width=(left(2) + BOX_WIDTH + 1) height=(TOP + rows * ROW) {
+            @for (column, title) in ["producers", "topics", "groups and other readers"].iter().enumerate() {
+                text.about x=(left(column)) y="14" { (title) }
+            }
+            @for line in &producers.lines { (link(0, [line.party, line.topic], line.records, most, "wrote")) }
+            @for line in &readers.lines { (link(1, [line.topic, line.party], line.records, most, "got")) }
+            (producers.boxes(0, "wrote"))
+            @for (row, flow) in flows.iter().enumerate() { (node(1, row, &flow.topic, &written(flow))) }
+            (readers.boxes(2, "got"))
+        }
+    };
+    let is_partial = producers.omitted + readers.omitted > 0 || flows.len() < history.flows.len();
+    html! {
+        h3 id="map" { "From producers to readers" }
+        (scrolled("map", map))
+        @if is_partial { p.when { "Only " (history.top) " of each column are shown; select others with --topic." } }
+        (details("map-data", "Data", &table(flows, [("wrote", &producers), ("got", &readers)])))
+    }
+}
+
+fn left(column: usize) -> usize {
+    1 + column * (BOX_WIDTH + GAP)
+}
+
+fn amount(verb: &str, records: Option<u64>) -> String {
+    match records {
+        None => "its fetches are not in the capture".to_owned(),
+        Some(1) => format!("{verb} 1 record"),
+        Some(count) => format!("{verb} {count} records"),
+    }
+}
+
+fn written(flow: &Flow) -> String {
+    match flow.producers.iter().filter_map(|party| party.records).reduce(u64::saturating_add) {
+        None => "no writes seen".to_owned(),
+        records => amount("received", records),
+    }
+}
+
+fn node(column: usize, row: usize, name: &str, about: &str) -> Markup {
+    let (x, y) = (left(column), TOP + row * ROW);
+    html! {
+        g {
+            title { (Escaped(name)) }
+            rect x=(x) y=(y) width=(BOX_WIDTH) height=(BOX_HEIGHT) rx="4" {}
+            text x=(x + 8) y=(y + 15) { (Escaped(&shortened(name, LETTERS))) }
+            text.about x=(x + 8) y=(y + 30) { (about) }
+        }
+    }
+}
+
+/// A line from a row of a column to one of the next. It is wider for more records, and dashed without any.
+fn link(column: usize, rows: [usize; 2], records: Option<u64>, most: u64, verb: &str) -> Markup {
+    let (start, [from, to]) = (left(column) + BOX_WIDTH, rows.map(|row| TOP + row * ROW + BOX_HEIGHT / 2));
+    let (middle, end, count) = (start + GAP / 2, start + GAP, records.unwrap_or(0));
+    let width = 1.5 + 10.0 * count as f64 / most.max(1) as f64;
+    html! {
+        path.idle[count == 0] stroke-width=(format!("{width:.1}")) d=(format!("M{start} {from}C{middle} {from} {middle} {to} {end} {to}")) {
+            title { (amount(verb, records)) }
+        }
+    }
+}
+
+fn table(flows: &[Flow], sides: [(&str, &Side<'_>); 2]) -> Table<3> {
+    let mut table = Table::new(["topic", "client or group", "records"]);
+    for (verb, side) in sides {
+        table.rows.extend(side.lines.iter().map(|line| {
+            [
+                Cell::plain(flows[line.topic].topic.clone()),
+                Cell::plain(side.names[line.party].to_owned()),
+                Cell::measured(amount(verb, line.records), line.records.unwrap_or(0)),
+            ]
+        }));
+    }
+    table
+}

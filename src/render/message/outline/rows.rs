@@ -1,0 +1,155 @@
+//! Finds the nodes of an outline.
+
+use super::Selection;
+use crate::decode::records::Entry;
+use crate::explain::Subjects;
+use crate::layout::compiled::Entity;
+use crate::layout::{Flags, Kind, builtin};
+use crate::render::View;
+use crate::schema::Role;
+
+/// A structure with the fields to show, or a diagnostic.
+pub(super) struct Row {
+    /// The number of rows around it.
+    pub depth: usize,
+    pub node: usize,
+    pub fields: Vec<(usize, Reason)>,
+}
+
+/// Why a field is shown, the strongest reason first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Reason {
+    /// It has an error code, its message, or a diagnostic.
+    Error,
+    /// The selection names it or a field around it, at this position.
+    Named(usize),
+    /// It names the topic, partition or group that other fields are about.
+    Context,
+}
+
+/// The rows of a message, in the order of the tree.
+pub(super) fn rows(view: View<'_>, selection: &Selection) -> Vec<Row> {
+    let is_wanted = |record: &Entry<'_>| record.offset().is_some_and(|at| selection.offsets.contains(&at));
+    let records = (!selection.offsets.is_empty()).then(|| {
+        let all = Entry::within(view.tree, view.data(), 0..view.tree.nodes.len());
+        all.filter(is_wanted).map(|record| record.index).collect()
+    });
+    let mut rows = Vec::new();
+    if !view.tree.nodes.is_empty() {
+        Search { view, selection, subjects: Subjects::of(view.tree), records }
+            .structure(0, None, 0, &mut rows);
+    }
+    rows
+}
+
+struct Search<'s> {
+    view: View<'s>,
+    selection: &'s Selection,
+    subjects: Subjects,
+    /// The nodes of the only records to show.
+    records: Option<Vec<usize>>,
+}
+
+/// What a structure consists of.
+#[derive(Default)]
+struct Members {
+    fields: Vec<(usize, Reason)>,
+    /// The structures and diagnostics in it, each with the rank of a name that selects all of it.
+    nested: Vec<(usize, Option<usize>)>,
+    /// Whether it is about another topic or partition.
+    is_excluded: bool,
+}
+
+impl Search<'_> {
+    /// Adds the rows of a structure. The decoder limits the depth.
+    fn structure(&self, node: usize, rank: Option<usize>, depth: usize, rows: &mut Vec<Row>) {
+        let tree = self.view.tree;
+        let lacks =
+            |records: &Vec<usize>| !records.iter().any(|record| (node..tree.end(node)).contains(record));
+        match tree.nodes[node].kind() {
+            Kind::Diagnostic | Kind::Folded => return rows.push(Row { depth, node, fields: Vec::new() }),
+            Kind::Batch | Kind::Record if self.records.as_ref().is_some_and(lacks) => return,
+            _ => {}
+        }
+        let mut members = Members::default();
+        self.gather(node, rank, &mut members);
+        let Members { fields, nested, is_excluded: false } = members else { return };
+        let is_context = fields.iter().all(|(_, reason)| *reason == Reason::Context);
+        let (before, own) = (rows.len(), usize::from(!fields.is_empty()));
+        if !fields.is_empty() {
+            rows.push(Row { depth, node, fields });
+        }
+        for (inner, rank) in nested {
+            self.structure(inner, rank, depth + own, rows);
+        }
+        if is_context && rows.len() == before + own {
+            rows.truncate(before);
+        }
+    }
+
+    /// Collects what is below a node, down to the next structures.
+    fn gather(&self, parent: usize, inherited: Option<usize>, members: &mut Members) {
+        let tree = self.view.tree;
+        for index in tree.children(parent) {
+            let node = &tree.nodes[index];
+            let rank = self.selection.rank(&tree.field_of(node).name).or(inherited);
+            match node.kind() {
+                Kind::Folded if tree.fold(index).is_some_and(|fold| fold.is_filtered) => {}
+                Kind::Struct | Kind::Batch | Kind::Record | Kind::Diagnostic | Kind::Folded => {
+                    members.nested.push((index, rank));
+                }
+                Kind::Body => self.gather(index, self.selection.rank("body").or(rank), members),
+                Kind::Frame | Kind::Header | Kind::TaggedFields | Kind::Tag => {
+                    self.gather(index, rank, members)
+                }
+                kind => {
+                    members.is_excluded |= self.excludes(index);
+                    members.fields.extend(self.reason(index, rank).map(|reason| (index, reason)));
+                    // Records would bury everything else, so their fields have to be named.
+                    self.gather(index, rank.filter(|_| kind != Kind::Records), members);
+                }
+            }
+        }
+    }
+
+    fn reason(&self, index: usize, rank: Option<usize>) -> Option<Reason> {
+        let (node, data) = (&self.view.tree.nodes[index], self.view.data());
+        let field = self.view.tree.field_of(node);
+        let is_error = match node.kind() {
+            Kind::Int => field.meaning.is_some_and(|meaning| meaning.is_error_code()) && node.int(data) != 0,
+            Kind::String => field.role == Some(Role::ErrorMessage) && !node.content(data).is_empty(),
+            _ => false,
+        };
+        if is_error || self.subjects.about(index).next().is_some() {
+            return Some(Reason::Error);
+        }
+        // An array is shown with its plain elements.
+        let is_element = node.flags().contains(Flags::ELEMENT);
+        if is_element || node.kind() == Kind::Length || node.is_builtin(builtin::TAG_COUNT) {
+            return None;
+        }
+        let is_context = matches!(field.entity, Some(Entity::Topic | Entity::TopicId | Entity::Group))
+            || field.role == Some(Role::Partition);
+        rank.map(Reason::Named).or(is_context.then_some(Reason::Context))
+    }
+
+    /// Whether a field names a topic or partition that is not selected. An id without a name can be of any topic.
+    fn excludes(&self, index: usize) -> bool {
+        let (node, data) = (&self.view.tree.nodes[index], self.view.data());
+        let (field, Selection { topics, partitions, .. }) = (self.view.tree.field_of(node), self.selection);
+        let is_other =
+            |name: &[u8]| !topics.is_empty() && topics.iter().all(|topic| topic.as_bytes() != name);
+        match (node.kind(), field.entity) {
+            _ if node.flags().contains(Flags::ELEMENT) => false,
+            (Kind::String, Some(Entity::Topic)) => is_other(data.slice(node.content(data))),
+            (Kind::Uuid, Some(Entity::TopicId)) => {
+                let name = self.view.names.and_then(|names| names.name(node.bytes(data)));
+                name.is_some_and(|name| is_other(name.as_bytes()))
+            }
+            (Kind::Int, _) if field.role == Some(Role::Partition) => {
+                !partitions.is_empty() && !partitions.contains(&node.int(data))
+            }
+            _ => false,
+        }
+    }
+}
