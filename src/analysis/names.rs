@@ -51,13 +51,18 @@ fn words(name: &str) -> Vec<String> {
 /// A name without the parts that tell instances apart: numbers, single letters and random hex digits.
 pub(super) fn stem(name: &str) -> Vec<String> {
     let mut words = words(name);
-    let is_random = |word: &str| word.chars().all(|letter| letter.is_ascii_hexdigit()) || word.len() == 1;
+    let is_random = |word: &str| {
+        let digits = word.bytes().filter(u8::is_ascii_digit).count();
+        word.len() == 1
+            || digits == word.len()
+            || word.len() >= 4 && digits > 0 && word.bytes().all(|letter| letter.is_ascii_hexdigit())
+    };
     words.retain(|word| !is_random(word));
     // A number can also be attached to the first word.
     let first = words.first().map(|word| word.trim_end_matches(char::is_numeric).to_owned());
     first
         .into_iter()
-        .chain(words.into_iter().skip(1).filter(|word| !word.contains(char::is_numeric)))
+        .chain(words.into_iter().skip(1).filter(|word| word.len() < 5 || !word.contains(char::is_numeric)))
         .collect()
 }
 
@@ -73,6 +78,14 @@ pub(super) fn are_alike(a: &str, b: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn instances_share_a_stem_and_applications_do_not() {
+        for name in ["billing-2", "billing7", "billing-5f1c9a2e-44c1", "billing_x7k2p"] {
+            assert_eq!(stem(name), ["billing"]);
+        }
+        assert_ne!(stem("connect-s3-sink"), stem("connect-db-sink"));
+    }
 
     #[test]
     fn long_names_are_cut_between_characters() {

@@ -10,6 +10,7 @@ use serde_json::Value as Json;
 
 use crate::common::program::{Run, kdissect};
 
+const MANIFEST: &str = include_str!("../kafka/incidents/manifest.json");
 const CAPTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kafka/incidents/captures");
 
 #[test]
@@ -37,6 +38,48 @@ fn names_the_causes_of_publicly_reported_incidents() {
     judge("reported/", names_the_cause);
 }
 
+/// These can be on purpose, so info counts.
+#[test]
+fn names_the_cause_when_every_request_succeeds() {
+    let wrong =
+        wrong_results("silent/", |findings, facts| states(findings.first().ok_or("no finding")?, facts));
+    let mut missed = Vec::from_iter(wrong.iter().map(|line| line.split(',').next().unwrap()));
+    missed.dedup();
+    let known = [
+        // With a client id of its own, KafkaJS cannot be recognized, so the advice has Java's name for the setting.
+        "silent/new_group_at_end.kafkajs",
+        // The warning about the aborts comes first.
+        "silent/reads_aborted.kafka-python",
+    ];
+    assert_eq!(missed, known, "{}", wrong.join("\n"));
+}
+
+#[test]
+fn the_ledger_has_the_records_that_real_consumers_counted() {
+    let labels: BTreeMap<String, Json> = serde_json::from_str(MANIFEST).unwrap();
+    let mut different = Vec::new();
+    for (name, label) in labels.iter().filter(|(name, _)| name.starts_with("silent/")) {
+        let tables =
+            kdissect(["stats", "--by", "ledger", "--format", "json", "-"]).run_with(&capture(name)).json();
+        for (group, counts) in label["reported"]["groups"].as_object().unwrap() {
+            let rows = tables["ledger"]
+                .as_array()
+                .unwrap()
+                .iter()
+                .filter(|row| row["reader"] == format!("group {group}"));
+            let sum = |key: &str| rows.clone().map(|row| row[key].as_i64().unwrap()).sum::<i64>();
+            let [received, distinct] = ["received", "distinct"].map(|key| counts[key].as_i64().unwrap());
+            let excess = [sum("deliveredRecords") - distinct, sum("repeatedRecords") - (received - distinct)];
+            different.extend((excess != [0, 0]).then_some((name.as_str(), excess)));
+        }
+    }
+    // A client drops what it has fetched ahead when it rebalances or ends.
+    assert_eq!(
+        different,
+        [("silent/keys_move.librdkafka", [0, 1]), ("silent/small_fetches.kafka-python", [2, 0])]
+    );
+}
+
 #[test]
 fn healthy_workloads_have_no_warning() {
     judge("healthy/", |findings, _| match findings.iter().find(|finding| finding["severity"] != "info") {
@@ -56,8 +99,16 @@ struct Label {
 
 /// Checks each capture in a folder, whole and from midstream, and reports all wrong results together.
 fn judge(folder: &str, verdict: impl Fn(&[Json], &[String]) -> Result<(), String>) {
-    let mut labels: BTreeMap<String, Label> =
-        serde_json::from_str(include_str!("../kafka/incidents/manifest.json")).unwrap();
+    let wrong = wrong_results(folder, verdict);
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+fn capture(name: &str) -> Vec<u8> {
+    zstd::decode_all(File::open(format!("{CAPTURES}/{name}.pcap.zst")).unwrap()).unwrap()
+}
+
+fn wrong_results(folder: &str, verdict: impl Fn(&[Json], &[String]) -> Result<(), String>) -> Vec<String> {
+    let mut labels: BTreeMap<String, Label> = serde_json::from_str(MANIFEST).unwrap();
     labels.retain(|name, _| name.starts_with(folder));
     assert!(!labels.is_empty());
 
@@ -69,18 +120,21 @@ fn judge(folder: &str, verdict: impl Fn(&[Json], &[String]) -> Result<(), String
                 wrong.push(format!("{name}, {part}: {reason}"));
             }
         };
-        let capture = zstd::decode_all(File::open(format!("{CAPTURES}/{name}.pcap.zst")).unwrap()).unwrap();
+        let capture = capture(&name);
         check("whole", &capture, &[label.facts.clone(), label.facts_from_start].concat());
         if let Some(second) = label.midstream {
             check("midstream", &beginning_at(second, &capture), &label.facts);
         }
     }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    wrong
 }
 
 fn names_the_cause(findings: &[Json], facts: &[String]) -> Result<(), String> {
+    states(findings.first().filter(|first| first["severity"] != "info").ok_or("no warning or error")?, facts)
+}
+
+fn states(first: &Json, facts: &[String]) -> Result<(), String> {
     assert!(!facts.is_empty());
-    let first = findings.first().filter(|first| first["severity"] != "info").ok_or("no warning or error")?;
     // Times and message numbers are left out, since they could pass for an offset.
     let text = ["title", "subject", "detail", "why", "action"].map(|key| first[key].to_string()).join("\n");
     let is_stated = |fact: &str| {

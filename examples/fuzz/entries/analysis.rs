@@ -18,8 +18,20 @@ pub fn check(input: &[u8]) {
     json::write(&mut out, &findings, &Origin::default()).unwrap();
     output::check(&out);
 
-    let kinds =
-        [Api, Client, Broker, Topic, Partition, Group, TransactionalId, ProducerId, Connection, Ledger, Flow];
+    let kinds = [
+        Api,
+        Client,
+        Broker,
+        Topic,
+        Partition,
+        Group,
+        TransactionalId,
+        ProducerId,
+        Connection,
+        Ledger,
+        Flow,
+        Profile,
+    ];
     let mut statistics = reader().statistics(&kinds, 10);
     let outcome = reader().read_bytes("", input, &mut statistics).unwrap();
     assert_eq!(outcome.messages, findings.messages);

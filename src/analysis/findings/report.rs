@@ -116,10 +116,6 @@ fn qualify(finding: &mut Finding, cluster: &Cluster) {
     }
 }
 
-pub(super) fn client_name(cluster: &Cluster, client: ClientKey) -> String {
-    cluster.client_name(client)
-}
-
 /// A node id with the advertised address, if that is known.
 pub(super) fn node_name(cluster: &Cluster, key @ NodeKey { id, .. }: NodeKey) -> String {
     let node = cluster.addresses_of(key).first().map(|known| &known.node);

@@ -110,7 +110,12 @@ pub struct Account {
     pub age: Delays,
     pub until_commit: Delays,
 
-    pub(super) connection: u64,
+    /// The high watermark in the last response.
+    pub high_watermark: Option<i64>,
+
+    pub connection: u64,
+    /// The last response of its connection, once that is closed.
+    pub(super) closed: Option<Time>,
     /// Whether the position is certain: no response was cut, and none sent the reader to another broker.
     pub(super) is_exact: bool,
     pub(super) is_out_of_range: bool,
@@ -180,7 +185,9 @@ impl Account {
             at_end: None,
             age: Delays::default(),
             until_commit: Delays::default(),
+            high_watermark: None,
             connection: 0,
+            closed: None,
             is_exact: false,
             is_out_of_range: false,
             is_own_commit: false,
@@ -202,6 +209,11 @@ impl Account {
     /// Whether the capture has its Fetch requests.
     pub fn has_fetched(&self) -> bool {
         self.last.number > 0
+    }
+
+    /// Whether all that it had went to the account of a group.
+    pub(super) fn is_vacant(&self) -> bool {
+        !self.has_fetched() && self.reader.group().is_none()
     }
 
     /// The offset after all that it was given or has sought past.

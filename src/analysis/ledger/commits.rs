@@ -11,6 +11,9 @@ impl Ledger {
             let Some(key) = self.group_account(row.group, row.partition, exchange.client, cluster) else {
                 continue;
             };
+            if let Some(offset) = row.offset {
+                self.hand_over(key, exchange.client, offset, cluster);
+            }
             let account = self.accounts.at_mut(key.index());
             account.is_selected |= exchange.is_selected();
             account.has_tried_to_commit = true;
@@ -21,6 +24,11 @@ impl Ledger {
                     if account.uncommitted.replace((id, offset)).is_none_or(|(other, _)| other != id) =>
                 {
                     if let Some(accounts) = self.uncommitted.get_or_default(&id) {
+                        if accounts.len() > 2 * self.accounts.len() {
+                            // Two transactions that take turns would add it again and again.
+                            accounts.sort();
+                            accounts.dedup();
+                        }
                         accounts.push(key);
                     }
                 }

@@ -91,6 +91,7 @@ impl Ledger {
         if let Some(log_start) = row.log_start_offset {
             account.learn_log_start(log_start, exchange.request);
         }
+        account.high_watermark = row.high_watermark;
         let readable = row.last_stable_offset.filter(|_| fetch.is_read_committed).or(row.high_watermark);
         let reaches_end = row.next_offset.or(Some(asked)) >= readable;
         let was_at_end = std::mem::replace(&mut account.at_end, response.time.filter(|_| reaches_end));
@@ -215,7 +216,7 @@ impl Account {
         }
     }
 
-    fn pass(&mut self, offsets: Range<i64>) {
+    pub(super) fn pass(&mut self, offsets: Range<i64>) {
         for again in Vec::from_iter(self.passed.within(offsets.clone())) {
             self.exceptions_mut().repeated.insert(again);
         }

@@ -148,7 +148,7 @@ impl Ledger {
         if let Some((offset, time)) = row.base_offset.zip(exchange.last().time) {
             self.mark_write(index, partition.topic, Mark { offset, time, client, records: records as u32 });
         }
-        self.news.push(Entry::Written(Write { partition, age: ages.map(|(oldest, _)| oldest) }));
+        self.news.push(Entry::Written(Write { partition, ages }));
     }
 
     fn mark_write(&mut self, log: usize, topic: TopicKey, mark: Mark) {

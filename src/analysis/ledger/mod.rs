@@ -8,6 +8,7 @@ mod account;
 mod commits;
 mod delays;
 mod deliveries;
+mod handover;
 mod log;
 mod moves;
 mod ranges;
@@ -29,6 +30,7 @@ pub use ranges::OffsetRanges;
 use super::cluster::{ClientKey, Cluster, PartitionKey, TopicKey, TransactionKey};
 use super::events::{Details, Event, Exchange, Fetch};
 use crate::budget::{Budget, HeapSize, Share, Table};
+use crate::capture::Time;
 
 /// The accounts of all partitions.
 pub struct Ledger {
@@ -74,8 +76,8 @@ pub enum Entry {
 #[derive(Clone, Copy, Debug)]
 pub struct Write {
     pub partition: PartitionKey,
-    /// The age of its first record when it was sent, in nanoseconds.
-    pub age: Option<i64>,
+    /// The ages of its oldest and its newest record when it was sent, in nanoseconds.
+    pub ages: Option<(i64, i64)>,
 }
 
 /// The batches of one partition in a response.
@@ -173,7 +175,7 @@ impl Ledger {
     }
 
     pub fn accounts(&self) -> impl Iterator<Item = &Account> {
-        self.accounts.iter().map(|(_, account)| account)
+        self.accounts.iter().map(|(_, account)| account).filter(|account| !account.is_vacant())
     }
 
     pub fn sending(&self, topic: TopicKey, producer: ClientKey) -> Option<&Sending> {
@@ -223,6 +225,19 @@ impl Ledger {
             unread.subtract(&account.exceptions().unobserved);
         }
         unread
+    }
+
+    /// The last sign that a reader fetches. A session does not list the partitions in which nothing happens.
+    pub fn last_fetch(&self, account: &Account) -> Option<Time> {
+        let open = self.readers.connections.get(&account.connection).and_then(|fetcher| fetcher.answered);
+        account.last.time.max(open).max(account.closed)
+    }
+
+    /// The time since which records wait for a reader that no Fetch request or response mentions any more.
+    pub fn neglected_since(&self, account: &Account) -> Option<Time> {
+        let position = account.position.filter(|_| account.is_exact)?;
+        let oldest = self.log(account.partition)?.writes.within(position..i64::MAX).next()?;
+        Some(oldest.time).max(account.last.time).max(account.at_end)
     }
 
     /// The number of offsets from the position of a reader to the end of the log.

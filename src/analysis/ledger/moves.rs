@@ -60,6 +60,11 @@ pub struct Move {
 }
 
 impl Move {
+    /// The start of one consumer as a move from where another has stopped.
+    pub(super) fn following(start: Move, from: Option<i64>) -> Move {
+        Move { from, ..start }
+    }
+
     /// The numbers of the responses that it follows.
     pub fn lookups(&self) -> impl Iterator<Item = u64> {
         self.lookups.into_iter().filter(|number| *number > 0)
@@ -67,12 +72,10 @@ impl Move {
 }
 
 impl Lookup {
-    /// Without the answers that precede a request.
+    /// Without a committed offset that precedes a request. An application can keep the others for a later seek.
     fn since(mut self, request: u64) -> Lookup {
-        for answer in [&mut self.committed, &mut self.beginning, &mut self.end, &mut self.by_time] {
-            if answer.message < request {
-                *answer = Answer::default();
-            }
+        if self.committed.message < request {
+            self.committed = Answer::default();
         }
         self
     }
@@ -196,7 +199,7 @@ impl Account {
     }
 
     /// Books the offsets that a move leaves out. `committed` is what the client has just been told.
-    fn book(&mut self, step: &mut Move, committed: Option<i64>, is_observed: bool) {
+    pub(super) fn book(&mut self, step: &mut Move, committed: Option<i64>, is_observed: bool) {
         self.start.get_or_insert(*step);
         if let Some(exceptions) = &mut self.exceptions {
             // The next marker can be that of another transaction.

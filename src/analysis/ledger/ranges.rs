@@ -81,7 +81,7 @@ impl OffsetRanges {
         self.abridge();
     }
 
-    pub(super) fn remove(&mut self, old: Range<i64>) {
+    pub(in crate::analysis) fn remove(&mut self, old: Range<i64>) {
         let first = self.ranges.partition_point(|range| range.end <= old.start);
         let end = self.ranges.partition_point(|range| range.start < old.end);
         if first < end && !old.is_empty() {

@@ -130,17 +130,17 @@ impl Ledger {
         group.filter(|_| !self.has_twin(client, account.partition)).unwrap_or(account.reader)
     }
 
-    fn find(&self, reader: Reader, partition: PartitionKey) -> Option<AccountKey> {
+    pub(super) fn find(&self, reader: Reader, partition: PartitionKey) -> Option<AccountKey> {
         self.accounts.get(&Charged((reader, partition))).map(|account| account.key)
     }
 
-    fn has_twin(&self, client: ClientKey, partition: PartitionKey) -> bool {
+    pub(super) fn has_twin(&self, client: ClientKey, partition: PartitionKey) -> bool {
         self.find(Reader::Client { client, instance: 1 }, partition).is_some()
     }
 
     fn recent_accounts(&self, partition: PartitionKey) -> impl Iterator<Item = &Account> {
         let keys = self.log(partition).into_iter().flat_map(|log| log.accounts.iter().rev());
-        keys.take(SEARCHED).map(|key| self.account(*key))
+        keys.take(SEARCHED).map(|key| self.account(*key)).filter(|account| !account.is_vacant())
     }
 
     fn open(
@@ -216,10 +216,13 @@ impl Ledger {
     }
 
     pub(super) fn close(&mut self, connection: u64) {
-        for partition in
-            self.readers.connections.remove(&connection).into_iter().flat_map(|closed| closed.partitions)
-        {
-            self.readers.tracks.remove(&(connection, partition));
+        let Some(closed) = self.readers.connections.remove(&connection) else { return };
+        for partition in closed.partitions {
+            let Some(track) = self.readers.tracks.remove(&(connection, partition)) else { continue };
+            let account = self.accounts.at_mut(track.account.index());
+            if account.connection == connection {
+                account.closed = closed.answered;
+            }
         }
     }
 }

@@ -117,7 +117,7 @@ fn written(producers: &[(ClientKey, &Sending)], records: u64, cluster: &Cluster)
 
 fn read(accounts: &[&Account], records: u64, transit: Delays, ledger: &Ledger) -> String {
     if !accounts.iter().any(|account| account.has_fetched()) {
-        return "commits offsets; its fetches are not in the capture".to_owned();
+        return "commits offsets; no fetches in the capture are known to be its own".to_owned();
     }
     let sum = |count: &dyn Fn(&Account) -> Option<u64>| {
         accounts.iter().filter_map(|one| count(one)).reduce(u64::saturating_add)

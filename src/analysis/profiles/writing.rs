@@ -47,7 +47,7 @@ pub(in crate::analysis) struct TopicWritten {
 
 pub(in crate::analysis) struct KeyUse {
     hash: u64,
-    /// `None` unless it is short, printable text.
+    /// `None` unless it is short, printable text that does not look like a secret.
     pub text: Option<Box<str>>,
     pub records: u64,
     /// The number of times that the same process sent it to another partition than before.
@@ -180,7 +180,10 @@ impl TopicWritten {
             }
         }
         let is_quoted = key.len() <= QUOTED && key.iter().all(|byte| (b' '..=b'~').contains(byte));
-        let text = is_quoted.then(|| String::from_utf8_lossy(key).into());
+        let text = is_quoted
+            .then(|| String::from_utf8_lossy(key))
+            .filter(|text| !crate::decode::text_has_secret(text))
+            .map(Box::from);
         push(&mut self.keys, KeyUse { hash, text, records: 1, moves: 0, moved_in: [0; 2], place }, account);
     }
 }

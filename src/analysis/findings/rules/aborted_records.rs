@@ -5,7 +5,7 @@ use super::prelude::*;
 pub(super) static KIND: Kind = Kind {
     id: "aborted-records",
     severity: Info,
-    title: "Consumer reads aborted transactions",
+    title: "Consumer is sent aborted records",
     when: "A consumer with read_uncommitted gets records that a marker then aborts, or one with read_committed gets \
            nothing since all records, at least 5, were aborted.",
     why: "Aborted records stay in the log. With read_uncommitted they are processed, and again as duplicates if the \

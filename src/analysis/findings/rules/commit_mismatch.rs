@@ -38,6 +38,7 @@ struct Commits {
     /// Those since the last commit that was exact.
     short: Mismatch,
     has_repeated_one: bool,
+    has_gone_back: bool,
 }
 
 #[derive(Default)]
@@ -64,8 +65,9 @@ impl Observer for State {
         match *entry {
             Entry::Committed(key, Commit { offset, before, given: Some(given) }) => {
                 let (account, request) = (ledger.account(key), exchange.request);
-                if let Some(before) = before.filter(|before| *before > offset && account.tally.repeated == 0)
-                {
+                let has_gone_back =
+                    account.tally.repeated > 0 || self.0.get(key).is_some_and(|all| all.has_gone_back);
+                if let Some(before) = before.filter(|before| *before > offset && !has_gone_back) {
                     self.0.update(key, |commits| commits.backward.add(request, offset, before));
                 } else if offset > given {
                     self.0.update(key, |commits| commits.suspect = Some((request, offset, given)));
@@ -88,6 +90,9 @@ impl Observer for State {
                     commits.has_repeated_one |=
                         (step.to, step.from) == (commits.short.committed, Some(commits.short.expected));
                 }
+            }
+            Entry::Moved(key, step) if step.from > Some(step.to) => {
+                self.0.update(key, |commits| commits.has_gone_back = true);
             }
             _ => {}
         }
@@ -112,7 +117,13 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (cause, found) in report.imbalances(all) {
         let evidence = found.evidence(|(one, _)| one.evidence.clone());
         let (account, (&Mismatch { committed, expected, .. }, _)) = found.parts[0];
-        if evidence.count < COMMITS || found.parts.iter().any(|(one, _)| one.exceptions().rival.is_some()) {
+        // One request can take many partitions back or ahead.
+        let is_rare =
+            cause != Cause::OneShort && found.parts.iter().all(|(_, (one, _))| one.evidence.count < COMMITS);
+        if evidence.count < COMMITS
+            || is_rare
+            || found.parts.iter().any(|(one, _)| one.exceptions().rival.is_some())
+        {
             continue;
         }
         let (partition, last) = (cluster.partition_name(account.partition), expected - 1);
@@ -152,6 +163,16 @@ mod tests {
             talk.fetch(end - 10, 10, end, &[]);
             errors.iter().for_each(|error| talk.commit(end + error));
         })
+    }
+
+    #[test]
+    fn commits_follow_a_seek_to_before_the_capture() {
+        let talk = checked().repeat(5, 100, |talk, round| {
+            let offset = 500 - i64::from(round) * 100;
+            talk.fetch(offset, 10, 510, &[]);
+            talk.commit(offset + 10);
+        });
+        assert!(talk.found().iter().all(|(id, _)| *id != "commit-mismatch"));
     }
 
     #[test]

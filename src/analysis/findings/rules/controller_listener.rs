@@ -52,7 +52,7 @@ impl Observer for State {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for ((client, listener), (evidence, is_served)) in state.0.iter() {
         // The voters of a quorum keep connections to each other that they do not use.
-        let is_voter = client_name(report.cluster, client).starts_with("raft-client");
+        let is_voter = report.cluster.client_name(client).starts_with("raft-client");
         let is_observed = report.cluster.coverage().has_all_messages(client, evidence.last(), None);
         if !is_served && !is_voter && is_observed {
             report

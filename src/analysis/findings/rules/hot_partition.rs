@@ -73,7 +73,7 @@ pub(super) fn by_key(skew: &Skew<'_>, report: &Report<'_>) -> Option<String> {
             .any(|index| index != hot.index && report.shows_leader(PartitionKey { index, ..hot })),
         None => hot.index > 0 || cluster.high_watermark(PartitionKey { index: 1, ..hot }).is_some(),
     };
-    let (partition, producer) = (cluster.partition_name(hot), client_name(cluster, skew.client));
+    let (partition, producer) = (cluster.partition_name(hot), cluster.client_name(skew.client));
     (has_others || skew.percent < 100).then(|| {
         format!("{partition} gets {}% of the captured records, since {producer} sends {key}", skew.percent)
     })

@@ -108,7 +108,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         all.iter().for_each(|idle| evidence.merge(&idle.evidence));
         let detail = format!(
             "no partition is assigned to {}",
-            listed(all.iter().map(|idle| client_name(cluster, idle.client)))
+            listed(all.iter().map(|idle| cluster.client_name(idle.client)))
         );
         let finding = report
             .add(&KIND, group, &evidence, detail)

@@ -52,6 +52,7 @@ mod not_authorized;
 mod not_enough_replicas;
 mod offset_out_of_range;
 mod packet_loss;
+mod partition_paused;
 mod partitioner_mismatch;
 mod password_unencrypted;
 mod poll_interval_exceeded;
@@ -117,9 +118,7 @@ mod prelude {
     pub(super) use crate::analysis::findings::availability::{address, is_local};
     pub(super) use crate::analysis::findings::diagnosis::{Key, Link};
     pub(super) use crate::analysis::findings::episodes::{End, Episode, Episodes, Threshold};
-    pub(super) use crate::analysis::findings::report::{
-        Report, Route, client_name, counted, listed, node_name,
-    };
+    pub(super) use crate::analysis::findings::report::{Report, Route, counted, listed, node_name};
     pub(super) use crate::analysis::findings::rows::Rows;
     pub(super) use crate::analysis::findings::time::{MILLISECOND, SECOND, Samples, after, between};
     pub(super) use crate::analysis::findings::turns::Turn;
@@ -304,6 +303,7 @@ rules! {
     commit_mismatch(State),
     wrong_topic,
     records_unread(State),
+    partition_paused,
     aborted_records(State),
     separate_groups,
     records_late(State),

@@ -27,7 +27,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         else {
             continue;
         };
-        let last = found.parts.iter().filter_map(|(account, ())| account.last.time).max();
+        let last = found.parts.iter().filter_map(|(account, ())| report.ledger.last_fetch(account)).max();
         let observed = between(start.request.time, last);
         let has_tried = found.parts.iter().any(|(account, ())| account.has_tried_to_commit);
         // Commits by name cannot be told from those for other topics if only the id is known.

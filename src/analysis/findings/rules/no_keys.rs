@@ -30,7 +30,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         let detail = format!(
             "sends records with no key to {} partitions of {name}; {} gets them out of order",
             written.partitions.len(),
-            client_name(cluster, *reader)
+            cluster.client_name(*reader)
         );
         report
             .add(&KIND, client, &Evidence::of_batches(written), detail)

@@ -287,7 +287,7 @@ fn add(conflicts: &[Conflict<'_>], report: &mut Report<'_>) {
         evidence.cite(earlier.request.number);
         evidence.add(later.request);
     }
-    let names = pair.map(|one| client_name(report.cluster, one.sender.client));
+    let names = pair.map(|one| report.cluster.client_name(one.sender.client));
     let [first, second] = [0, 1].map(|side| {
         let hash = pair[side].partitioner.map_or(String::new(), |one| format!(" ({})", one.hash.name()));
         format!("to partition {} by {}{hash}", places[side].partition, names[side])

@@ -161,7 +161,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 let other = if start.client == failure.client {
                     "another producer".to_owned()
                 } else {
-                    client_name(cluster, start.client)
+                    cluster.client_name(start.client)
                 };
                 finding
                     .and(format!("{other} initialized the same id again, so this one must stop"))

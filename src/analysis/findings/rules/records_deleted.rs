@@ -9,7 +9,7 @@ pub(super) static KIND: Kind = Kind {
     severity: Warning,
     title: "Records deleted before they were read",
     when: "The start of a log passes 5 offsets that were written in the capture and that nobody in it has read. It is \
-           info if the capture is incomplete or has no reader, or if a new group merely finds a log emptied.",
+           info unless their timestamps were old and a reader came too late.",
     why: "Retention goes by the timestamps and the size of records, whether or not they were read.",
     action: "Increase retention.ms and retention.bytes of the topic to cover the longest absence of a consumer.",
     reference: "Kafka documentation, retention.ms",
@@ -53,7 +53,8 @@ pub(super) fn report(report: &mut Report<'_>) {
             lost.is_certain |= accounts().any(|account| {
                 cluster.coverage().is_whole(account.client)
                     && (account.exceptions().deleted.count() > 0
-                        || account.start.is_some_and(|start| start.reason == StartReason::Beginning))
+                        // A group outside the capture can have read them, unless they expired at once.
+|| is_old && account.start.is_some_and(|start| start.reason == StartReason::Beginning))
             });
         }
     }

@@ -1,13 +1,14 @@
 //! Records wait on their way, although every request succeeds.
 
 use super::prelude::*;
+use crate::analysis::settings::Library;
 
 pub(super) static KIND: Kind = Kind {
     id: "records-late",
     severity: Info,
     title: "Records wait on their way",
     when: "Records repeatedly spend about a second or more at one stage: in the producer, in a Fetch request that the \
-           broker holds, in an open transaction, or until a consumer that keeps up asks for them.",
+           broker holds, in an open transaction, or until a consumer asks for them.",
     why: "They reach the application late, while brokers answer in time and the lag stays small.",
     action: "See where the time goes with `kdissect stats --by flow`.",
     reference: "Kafka documentation, linger.ms and fetch.min.bytes",
@@ -18,6 +19,8 @@ pub(super) static KIND: Kind = Kind {
 const LATE: i64 = 800 * MILLISECOND;
 /// Older records have timestamps that the application has set.
 const BACKDATED: i64 = 300 * SECOND;
+/// The default of fetch.queue.backoff.ms in librdkafka.
+const QUEUE_BACKOFF: std::ops::Range<i64> = 980 * MILLISECOND..1030 * MILLISECOND;
 const OFTEN: Threshold = Threshold::times(3).lasting(2 * SECOND).percent(50);
 /// The request itself shows the cause, and a capture has few of them.
 const HELD: Threshold = Threshold::times(2).percent(30);
@@ -33,6 +36,8 @@ struct Sending {
     longest: i64,
     /// The batches that were begun after the one before was sent, so that they waited to fill and not for their turn.
     lingered: u64,
+    /// Whether a batch also had a young record, which rules out the clock.
+    has_young: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -40,6 +45,7 @@ enum Stage {
     Held,
     Transaction,
     Consumer,
+    Prefetch,
 }
 
 #[derive(Default)]
@@ -56,12 +62,14 @@ impl Observer for State {
 
     fn booked(&mut self, entry: &Entry, exchange: &Exchange, _: &Ledger) {
         match (entry, &exchange.details) {
-            (Entry::Written(write), _) => {
-                self.written((exchange.client, write.partition), write.age.unwrap_or(0), exchange.request)
-            }
+            (Entry::Written(write), _) => self.written(
+                (exchange.client, write.partition),
+                write.ages.unwrap_or_default(),
+                exchange.request,
+            ),
             (Entry::Delivered(key, delivery), Details::Fetch(fetch)) if delivery.records > 0 => {
                 let found = stage(delivery, fetch, exchange.latency().unwrap_or(0));
-                for stage in [Stage::Held, Stage::Transaction, Stage::Consumer] {
+                for stage in [Stage::Held, Stage::Transaction, Stage::Consumer, Stage::Prefetch] {
                     if let Some((_, waited)) = found.filter(|(found, _)| *found == stage) {
                         self.delivered.update((*key, stage), |episodes| {
                             let facts = episodes
@@ -83,7 +91,7 @@ impl Observer for State {
 }
 
 impl State {
-    fn written(&mut self, key: (ClientKey, PartitionKey), age: i64, request: Stamp) {
+    fn written(&mut self, key: (ClientKey, PartitionKey), (age, newest): (i64, i64), request: Stamp) {
         if (LATE..BACKDATED).contains(&age) {
             self.sent.update(key, |episodes| {
                 let pause =
@@ -91,6 +99,7 @@ impl State {
                 let facts = episodes.add(request, &OFTEN);
                 facts.first_age.get_or_insert(age);
                 facts.longest = facts.longest.max(age);
+                facts.has_young |= newest < age / 2;
                 facts.lingered += u64::from(pause >= age - age / 5);
             });
         } else if let Some(episodes) = self.sent.get_mut(key) {
@@ -101,6 +110,9 @@ impl State {
 
 /// The stage at which the records of a response have waited, and for how long.
 fn stage(delivery: &Delivery, fetch: &Fetch, latency: i64) -> Option<(Stage, i64)> {
+    if !delivery.reaches_end && QUEUE_BACKOFF.contains(&delivery.pause) {
+        return Some((Stage::Prefetch, delivery.pause));
+    }
     // Without the producer, a timestamp tells the time, unless it is from before the reader last had all.
     let waited = delivery
         .waited
@@ -108,7 +120,7 @@ fn stage(delivery: &Delivery, fetch: &Fetch, latency: i64) -> Option<(Stage, i64
         .filter(|waited| *waited >= LATE)?;
     if fetch.min_bytes > 1 && latency >= LATE && i64::from(fetch.max_wait_ms) * MILLISECOND >= LATE {
         Some((Stage::Held, waited.min(latency)))
-    } else if delivery.is_transactional && fetch.is_read_committed {
+    } else if delivery.is_transactional && fetch.is_read_committed && delivery.pause < LATE {
         delivery.since_end.map(|_| (Stage::Transaction, waited))
     } else {
         (delivery.pause >= LATE && delivery.reaches_end && waited - latency >= LATE)
@@ -123,7 +135,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let Some(Episode { evidence, facts, .. }) = episodes.worst() else { continue };
         // An age that stays the same can be the difference of two clocks, and one that keeps pace with the clock is that
         // of a fixed timestamp.
-        let (cause, action) = if 2 * facts.lingered >= evidence.count {
+        let (cause, action) = if 2 * facts.lingered >= evidence.count && !facts.has_young {
+            (
+                "each batch waits in the producer, or else the timestamps are set earlier or by a clock that is behind",
+                "If the client sets the timestamps and its clock is right, reduce linger.ms.",
+            )
+        } else if 2 * facts.lingered >= evidence.count {
             (
                 "each batch waits in the producer to fill up",
                 "Reduce linger.ms, or flush after the records that are urgent.",
@@ -157,14 +174,24 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let episodes =
         state.delivered.iter().filter_map(|((key, stage), episodes)| Some((key, stage, episodes.worst()?)));
     for (stage, found) in report.imbalances(episodes) {
-        let Some((_, Episode { evidence, facts, .. })) =
+        let Some((account, Episode { evidence, facts, .. })) =
             found.parts.iter().max_by_key(|(_, episode)| episode.facts.longest)
         else {
             continue;
         };
         let Waiting { longest, min_bytes, max_wait_ms } = *facts;
-        let detail =
-            format!("records of {} wait up to {} at the broker", found.place(cluster), duration(longest));
+        let (place, client) = (found.place(cluster), cluster.client_name(account.client));
+        let detail = match stage {
+            Stage::Prefetch
+                if !matches!(report.library(account.client), Library::Librdkafka | Library::Unknown) =>
+            {
+                continue;
+            }
+            Stage::Prefetch => {
+                format!("{client} pauses for a second between fetches, although records of {place} wait")
+            }
+            _ => format!("records of {place} wait up to {} at the broker for {client}", duration(longest)),
+        };
         let finding =
             report.add_imbalance(&KIND, &found, evidence, detail).fact("delayMs", longest / MILLISECOND);
         match stage {
@@ -176,6 +203,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             Stage::Transaction => finding
                 .and("with read_committed, they are delivered when their transaction commits")
                 .advise("If the delay matters, let the producer commit more often."),
+            Stage::Prefetch => finding.and("librdkafka does so when its queue is full").advise(
+                "If the application runs out of records meanwhile, reduce fetch.queue.backoff.ms or increase \
+                 queued.min.messages.",
+            ),
             Stage::Consumer => finding
                 .and("the consumer is idle between its fetches, and then gets all that has arrived")
                 .advise("Poll without a sleep or a pause in between, and look at the time that processing takes."),

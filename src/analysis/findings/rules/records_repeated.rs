@@ -127,7 +127,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 finding.and("it had no committed offset yet, so it started from the beginning again").rate(Info, true)
             }
             Cause::NoCommit => finding
-                .and("it does not commit offsets, so it starts from the beginning after a restart or a rebalance")
+                .and(format!(
+                    "it does not commit offsets for {}, so it starts from the beginning after a restart or a rebalance",
+                    listed(found.parts.iter().map(|(one, _)| cluster.partition_name(one.partition)))
+                ))
                 .rate(Info, !cluster.coverage().is_whole(account.client))
                 .advise(format!("With enable.auto.commit off, the application must commit. {}", KIND.action)),
             Cause::IgnoresCommit => finding

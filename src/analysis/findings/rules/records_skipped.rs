@@ -18,8 +18,8 @@ pub(super) static KIND: Kind = Kind {
 const SKIPPED: u64 = 5;
 const HEAD_START: u64 = 100;
 
-/// The longest jump of each account.
-pub(super) struct State(Rows<AccountKey, Move, 0>);
+/// The longest jump of each account, and whether it went to the high watermark.
+pub(super) struct State(Rows<AccountKey, (Move, bool), 0>);
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Cause {
@@ -39,14 +39,14 @@ impl Observer for State {
         State(Rows::new(budget))
     }
 
-    fn booked(&mut self, entry: &Entry, _: &Exchange, _: &Ledger) {
+    fn booked(&mut self, entry: &Entry, _: &Exchange, ledger: &Ledger) {
         // A reset after OFFSET_OUT_OF_RANGE has its own rule.
         if let Entry::Moved(key, step) = entry
             && (step.skipped > 0 || step.lacks_commit && step.reason == StartReason::End)
             && !step.was_out_of_range
-            && self.0.get(*key).is_none_or(|known| distance(known) < distance(step))
+            && self.0.get(*key).is_none_or(|(known, _)| distance(known) < distance(step))
         {
-            self.0.set(*key, *step);
+            self.0.set(*key, (*step, ledger.account(*key).high_watermark == Some(step.to)));
         }
     }
 }
@@ -64,15 +64,24 @@ fn cause(step: &Move) -> Cause {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let Report { cluster, ledger, .. } = *report;
     let jumps = state.0.iter().filter(|(key, _)| ledger.account(*key).exceptions().skipped.count() > 0);
-    for (cause, found) in report.imbalances(jumps.map(|(key, step)| (key, cause(step), step))) {
-        let skipped = found.sum(|account, _| account.exceptions().skipped.count());
+    for (cause, found) in report.imbalances(jumps.map(|(key, jump)| (key, cause(&jump.0), jump))) {
+        let offsets = |account: &Account| {
+            let mut offsets = account.exceptions().skipped.clone();
+            // What precedes a new group is not due to a later jump.
+            if let Some(start) = account.start.filter(|start| start.lacks_commit && cause != Cause::NewGroup)
+            {
+                offsets.remove(i64::MIN..start.to);
+            }
+            offsets
+        };
+        let skipped = found.sum(|account, _| offsets(account).count());
         // A producer that starts with a new group is a few records ahead of it.
         let is_head_start = cause == Cause::NewGroup
             && skipped < HEAD_START.min(found.sum(|account, _| account.tally.delivered) / 2);
         if skipped < SKIPPED || is_head_start {
             continue;
         }
-        let (place, (account, step)) = (found.place(cluster), found.parts[0]);
+        let (place, (_, (step, is_high_watermark))) = (found.place(cluster), found.parts[0]);
         let how = match cause {
             Cause::NewGroup => format!("had no committed offset, and started at the end of {place}"),
             Cause::RestartWithoutCommit => {
@@ -88,10 +97,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let ranges = found
             .parts
             .iter()
-            .map(|(one, _)| format!("{} of partition {}", one.exceptions().skipped, one.partition.index));
+            .map(|(one, _)| format!("{} of partition {}", offsets(one), one.partition.index));
         let detail = format!("{how}, which skips {} ({})", counted(skipped, "offset"), listed(ranges));
         let finding =
-            report.add_imbalance(&KIND, &found, &found.evidence(|step| Evidence::of_move(step)), detail);
+            report.add_imbalance(&KIND, &found, &found.evidence(|(step, _)| Evidence::of_move(step)), detail);
         finding.fact("skipped", skipped as i64).fact("offset", step.to);
         match cause {
             Cause::NewGroup => finding.rate(Info, true).advise(
@@ -103,7 +112,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                  but repeats the whole topic.",
             ),
             Cause::CommitAhead => finding.advise("Commit the offset after the last record that was processed, and no higher."),
-            Cause::Seek if step.reason == StartReason::Chosen && ledger.log(account.partition).is_some_and(|log| log.end == Some(step.to)) => {
+            Cause::Seek if step.reason == StartReason::Chosen && *is_high_watermark => {
                 finding.and("that is the high watermark, which it has not asked for").advise(
                     "The client seems to take the high watermark for its next offset. Upgrade it. A reset of its \
                      offsets brings the records back, and repeats all that it has read since.",
@@ -133,6 +142,17 @@ mod tests {
             "started at the end of orders-0, which skips 600 offsets",
         );
         assert_eq!(talk(-2, 0).found(), []);
+    }
+
+    #[test]
+    fn an_earlier_answer_explains_a_seek() {
+        let mut talk = checked();
+        talk.list_offset(-2, 0);
+        talk.fetch(0, 10, 500, &[]);
+        talk.list_offset(-1, 500);
+        talk.fetch(10, 10, 500, &[]);
+        talk.fetch(500, 0, 500, &[]);
+        talk.assert_cause("records-skipped", Info, "seeks to the end");
     }
 
     #[test]

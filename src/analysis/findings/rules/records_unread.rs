@@ -52,7 +52,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let group = found.reader.group().and_then(|key| cluster.group(key));
         let members = || group.into_iter().flat_map(|group| group.members.iter().map(|(_, member)| member));
         let assigned: BTreeSet<_> = members().flat_map(|member| member.assignment.iter().flatten()).collect();
-        let last = found.parts.iter().filter_map(|(account, ())| account.last.time).max();
+        let last = found.parts.iter().filter_map(|(account, ())| ledger.last_fetch(account)).max();
         let began = found.parts.iter().filter_map(|(account, ())| account.start?.request.time).min();
         let client = found.parts[0].0.client;
         // A consumer whose group is unknown can be a member of any.

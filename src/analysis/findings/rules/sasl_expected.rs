@@ -92,7 +92,7 @@ impl Observer for State {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (route, (evidence, api, client)) in state.closed.iter() {
         if evidence.count >= CLOSED && state.open.get(route.1).is_none() {
-            let (api, name) = (report.catalogue.api_name(*api), client_name(report.cluster, *client));
+            let (api, name) = (report.catalogue.api_name(*api), report.cluster.client_name(*client));
             let detail =
                 format!("{name} sends {api} without a SaslHandshake, and the broker closes the connection");
             let action = match report

@@ -11,7 +11,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Each instance reads in a group of its own",
     when: "Groups whose names differ only in a number or a random part each get the same 10 records.",
     why: "Each group gets all records and has its own offsets, so instances process them twice instead of sharing them.",
-    action: "If each record is to be processed once, give all instances one fixed group.id. A new one has no offsets, \
+    action: "If they are instances of one application, give them one fixed group.id. Different applications \
+             would lose records to each other that way. A new one has no offsets, \
              and skips or repeats records.",
     reference: "Kafka documentation, group.id",
     explains: &[],

@@ -200,7 +200,7 @@ fn report_group(waits: &[(&Wait, Option<&Presence>)], report: &mut Report<'_>) {
             waits.iter().flat_map(|(wait, _)| [Key::Client(wait.client), Key::Broker(wait.coordinator)]),
         )
         .fact("longestMs", longest.length() / MILLISECOND);
-    if let Some(name) = longest.busy.map(|client| client_name(cluster, client)) {
+    if let Some(name) = longest.busy.map(|client| cluster.client_name(client)) {
         finding
             .and(format!("{name} sends heartbeats meanwhile, but does not join"))
             .advise(
@@ -208,7 +208,7 @@ fn report_group(waits: &[(&Wait, Option<&Presence>)], report: &mut Report<'_>) {
             )
             .fact("busyClientId", name);
     } else if let Some(member) = silent {
-        let (name, config) = (client_name(cluster, member.client), session_timeout_config(member.protocol));
+        let (name, config) = (cluster.client_name(member.client), session_timeout_config(member.protocol));
         let timeout = member.session_timeout_ms.map_or(String::new(), |timeout| format!(" of {timeout} ms"));
         finding
             .and(format!(

@@ -207,7 +207,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         }
         if let Some(Kept { client, partition, offset }) = *kept {
             finding.involves([Key::Client(client)]);
-            let (client, partition) = (client_name(cluster, client), cluster.partition_name(partition));
+            let (client, partition) = (cluster.client_name(client), cluster.partition_name(partition));
             finding
                 .and(format!("{client} kept offset {offset} of {partition}, and skips the records before it"))
                 .fact("skipped", offset)

@@ -132,7 +132,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let detail =
             listed(both.iter().map(|(id, reached)| format!("{} is in cluster {id}", reached.broker)));
         let subject =
-            Subject::Client { id: mixed.client.map(|client| client_name(cluster, client)), address: host };
+            Subject::Client { id: mixed.client.map(|client| cluster.client_name(client)), address: host };
         let finding = report
             .add(&KIND, subject, &evidence, detail)
             .involves(mixed.client.map(Key::Client))

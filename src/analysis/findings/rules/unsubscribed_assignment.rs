@@ -86,7 +86,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let (cluster, end) = (report.cluster, report.end());
     for ((group, client), Foreign { evidence, topic, subscription, corrected, .. }) in state.found.iter() {
         let keys = [Key::Client(client), Key::Topic(*topic)];
-        let (client, topic) = (client_name(cluster, client), cluster.topic_name(*topic));
+        let (client, topic) = (cluster.client_name(client), cluster.topic_name(*topic));
         let finding = report
             .add(
                 &KIND,

@@ -100,7 +100,7 @@ fn left(column: usize) -> usize {
 
 fn amount(verb: &str, records: Option<u64>) -> String {
     match records {
-        None => "its fetches are not in the capture".to_owned(),
+        None => "no fetches are known to be its own".to_owned(),
         Some(1) => format!("{verb} 1 record"),
         Some(count) => format!("{verb} {count} records"),
     }

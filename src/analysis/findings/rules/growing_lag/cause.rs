@@ -31,8 +31,7 @@ pub(super) fn waiting(client: ClientKey, lag: &Evidence, report: &Report<'_>) ->
                 (format!("fetches that are cut at {} bytes", rounds.limit?.bytes), &fetch_limited::KIND)
             }
         };
-        let clause =
-            format!("{} waits for {request}; {}", client_name(report.cluster, client), rounds.cost());
+        let clause = format!("{} waits for {request}; {}", report.cluster.client_name(client), rounds.cost());
         Some(Cause { clause, action: kind.action.to_owned() })
     })
 }

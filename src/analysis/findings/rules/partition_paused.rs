@@ -1,0 +1,63 @@
+//! Consumer stops fetching one of its partitions.
+
+use super::prelude::*;
+
+pub(super) static KIND: Kind = Kind {
+    id: "partition-paused",
+    severity: Warning,
+    title: "Consumer stops fetching a partition",
+    when: "A consumer has committed all that it got of a partition, and leaves 10 records there for 10 s until the \
+           capture ends, while it gets others on the same connection and keeps its assignment.",
+    why: "These records are not processed, and no other member takes them over.",
+    action: "Look for a pause without a resume in the application, or for a partition that it no longer assigns itself.",
+    reference: "Kafka documentation, consumption flow control",
+    explains: &[(Link::Partition, &["growing-lag"])],
+};
+
+const RECORDS: u64 = 10;
+const PAUSED: i64 = 10 * SECOND;
+
+pub(super) fn report(report: &mut Report<'_>) {
+    let Report { cluster, ledger, .. } = *report;
+    let mut paused = Vec::new();
+    for found in report.readings() {
+        let Some(group) = found.reader.group().and_then(|key| cluster.group(key)) else { continue };
+        let mut latest = foldhash::HashMap::default();
+        for (account, ()) in &found.parts {
+            let time = latest.entry(account.connection).or_insert(None);
+            *time = account.last.time.max(*time);
+        }
+        let members = || group.members.iter().map(|(_, member)| member);
+        for (account, ()) in found.parts {
+            let (since, until) = (ledger.neglected_since(account), latest[&account.connection]);
+            // A rebalance in the capture would have shown an assignment.
+            let is_assigned = || {
+                members().all(|member| member.assignment.is_none())
+                    || members()
+                        .filter(|member| member.client == Some(account.client))
+                        .any(|member| member.assignment.iter().flatten().any(|one| *one == account.partition))
+            };
+            if between(since, until) >= PAUSED
+                && account.committed == account.position
+                && ledger.left(account) >= Some(RECORDS)
+                && cluster.coverage().is_complete(account.client, account.last.time, until)
+                && is_assigned()
+            {
+                let mut evidence = Evidence::of(account.last);
+                evidence.extend_to(until);
+                paused.push((account.key, (), evidence));
+            }
+        }
+    }
+    for ((), found) in report.imbalances(paused) {
+        let left = found.sum(|account, _| ledger.left(account).unwrap_or(0));
+        let names = listed(found.parts.iter().map(|(account, _)| cluster.partition_name(account.partition)));
+        let detail = format!(
+            "has stopped fetching {names}, where {left} offsets are unread, and goes on with other partitions"
+        );
+        report
+            .add_imbalance(&KIND, &found, &found.evidence(Evidence::clone), detail)
+            .fact("offsets", left as i64)
+            .standing();
+    }
+}

@@ -1,0 +1,56 @@
+//! A consumer that looked up no offset turns out to read for a group that already has an account.
+
+use super::{Account, AccountKey, Delivery, Entry, Ledger, Move, Reader};
+use crate::analysis::cluster::{ClientKey, Cluster};
+
+impl Ledger {
+    /// Moves what a client has read by itself to the account for which it commits an offset.
+    pub(super) fn hand_over(
+        &mut self,
+        key: AccountKey,
+        client: ClientKey,
+        offset: i64,
+        cluster: &Cluster,
+    ) -> Option<()> {
+        let group = Some(self.account(key)).filter(|group| group.client != client)?;
+        let (reader, partition) = (Reader::Client { client, instance: 0 }, group.partition);
+        let own = self.account(self.find(reader, partition).filter(|_| !self.has_twin(client, partition))?);
+        let start = own.start.filter(|start| start.to <= offset && Some(offset) <= own.position)?;
+        let again: u64 =
+            own.passed.ranges().iter().map(|range| group.passed.count_within(range.clone())).sum();
+        // Otherwise it is unknown how many of the common offsets are records, or what its own moves mean to the group.
+        let is_plain = (again == 0 || own.passed.count() == own.tally.delivered) && own.exceptions.is_none();
+        if !is_plain || own.key == key {
+            return None;
+        }
+        let vacant = Account::new(own.key, reader, partition, client);
+        let mut own = std::mem::replace(self.accounts.at_mut(vacant.key.index()), vacant);
+        let group = self.accounts.at_mut(key.index());
+        if group.last.number > start.request.number {
+            group.exceptions_mut().rival = Some(group.client);
+        } else if group.position != Some(start.to) {
+            let is_observed = group.is_exact
+                && [group.client, client]
+                    .iter()
+                    .all(|one| cluster.coverage().is_complete_since(*one, group.last.time));
+            let mut step = Move::following(start, group.position);
+            group.book(&mut step, None, is_observed);
+            self.news.push(Entry::Moved(key, step));
+        }
+        own.tally.delivered -= again;
+        own.tally.repeated += again;
+        group.tally.merge(&own.tally);
+        group.age.merge(&own.age);
+        own.passed.ranges().iter().for_each(|range| group.pass(range.clone()));
+        (group.client, group.connection, group.last, group.closed) =
+            (client, own.connection, own.last, own.closed);
+        (group.position, group.is_exact, group.at_end) = (own.position, own.is_exact, own.at_end);
+        if again > 0 {
+            let delivery =
+                Delivery { offsets: start.to..own.position?, repeated: again, ..Delivery::default() };
+            self.news.push(Entry::Delivered(key, delivery));
+        }
+        self.readers.tracks.get_mut(&(own.connection, partition))?.account = key;
+        Some(())
+    }
+}
