@@ -183,8 +183,8 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
         if self.dissector.printer.form == Form::Html {
             return self.dissector.printer.note(&mut self.dissector.out, note);
         }
-        if !self.dissector.printer.is_text() {
-            // JSON output has no form for notes.
+        if !self.dissector.printer.is_text() || self.dissector.printer.form == Form::Svg {
+            // JSON and SVG have no form for notes.
             say(note);
             return Ok(());
         }

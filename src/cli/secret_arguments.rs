@@ -47,6 +47,13 @@ pub fn hide(message: &str) -> String {
 }
 
 fn has_secret(value: &str) -> bool {
+    // A part of a frame, or one that lacks a digit, cannot be judged. A topic id has 32 digits.
+    if value.len() > 32
+        && value.bytes().all(|byte| byte.is_ascii_hexdigit())
+        && (!value.len().is_multiple_of(2) || !value.starts_with("00"))
+    {
+        return true;
+    }
     let bytes = match text::read_argument(value).map(|decoded| decoded.content) {
         Ok(Content::Capture(_)) => return true,
         Ok(Content::Dumps(dumps)) => dumps.into_iter().flat_map(|dump| dump.bytes).collect(),
@@ -65,4 +72,16 @@ fn has_secret(value: &str) -> bool {
         }
     }
     false
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn damaged_hex_is_not_repeated() {
+        let login = "0000001a00240001000000020001630000000b00616e6e00687573683432";
+        assert!([login, &login[1..], &login[10..]].into_iter().all(has_secret));
+        assert!(!has_secret("0000000b0012000000000002000163") && !has_secret("captures/monday.pcap"));
+    }
 }

@@ -9,7 +9,7 @@ use super::interpretation::Interpretation;
 use super::message::layout_ids;
 use crate::layout::{Flags, Node, builtin};
 use crate::schema::{Bindings, Direction, Rules, Secrecy, Versions};
-use crate::tree::{DiagnosticKind, Limit, Limits, ReadAs, Tree};
+use crate::tree::{DiagnosticKind, Limit, Limits, ReadAs, Severity, Tree};
 
 /// Longer frames are not checked against all sensitive messages, since these are short.
 const MAX_DISGUISED: usize = 1 << 20;
@@ -67,7 +67,10 @@ impl Suspicion {
             return false;
         }
         let awaits_secret = awaited.into_iter().any(|key| decoder.catalogue().is_sensitive_api(Some(key)));
-        if awaits_secret || *self != Suspicion::None {
+        // Bytes that are left after another fault show a misread body, and say nothing about the size.
+        let faults = tree.diagnostics.iter().filter(|found| found.severity() == Severity::Malformed);
+        let may_take_secret = awaits_secret && (trailing(tree).is_none() || faults.count() < 2);
+        if may_take_secret || *self != Suspicion::None {
             // A size that is too large takes in the next frame.
             conceal_after(trailing(tree), tree);
         }
@@ -82,7 +85,8 @@ impl Suspicion {
                 !is_token && (heading.client_id.is_none() || heading.header_version.is_none())
             }
         };
-        let may_shift_secret = awaits_secret && heading.direction == Direction::Response && tree.is_doubted();
+        let may_shift_secret =
+            may_take_secret && heading.direction == Direction::Response && tree.is_doubted();
         if falls
             || may_shift_secret
             || is_sensitive
@@ -165,7 +169,9 @@ impl Decoder<'_> {
         let is_known = heading.header_version.is_some();
         // The header of a request has moved into the size field, which makes the frame look truncated.
         let is_shifted = || {
-            !tree.is_sound() && (0..frame.header_at()).any(|at| self.is_sensitive_header_at(frame.bytes, at))
+            !tree.is_sound()
+                && frame.content().len() > MIN_BEFORE_SECRET
+                && (0..frame.header_at()).any(|at| self.is_sensitive_header_at(frame.bytes, at))
         };
         if is_known && !tree.is_doubted() && !is_shifted() {
             return;

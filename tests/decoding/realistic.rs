@@ -33,8 +33,11 @@ fn all_decode_without_diagnostics_and_have_every_tagged_field() {
             let name = format!("{} {} v{version}", catalogue.api_name(key), direction.word());
             assert_eq!((heading.api_key, heading.api_version), (Some(key), Some(version)), "{name}");
             // A note says why a header is not of the usual version. It is about the API, not about the sample.
+            // Another marks the batch that a Fetch response lists as aborted.
             let kinds = tree.diagnostics.iter().map(|diagnostic| &diagnostic.kind);
-            let kinds = kinds.filter(|kind| !matches!(kind, DiagnosticKind::HeaderException { .. }));
+            let kinds = kinds.filter(|kind| {
+                !matches!(kind, DiagnosticKind::HeaderException { .. } | DiagnosticKind::Aborted)
+            });
             wrong.extend(kinds.map(|kind| format!("{name}: {kind:?}")));
             // The layout of a message lists its tagged fields.
             let (_, layout) = catalogue.message_layout(direction, key, version).unwrap();

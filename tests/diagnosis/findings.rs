@@ -47,9 +47,29 @@ const EXPECTED: &[(&str, &[&str])] = &[
             "invalid-message: ck-admin 1",
             "invalid-message: ck-admin 1",
             "request-refused: ck-admin 1",
+            "request-refused: ck-admin 2",
+            "request-refused: ck-admin 1",
             "secrets-unencrypted: ck-admin 1",
             "malformed-message: ck-admin 1",
             "malformed-message: ck-admin 1",
+            "request-refused: ck-admin 1",
+        ],
+    ),
+    ("kf_ck_txn", &["aborted-records: cons-read_uncommitted 1"]),
+    ("kf_kgo_txn", &["aborted-records: kgo-read_uncommitted 1"]),
+    ("rd_txn", &["aborted-records: cons-read_uncommitted 1"]),
+    ("rd_group_848", &[r#"records-repeated: {"group":"clicks-kip848"} 2"#]),
+    ("rd_group_coop", &["unfinished-work: member-b 1"]),
+    ("ts_ck_basic", &["keys-spread: ck-prod 3"]),
+    // These clients only look up a topic.
+    (
+        "java_tls_suites",
+        &[
+            "unfinished-work: TLS_AES_256_GCM_SHA384 1",
+            "unfinished-work: TLS_CHACHA20_POLY1305_SHA256 1",
+            "unfinished-work: TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA 1",
+            "unfinished-work: TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA 1",
+            "unfinished-work: TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA384 1",
         ],
     ),
     ("join_group_v7", &["request-refused: consumer-zzzz12-1 1"]),
@@ -139,10 +159,8 @@ fn run(arguments: &[&str], capture: &str) -> (String, Option<i32>) {
 
 #[test]
 fn the_exit_status_depends_on_the_severity() {
-    assert_eq!(
-        run(&["--fail-on", "info"], "java_codecs"),
-        ("no findings in 112 messages\n".to_owned(), Some(0))
-    );
+    let (text, status) = run(&["--fail-on", "info"], "java_codecs");
+    assert!(text.starts_with("no findings in 112 messages\n\nWhat happened") && status == Some(0), "{text}");
     for (severity, status) in [("error", 0), ("warning", 1), ("info", 1)] {
         assert_eq!(run(&["--fail-on", severity], "java_sasl_plain").1, Some(status), "{severity}");
     }

@@ -41,8 +41,10 @@ fn names_the_causes_of_publicly_reported_incidents() {
 /// These can be on purpose, so info counts.
 #[test]
 fn names_the_cause_when_every_request_succeeds() {
-    let wrong =
-        wrong_results("silent/", |findings, facts| states(findings.first().ok_or("no finding")?, facts));
+    // A pipe cannot be read again once the name of a topic id is inferred.
+    let wrong = wrong_results("silent/", false, |findings, facts| {
+        states(findings.first().ok_or("no finding")?, facts)
+    });
     let mut missed = Vec::from_iter(wrong.iter().map(|line| line.split(',').next().unwrap()));
     missed.dedup();
     let known = [
@@ -99,7 +101,7 @@ struct Label {
 
 /// Checks each capture in a folder, whole and from midstream, and reports all wrong results together.
 fn judge(folder: &str, verdict: impl Fn(&[Json], &[String]) -> Result<(), String>) {
-    let wrong = wrong_results(folder, verdict);
+    let wrong = wrong_results(folder, true, verdict);
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
@@ -107,7 +109,11 @@ fn capture(name: &str) -> Vec<u8> {
     zstd::decode_all(File::open(format!("{CAPTURES}/{name}.pcap.zst")).unwrap()).unwrap()
 }
 
-fn wrong_results(folder: &str, verdict: impl Fn(&[Json], &[String]) -> Result<(), String>) -> Vec<String> {
+fn wrong_results(
+    folder: &str,
+    is_piped: bool,
+    verdict: impl Fn(&[Json], &[String]) -> Result<(), String>,
+) -> Vec<String> {
     let mut labels: BTreeMap<String, Label> = serde_json::from_str(MANIFEST).unwrap();
     labels.retain(|name, _| name.starts_with(folder));
     assert!(!labels.is_empty());
@@ -115,7 +121,13 @@ fn wrong_results(folder: &str, verdict: impl Fn(&[Json], &[String]) -> Result<()
     let mut wrong = Vec::new();
     for (name, label) in labels {
         let mut check = |part: &str, capture: &[u8], facts: &[String]| {
-            let report = kdissect(["check", "--format", "json", "-"]).run_with(capture).json();
+            let report = if is_piped {
+                kdissect(["check", "--format", "json", "-"]).run_with(capture).json()
+            } else {
+                let file = tempfile::NamedTempFile::new().unwrap();
+                std::fs::write(&file, capture).unwrap();
+                kdissect(["check", "--format", "json"]).arg(file.path()).run().json()
+            };
             if let Err(reason) = verdict(report["findings"].as_array().unwrap(), facts) {
                 wrong.push(format!("{name}, {part}: {reason}"));
             }

@@ -148,7 +148,8 @@ impl Offsets {
                 commit: Vec::new(),
             };
             all.extend((log.is_selected && log.accounts.is_empty()).then(unread));
-            let accounts = log.accounts.iter().map(|key| ledger.account(*key));
+            let accounts =
+                log.accounts.iter().map(|key| ledger.account(*key)).filter(|account| !account.is_vacant());
             for account in accounts.filter(|account| account.is_selected || log.is_selected) {
                 let reader = ledger.reader_of(account);
                 all.push(Progress {

@@ -212,7 +212,7 @@ impl Account {
     }
 
     /// Whether all that it had went to the account of a group.
-    pub(super) fn is_vacant(&self) -> bool {
+    pub fn is_vacant(&self) -> bool {
         !self.has_fetched() && self.reader.group().is_none()
     }
 

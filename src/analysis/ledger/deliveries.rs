@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use super::delays::{Mark, age};
 use super::ranges::length;
+use super::readers::Track;
 use super::{Account, AccountKey, Charged, Delays, Delivery, Entry, Ledger, Reader, Transit};
 use crate::analysis::cluster::{ClientKey, Cluster, TopicKey};
 use crate::analysis::events::{Exchange, Fetch, Fetched, Handling, Status, batches, error_name};
@@ -78,10 +79,17 @@ impl Ledger {
             track =
                 self.add_move(exchange, row.partition, within.unwrap_or(first.base_offset), false, cluster);
         }
-        let (key, asked) = track.map(|track| (track.account, track.asked))?;
+        let Track { account: key, asked, request, .. } = track?;
+        // The next request can be captured before this response.
+        let is_latest = request <= exchange.request.number;
+        let asked = match row.offset {
+            _ if is_latest => asked,
+            Some(offset) => offset,
+            None => batches(frame.get(row.place.clone())?).next()?.0.base_offset,
+        };
         let account = self.accounts.at_mut(key.index());
         // A member can get a response after another has taken over.
-        let is_current = account.connection == exchange.connection;
+        let is_current = is_latest && account.connection == exchange.connection;
         account.is_selected |= response.is_selected;
         if let Status::Refused(code) = row.status {
             account.is_out_of_range = error_name(code) == Some("OFFSET_OUT_OF_RANGE");

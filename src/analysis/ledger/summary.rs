@@ -98,7 +98,10 @@ impl Topic {
 
 /// A phrase with the mean of delays; empty if none was measured.
 fn timed(before: &str, delays: Delays, after: &str) -> String {
-    delays.mean().map(|mean| format!("{before}{}{after}", duration(mean as i64))).unwrap_or_default()
+    const DAY: u64 = 86_400_000_000_000;
+    let text =
+        |mean| if mean < 2 * DAY { duration(mean as i64).to_string() } else { counted(mean / DAY, "day") };
+    delays.mean().map(|mean| format!("{before}{}{after}", text(mean))).unwrap_or_default()
 }
 
 fn written(producers: &[(ClientKey, &Sending)], records: u64, cluster: &Cluster) -> String {

@@ -98,10 +98,12 @@ impl Sentences<'_> {
         known: &mut Table<(ClientKey, TopicKey), KnownTopic>,
         is_wanted: impl Fn(TopicKey) -> bool,
     ) -> Option<Step> {
-        let topics = metadata
-            .topics
-            .iter()
-            .filter(|one| one.status == Status::Succeeded && self.wants(one.topic) && is_wanted(one.topic));
+        let topics = metadata.topics.iter().filter(|one| {
+            one.status == Status::Succeeded
+                && !self.cluster.topic_name(one.topic).is_empty()
+                && self.wants(one.topic)
+                && is_wanted(one.topic)
+        });
         let text = limited(topics.filter_map(|topic| {
             let leaders = digest(topic.partitions.iter().map(|(index, replicas)| (index, replicas.leader)));
             let (key, now) = (

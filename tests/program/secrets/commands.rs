@@ -86,7 +86,7 @@ fn a_suggested_command_repeats_only_bytes_without_secrets() {
         found["findings"][0].get("command").expect(text).as_str().map(str::to_owned)
     };
     let heartbeat = "0000000e000c00000000000100026d650009";
-    let expected = format!("kdissect --request '--hex={heartbeat}'");
+    let expected = format!("kdissect --fields error --request --hex={heartbeat}");
     assert_eq!(command(&format!("{heartbeat} # password=abc")), Some(expected));
     assert_eq!(command(&format!("{heartbeat}{}", hex::digits(&login(1, "abc")))), None);
 }

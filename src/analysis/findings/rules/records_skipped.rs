@@ -81,7 +81,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         if skipped < SKIPPED || is_head_start {
             continue;
         }
-        let (place, (_, (step, is_high_watermark))) = (found.place(cluster), found.parts[0]);
+        let (place, (account, (step, is_high_watermark))) = (found.place(cluster), found.parts[0]);
         let how = match cause {
             Cause::NewGroup => format!("had no committed offset, and started at the end of {place}"),
             Cause::RestartWithoutCommit => {
@@ -113,8 +113,11 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             ),
             Cause::CommitAhead => finding.advise("Commit the offset after the last record that was processed, and no higher."),
             Cause::Seek if step.reason == StartReason::Chosen && *is_high_watermark => {
-                finding.and("that is the high watermark, which it has not asked for").advise(
-                    "The client seems to take the high watermark for its next offset. Upgrade it. A reset of its \
+                // It can have asked before the capture began, but not for each of several jumps.
+                let is_midstream = account.start.is_some_and(|start| start.reason == StartReason::Unknown);
+                finding.rate(Info, is_midstream && offsets(account).ranges().len() < 2);
+                finding.and("that is the high watermark, which it is not seen to ask for").advise(
+                    "Unless the application seeks, the client takes that for its next offset: upgrade it. A reset of its \
                      offsets brings the records back, and repeats all that it has read since.",
                 )
             }

@@ -184,7 +184,7 @@ mod tests {
     fn an_acknowledgment_shows_a_missed_fin() {
         let found = |length| {
             let mut talk = checked();
-            talk.ping(50000);
+            talk.exchange(50000, ("Heartbeat", 0), 1, &[], &[]);
             talk.send_records(50000, &[]);
             talk.acknowledge(50000, false, 512);
             talk.wait(1500);

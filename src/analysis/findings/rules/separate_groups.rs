@@ -11,9 +11,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Each instance reads in a group of its own",
     when: "Groups whose names differ only in a number or a random part each get the same 10 records.",
     why: "Each group gets all records and has its own offsets, so instances process them twice instead of sharing them.",
-    action: "If they are instances of one application, give them one fixed group.id. Different applications \
-             would lose records to each other that way. A new one has no offsets, \
-             and skips or repeats records.",
+    action: "Give instances of one application one fixed group.id; a new one skips or repeats records. Different \
+             applications would lose records to each other.",
     reference: "Kafka documentation, group.id",
     explains: &[],
 };

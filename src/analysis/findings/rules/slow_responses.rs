@@ -266,7 +266,7 @@ mod tests {
     fn a_connection_can_have_ended_unseen_if_its_client_opens_another() {
         let found = |next: &'static str| {
             let mut talk = checked();
-            talk.ping(50000);
+            talk.exchange(50000, ("Heartbeat", 0), 1, &[], &[]);
             talk.send_records(50000, &[]);
             talk.acknowledge(50000, false, 512);
             talk.wait(9000);

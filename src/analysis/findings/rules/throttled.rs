@@ -117,7 +117,13 @@ mod tests {
         let causes = |pause| {
             let talk = checked().repeat(3, pause, |talk, round| match round {
                 1 => talk.produce(50000, 6000, 0),
-                _ => talk.exchange(50000, ("Fetch", 11), 1, &[], &[int("ThrottleTimeMs", 250)]),
+                _ => talk.exchange(
+                    50000,
+                    ("Fetch", 11),
+                    1,
+                    &[int("ReplicaId", -1)],
+                    &[int("ThrottleTimeMs", 250)],
+                ),
             });
             talk.causes()
         };

@@ -12,7 +12,7 @@ pub(super) static KIND: Kind = Kind {
     why: "Clients send and join in the background. An application that does not wait for them loses records or \
           gets none, without an error.",
     action: "Call flush() or close() on a producer before the application exits, and check the result of each send.",
-    reference: "Kafka documentation, KafkaProducer.flush and KafkaConsumer.poll",
+    reference: "Kafka documentation, flush() of KafkaProducer and poll() of KafkaConsumer",
     explains: &[],
 };
 
