@@ -45,13 +45,16 @@ fn names_the_cause_when_every_request_succeeds() {
     let wrong = wrong_results("silent/", false, |findings, facts| {
         states(findings.first().ok_or("no finding")?, facts)
     });
-    let mut missed = Vec::from_iter(wrong.iter().map(|line| line.split(',').next().unwrap()));
-    missed.dedup();
+    let missed = Vec::from_iter(wrong.iter().map(|line| line.split(':').next().unwrap()));
     let known = [
         // With a client id of its own, KafkaJS cannot be recognized, so the advice has Java's name for the setting.
-        "silent/new_group_at_end.kafkajs",
+        "silent/new_group_at_end.kafkajs, whole",
+        "silent/new_group_at_end.kafkajs, midstream",
+        // From midstream its library is unknown, and the pause can be that of the application.
+        "silent/queue_backoff.librdkafka, midstream",
         // The warning about the aborts comes first.
-        "silent/reads_aborted.kafka-python",
+        "silent/reads_aborted.kafka-python, whole",
+        "silent/reads_aborted.kafka-python, midstream",
     ];
     assert_eq!(missed, known, "{}", wrong.join("\n"));
 }

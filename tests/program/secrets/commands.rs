@@ -23,7 +23,13 @@ use crate::common::terminal::explore;
 /// The status, and the output of both streams.
 fn run(arguments: &[&str]) -> (i32, Vec<u8>) {
     let ran = kdissect(arguments).run();
-    let out = if arguments.contains(&"html") { views::with_plain_bytes(ran.text()) } else { ran.bytes };
+    // Four digits of base64 occur in the fixed style sheet by chance.
+    let style = regex::Regex::new("(?s)<style>.*?</style>").unwrap();
+    let out = if arguments.contains(&"html") {
+        views::with_plain_bytes(&style.replace_all(ran.text(), ""))
+    } else {
+        ran.bytes
+    };
     (ran.status, [out, ran.errors.into_bytes()].concat())
 }
 

@@ -109,7 +109,7 @@ impl Leaks {
     pub fn none(self) {
         println!("{} outputs", self.looked_at);
         let count = self.found.len();
-        assert!(count == 0, "{count} leaks\n{}", self.found[..count.min(40000)].join("\n\n"));
+        assert!(count == 0, "{count} leaks\n{}", self.found[..count.min(40)].join("\n\n"));
     }
 }
 

@@ -53,7 +53,6 @@ struct Waiting {
     longest: i64,
     min_bytes: i32,
     max_wait_ms: i32,
-    is_read_committed: bool,
 }
 
 impl Observer for State {
@@ -79,7 +78,6 @@ impl Observer for State {
                                 longest: facts.longest.max(waited),
                                 min_bytes: fetch.min_bytes,
                                 max_wait_ms: fetch.max_wait_ms,
-                                is_read_committed: fetch.is_read_committed,
                             };
                         });
                     } else if let Some(episodes) = self.delivered.get_mut((*key, stage)) {
@@ -181,13 +179,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         else {
             continue;
         };
-        let Waiting { longest, min_bytes, max_wait_ms, is_read_committed } = *facts;
-        // Without the name of a library, the default isolation level of librdkafka is the only clue.
-        let library = report.library(account.client);
-        let may_back_off = library == Library::Librdkafka || library == Library::Unknown && is_read_committed;
+        let Waiting { longest, min_bytes, max_wait_ms } = *facts;
         let (place, client) = (found.place(cluster), cluster.client_name(account.client));
         let detail = match stage {
-            Stage::Prefetch if !may_back_off => {
+            Stage::Prefetch if report.library(account.client) != Library::Librdkafka => {
                 continue;
             }
             Stage::Prefetch => {
