@@ -71,6 +71,7 @@ fn reading(address: SocketAddr, batch: &LogBatch) -> Result<()> {
 }
 
 fn results(findings: &Findings, evidence: &Evidence, address: IpAddr) {
+    #[expect(clippy::type_complexity, reason = "it spells out a released signature")]
     let _: (Option<(&[Finding], &[Finding])>, bool) = (findings.diagnoses().next(), findings.is_complete());
     let _: Option<(SystemTime, SystemTime)> = evidence.period();
     let _: Vec<&str> = Kind::all().chain(Kind::find("")).flat_map(Kind::explains).collect();

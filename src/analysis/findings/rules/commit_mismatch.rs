@@ -108,7 +108,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         // A consumer that is busy with a record is one short now and then, but it is exact at other times.
         let account = ledger.account(key);
         let is_short = (!exact.contains(&(account.client, account.partition.topic))
-            || commits.short.evidence.count >= IN_A_ROW)
+            || commits.short.evidence.count >= if commits.has_repeated_one { COMMITS } else { IN_A_ROW })
             && cluster.coverage().is_whole(account.client);
         let kinds = [(Cause::Ahead, &commits.ahead), (Cause::Backward, &commits.backward)];
         let kinds = kinds.into_iter().chain(is_short.then_some((Cause::OneShort, &commits.short)));
