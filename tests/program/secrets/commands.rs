@@ -23,10 +23,10 @@ use crate::common::terminal::explore;
 /// The status, and the output of both streams.
 fn run(arguments: &[&str]) -> (i32, Vec<u8>) {
     let ran = kdissect(arguments).run();
-    // Four digits of base64 occur in the fixed style sheet by chance.
-    let style = regex::Regex::new("(?s)<style>.*?</style>").unwrap();
+    // Four letters of a secret occur in the fixed style sheet and code by chance. The data has a script type.
+    let fixed = regex::Regex::new("(?s)<style>.*?</style>|<script>.*?</script>").unwrap();
     let out = if arguments.contains(&"html") {
-        views::with_plain_bytes(&style.replace_all(ran.text(), ""))
+        views::with_plain_bytes(&fixed.replace_all(ran.text(), ""))
     } else {
         ran.bytes
     };

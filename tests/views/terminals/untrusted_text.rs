@@ -58,7 +58,7 @@ fn send_bytes(folder: &Path, arguments: &[OsString], is_shown: bool) {
         let text = text(&output);
         assert!(output.status.code().is_some_and(|code| code <= 2), "{arguments:?}: {text}");
         // In a page, tabs and line breaks are white space.
-        let page = String::from_utf8_lossy(&output.stdout).replace("\t\nforged", "")
+        let page = String::from_utf8_lossy(&output.stdout).replace(['\t', '\n'], " ")
             + &String::from_utf8_lossy(&output.stderr);
         let is_page = arguments.iter().any(|word| word == "html");
         if let Some(harmful) = harmful(if is_page { &page } else { &text }) {

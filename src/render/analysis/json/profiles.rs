@@ -25,7 +25,7 @@ impl Json<'_> {
                 ("newAtEnd", json!(profile.new_at_end)),
             ] {
                 self.0.key(name)?;
-                serde_json::to_writer(self.0.value()?, &value)?;
+                crate::escape::write_json(self.0.value()?, &value)?;
             }
         }
         self.numbers([
