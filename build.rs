@@ -7,7 +7,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 fn main() {
-    let root = Path::new(&env::var("CARGO_MANIFEST_DIR").unwrap()).join("src/schema/messages");
+    let root = Path::new(&env::var("CARGO_MANIFEST_DIR").unwrap()).join("src/protocol/schema/messages");
     println!("cargo::rerun-if-changed={}", root.display());
     let mut paths = definition_paths(&root);
     paths.sort();

@@ -22,14 +22,14 @@ use kafka_protocol::protocol::Decodable;
 use kafka_protocol::records::{
     Compression, Record, RecordBatchDecoder, RecordBatchEncoder, RecordEncodeOptions, TimestampType,
 };
-use kdissect::decode::{Decoder, Frame};
-use kdissect::encode::message::encode_frame;
-use kdissect::layout::Catalogue;
-use kdissect::layout::value::{Struct, Value};
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::encode::message::encode_frame;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::layout::value::{Struct, Value};
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::Tree;
 use kdissect::render::message::tree::write_tree;
 use kdissect::render::{Options, Theme, View};
-use kdissect::schema::Direction;
-use kdissect::tree::Tree;
 use kdissect::values;
 
 fn main() {
@@ -89,8 +89,9 @@ fn frame(
 ) -> Vec<u8> {
     let decoder = Decoder::new(catalogue);
     let layout = decoder.catalogue().body_layout(direction, key, version).unwrap();
-    let header_version =
-        kdissect::schema::Rules::get().header_version(direction, key, version, layout.flexible).version;
+    let header_version = kdissect::protocol::schema::Rules::get()
+        .header_version(direction, key, version, layout.flexible)
+        .version;
     let header_layout = decoder.catalogue().header_layout(direction, header_version).unwrap();
     let mut bytes = Vec::new();
     encode_frame(header_layout, &Struct::from(header), layout, &body, &mut bytes).unwrap();

@@ -7,13 +7,13 @@ use std::hint::black_box;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use kdissect::compression::Codec;
-use kdissect::decode::Decoder;
-use kdissect::decode::records::Ending;
-use kdissect::encode::record_values::{Batch, Entry, Record, Records};
-use kdissect::encode::records::encode;
-use kdissect::layout::Catalogue;
-use kdissect::tree::Tree;
+use kdissect::protocol::compression::Codec;
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::decode::records::Ending;
+use kdissect::protocol::encode::record_values::{Batch, Entry, Record, Records};
+use kdissect::protocol::encode::records::encode;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::tree::Tree;
 
 /// The minimum size of a segment in bytes. It can be slightly larger.
 const SIZE: usize = 64 << 20;

@@ -31,7 +31,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         let sample = root.join("samples/captures").join(name).with_extension("pcap");
         let cut = cut(&sample, connections)?;
         println!("{name}: {} bytes", cut.len());
-        fs::write(root.join("src/tour/captures").join(name).with_extension("pcap"), cut)?;
+        fs::write(root.join("src/learn/tour/captures").join(name).with_extension("pcap"), cut)?;
     }
     Ok(())
 }

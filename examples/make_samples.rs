@@ -9,14 +9,14 @@ use std::fs;
 use std::path::Path;
 
 use Direction::{Request, Response};
-use kdissect::decode::Decoder;
-use kdissect::encode::frame::{HeaderValues, assemble};
-use kdissect::encode::message::encode;
-use kdissect::encode::sample::EMPTY_BATCH;
-use kdissect::layout::Catalogue;
-use kdissect::layout::compile::compile;
-use kdissect::layout::value::{Struct, TaggedValue, Value};
-use kdissect::schema::Direction;
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::encode::frame::{HeaderValues, assemble};
+use kdissect::protocol::encode::message::encode;
+use kdissect::protocol::encode::sample::EMPTY_BATCH;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::layout::compile::compile;
+use kdissect::protocol::layout::value::{Struct, TaggedValue, Value};
+use kdissect::protocol::schema::Direction;
 use kdissect::values;
 
 fn main() -> Result<(), Box<dyn Error>> {

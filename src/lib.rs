@@ -88,61 +88,23 @@
 #[doc(hidden)]
 pub mod analysis;
 #[doc(hidden)]
-pub mod budget;
-#[doc(hidden)]
 pub mod capture;
-#[doc(hidden)]
-pub mod codec;
-#[doc(hidden)]
-pub mod compression;
-#[doc(hidden)]
-pub mod decode;
-#[doc(hidden)]
-pub mod diff;
 mod dissect;
-#[doc(hidden)]
-pub mod encode;
-#[doc(hidden)]
-pub mod escape;
-#[doc(hidden)]
-pub mod explain;
-#[cfg(feature = "export")]
-#[doc(hidden)]
-pub mod export;
 #[doc(hidden)]
 pub mod input;
 #[doc(hidden)]
-pub mod layout;
+pub mod inspect;
 #[doc(hidden)]
-pub mod log;
-#[doc(hidden)]
-pub mod matching;
+pub mod learn;
 #[cfg(feature = "network")]
 #[doc(hidden)]
 pub mod network;
-#[cfg(feature = "export")]
 #[doc(hidden)]
-pub mod output_file;
-#[doc(hidden)]
-pub mod playground;
-#[doc(hidden)]
-pub mod query;
-#[doc(hidden)]
-pub mod reader;
+pub mod protocol;
 #[doc(hidden)]
 pub mod render;
 #[doc(hidden)]
-pub mod schema;
-#[doc(hidden)]
-pub mod scrub;
-#[doc(hidden)]
-pub mod text_file;
-#[doc(hidden)]
-pub mod tour;
-#[doc(hidden)]
-pub mod tree;
-#[doc(hidden)]
-pub mod validate;
+pub mod support;
 #[doc(hidden)]
 pub mod wire;
 
@@ -152,15 +114,18 @@ pub use dissect::{
 };
 #[doc(inline)]
 pub use {
-    budget::Incomplete,
     capture::file::CaptureError,
+    capture::reader::{CaptureInput, Connection, Note, Outcome, Reader, Sink},
     capture::{Message as MessageRef, TopicNames},
-    encode::message::EncodeError,
     input::json_value::JsonError,
-    reader::{CaptureInput, Connection, Note, Outcome, Reader, Sink},
-    schema::{Direction, SchemaError},
-    tree::Severity,
+    protocol::encode::message::EncodeError,
+    protocol::schema::{Direction, SchemaError},
+    protocol::tree::Severity,
+    support::budget::Incomplete,
 };
+
+#[doc(hidden)]
+pub use wire::aliases::{schema, tree};
 
 /// What [`Reader::check`] finds.
 pub mod findings {

@@ -1,9 +1,9 @@
 //! The names in the example of the first release, so that programs that follow it still compile.
 #![allow(deprecated, reason = "they refer to each other")]
 
-use crate::decode::{self, Heading};
-use crate::layout::Catalogue;
-use crate::tree::Tree;
+use crate::protocol::decode::{self, Heading};
+use crate::protocol::layout::Catalogue;
+use crate::protocol::tree::Tree;
 
 /// The bytes of a message.
 #[deprecated(note = "use `kdissect::Dissector::messages`")]
@@ -36,9 +36,17 @@ impl<'c> Decoder<'c> {
 
 /// The names that other modules export.
 pub(crate) mod aliases {
-    /// The definitions of all messages.
-    #[deprecated(note = "use `kdissect::Definitions`")]
-    pub type Catalogue = crate::layout::Catalogue;
+    /// The former place of the definitions.
+    pub mod schema {
+        /// The definitions of all messages.
+        #[deprecated(note = "use `kdissect::Definitions`")]
+        pub type Catalogue = crate::protocol::layout::Catalogue;
+    }
+
+    /// The former place of the tree.
+    pub mod tree {
+        pub use crate::protocol::tree::Tree;
+    }
 
     /// The object tree as text.
     #[deprecated(note = "use the `Display` output of `kdissect::Message`")]

@@ -1,7 +1,9 @@
 //! Batches, records and message sets.
 
-use kdissect::encode::record_values::{Batch, Entry, Header, Message, MessageValue, Record, Records};
-use kdissect::encode::records::encode;
+use kdissect::protocol::encode::record_values::{
+    Batch, Entry, Header, Message, MessageValue, Record, Records,
+};
+use kdissect::protocol::encode::records::encode;
 
 use super::measure::{Case, case};
 use super::messages::{array, request, string};

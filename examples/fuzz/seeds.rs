@@ -9,17 +9,17 @@ use kdissect::capture::tcp::{
     CloseReason, ConnectionId, GapReason, Limits, Opening, PacketRef, Receiver, StreamPosition, Tcp,
 };
 use kdissect::capture::{Layers, PacketReader, Stretch};
-use kdissect::decode::Decoder;
-use kdissect::encode::frame::{HeaderValues, assemble};
-use kdissect::encode::message::encode;
-use kdissect::encode::sample;
 use kdissect::input::conversation::{Conversation, Wanted};
-use kdissect::layout::Catalogue;
-use kdissect::layout::compile::compile;
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::encode::frame::{HeaderValues, assemble};
+use kdissect::protocol::encode::message::encode;
+use kdissect::protocol::encode::sample;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::layout::compile::compile;
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::Tree;
 use kdissect::render::View;
 use kdissect::render::message::json::write_json;
-use kdissect::schema::Direction;
-use kdissect::tree::Tree;
 
 /// The number of random messages among the inputs.
 const MESSAGES: usize = 2000;
@@ -86,7 +86,7 @@ pub fn of(entry: &str, random: &mut Rng) -> Vec<Vec<u8>> {
         #[cfg(feature = "export")]
         "stored_csv" => {
             let csv =
-                |request: &[u8]| crate::entries::exports::table(request, kdissect::export::TextFormat::Csv);
+                |request: &[u8]| crate::entries::exports::table(request, kdissect::render::export::TextFormat::Csv);
             produce_requests().flat_map(|request| [csv(&request), request]).collect()
         }
         "analysis" | "captures" => [samples(&["pcap", "pcapng"]), refused_tunnels()].concat(),

@@ -1,7 +1,7 @@
 //! The fields of a single version of a definition, with all references resolved. Definitions are compared by
 //! these.
 
-use kdissect::schema::{FieldDefault, FieldDefinition, FieldType, Message};
+use kdissect::protocol::schema::{FieldDefault, FieldDefinition, FieldType, Message};
 
 /// A field in a single version of a message.
 #[derive(PartialEq, Debug)]

@@ -19,8 +19,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use kdissect::schema::source::definition_files;
-use kdissect::schema::{Message, MessageKind, read_message};
+use kdissect::protocol::schema::source::definition_files;
+use kdissect::protocol::schema::{Message, MessageKind, read_message};
 
 /// Identifies a definition across releases. Names can change (ListClientMetricsResources became
 /// ListConfigResources), but API keys do not.
@@ -67,7 +67,7 @@ fn main() -> ExitCode {
 }
 
 fn run() -> Result<(), Box<dyn Error>> {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/schema/messages");
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/protocol/schema/messages");
     fs::create_dir_all(&root)?;
     let mut ours = BTreeMap::new();
     for (file, text) in definition_files(&root).unwrap_or_default() {

@@ -1,6 +1,6 @@
 //! Merges the definition of a newer release with the existing one. The result has all versions of both.
 
-use kdissect::schema::{CommonStruct, FieldDefinition, Message, Versions};
+use kdissect::protocol::schema::{CommonStruct, FieldDefinition, Message, Versions};
 
 use super::facts;
 
@@ -264,7 +264,7 @@ fn inline_fields<'f>(fields: &'f [FieldDefinition], name: &str) -> Option<&'f [F
 #[cfg(test)]
 mod tests {
     use super::*;
-    use kdissect::schema::read_message;
+    use kdissect::protocol::schema::read_message;
 
     fn message(valid: &str, extra: &str, fields: &str) -> Message {
         let text = format!(

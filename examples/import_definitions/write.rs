@@ -1,6 +1,6 @@
 //! Writes a definition in Kafka's notation with uniform formatting, so that diffs are easy to read.
 
-use kdissect::schema::{FieldDefault, FieldDefinition, Message, Versions};
+use kdissect::protocol::schema::{FieldDefault, FieldDefinition, Message, Versions};
 
 /// The maximum line length.
 const WIDTH: usize = 118;

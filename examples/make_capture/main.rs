@@ -29,9 +29,9 @@ use std::fs::File;
 use std::io::{BufWriter, Write};
 
 use fastrand::Rng;
-use kdissect::compression::Codec;
-use kdissect::encode::record_values::{Batch, Entry, Record, Records};
-use kdissect::encode::records::encode;
+use kdissect::protocol::compression::Codec;
+use kdissect::protocol::encode::record_values::{Batch, Entry, Record, Records};
+use kdissect::protocol::encode::records::encode;
 
 const START: u64 = 1_700_000_000_000_000_000;
 const BROKER: [u8; 4] = [10, 0, 0, 1];

@@ -7,7 +7,7 @@ use std::ops::Range;
 use std::path::Path;
 
 use fastrand::Rng;
-use kdissect::encode::record_values::Record;
+use kdissect::protocol::encode::record_values::Record;
 
 use super::{CLIENT, Capture, Connection, PORT, SERVER, START, encode_batch, stamp};
 

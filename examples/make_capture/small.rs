@@ -1,7 +1,7 @@
 //! Small messages: Heartbeat, Fetch without records, OffsetCommit, and Produce with one record.
 
 use fastrand::Rng;
-use kdissect::encode::record_values::Record;
+use kdissect::protocol::encode::record_values::Record;
 
 use super::{CLIENT, Connection, SERVER, TOPICS, encode_batch, stamp};
 

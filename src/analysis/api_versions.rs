@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use super::api_keys::API_VERSIONS;
-use crate::budget::Account;
-use crate::schema::History;
+use crate::protocol::api_keys::API_VERSIONS;
+use crate::protocol::schema::History;
+use crate::support::budget::Account;
 
 /// The memory of a version in a set, in bytes.
 const MEMORY: usize = 16;

@@ -31,8 +31,8 @@ pub use transaction::TransactionCounts;
 use super::cluster::Cluster;
 use super::events::{Event, Sent};
 use super::{Table, TableKind};
-use crate::budget::Budget;
 use crate::capture::Filter;
+use crate::support::budget::Budget;
 
 /// Collects one table.
 trait Counter: Send {

@@ -1,6 +1,6 @@
 //! The keys by which events and the state refer to things. A key never changes; a name is a fact about it.
 
-use crate::budget::HeapSize;
+use crate::support::budget::HeapSize;
 
 macro_rules! keys {
     ($($(#[$doc:meta])* $name:ident,)*) => {$(

@@ -2,8 +2,8 @@
 
 use hdrhistogram::Histogram;
 
-use crate::budget::Account;
 use crate::capture::Latency;
+use crate::support::budget::Account;
 
 /// The shortest and the longest latency that are distinguished from others, in nanoseconds: 1 µs and 1 h.
 const RANGE: (u64, u64) = (1_000, 3_600_000_000_000);

@@ -4,10 +4,12 @@
 //! messages, connections --> events --> cluster --> statistics, findings, stories, charts
 //! ```
 //!
-//! Only [`events`] reads the fields of messages. Everything is kept within the budget, and whatever does not
+//! [`Check`](findings::Check) and [`Statistics`] are the sinks that read a capture, and [`render`] shows
+//! their results. Only [`events`] reads the fields of messages.
+//!
+//! Everything is kept within the budget, and whatever does not
 //! fit is reported there.
 
-pub(crate) mod api_keys;
 mod api_versions;
 pub mod cluster;
 mod counts;
@@ -24,6 +26,7 @@ mod periods;
 mod pipeline;
 mod profiles;
 mod rebalances;
+pub mod render;
 mod rows;
 pub mod settings;
 mod statistics;

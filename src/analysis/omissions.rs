@@ -4,8 +4,8 @@ use super::cluster::{Cluster, TopicKey};
 use super::events::{Batches, Details, Event};
 use super::names::short;
 use super::rows::account;
-use crate::budget::{Budget, Table};
-use crate::escape;
+use crate::support::budget::{Budget, Table};
+use crate::support::escape;
 
 pub(super) struct Omissions {
     /// The records of each topic id while it had no name.

@@ -5,7 +5,6 @@
 
 use std::collections::VecDeque;
 
-use super::api_keys::{API_VERSIONS, DESCRIBE_CLUSTER, FETCH, METADATA, SASL_AUTHENTICATE, SASL_HANDSHAKE};
 use super::cluster::{ClientKey, Cluster, Placement};
 use super::events::flows::Flows;
 use super::events::reading::Reading;
@@ -15,15 +14,18 @@ use super::events::{
 };
 use super::terms::ClientRef;
 use super::{Api, TlsParameters};
-use crate::budget::{Account, Budget, Share, Table};
 use crate::capture::tcp::CloseReason;
 use crate::capture::tls::Suite;
 use crate::capture::walk::Walk;
 use crate::capture::{
     CaptureNote, ClosedConnection, Gap, Identity, Message, Reread, Segment, TlsNote, TopicNames,
 };
-use crate::layout::{Catalogue, Marks};
-use crate::schema::Direction;
+use crate::protocol::api_keys::{
+    API_VERSIONS, DESCRIBE_CLUSTER, FETCH, METADATA, SASL_AUTHENTICATE, SASL_HANDSHAKE,
+};
+use crate::protocol::layout::{Catalogue, Marks};
+use crate::protocol::schema::Direction;
+use crate::support::budget::{Account, Budget, Share, Table};
 
 /// A function that receives events.
 pub type Observer<'o> = &'o mut dyn FnMut(&Event<'_>, &Cluster);

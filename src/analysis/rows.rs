@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::hash::Hash;
 
 use super::table::Row;
-use crate::budget::{Account, Budget, HeapSize, Share, Table};
+use crate::support::budget::{Account, Budget, HeapSize, Share, Table};
 
 /// The counts of a row.
 pub(super) trait Counts: Default {

@@ -9,12 +9,12 @@ use super::omissions::Omissions;
 use super::pipeline::Events;
 use super::timeline::{OverTime, Timeline};
 use super::{Table, TableKind, Tables};
-use crate::budget::Budget;
+use crate::capture::reader::{Note, Sink};
 use crate::capture::{
     CaptureNote, ClosedConnection, Filter, Gap, Message, Reread, Segment, SessionSink, TopicNames,
 };
-use crate::layout::Catalogue;
-use crate::reader::{Note, Sink};
+use crate::protocol::layout::Catalogue;
+use crate::support::budget::Budget;
 
 /// Collects the tables of `kdissect stats`. Pass it to a reader as its [`Sink`], and call
 /// [`finish`](Statistics::finish).

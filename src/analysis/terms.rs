@@ -5,9 +5,9 @@ use std::net::IpAddr;
 
 use hashbrown::Equivalent;
 
-use crate::budget::HeapSize;
 use crate::capture::tls::Suite;
 use crate::capture::{Identity, Message};
+use crate::support::budget::HeapSize;
 
 /// The API and version of a message. For a response, these are the ones of its request.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]

@@ -5,18 +5,18 @@ use std::sync::LazyLock;
 use foldhash::{HashMap, HashMapExt};
 
 use super::{Statistics, Table, TableKind};
-use crate::budget::Budget;
 use crate::capture::{Filter, KeptSummaries, Packet, Reread, Session, SessionSink, Settings, Time};
-use crate::decode::{Decoder, Frame};
-use crate::encode::frame::{HeaderValues, assemble};
-use crate::encode::record_values::{Batch, Entry, Record, Records};
-use crate::encode::records::encode;
-use crate::encode::sample::smallest;
-use crate::layout::compiled::{Body, Op};
-use crate::layout::value::{Struct, Value};
-use crate::layout::{Catalogue, Layout};
-use crate::schema::Direction;
-use crate::tree::{Limits, Tree};
+use crate::protocol::decode::{Decoder, Frame};
+use crate::protocol::encode::frame::{HeaderValues, assemble};
+use crate::protocol::encode::record_values::{Batch, Entry, Record, Records};
+use crate::protocol::encode::records::encode;
+use crate::protocol::encode::sample::smallest;
+use crate::protocol::layout::compiled::{Body, Op};
+use crate::protocol::layout::value::{Struct, Value};
+use crate::protocol::layout::{Catalogue, Layout};
+use crate::protocol::schema::Direction;
+use crate::protocol::tree::{Limits, Tree};
+use crate::support::budget::Budget;
 
 /// The embedded definitions.
 pub static CATALOGUE: LazyLock<Catalogue> = LazyLock::new(Catalogue::embedded);

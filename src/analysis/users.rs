@@ -4,7 +4,7 @@ use std::hash::Hash;
 
 use super::cluster::{ClientKey, Cluster};
 use super::rows::{Rows, account};
-use crate::budget::{Budget, HeapSize, Table};
+use crate::support::budget::{Budget, HeapSize, Table};
 
 /// The number of clients, by client id and address. It is not known for the sum of several rows.
 #[derive(Clone, Default, Debug)]

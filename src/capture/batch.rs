@@ -14,11 +14,11 @@ use super::{
     CaptureNote, ClosedConnection, Endpoint, Gap, Identity, Latency, Message, RequestInfo, Segment,
     SessionSink, Side, Sink, Summary, TopicNames,
 };
-use crate::codec::text;
-use crate::decode::{Frame, Heading};
-use crate::layout::{Layout, Node};
-use crate::schema::Direction;
-use crate::tree::{Diagnostic, Limits, ReadAs, Tree};
+use crate::protocol::codec::text;
+use crate::protocol::decode::{Frame, Heading};
+use crate::protocol::layout::{Layout, Node};
+use crate::protocol::schema::Direction;
+use crate::protocol::tree::{Diagnostic, Limits, ReadAs, Tree};
 use omitted::Restored;
 use patterns::{Nodes, NodesOf, Patterns, Sent, take};
 

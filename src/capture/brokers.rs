@@ -4,11 +4,11 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use super::Endpoint;
 use super::recognition::is_usual_port;
-use crate::budget::{Budget, Share, Table};
-use crate::codec::text;
-use crate::layout::Kind;
-use crate::layout::compiled::Entity;
-use crate::tree::{Data, Tree};
+use crate::protocol::codec::text;
+use crate::protocol::layout::Kind;
+use crate::protocol::layout::compiled::Entity;
+use crate::protocol::tree::{Data, Tree};
+use crate::support::budget::{Budget, Share, Table};
 
 /// Stands for the address of a host that is advertised by its name.
 const ANY: IpAddr = IpAddr::V4(Ipv4Addr::UNSPECIFIED);

@@ -22,10 +22,10 @@ use super::{
     CaptureNote, ClosedConnection, ConnectFailure, ConnectionEnd, ConnectionNote, Endpoint, Exchange,
     Preamble, RequestInfo, Summary, Time,
 };
-use crate::decode::Frame;
-use crate::decode::frame::{MIN_REQUEST_SIZE, MIN_RESPONSE_SIZE};
 use crate::input::conversation::response_id;
 use crate::input::made_up::TlsMark;
+use crate::protocol::decode::Frame;
+use crate::protocol::decode::frame::{MIN_REQUEST_SIZE, MIN_RESPONSE_SIZE};
 
 /// A side of a connection.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]

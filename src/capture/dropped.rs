@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::budget::Budget;
+use crate::support::budget::Budget;
 
 /// The data that was dropped to stay within the memory limit.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]

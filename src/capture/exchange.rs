@@ -4,13 +4,13 @@ use std::cmp::Reverse;
 use std::collections::VecDeque;
 
 use super::Time;
-use crate::decode::conceal::Suspicion;
-use crate::decode::{Decoder, Frame, Heading, payload};
 use crate::input::conversation::{Pending, PendingRequests, response_id};
-use crate::matching::guess::{decode_response, decode_unrecognized};
-use crate::matching::{Candidate, Grade, response, responses};
-use crate::schema::{Direction, Rules};
-use crate::tree::Tree;
+use crate::inspect::matching::guess::{decode_response, decode_unrecognized};
+use crate::inspect::matching::{Candidate, Grade, response, responses};
+use crate::protocol::decode::conceal::Suspicion;
+use crate::protocol::decode::{Decoder, Frame, Heading, payload};
+use crate::protocol::schema::{Direction, Rules};
+use crate::protocol::tree::Tree;
 
 /// A request that waits for its response.
 pub type PendingRequest<T> = Pending<T, Time>;

@@ -5,10 +5,10 @@ use std::ops::RangeInclusive;
 use std::sync::{Arc, OnceLock};
 
 use super::{CaptureNote, ClosedConnection, Endpoint, Message, PendingRequest, RequestInfo, Summary, Time};
-use crate::decode::{Frame, Heading};
-use crate::query::{Captured, Known, Moment, Query, RowQuery};
-use crate::schema::Direction;
-use crate::tree::Tree;
+use crate::inspect::query::{Captured, Known, Moment, Query, RowQuery};
+use crate::protocol::decode::{Frame, Heading};
+use crate::protocol::schema::Direction;
+use crate::protocol::tree::Tree;
 
 /// Conditions for messages. Empty fields match any message. A field with several values matches each of them.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]

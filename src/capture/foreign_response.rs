@@ -3,7 +3,7 @@
 use std::fmt;
 
 use super::tls::Alert;
-use crate::decode::frame::bad_size;
+use crate::protocol::decode::frame::bad_size;
 
 /// The beginning of a response that belongs to another protocol.
 #[derive(Clone, PartialEq, Eq, Debug)]

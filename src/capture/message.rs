@@ -6,9 +6,9 @@ use serde::{Deserialize, Serialize};
 
 use super::tcp::PacketRef;
 use super::{Endpoint, Identity, Side, Summary, Time};
-use crate::decode::{Frame, Heading};
-use crate::schema::Direction;
-use crate::tree::Tree;
+use crate::protocol::decode::{Frame, Heading};
+use crate::protocol::schema::Direction;
+use crate::protocol::tree::Tree;
 
 /// The data kept about a request until its response arrives.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]

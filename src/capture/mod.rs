@@ -10,7 +10,8 @@
 //! - [`tls`]: decrypts the streams of TLS connections whose secrets are known.
 //! - [`framing`]: splits streams into frames, and finds the next one after a gap.
 //! - [`ConversationRule`]: what requests and responses must have in common.
-//! - [`Session`]: combines all of these.
+//! - [`Session`]: combines all of these, and pairs each [`Message`] with its request.
+//! - [`Reader`](reader::Reader): the one way from a capture to a [`Sink`].
 
 pub mod batch;
 mod brokers;
@@ -31,6 +32,7 @@ mod names;
 mod nat;
 mod note;
 mod preamble;
+pub mod reader;
 mod recognition;
 mod rules;
 mod segment;

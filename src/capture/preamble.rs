@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use super::tcp::Flow;
 use super::{Endpoint, ProxyRefusal};
-use crate::escape;
+use crate::support::escape;
 
 /// The beginning of a connection that passes through a proxy.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]

@@ -29,7 +29,7 @@ pub struct Endpoint {
     pub port: u16,
 }
 
-impl crate::budget::HeapSize for Endpoint {}
+impl crate::support::budget::HeapSize for Endpoint {}
 
 impl From<Endpoint> for SocketAddr {
     fn from(end: Endpoint) -> SocketAddr {

@@ -41,11 +41,11 @@ use super::tls::Decryption;
 use super::{
     ConnectFailure, ConversationRule, Endpoint, Layers, Message, Segment, Stretch, Summary, Time, TopicNames,
 };
-use crate::budget::{Budget, Share};
-use crate::decode::{Decoder, Frame};
 use crate::input::made_up::TlsMark;
-use crate::layout::Catalogue;
-use crate::tree::{Limits, Tree};
+use crate::protocol::decode::{Decoder, Frame};
+use crate::protocol::layout::Catalogue;
+use crate::protocol::tree::{Limits, Tree};
+use crate::support::budget::{Budget, Share};
 
 /// The settings of a session.
 #[derive(Clone, Debug)]

@@ -2,8 +2,8 @@
 
 use super::tcp::Opening;
 use super::{CaptureNote, ClosedConnection, Gap, Message, Segment, Sink, TopicNames};
-use crate::decode::Frame;
-use crate::tree::Tree;
+use crate::protocol::decode::Frame;
+use crate::protocol::tree::Tree;
 
 /// A [`Sink`] that also sees connections, segments and gaps, in the internal types of a session.
 ///

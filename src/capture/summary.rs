@@ -6,10 +6,10 @@ use super::names::Names;
 use super::topic_names::TopicNames;
 use super::walk::{Found, Places, Walk};
 
-use crate::codec::record_batch::{MAGIC_OFFSET, entry};
-use crate::decode::records::messages_in;
-use crate::layout::{Kind, Marks, builtin};
-use crate::tree::{Data, Tree};
+use crate::protocol::codec::record_batch::{MAGIC_OFFSET, entry};
+use crate::protocol::decode::records::messages_in;
+use crate::protocol::layout::{Kind, Marks, builtin};
+use crate::protocol::tree::{Data, Tree};
 
 /// The summary of a message.
 #[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]

@@ -6,12 +6,12 @@ use std::collections::HashMap;
 
 use foldhash::fast::RandomState;
 
-use crate::budget::{Budget, Share};
-use crate::codec::text;
-use crate::layout::compiled::Entity;
-use crate::layout::{Catalogue, Kind, Node};
-use crate::schema::Topic;
-use crate::tree::{Data, Tree};
+use crate::protocol::codec::text;
+use crate::protocol::layout::compiled::Entity;
+use crate::protocol::layout::{Catalogue, Kind, Node};
+use crate::protocol::schema::Topic;
+use crate::protocol::tree::{Data, Tree};
+use crate::support::budget::{Budget, Share};
 
 /// Known topic names.
 #[derive(Clone, Debug)]

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use super::Time;
-use crate::escape;
+use crate::support::escape;
 
 /// A connection that ended without the tunnel that the client had asked for.
 #[derive(Clone, PartialEq, Eq, Debug)]

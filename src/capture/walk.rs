@@ -12,11 +12,11 @@ use std::ops::Range;
 
 pub(crate) use places::{Place, Places};
 
-use crate::codec::text;
-use crate::layout::compiled::Entity;
-use crate::layout::{Flags, Kind, Marks, Node, builtin};
-use crate::schema::{NameRule, Named};
-use crate::tree::{Data, Tree};
+use crate::protocol::codec::text;
+use crate::protocol::layout::compiled::Entity;
+use crate::protocol::layout::{Flags, Kind, Marks, Node, builtin};
+use crate::protocol::schema::{NameRule, Named};
+use crate::protocol::tree::{Data, Tree};
 
 /// A node with a mark.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

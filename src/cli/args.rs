@@ -9,9 +9,9 @@ use super::budget::LimitArgs;
 use super::commands::Command;
 use super::filter::FilterArgs;
 use super::related::{Relation, relation};
-use kdissect::escape;
 use kdissect::render::message::outline::Selection;
 use kdissect::render::printer::{Form, Format, MESSAGE_FORMATS};
+use kdissect::support::escape;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -5,11 +5,11 @@ use std::io;
 use super::args::OutputArgs;
 use super::exit::Error;
 use super::suggestions::did_you_mean;
-use kdissect::decode::{Decoder, Frame};
-use kdissect::explain::place::Place;
-use kdissect::layout::Kind;
+use kdissect::inspect::explain::place::Place;
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::layout::Kind;
+use kdissect::protocol::tree::Tree;
 use kdissect::render::printer::Form;
-use kdissect::tree::Tree;
 
 /// The maximum number of paths that are compared for a suggestion.
 const MAX_PATHS: usize = 20_000;

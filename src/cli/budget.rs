@@ -5,8 +5,8 @@ use std::sync::OnceLock;
 use super::exit::Outcome;
 use super::streams::say;
 use clap::{ArgMatches, Args};
-use kdissect::budget::Budget;
-use kdissect::tree::Limits;
+use kdissect::protocol::tree::Limits;
+use kdissect::support::budget::Budget;
 
 static BUDGET: OnceLock<Budget> = OnceLock::new();
 static DECOMPRESSED: OnceLock<usize> = OnceLock::new();

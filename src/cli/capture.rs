@@ -8,10 +8,10 @@ use super::key_log::key_log;
 use super::progress::{self, Progress};
 use super::streams::say;
 use super::{budget, output_files, pager, signals};
+use kdissect::capture::reader::FrameInput;
+pub use kdissect::capture::reader::NODES;
 use kdissect::capture::tls::KeyLog;
-use kdissect::layout::Catalogue;
-use kdissect::reader::FrameInput;
-pub use kdissect::reader::NODES;
+use kdissect::protocol::layout::Catalogue;
 use kdissect::{CaptureInput, Note, Outcome, Reader, Sink};
 
 /// A reader with the ports and key logs of the options.

@@ -9,17 +9,17 @@ use super::dissect::{Diagnostics, Dissector, RunError};
 use super::inputs::CaptureInput;
 use super::related;
 use super::streams::say;
+use kdissect::capture::reader::workers::{Work, Workers};
 use kdissect::capture::{CaptureNote, Filter, Message, SessionSink, TopicNames};
-use kdissect::decode::{Frame, Heading};
-use kdissect::reader::workers::{Work, Workers};
+use kdissect::protocol::decode::{Frame, Heading};
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::Tree;
 use kdissect::render::capture::about::About;
 use kdissect::render::capture::clock::{Clock, TimeForm};
 use kdissect::render::capture::heading::heading_line;
 use kdissect::render::capture::html::entry;
 use kdissect::render::message::tree::Place;
 use kdissect::render::printer::{AboutFrame, Form, Printer};
-use kdissect::schema::Direction;
-use kdissect::tree::Tree;
 use kdissect::{Note, Sink};
 
 /// The number of nodes that is worth passing to a thread. Larger messages are split between threads if

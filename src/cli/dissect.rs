@@ -11,22 +11,22 @@ use super::inputs::{Source, sources};
 use super::output_files;
 use super::settings;
 use super::streams::{Output, say, written};
+use kdissect::capture::reader::{Frames, Identified, LOST};
 use kdissect::capture::{Filter, Summary, TopicNames};
-use kdissect::decode::{Decoder, Frame, Heading};
-use kdissect::escape;
 use kdissect::input::conversation::{Reason, Wanted};
 use kdissect::input::frame_stream::{FrameStream, Streamed};
-use kdissect::layout::Catalogue;
-use kdissect::log::Transactions;
-use kdissect::matching::Part;
-use kdissect::matching::names::{Alternative, alternatives};
-use kdissect::query::{Known, Query};
-use kdissect::reader::{Frames, Identified, LOST};
+use kdissect::input::log::Transactions;
+use kdissect::inspect::matching::Part;
+use kdissect::inspect::matching::names::{Alternative, alternatives};
+use kdissect::inspect::query::{Known, Query};
+use kdissect::protocol::decode::{Decoder, Frame, Heading};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::tree::Tree;
 use kdissect::render::message::diagnostics::malformed_texts;
 use kdissect::render::message::repair::Hints;
 use kdissect::render::printer::{AboutFrame, Form, Printer};
 use kdissect::render::{Theme, View};
-use kdissect::tree::Tree;
+use kdissect::support::escape;
 
 /// Shows all inputs.
 ///

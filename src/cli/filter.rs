@@ -13,11 +13,11 @@ use super::settings;
 use super::streams::{say, say_lines};
 use super::suggestions::did_you_mean;
 use kdissect::capture::{Filter, Host};
-use kdissect::escape;
-use kdissect::layout::Catalogue;
-use kdissect::query::{Moment, Query, QueryError, TypedTime};
+use kdissect::inspect::query::{Moment, Query, QueryError, TypedTime};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::Direction;
 use kdissect::render::capture::clock::TimeForm;
-use kdissect::schema::Direction;
+use kdissect::support::escape;
 
 /// The arguments of all commands that read the messages of captures.
 #[derive(clap::Args, Debug)]

@@ -9,10 +9,10 @@ use super::exit::Error;
 use super::filter::FilterArgs;
 use super::inputs::captures;
 use super::packet_files::Failure;
-use kdissect::budget::{Account, Share};
 use kdissect::capture::tcp::Opening;
 use kdissect::capture::{Filter, Message, SelectedConnections, Selection, SessionSink, TopicNames};
-use kdissect::layout::Catalogue;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::support::budget::{Account, Share};
 use kdissect::{Note, Outcome, Sink};
 
 /// The memory that a connection takes in a [`Selection`], and a packet with a comment, in bytes.

@@ -6,10 +6,10 @@ use super::capture::say_notes;
 use super::exit::Error;
 use super::inputs::Source;
 use super::streams::say;
+use kdissect::capture::reader::{FrameMessages, Identified, Sieve};
 use kdissect::capture::{Filter, Identity};
-use kdissect::layout::Catalogue;
-use kdissect::reader::{FrameMessages, Identified, Sieve};
-use kdissect::tree::Tree;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::tree::Tree;
 
 /// Selects frames by `--message`, `--errors` and the like.
 pub struct FrameFilter {

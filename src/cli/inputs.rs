@@ -15,14 +15,14 @@ use super::suggestions::nearest;
 use super::text_inputs::{TEXT_HEAD, packets_of_text, read_text, shows_packets, text_sources};
 pub use kdissect::CaptureInput;
 use kdissect::capture::file::recognize;
-use kdissect::decode::fragment::{completed_entry, cut_batch_after_length, records_after_length};
-use kdissect::decode::{Frame, payload};
-use kdissect::escape;
+use kdissect::capture::reader::FrameInput;
+use kdissect::input::log::content::{HEAD, is_segment};
+use kdissect::input::log::{LogFile, LogFileKind};
 use kdissect::input::text::{self, Content, Decoded, Dump};
 use kdissect::input::titles::{Extent, Title, titles};
-use kdissect::log::content::{HEAD, is_segment};
-use kdissect::log::{LogFile, LogFileKind};
-use kdissect::reader::FrameInput;
+use kdissect::protocol::decode::fragment::{completed_entry, cut_batch_after_length, records_after_length};
+use kdissect::protocol::decode::{Frame, payload};
+use kdissect::support::escape;
 
 /// The bytes of one input.
 pub struct Input {

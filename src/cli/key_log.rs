@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use super::exit::Error;
 use super::{budget, output_files};
 use kdissect::capture::tls::KeyLog;
-use kdissect::escape;
+use kdissect::support::escape;
 
 /// The environment variable that names the key log of many programs.
 const VARIABLE: &str = "SSLKEYLOGFILE";

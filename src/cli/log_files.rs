@@ -7,15 +7,15 @@ use super::at::At;
 use super::dissect::{Dissector, RunError};
 use super::exit::Error;
 use super::inputs::{LogBytes, LogInput};
-use kdissect::decode::Frame;
-pub use kdissect::log::files_in;
-use kdissect::log::{LogFileKind, TextKind};
+pub use kdissect::input::log::files_in;
+use kdissect::input::log::{LogFileKind, TextKind};
+use kdissect::protocol::decode::Frame;
+use kdissect::protocol::tree::Tree;
 use kdissect::render::View;
 use kdissect::render::log::LogPrinter;
 use kdissect::render::log::text::HEADING;
 use kdissect::render::message::diagnostics::malformed_texts;
 use kdissect::render::printer::{AboutFrame, Form, Printer};
-use kdissect::tree::Tree;
 
 /// The number of index entries that are read at once.
 const ENTRIES: usize = 1024;

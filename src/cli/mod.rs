@@ -1,4 +1,6 @@
-//! The command line program.
+//! The command line program: it reads arguments, opens files and chooses a printer.
+//!
+//! `commands` has one file for each command, `args` the options that they share, and `exit` the exit statuses.
 
 mod args;
 mod at;

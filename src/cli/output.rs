@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use super::exit::Error;
 use super::output_files;
 use super::streams::{Output, written};
-use kdissect::codec::hex;
-use kdissect::escape;
+use kdissect::protocol::codec::hex;
+use kdissect::support::escape;
 
 /// Options for the output of frames.
 #[derive(clap::Args, Debug)]

@@ -16,9 +16,9 @@ use super::exit::{Error, Outcome};
 use super::key_log;
 use super::log_files::files_in;
 use super::streams::{Guarded, say};
-use kdissect::escape;
-use kdissect::output_file::{self, Access, FileId, PendingFile};
-use kdissect::text_file::has_extension;
+use kdissect::support::escape;
+use kdissect::support::output_file::{self, Access, FileId, PendingFile};
+use kdissect::support::text_file::has_extension;
 
 /// The arguments that name outputs.
 const OUTPUTS: [&str; 2] = ["output", "save_capture"];

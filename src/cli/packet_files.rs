@@ -7,9 +7,10 @@ use super::exit::{Error, Outcome};
 use super::inputs::captures;
 use super::output_files;
 use super::streams::{Output, say, written};
+use kdissect::Reader;
+use kdissect::capture::reader::PacketItem;
 use kdissect::capture::tls::{PlainReceiver, TlsStreams};
-use kdissect::reader::PacketItem;
-use kdissect::{Reader, escape};
+use kdissect::support::escape;
 
 /// Where to write a capture.
 #[derive(clap::Args, Debug)]

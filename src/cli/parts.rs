@@ -7,10 +7,10 @@ use super::exit::{Error, Outcome};
 use super::settings;
 use super::streams::{Output, written};
 use super::suggestions::did_you_mean;
-use kdissect::escape;
-use kdissect::layout::Catalogue;
-pub use kdissect::matching::Part;
-use kdissect::schema::{Direction, Payload, Topic, payload_names};
+pub use kdissect::inspect::matching::Part;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::{Direction, Payload, Topic, payload_names};
+use kdissect::support::escape;
 
 impl PartArgs {
     /// Whether inputs are parts of messages.

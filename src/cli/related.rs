@@ -10,10 +10,11 @@ use super::capture::reader;
 use super::exit::Error;
 use super::inputs::{Source, sources};
 use super::{budget, settings};
-use kdissect::budget::{Share, Table};
 use kdissect::capture::{Identity, Message, TopicNames};
-use kdissect::layout::Catalogue;
-use kdissect::{CaptureInput, Sink, escape};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::support::budget::{Share, Table};
+use kdissect::support::escape;
+use kdissect::{CaptureInput, Sink};
 
 /// How a message relates to the selected ones.
 #[derive(Clone, Debug)]

@@ -19,18 +19,18 @@ use kdissect::analysis::events::Event;
 use kdissect::analysis::findings::{Check, Findings, Listener};
 use kdissect::analysis::history::{Charts, INTERVAL};
 use kdissect::analysis::ledger::Ledger;
+use kdissect::analysis::render::findings::WORDING;
+use kdissect::analysis::render::report::{Messages, Report, evidence};
 use kdissect::analysis::{TableKind, Tables};
 use kdissect::capture::{CaptureNote, Filter, Identity, Message, SessionSink, TopicNames};
-use kdissect::decode::{Decoder, Heading, Interpretation};
-use kdissect::escape;
-use kdissect::layout::Catalogue;
-use kdissect::render::analysis::findings::WORDING;
-use kdissect::render::analysis::report::{Messages, Report, evidence};
+use kdissect::protocol::decode::{Decoder, Heading, Interpretation};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::tree::{Limits, Tree};
 use kdissect::render::capture::clock::{Clock, TimeForm};
 use kdissect::render::capture::html::entry;
 use kdissect::render::printer::{Form, Printer};
 use kdissect::render::{Options, Theme};
-use kdissect::tree::{Limits, Tree};
+use kdissect::support::escape;
 use kdissect::{Note, Sink};
 
 /// The maximum size of a message in a report, in bytes. Findings name larger ones without a link.

@@ -7,13 +7,13 @@ use std::env;
 use std::path::Path;
 use std::sync::LazyLock;
 
-use kdissect::decode::{Decoder, text_has_secret};
-use kdissect::escape;
+use kdissect::capture::reader::Frames;
 use kdissect::input::conversation::Wanted;
 use kdissect::input::text::{self, Content};
-use kdissect::layout::Catalogue;
-use kdissect::reader::Frames;
-use kdissect::tree::Tree;
+use kdissect::protocol::decode::{Decoder, text_has_secret};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::tree::Tree;
+use kdissect::support::escape;
 
 /// Shorter arguments are not looked at: they can be words of a message by chance.
 const MIN_LEN: usize = 12;

@@ -12,15 +12,15 @@ use super::log_files::{explain, report_limits, unreadable};
 use super::streams::say;
 use super::wanted_batches::WantedBatches;
 use kdissect::capture::TopicNames;
-use kdissect::decode::{Decoder, Frame};
-use kdissect::log::{LogFile, PartKind, RawPart, Segment};
-use kdissect::reader::workers::{Work, Workers};
+use kdissect::capture::reader::workers::{Work, Workers};
+use kdissect::input::log::{LogFile, PartKind, RawPart, Segment};
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::schema::Topic;
+use kdissect::protocol::tree::{Limits, Tree};
 use kdissect::render::log::LogPrinter;
 use kdissect::render::log::text::{HEADING, Progress};
 use kdissect::render::message::diagnostics::malformed_texts;
 use kdissect::render::printer::{Form, Printer};
-use kdissect::schema::Topic;
-use kdissect::tree::{Limits, Tree};
 
 /// The number of bytes in batches that is worth passing to a thread.
 const WORTHWHILE: usize = 32 << 10;

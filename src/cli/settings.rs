@@ -12,15 +12,15 @@ use super::background::background;
 use super::exit::{Error, Outcome};
 use super::streams::{say, terminal};
 use super::suggestions::did_you_mean;
-use kdissect::escape;
 use kdissect::input::conversation::Wanted;
-use kdissect::layout::Catalogue;
-use kdissect::layout::record_schemas::RecordSchemas;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::layout::record_schemas::RecordSchemas;
+use kdissect::protocol::schema::Api;
+use kdissect::protocol::tree::Limits;
 use kdissect::render::message::outline::Outline;
 use kdissect::render::printer::{Form, Printer};
 use kdissect::render::{Docs, Options, RecordsDepth, Theme};
-use kdissect::schema::Api;
-use kdissect::tree::Limits;
+use kdissect::support::escape;
 use kdissect::{Definitions, DefinitionsBuilder};
 
 /// Arrays of up to this many elements are decoded in full even if fewer elements are shown.

@@ -61,6 +61,6 @@ pub fn handle() {
     {
         return;
     }
-    kdissect::output_file::remove_pending();
+    kdissect::support::output_file::remove_pending();
     _ = signal_hook::low_level::emulate_default_handler(signal);
 }

@@ -10,12 +10,12 @@ use super::key_log::key_log;
 use super::streams::say;
 use super::{output_files, settings, signals};
 use kdissect::Sink;
+use kdissect::capture::reader::FrameInput;
 use kdissect::capture::tls::KeyLog;
 use kdissect::capture::{Filter, KeptSummaries};
-use kdissect::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
-use kdissect::layout::Catalogue;
-use kdissect::matching::begins_with_messages;
-use kdissect::reader::FrameInput;
+use kdissect::inspect::matching::begins_with_messages;
+use kdissect::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
+use kdissect::protocol::layout::Catalogue;
 
 /// The definitions and the filter that the arguments name.
 ///

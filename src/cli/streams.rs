@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use super::exit::Error;
 use super::{pager, secret_arguments};
-use kdissect::escape::{self, TerminalFilter};
+use kdissect::support::escape::{self, TerminalFilter};
 
 static HAS_STYLES: AtomicBool = AtomicBool::new(true);
 

@@ -5,8 +5,8 @@ use std::path::Path;
 use super::args::InputArgs;
 use super::inputs::{CaptureInput, Input, Source, by_content};
 use super::streams::say;
-use kdissect::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
 use kdissect::input::text::{self, Content, Decoded, TextError, join};
+use kdissect::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
 
 /// Parses a text input. `None` for binary data. If the user `wants_bytes`, a few lines of a log are no capture.
 pub fn read_text(bytes: &[u8], wants_bytes: bool) -> Option<Result<Decoded, TextError>> {

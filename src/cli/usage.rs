@@ -18,8 +18,8 @@ use super::exit::{self, Outcome};
 use super::output_files;
 use super::settings::has_colors;
 use super::streams::{forbid_styles, print, say, write_error};
-use kdissect::escape;
-use kdissect::text_file::has_extension;
+use kdissect::support::escape;
+use kdissect::support::text_file::has_extension;
 
 /// The arguments of the process.
 ///

@@ -1,10 +1,10 @@
 //! `--where` for log segments: the batches that match, and the records to show of them.
 
-use kdissect::decode::Decoder;
-use kdissect::decode::records::Ending;
-use kdissect::query::Query;
-use kdissect::schema::Topic;
-use kdissect::tree::Tree;
+use kdissect::inspect::query::Query;
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::decode::records::Ending;
+use kdissect::protocol::schema::Topic;
+use kdissect::protocol::tree::Tree;
 
 /// The batches of a segment that match an expression.
 pub struct WantedBatches {

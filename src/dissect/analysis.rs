@@ -3,9 +3,9 @@
 use std::io;
 
 use crate::analysis::findings::{Check, Findings, Listener};
+use crate::analysis::render::findings::WORDING;
 use crate::analysis::{Statistics, TableKind};
-use crate::reader::{CaptureInput, Note, Reader};
-use crate::render::analysis::findings::WORDING;
+use crate::capture::reader::{CaptureInput, Note, Reader};
 
 impl<'d> Reader<'d> {
     /// Reads captures and returns what `kdissect check` finds in them, causes first. `on_note` receives the notes

@@ -4,10 +4,10 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::{Definitions, Error, Result};
-use crate::layout::Catalogue;
-use crate::layout::record_schemas::{GivenSchema, RecordSchema, RecordSchemas};
-use crate::schema::registry::Registry;
-use crate::schema::source::definition_files;
+use crate::protocol::layout::Catalogue;
+use crate::protocol::layout::record_schemas::{GivenSchema, RecordSchema, RecordSchemas};
+use crate::protocol::schema::registry::Registry;
+use crate::protocol::schema::source::definition_files;
 
 /// Adds definitions of messages and schemas of records to the embedded definitions.
 ///

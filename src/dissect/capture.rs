@@ -11,7 +11,7 @@ use super::error::Result;
 use super::message::Message;
 use super::reader::Collector;
 use crate::capture::file::Merged;
-use crate::reader::{Item, Items, Note, Other, Reader, Reading};
+use crate::capture::reader::{Item, Items, Note, Other, Reader, Reading};
 
 /// The messages of a packet capture (pcap or pcapng, optionally compressed) in chronological order. Responses
 /// are matched with their requests.

@@ -4,10 +4,10 @@ use std::path::Path;
 use std::sync::{Arc, LazyLock};
 
 use super::error::{Error, Result};
-use crate::budget::Budget;
-use crate::decode::Decoder;
-use crate::layout::Catalogue;
-use crate::tree::Limits;
+use crate::protocol::decode::Decoder;
+use crate::protocol::layout::Catalogue;
+use crate::protocol::tree::Limits;
+use crate::support::budget::Budget;
 
 /// The definitions of all messages in all versions of Kafka 0.8 to 4.4, and optional overlays.
 ///
@@ -75,5 +75,5 @@ impl Definitions {
 }
 
 pub(super) fn unknown_api(name: &str) -> Error {
-    Error::Unknown(format!("no API has the name or key {}", crate::escape::quoted(name)))
+    Error::Unknown(format!("no API has the name or key {}", crate::support::escape::quoted(name)))
 }

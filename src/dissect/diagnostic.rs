@@ -4,8 +4,8 @@ use std::fmt;
 
 use super::message::Message;
 use super::node::Node;
+use crate::protocol::tree::{self, Severity};
 use crate::render::message::diagnostics::DiagnosticTexts;
-use crate::tree::{self, Severity};
 
 /// An error or a note about a message.
 ///

@@ -3,15 +3,15 @@
 use super::definitions::{Definitions, unknown_api};
 use super::error::{Error, Result};
 use super::message::Message;
-use crate::decode::Frame;
-use crate::encode::frame::{HeaderValues, assemble};
-use crate::encode::sample;
+use crate::capture::reader::{Frames, Identified};
 use crate::input::conversation::{Reason, Wanted};
 use crate::input::json_frame::frame_from_json;
 use crate::input::json_value::JsonError;
-use crate::reader::{Frames, Identified};
-use crate::schema::Direction;
-use crate::tree::Tree;
+use crate::protocol::decode::Frame;
+use crate::protocol::encode::frame::{HeaderValues, assemble};
+use crate::protocol::encode::sample;
+use crate::protocol::schema::Direction;
+use crate::protocol::tree::Tree;
 
 /// Decodes a frame: the size field, the header and the body of a request or response.
 ///

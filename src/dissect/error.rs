@@ -3,9 +3,9 @@
 use std::io;
 
 use crate::capture::file::CaptureError;
-use crate::encode::message::EncodeError;
 use crate::input::json_value::JsonError;
-use crate::schema::SchemaError;
+use crate::protocol::encode::message::EncodeError;
+use crate::protocol::schema::SchemaError;
 
 /// An operation that failed. Malformed messages are not errors; they have a
 /// [`Diagnostic`](super::Diagnostic).

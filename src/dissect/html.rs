@@ -5,14 +5,15 @@ use std::io;
 use super::definitions::Definitions;
 use super::error::{Error, Result};
 use crate::capture::file::is_capture;
+use crate::capture::reader::{Frames, Note, Reader, Sink};
 use crate::capture::{self, TopicNames};
-use crate::decode::Frame;
 use crate::input::conversation::Wanted;
+use crate::input::log::content::is_segment;
+use crate::input::log::{LogFile, LogFileKind};
 use crate::input::text::{self, Content, join};
-use crate::log::content::is_segment;
-use crate::log::{LogFile, LogFileKind};
-use crate::matching::names::alternatives;
-use crate::reader::{Frames, Note, Reader, Sink};
+use crate::inspect::matching::names::alternatives;
+use crate::protocol::decode::Frame;
+use crate::protocol::tree::Tree;
 use crate::render::capture::clock::{Clock, TimeForm};
 use crate::render::capture::html::entry;
 use crate::render::log::LogPrinter;
@@ -20,7 +21,6 @@ use crate::render::log::text::HEADING;
 use crate::render::message::repair::Hints;
 use crate::render::printer::{AboutFrame, Form, Printer};
 use crate::render::{Options, Theme};
-use crate::tree::Tree;
 
 /// Converts an input to a self-contained HTML page. The input can have frames, a packet capture, a log segment,
 /// or text with bytes, such as a hex dump. `name` is the title of the page.

@@ -6,10 +6,10 @@ use std::ops::{Range, RangeInclusive};
 use std::path::Path;
 
 use super::{Definitions, Diagnostic, Expression, Message, Node, Result};
-use crate::decode::{Decoder, Frame};
-use crate::log::{EntryFacts, LogFile, LogFileKind, PartKind, Segment};
+use crate::input::log::{EntryFacts, LogFile, LogFileKind, PartKind, Segment};
+use crate::protocol::decode::{Decoder, Frame};
+use crate::protocol::tree::Tree;
 use crate::render::log::text::HEADING;
-use crate::tree::Tree;
 
 /// The record batches of a broker's log segment or metadata snapshot, read one at a time.
 ///

@@ -6,12 +6,12 @@ use super::definitions::Definitions;
 use super::diagnostic::Diagnostic;
 use super::node::Node;
 use crate::capture::{Summary, TopicNames};
-use crate::decode::{Frame, Heading};
+use crate::protocol::decode::{Frame, Heading};
+use crate::protocol::schema::Direction;
+use crate::protocol::tree::{Severity, Tree};
 use crate::render::message::json::write_json;
 use crate::render::message::page::write_message;
 use crate::render::{Options, Theme, View};
-use crate::schema::Direction;
-use crate::tree::{Severity, Tree};
 
 /// A decoded message with its bytes.
 ///

@@ -6,9 +6,9 @@ use std::ops::Range;
 use super::diagnostic::Diagnostic;
 use super::message::Message;
 use super::value::Value;
-use crate::codec::scalar::Scalar;
-use crate::layout::{Flags, Kind};
-use crate::tree::FieldPath;
+use crate::protocol::codec::scalar::Scalar;
+use crate::protocol::layout::{Flags, Kind};
+use crate::protocol::tree::FieldPath;
 
 /// A node of a message: a field, a part such as the header, or an element of an array.
 #[derive(Clone, Copy)]
@@ -22,7 +22,7 @@ impl<'m> Node<'m> {
         Node { message, index }
     }
 
-    fn node(&self) -> &'m crate::layout::Node {
+    fn node(&self) -> &'m crate::protocol::layout::Node {
         &self.message.tree.nodes[self.index]
     }
 

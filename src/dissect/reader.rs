@@ -6,8 +6,8 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::{CapturedMessage, Definitions, Message};
+use crate::capture::reader::{Note, Reader, Sink};
 use crate::capture::{self, TopicNames};
-use crate::reader::{Note, Reader, Sink};
 
 impl<'d> Reader<'d> {
     /// Creates a reader for all messages, with these definitions and their schemas for records.

@@ -2,18 +2,18 @@
 
 pub(crate) use super::pending::Pending;
 pub(crate) use super::pending::{PendingRequests, response_id};
-use crate::budget::{Budget, Share};
-use crate::decode::conceal::Suspicion;
-use crate::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
-use crate::decode::{Decoder, Frame, Heading, payload};
-use crate::layout::Kind;
-use crate::matching::guess::{decode_response, decode_unrecognized};
-use crate::matching::ranking::{Ranking, is_convincing, rank, without_header};
-use crate::matching::{
+use crate::inspect::matching::guess::{decode_response, decode_unrecognized};
+use crate::inspect::matching::ranking::{Ranking, is_convincing, rank, without_header};
+use crate::inspect::matching::{
     Candidate, Fit, Grade, Verdict, judge, names_client, nearly, request, response, responses,
 };
-use crate::schema::{Direction, Rules};
-use crate::tree::Tree;
+use crate::protocol::decode::conceal::Suspicion;
+use crate::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
+use crate::protocol::decode::{Decoder, Frame, Heading, payload};
+use crate::protocol::layout::Kind;
+use crate::protocol::schema::{Direction, Rules};
+use crate::protocol::tree::Tree;
+use crate::support::budget::{Budget, Share};
 
 /// The maximum length of an input that is compared with all messages to find out whether its size field is missing,
 /// in bytes. If its first bytes are the header of a request, they can look like the size of a short frame.

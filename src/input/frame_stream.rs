@@ -5,10 +5,10 @@ use std::io::{self, Read};
 
 use super::conversation::Conversation;
 use super::titles::Title;
-use crate::budget::Budget;
-use crate::codec::frame;
-use crate::decode::frame::bad_size;
-use crate::decode::{Decoder, Frame};
+use crate::protocol::codec::frame;
+use crate::protocol::decode::frame::bad_size;
+use crate::protocol::decode::{Decoder, Frame};
+use crate::support::budget::Budget;
 
 /// The maximum number of bytes to read of a frame with any budget. The offsets in a tree have 31 bits.
 const MAX_FRAME_LEN: usize = 2047 << 20;

@@ -10,15 +10,15 @@ use super::json_unique::Unique;
 use super::json_value::{
     JsonError, RAW_TAGGED, base64, only_keys, raw_tagged, respelled, struct_from_json, text,
 };
-use crate::budget::Budget;
-use crate::decode::Decoder;
-use crate::encode::frame::{HeaderValues, header_struct};
-use crate::encode::message::{EncodeError, encode};
-use crate::layout::Layout;
-use crate::layout::compiled::lower_first;
-use crate::schema::Direction;
-use crate::text_file;
-use crate::tree::OMITTED_RECORDS;
+use crate::protocol::decode::Decoder;
+use crate::protocol::encode::frame::{HeaderValues, header_struct};
+use crate::protocol::encode::message::{EncodeError, encode};
+use crate::protocol::layout::Layout;
+use crate::protocol::layout::compiled::lower_first;
+use crate::protocol::schema::Direction;
+use crate::protocol::tree::OMITTED_RECORDS;
+use crate::support::budget::Budget;
+use crate::support::text_file;
 
 /// An error in one of the frames of a JSON text.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 use serde_json::{Map, Value as Json};
 
 use super::json_value::{JsonError, is_hidden, only_keys, respelled, text};
-use crate::schema::spelling::bare;
+use crate::protocol::schema::spelling::bare;
 
 /// The path of a value. Converted to text only for errors.
 #[derive(Clone, Copy)]

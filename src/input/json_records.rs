@@ -6,12 +6,12 @@ use serde_json::Value as Json;
 
 use super::json_object::{Object, Path};
 use super::json_value::{JsonError, base64};
-use crate::compression::{Codec, Compression};
-use crate::encode::record_values::{
+use crate::protocol::compression::{Codec, Compression};
+use crate::protocol::encode::record_values::{
     Batch, Entry, Message, MessageValue, Records, TIMESTAMP_TYPES, known_bits,
 };
-use crate::encode::records::encode;
-use crate::layout::builtin;
+use crate::protocol::encode::records::encode;
+use crate::protocol::layout::builtin;
 
 const BATCH: &[&str] = &[
     "baseOffset",

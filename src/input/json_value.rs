@@ -9,11 +9,11 @@ use serde_json::{Map, Value as Json};
 use thiserror::Error;
 
 use super::json_records::records_from_json;
-use crate::decode::payload;
-use crate::layout::compiled::{Body, Op, Step};
-use crate::layout::value::{Struct, TaggedValue, Value, type_word};
-use crate::layout::{Field, Layout, default};
-use crate::schema::spelling::{self, bare};
+use crate::protocol::decode::payload;
+use crate::protocol::layout::compiled::{Body, Op, Step};
+use crate::protocol::layout::value::{Struct, TaggedValue, Value, type_word};
+use crate::protocol::layout::{Field, Layout, default};
+use crate::protocol::schema::spelling::{self, bare};
 
 /// An error in the JSON of a message.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]

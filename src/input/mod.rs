@@ -1,4 +1,9 @@
-//! Input: converts user input to frames, and identifies each frame.
+//! Bytes from files, pasted text, logs and a broker's directory.
+//!
+//! - [`text`]: the bytes in pasted text, and the messages in the logs of clients.
+//! - [`conversation`]: what each frame of an input is ([`Conversation`](conversation::Conversation)).
+//! - [`json_frame`], [`json_records`]: messages that are written as JSON.
+//! - [`log`]: log segments, indexes and the other files of a broker.
 
 pub mod conversation;
 pub mod frame_stream;
@@ -7,6 +12,7 @@ mod json_object;
 pub mod json_records;
 mod json_unique;
 pub mod json_value;
+pub mod log;
 pub mod made_up;
 mod pending;
 pub mod same_api;

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use serde::{Deserialize, Serialize};
 
-use crate::codec::frame::response_header;
-use crate::decode::{Decoder, Frame, Heading};
-use crate::schema::{Direction, Rules};
-use crate::tree::Tree;
+use crate::protocol::codec::frame::response_header;
+use crate::protocol::decode::{Decoder, Frame, Heading};
+use crate::protocol::schema::{Direction, Rules};
+use crate::protocol::tree::Tree;
 
 /// A request that waits for its response.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]

@@ -1,8 +1,8 @@
 //! Identifies two frames of the same API by comparing their candidates.
 
 use super::conversation::Reason;
-use crate::decode::Heading;
-use crate::schema::Direction;
+use crate::protocol::decode::Heading;
+use crate::protocol::schema::Direction;
 
 /// Returns the API key and version of each of two responses: the most plausible pair of candidates of the
 /// same API. Returns `None` if both should keep their current identification.
@@ -41,10 +41,10 @@ fn possible(heading: &Heading, reason: &Reason) -> Vec<(i16, i16)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decode::{Decoder, Frame};
     use crate::input::conversation::{Conversation, Wanted};
-    use crate::layout::Catalogue;
-    use crate::tree::Tree;
+    use crate::protocol::decode::{Decoder, Frame};
+    use crate::protocol::layout::Catalogue;
+    use crate::protocol::tree::Tree;
 
     /// Returns the result of [`of_same_api`] for two frames.
     fn together(a: &[u8], b: &[u8]) -> Option<[(i16, i16); 2]> {

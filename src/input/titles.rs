@@ -1,8 +1,8 @@
 //! The titles in annotated text. They say what its bytes are, which those of a response do not.
 
-use crate::layout::Catalogue;
-use crate::matching::Part;
-use crate::schema::{Direction, Payload};
+use crate::inspect::matching::Part;
+use crate::protocol::layout::Catalogue;
+use crate::protocol::schema::{Direction, Payload};
 
 /// The title of a message or a part of one: `# EndTxnResponse v5, response header v1, 26 bytes on the wire`.
 #[derive(Clone, PartialEq, Eq, Debug)]

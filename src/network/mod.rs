@@ -1,4 +1,7 @@
 //! Connections to brokers, for `kdissect proxy` and `kdissect send`. No other module opens a socket.
+//!
+//! [`proxy`] relays and records the connections of a live client, and [`client`] sends single requests. Both
+//! reach a broker at an [`Address`], with or without [`Tls`].
 
 mod address;
 pub mod client;

@@ -15,7 +15,7 @@ use rustls::{
     RootCertStore, SignatureScheme,
 };
 
-use crate::{escape, text_file};
+use crate::support::{escape, text_file};
 
 /// The maximum size of a file of certificates, in bytes.
 const MAX_PEM: u64 = 16 << 20;

@@ -1,6 +1,6 @@
 //! Timestamps as dates, in UTC.
 
-pub use crate::codec::dates::{nanoseconds, timestamp};
+pub use crate::protocol::codec::dates::{nanoseconds, timestamp};
 
 const MINUTE: i64 = 60_000;
 

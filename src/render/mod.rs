@@ -1,24 +1,26 @@
-//! Rendering: from a tree to text. It reads nodes and never parses.
+//! Messages as text, JSON, HTML and tables.
+//!
+//! A [`View`] is a decoded message with everything that a renderer needs, and a
+//! [`Printer`](printer::Printer) selects the renderer for an output format. [`Theme`] has the colors. There is
+//! one directory for each thing that is shown, and `export` writes the messages of captures as tables.
 
-pub mod analysis;
 pub mod capture;
 pub mod catalogue;
 pub mod dates;
 pub mod diff;
+#[cfg(feature = "export")]
+pub mod export;
 pub mod fit;
 pub(crate) mod json_writer;
 pub mod log;
 pub mod message;
 pub mod page;
-pub mod playground;
 pub mod printer;
 pub mod quoted;
-pub mod site;
-mod sparkline;
-mod table;
+pub(crate) mod sparkline;
+pub(crate) mod table;
 pub mod text;
 pub mod theme;
-pub mod tour;
 
 #[allow(deprecated, reason = "its users get the warning")]
 pub use crate::wire::aliases::tree_text;
@@ -26,10 +28,10 @@ pub use table::shortened;
 pub use theme::Theme;
 
 use crate::capture::TopicNames;
-use crate::decode::{Frame, Heading};
-use crate::explain::Explainer;
-use crate::layout::Catalogue;
-use crate::tree::{Data, Tree};
+use crate::inspect::explain::Explainer;
+use crate::protocol::decode::{Frame, Heading};
+use crate::protocol::layout::Catalogue;
+use crate::protocol::tree::{Data, Tree};
 
 /// A decoded message with everything that renderers need.
 #[derive(Clone, Copy)]

@@ -1,8 +1,9 @@
 //! The printer: writes everything that the program shows in one output format.
+//!
+//! The parts `analysis` and `learn` add the methods for what they show.
 
 use std::io::{self, BufWriter, IntoInnerError, Write};
 
-use super::analysis::report::Report;
 use super::message::asciidoc::{self, write_asciidoc};
 use super::message::byte_layout::write_byte_layout;
 use super::message::explanation::{line_of, write_explanation};
@@ -18,20 +19,14 @@ use super::message::tree::{Piece, Place, annotated, append_tree, write_tree};
 use super::page::html::write_html;
 use super::page::{self, Documented};
 use super::theme::{Role, Text};
-use super::tour::{self, TourView};
-use super::{Options, Theme, View, analysis, catalogue, diff};
-use crate::analysis::Table;
-use crate::analysis::story::Event;
-use crate::analysis::timeline::OverTime;
-use crate::budget::Budget;
-use crate::capture::Time;
-use crate::decode::{Frame, Heading};
-use crate::diff::Comparison;
-use crate::layout::Catalogue;
-use crate::matching::names::Alternative;
-use crate::schema::{ErrorCode, Overview, WireType};
-use crate::tour::Tour;
-use crate::tree::Tree;
+use super::{Options, Theme, View, catalogue, diff};
+use crate::inspect::diff::Comparison;
+use crate::inspect::matching::names::Alternative;
+use crate::protocol::decode::{Frame, Heading};
+use crate::protocol::layout::Catalogue;
+use crate::protocol::schema::{ErrorCode, Overview, WireType};
+use crate::protocol::tree::Tree;
+use crate::support::budget::Budget;
 
 /// An output format.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -341,7 +336,9 @@ impl<'p> Printer<'p> {
     /// Writes a line that is not part of a message.
     pub fn note(&self, out: &mut dyn Write, text: &str) -> io::Result<()> {
         match self.form {
-            _ if self.is_dump() => return self.comments(out, Role::Note, &crate::escape::line(text)),
+            _ if self.is_dump() => {
+                return self.comments(out, Role::Note, &crate::support::escape::line(text));
+            }
             Form::Html => return self.document.note(out, text),
             Form::Markdown => return markdown::write_note(out, text),
             Form::AsciiDoc => return asciidoc::write_note(out, text),
@@ -354,51 +351,6 @@ impl<'p> Printer<'p> {
         self.theme.paint(&mut line, Role::Note, text);
         line.push(b'\n');
         self.theme.write(out, &line)
-    }
-
-    /// Writes statistics about messages.
-    pub fn statistics(
-        &self,
-        out: &mut dyn Write,
-        tables: &[Table],
-        over_time: Option<&OverTime>,
-        is_lower_bound: bool,
-    ) -> io::Result<()> {
-        if !self.is_text() {
-            return analysis::json::write_statistics(
-                out,
-                tables,
-                over_time,
-                is_lower_bound,
-                &self.budget.incomplete(),
-                self.catalogue,
-            );
-        }
-        if let Some(over_time) = over_time {
-            analysis::timeline::write_text(out, over_time, self.catalogue, self.options.width, &self.theme)?;
-            if tables.iter().any(|table| !table.is_empty()) {
-                out.write_all(b"\n")?;
-            }
-        }
-        let width = if self.options.fit { self.options.width } else { usize::MAX };
-        analysis::text::write_tables(out, tables, self.catalogue, width, &self.theme)?;
-        if is_lower_bound && (over_time.is_some() || tables.iter().any(|table| !table.is_empty())) {
-            writeln!(out, "\n{}", analysis::text::LOWER_BOUNDS)?;
-        }
-        Ok(())
-    }
-
-    /// Writes a report about a capture, which is HTML.
-    pub fn report(&self, out: &mut dyn Write, report: &Report<'_>) -> io::Result<()> {
-        analysis::report::write_report(out, report, self.catalogue)
-    }
-
-    /// Writes an event of a story. Times are relative to `start`.
-    pub fn event(&self, out: &mut dyn Write, event: &Event, start: Option<Time>) -> io::Result<()> {
-        match self.is_text() {
-            true => analysis::story::write_text(out, event, start, self.options.width, &self.theme),
-            false => analysis::story::write_json(out, event),
-        }
     }
 
     /// Writes the list of APIs.
@@ -454,20 +406,6 @@ impl<'p> Printer<'p> {
         match self.form {
             Form::Html => write_html(out, page),
             _ => page::write_text(out, page, &self.options, &self.theme),
-        }
-    }
-
-    /// Writes the list of tours.
-    pub fn tours(&self, out: &mut dyn Write, tours: &[crate::tour::Entry]) -> io::Result<()> {
-        tour::text::write_list(out, tours, self.options.width, &self.theme)
-    }
-
-    /// Writes a tour.
-    pub fn tour(&self, out: &mut dyn Write, tour: &Tour) -> io::Result<()> {
-        let view = TourView { tour, catalogue: self.catalogue, show_secrets: self.show_secrets };
-        match self.form {
-            Form::Html => tour::html::write_html(out, view),
-            _ => tour::text::write_tour(out, view, self.options.width, &self.theme),
         }
     }
 

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use super::text::{SPACE_AND_HEX, compose, count, decimal, hex_byte, put};
-use crate::escape;
+use crate::support::escape;
 
 /// The number of bytes that are checked together, without a branch for each.
 const CHUNK: usize = 64;

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
 use super::theme::{Role, Text, Theme};
-use crate::escape;
+use crate::support::escape;
 
 /// The first column is not shortened to less than this width where it is repeated.
 const LEAST: usize = 16;

@@ -6,7 +6,7 @@ use owo_colors::{Style, XtermColors};
 
 use super::fit;
 use super::message::region::Region;
-use crate::escape;
+use crate::support::escape;
 
 pub(crate) use spans::Canvas;
 pub use spans::Text;

@@ -5,8 +5,8 @@ use std::ops::Range;
 use std::path::Path;
 
 use kdissect::capture::{Summary, TopicNames};
-use kdissect::decode::{Decoder, Frame};
-use kdissect::tree::Tree;
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::tree::Tree;
 use serde_json::{Value as Json, json};
 
 use crate::common;

@@ -10,15 +10,15 @@ use kdissect::capture::{
     CaptureNote, Filter, Identity, KeptSummaries, Message, Packet, Session, SessionSink, Settings, Sink,
     Summary, Time, TopicNames,
 };
-use kdissect::compression::Codec;
-use kdissect::decode::Decoder;
 use kdissect::input::json_frame::frame_from_json;
-use kdissect::layout::Catalogue;
+use kdissect::protocol::compression::Codec;
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::Limits;
 use kdissect::render::Theme;
 use kdissect::render::capture::clock::{Clock, TimeForm};
 use kdissect::render::capture::list::List;
-use kdissect::schema::Direction;
-use kdissect::tree::Limits;
 use serde_json::{Value as Json, json};
 
 struct Listed<'c> {

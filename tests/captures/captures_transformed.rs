@@ -17,8 +17,8 @@ use kdissect::capture::tcp::TcpNote;
 use kdissect::capture::{
     CaptureNote, Identity, Layers, Message, PacketReader, Session, SessionSink, Settings, Sink, TopicNames,
 };
-use kdissect::layout::Catalogue;
-use kdissect::tree::Limits;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::tree::Limits;
 
 /// Records with each compression codec.
 const CODECS: &str = "java_codecs";
@@ -76,7 +76,7 @@ impl Sink for Collected {
             ports: (message.from.port, message.to.port),
             api_key: message.heading.api_key,
             api_version: message.heading.api_version,
-            is_request: message.direction == kdissect::schema::Direction::Request,
+            is_request: message.direction == kdissect::protocol::schema::Direction::Request,
             correlation_id: message.heading.correlation_id,
             client_id: message.client_id.map(str::to_owned),
             size: message.size,

@@ -11,8 +11,8 @@ use std::path::Path;
 use kdissect::capture::{
     CaptureNote, Identity, Message, PacketReader, Session, SessionSink, Settings, Sink, TopicNames,
 };
-use kdissect::layout::{Catalogue, Kind, Node};
-use kdissect::schema::Direction;
+use kdissect::protocol::layout::{Catalogue, Kind, Node};
+use kdissect::protocol::schema::Direction;
 use serde_json::Value as Json;
 
 /// The fields of a message that the tests compare.

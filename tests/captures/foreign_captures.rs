@@ -6,7 +6,7 @@ use crate::common;
 use std::net::SocketAddr;
 
 use common::cut_captures::{collect, connection, read};
-use kdissect::layout::Catalogue;
+use kdissect::protocol::layout::Catalogue;
 
 /// The number of packets omitted at the beginning.
 const SKIPPED: [usize; 3] = [0, 4, 10];

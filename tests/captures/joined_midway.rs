@@ -9,7 +9,7 @@ use std::ops::Range;
 use std::path::PathBuf;
 
 use common::cut_captures::{FoundMessage, Sent, collect, read};
-use kdissect::layout::Catalogue;
+use kdissect::protocol::layout::Catalogue;
 
 /// The endpoints of connections with lost or reordered segments. The data after a gap waits until the gap is
 /// filled or skipped. If the other direction was not captured, that can take any time, with or without the

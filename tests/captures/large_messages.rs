@@ -2,11 +2,11 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use kdissect::budget::Budget;
 use kdissect::capture::{Settings, Side};
-use kdissect::encode::record_values::{Entry, Record};
-use kdissect::encode::records::encode;
-use kdissect::tree::Limits;
+use kdissect::protocol::encode::record_values::{Entry, Record};
+use kdissect::protocol::encode::records::encode;
+use kdissect::protocol::tree::Limits;
+use kdissect::support::budget::Budget;
 use serde_json::{Value as Json, json};
 
 use super::wire::{Wire, heartbeat, request, response};

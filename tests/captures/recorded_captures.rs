@@ -14,11 +14,11 @@ use kdissect::capture::{
     CaptureNote, ClosedConnection, Identity, KeptSummaries, Message, PacketReader, PendingRequest, Segment,
     Session, SessionSink, Settings, Sink, TopicNames,
 };
-use kdissect::decode::Frame;
-use kdissect::encode::record_values::{Entry, Record};
-use kdissect::encode::records::encode;
-use kdissect::layout::{Catalogue, Kind};
-use kdissect::tree::{Limits, Tree};
+use kdissect::protocol::decode::Frame;
+use kdissect::protocol::encode::record_values::{Entry, Record};
+use kdissect::protocol::encode::records::encode;
+use kdissect::protocol::layout::{Catalogue, Kind};
+use kdissect::protocol::tree::{Limits, Tree};
 
 /// Everything that an output receives, as text.
 struct Received {

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use common::cut_captures::{FoundMessage, Sent, collect_with, read};
-use kdissect::layout::Catalogue;
+use kdissect::protocol::layout::Catalogue;
 
 /// The samples that have a key log.
 fn captures() -> Vec<PathBuf> {

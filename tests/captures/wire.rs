@@ -4,8 +4,8 @@ use kdissect::capture::{
     CaptureNote, ClosedConnection, Endpoint, Message, Segment, Session, SessionSink, Settings, Side, Sink,
     Summary, Time, TopicNames,
 };
-use kdissect::decode::Decoder;
 use kdissect::input::json_frame::frame_from_json;
+use kdissect::protocol::decode::Decoder;
 use serde_json::{Value as Json, json};
 
 use crate::common::catalogue;

@@ -1,6 +1,6 @@
 //! Batches of records whose other fields do not matter, and a request with them.
 
-use kdissect::encode::record_values::{Batch, Record, Records};
+use kdissect::protocol::encode::record_values::{Batch, Record, Records};
 
 /// An uncompressed batch of a producer without transactions or idempotence.
 pub fn batch(records: Vec<Record>) -> Batch {

@@ -5,9 +5,9 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 use kdissect::capture::{Layers, Message, PacketReader, Session, SessionSink, Settings, Sink, TopicNames};
-use kdissect::layout::Catalogue;
-use kdissect::schema::Direction;
-use kdissect::tree::Limits;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::Limits;
 
 use super::capture_files::{Captured, Order, Pcap, pcap};
 use super::packets::{Layer, TcpSegment, link_type, wrap};

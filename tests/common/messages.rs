@@ -6,7 +6,7 @@ use std::io::Cursor;
 use std::path::PathBuf;
 
 use kdissect::capture::{Identity, Message, PacketReader, Session, SessionSink, Settings, Sink, TopicNames};
-use kdissect::layout::Catalogue;
+use kdissect::protocol::layout::Catalogue;
 
 /// A response from a capture, with the API key and version of its request.
 pub struct Response {

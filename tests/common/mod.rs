@@ -16,13 +16,13 @@ use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use kdissect::decode::records::Ending;
-use kdissect::decode::{Decoder, Frame, Heading};
-use kdissect::encode::frame::{HeaderValues, assemble};
-use kdissect::layout::value::Struct;
-use kdissect::layout::{Catalogue, Layout};
-use kdissect::schema::Direction;
-use kdissect::tree::Tree;
+use kdissect::protocol::decode::records::Ending;
+use kdissect::protocol::decode::{Decoder, Frame, Heading};
+use kdissect::protocol::encode::frame::{HeaderValues, assemble};
+use kdissect::protocol::layout::value::Struct;
+use kdissect::protocol::layout::{Catalogue, Layout};
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::Tree;
 
 /// Returns every API key, direction and version.
 pub fn all_messages(catalogue: &Catalogue) -> Vec<(Direction, i16, i16)> {

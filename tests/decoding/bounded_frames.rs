@@ -11,12 +11,12 @@ use std::io::{self, Write};
 
 use common::batches;
 use common::limited::{LIST, TREES, piped};
-use kdissect::encode::frame::{HeaderValues, assemble};
-use kdissect::encode::record_values::{Batch, Entry, Record};
-use kdissect::encode::records::encode;
-use kdissect::layout::Catalogue;
-use kdissect::layout::value::{Struct, Value};
-use kdissect::schema::Direction;
+use kdissect::protocol::encode::frame::{HeaderValues, assemble};
+use kdissect::protocol::encode::record_values::{Batch, Entry, Record};
+use kdissect::protocol::encode::records::encode;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::layout::value::{Struct, Value};
+use kdissect::protocol::schema::Direction;
 use kdissect::values;
 
 /// The CPU time in seconds. It is sufficient for all inputs here in an unoptimized build, but far too short

@@ -8,15 +8,15 @@ use std::alloc::{GlobalAlloc, Layout, System};
 use std::cell::Cell;
 use std::fs;
 
-use kdissect::compression::Codec;
-use kdissect::decode::{Decoder, Frame, Heading};
 use kdissect::input::conversation::{Conversation, Wanted};
-use kdissect::layout::{Catalogue, Flags, Kind, Node, builtin};
+use kdissect::protocol::compression::Codec;
+use kdissect::protocol::decode::{Decoder, Frame, Heading};
+use kdissect::protocol::layout::{Catalogue, Flags, Kind, Node, builtin};
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::{DiagnosticKind, Severity, Tree};
 use kdissect::render::message::diagnostics::malformed_texts;
 use kdissect::render::message::tree::write_tree;
 use kdissect::render::{Options, Theme, View};
-use kdissect::schema::Direction;
-use kdissect::tree::{DiagnosticKind, Severity, Tree};
 
 /// Measures the peak of allocated memory of each thread.
 struct Counting;
@@ -162,7 +162,7 @@ fn frames_cut_at_every_length(corpus: bool) {
             let ends_in = |node: &&Node| {
                 let is_compressed = Codec::ALL
                     .iter()
-                    .any(|codec| node.is_builtin(kdissect::layout::builtin::compressed_by(*codec)));
+                    .any(|codec| node.is_builtin(kdissect::protocol::layout::builtin::compressed_by(*codec)));
                 node.stop() as usize == cut && (node.is_builtin(builtin::PARTIAL) || is_compressed)
             };
             let partial = tree.nodes.iter().rfind(ends_in);

@@ -9,11 +9,11 @@ use serde_json::{Value, json};
 use super::verdicts::recorded;
 use crate::common::program::{Run, kdissect};
 use crate::common::{self, catalogue};
-use kdissect::decode::{Decoder, Frame};
-use kdissect::layout::{Kind, NodeType};
-use kdissect::schema::Direction::{self, Request, Response};
-use kdissect::schema::conformance::Rule;
-use kdissect::tree::{Limits, Tree};
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::layout::{Kind, NodeType};
+use kdissect::protocol::schema::Direction::{self, Request, Response};
+use kdissect::protocol::schema::conformance::Rule;
+use kdissect::protocol::tree::{Limits, Tree};
 
 type Message = (Direction, i16, i16);
 

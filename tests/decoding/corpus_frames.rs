@@ -4,11 +4,11 @@ use crate::common;
 
 use std::fs;
 
-use kdissect::decode::{Decoder, Frame};
 use kdissect::input::conversation::{Conversation, Wanted};
-use kdissect::layout::Catalogue;
-use kdissect::schema::{Api, Direction};
-use kdissect::tree::{DiagnosticKind, Tree};
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::{Api, Direction};
+use kdissect::protocol::tree::{DiagnosticKind, Tree};
 
 /// Parses a file name: `fetch_response_v12_001` is a response of Fetch v12.
 fn meaning_of<'c>(catalogue: &'c Catalogue, name: &str) -> (&'c Api, Direction, i16) {
@@ -59,8 +59,8 @@ fn every_frame_is_what_its_name_says() {
     }
 }
 
-fn is_grave(diagnostic: &kdissect::tree::Diagnostic) -> bool {
-    diagnostic.severity() == kdissect::tree::Severity::Malformed
+fn is_grave(diagnostic: &kdissect::protocol::tree::Diagnostic) -> bool {
+    diagnostic.severity() == kdissect::protocol::tree::Severity::Malformed
 }
 
 /// Without options, all requests are identified, and all responses at least as one of the right API.

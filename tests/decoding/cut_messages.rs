@@ -3,10 +3,10 @@
 
 use crate::common;
 
-use kdissect::decode::Decoder;
-use kdissect::encode::sample::{random, smallest};
-use kdissect::layout::Catalogue;
-use kdissect::tree::Tree;
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::encode::sample::{random, smallest};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::tree::Tree;
 
 #[test]
 fn no_cut_leaves_a_leaf_without_bytes() {

@@ -19,7 +19,7 @@ use std::process::Command;
 use dump::Counts;
 
 use crate::common::report;
-use kdissect::schema::Topic;
+use kdissect::protocol::schema::Topic;
 
 #[test]
 fn recorded_files_are_as_the_dump_tool_prints_them() {

@@ -3,18 +3,18 @@
 use std::collections::BTreeMap;
 use std::{fs, io};
 
-use kdissect::codec::record_batch::has_valid_checksum;
-use kdissect::decode::fragment::completed_entry;
-use kdissect::decode::{Decoder, Frame};
+use kdissect::capture::reader::Frames;
 use kdissect::input::conversation::{Reason, Wanted};
 use kdissect::input::frame_stream::FrameStream;
-use kdissect::layout::Kind;
-use kdissect::log::content::is_segment;
-use kdissect::matching::Part;
-use kdissect::matching::ranking::Ranking;
-use kdissect::reader::Frames;
-use kdissect::schema::Direction;
-use kdissect::tree::Tree;
+use kdissect::input::log::content::is_segment;
+use kdissect::inspect::matching::Part;
+use kdissect::inspect::matching::ranking::Ranking;
+use kdissect::protocol::codec::record_batch::has_valid_checksum;
+use kdissect::protocol::decode::fragment::completed_entry;
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::layout::Kind;
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::Tree;
 
 use crate::common::{self, catalogue};
 

@@ -7,13 +7,13 @@ use std::collections::BTreeMap;
 
 use common::messages::real_messages;
 use common::program::{Run, kdissect};
-use kdissect::decode::{Decoder, Frame};
 use kdissect::input::conversation::{Conversation, Reason, Wanted};
-use kdissect::layout::Catalogue;
-use kdissect::matching;
-use kdissect::matching::responses;
-use kdissect::schema::Direction;
-use kdissect::tree::Tree;
+use kdissect::inspect::matching;
+use kdissect::inspect::matching::responses;
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::Tree;
 
 /// For some responses, only the request shows the API: many APIs respond with a throttle time and an error
 /// code.
@@ -235,7 +235,7 @@ fn the_search_finds_the_best_of_all_responses() {
     let messages = common::all_messages(catalogue);
     let messages = || messages.iter().filter(|message| message.0 == Direction::Response);
     let samples = messages().map(|&(direction, key, version)| {
-        kdissect::encode::realistic::frame(catalogue, direction, key, version, 0).unwrap().unwrap()
+        kdissect::protocol::encode::realistic::frame(catalogue, direction, key, version, 0).unwrap().unwrap()
     });
     let real = responses.into_iter().map(|response| response.bytes).chain(requests).step_by(3);
     let mut random = fastrand::Rng::with_seed(common::seed());

@@ -11,9 +11,11 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::common::shared;
-use kdissect::layout::Catalogue;
-use kdissect::schema::source::definition_files;
-use kdissect::schema::{FieldDefinition, FieldType, Meanings, Message, MessageKind, Versions, read_message};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::source::definition_files;
+use kdissect::protocol::schema::{
+    FieldDefinition, FieldType, Meanings, Message, MessageKind, Versions, read_message,
+};
 
 /// The jars that contain definitions.
 const JARS: [&str; 7] = [
@@ -71,7 +73,7 @@ fn definitions(source: &Path) -> Definitions {
 }
 
 fn ours() -> Definitions {
-    definitions(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src/schema/messages"))
+    definitions(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src/protocol/schema/messages"))
 }
 
 /// Returns the path of a Kafka jar in Maven's repository.

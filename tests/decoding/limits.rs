@@ -2,12 +2,12 @@
 
 use crate::common::program::{Run, kdissect};
 use crate::common::{batches, catalogue};
-use kdissect::budget::Budget;
-use kdissect::decode::{Decoder, Frame};
-use kdissect::encode::record_values::{Batch, Entry, Record};
-use kdissect::encode::records::encode;
-use kdissect::layout::Kind;
-use kdissect::tree::{Limits, Tree};
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::encode::record_values::{Batch, Entry, Record};
+use kdissect::protocol::encode::records::encode;
+use kdissect::protocol::layout::Kind;
+use kdissect::protocol::tree::{Limits, Tree};
+use kdissect::support::budget::Budget;
 
 /// A zstd batch with one record of zeros.
 fn zeros(len: usize) -> Vec<u8> {

@@ -6,10 +6,10 @@ use std::path::Path;
 use super::log_files::{TIME, batch, message, read};
 use crate::common::program::{Run, kdissect};
 use crate::common::{batches, catalogue};
-use kdissect::encode::record_values::{Batch, Entry, Record};
-use kdissect::encode::records::encode;
-use kdissect::log::{Check, Found, LogFile, Part, PartKind, files_in};
-use kdissect::tree::DiagnosticKind::{Damaged, WrongBatchLength};
+use kdissect::input::log::{Check, Found, LogFile, Part, PartKind, files_in};
+use kdissect::protocol::encode::record_values::{Batch, Entry, Record};
+use kdissect::protocol::encode::records::encode;
+use kdissect::protocol::tree::DiagnosticKind::{Damaged, WrongBatchLength};
 use tempfile::TempDir;
 
 fn check(folder: &Path) -> Vec<String> {

@@ -9,18 +9,20 @@ use std::process::Stdio;
 use std::sync::LazyLock;
 
 use crate::common::program::{self, Ran, Run};
-use kdissect::decode::{Decoder, Frame};
-use kdissect::encode::record_values::{Batch, Entry, Record, Records};
-use kdissect::encode::records::encode;
-use kdissect::layout::{Catalogue, Kind, builtin};
-use kdissect::log::content::{HEAD, is_segment};
-use kdissect::log::text::{Lines, TextPart, Value};
-use kdissect::log::{EntryFacts, Index, LogFile, LogFileKind, Part, PartKind, Segment, Summary, TextKind};
+use kdissect::input::log::content::{HEAD, is_segment};
+use kdissect::input::log::text::{Lines, TextPart, Value};
+use kdissect::input::log::{
+    EntryFacts, Index, LogFile, LogFileKind, Part, PartKind, Segment, Summary, TextKind,
+};
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::encode::record_values::{Batch, Entry, Record, Records};
+use kdissect::protocol::encode::records::encode;
+use kdissect::protocol::layout::{Catalogue, Kind, builtin};
+use kdissect::protocol::schema::Topic;
+use kdissect::protocol::tree::{DiagnosticKind, Severity, Tree};
 use kdissect::render::log::json::write_segment_part;
 use kdissect::render::log::text::{HEADING, LogWriter};
 use kdissect::render::{Options, Theme, View};
-use kdissect::schema::Topic;
-use kdissect::tree::{DiagnosticKind, Severity, Tree};
 
 pub const TIME: i64 = 1_700_000_000_000;
 

@@ -8,10 +8,10 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::common::program::{self, Run};
-use kdissect::decode::{Decoder, Heading};
 use kdissect::input::conversation::{Conversation, Reason, Wanted};
-use kdissect::layout::{Catalogue, Kind};
-use kdissect::tree::{DiagnosticKind, Tree};
+use kdissect::protocol::decode::{Decoder, Heading};
+use kdissect::protocol::layout::{Catalogue, Kind};
+use kdissect::protocol::tree::{DiagnosticKind, Tree};
 use serde_json::Value as Json;
 
 fn files() -> Vec<PathBuf> {

@@ -3,14 +3,14 @@
 
 use crate::common;
 
-use kdissect::decode::{Decoder, Frame};
-use kdissect::encode::realistic;
 use kdissect::input::conversation::{Conversation, Wanted};
-use kdissect::layout::compiled::Entity;
-use kdissect::layout::{Catalogue, Kind};
-use kdissect::matching::responses;
-use kdissect::schema::Direction;
-use kdissect::tree::{DiagnosticKind, Tree};
+use kdissect::inspect::matching::responses;
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::encode::realistic;
+use kdissect::protocol::layout::compiled::Entity;
+use kdissect::protocol::layout::{Catalogue, Kind};
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::{DiagnosticKind, Tree};
 
 fn frame(catalogue: &Catalogue, message: (Direction, i16, i16), seed: u64) -> Vec<u8> {
     let (direction, key, version) = message;

@@ -5,13 +5,13 @@ use crate::common;
 use bytes::{Bytes, BytesMut};
 use kafka_protocol::protocol::StrBytes;
 use kafka_protocol::records::{Compression, Record, RecordBatchEncoder, RecordEncodeOptions, TimestampType};
-use kdissect::compression::Codec;
-use kdissect::decode::Decoder;
-use kdissect::decode::records::{Ending, RecordBase, SetBase};
-use kdissect::layout::{Kind, Node, builtin};
+use kdissect::protocol::compression::Codec;
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::decode::records::{Ending, RecordBase, SetBase};
+use kdissect::protocol::layout::{Kind, Node, builtin};
+use kdissect::protocol::schema::Topic;
+use kdissect::protocol::tree::{Data, DiagnosticKind, Severity, Tree};
 use kdissect::render::message::json::payload::write_payload;
-use kdissect::schema::Topic;
-use kdissect::tree::{Data, DiagnosticKind, Severity, Tree};
 
 /// Encodes a zigzag varint.
 fn varint(value: i64) -> Vec<u8> {
@@ -212,7 +212,7 @@ fn what_is_wrong_with_a_batch_is_reported_where_it_is() {
             DiagnosticKind::Length {
                 stated: 9,
                 found: 4,
-                limit: kdissect::tree::Limit::Batch { length: 54 },
+                limit: kdissect::protocol::tree::Limit::Batch { length: 54 },
             },
         ),
         (
@@ -226,7 +226,7 @@ fn what_is_wrong_with_a_batch_is_reported_where_it_is() {
             DiagnosticKind::Length {
                 stated: 20,
                 found: 3,
-                limit: kdissect::tree::Limit::Record { length: 7 },
+                limit: kdissect::protocol::tree::Limit::Record { length: 7 },
             },
         ),
         (batch(0, 0, 1, &sized(vec![0; 9])), RECORDS + 7, DiagnosticKind::Rest { bytes: 3 }),
@@ -345,7 +345,7 @@ fn what_is_wrong_within_compressed_records_is_reported_there() {
     let data = batch(4, 1, 2, &Codec::Zstd.compress(&broken));
     let tree = tree(&data, Ending::Whole);
     let [diagnostic] = &tree.diagnostics[..] else { panic!("{:?}", tree.diagnostics) };
-    let limit = kdissect::tree::Limit::Decompressed { bytes: broken.len() as u64 };
+    let limit = kdissect::protocol::tree::Limit::Decompressed { bytes: broken.len() as u64 };
     assert_eq!(diagnostic.kind, DiagnosticKind::Length { stated: 10, found: 6, limit });
     let buffer = &tree.buffers[0];
     assert_eq!(buffer.place_of(diagnostic.offset) as usize, broken.len() - 7);

@@ -6,12 +6,12 @@ use crate::common;
 use std::collections::BTreeMap;
 
 use common::messages::real_messages;
-use kdissect::decode::{Decoder, Frame};
-use kdissect::encode::sample::smallest;
-use kdissect::layout::{Catalogue, Flags, Kind, Node};
-use kdissect::matching::repair::{Message, Repair, repairs};
-use kdissect::schema::Direction;
-use kdissect::tree::Tree;
+use kdissect::inspect::matching::repair::{Message, Repair, repairs};
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::encode::sample::smallest;
+use kdissect::protocol::layout::{Catalogue, Flags, Kind, Node};
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::Tree;
 
 /// Replaces some bytes of a frame, and corrects its size field.
 fn replaced(frame: &[u8], at: usize, removed: usize, inserted: &[u8]) -> Vec<u8> {

@@ -5,17 +5,17 @@ use crate::common;
 
 use common::all_messages;
 use common::batches::{batch, produce_body};
-use kdissect::decode::Decoder;
-use kdissect::decode::cursor::{Cursor, Scope};
-use kdissect::decode::fields::{FieldDecoder, Route};
-use kdissect::decode::receiver::Receiver;
-use kdissect::encode::record_values::{Batch, Entry, Record};
-use kdissect::encode::records::encode;
-use kdissect::encode::sample;
-use kdissect::layout::value::{Struct, TaggedValue, Value};
-use kdissect::layout::{Catalogue, Flags, Layout, Node, NodeType};
-use kdissect::schema::Direction;
-use kdissect::tree::{Diagnostic, Severity, Tree};
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::decode::cursor::{Cursor, Scope};
+use kdissect::protocol::decode::fields::{FieldDecoder, Route};
+use kdissect::protocol::decode::receiver::Receiver;
+use kdissect::protocol::encode::record_values::{Batch, Entry, Record};
+use kdissect::protocol::encode::records::encode;
+use kdissect::protocol::encode::sample;
+use kdissect::protocol::layout::value::{Struct, TaggedValue, Value};
+use kdissect::protocol::layout::{Catalogue, Flags, Layout, Node, NodeType};
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::{Diagnostic, Severity, Tree};
 
 /// A receiver that has nodes but reports that it does not, so that nothing is copied.
 #[derive(Default)]
@@ -52,7 +52,7 @@ fn nodes(layout: &std::sync::Arc<Layout>, bytes: &[u8]) -> [Vec<Node>; 2] {
     ];
     assert_eq!(results[0], results[1]);
     for diagnostic in &mut tree.diagnostics {
-        if let kdissect::tree::DiagnosticKind::Checksum { cause, .. } = &mut diagnostic.kind {
+        if let kdissect::protocol::tree::DiagnosticKind::Checksum { cause, .. } = &mut diagnostic.kind {
             *cause = None;
         }
     }
@@ -124,7 +124,7 @@ fn copied_elements_are_as_if_they_had_been_read() {
                 clear_tags(&mut body);
             }
             let mut bytes = Vec::new();
-            kdissect::encode::message::encode(layout, &body, &mut bytes).unwrap();
+            kdissect::protocol::encode::message::encode(layout, &body, &mut bytes).unwrap();
             // Changes some bytes at random positions.
             for _ in 0..3 {
                 let [copied, read] = nodes(layout, &bytes);

@@ -3,13 +3,13 @@
 use crate::common;
 
 use common::all_messages;
-use kdissect::decode::Decoder;
-use kdissect::encode::from_tree::struct_from_tree;
-use kdissect::encode::message::encode_frame;
-use kdissect::encode::sample;
-use kdissect::layout::value::Struct;
-use kdissect::layout::{Catalogue, Kind, Layout};
-use kdissect::tree::{Severity, Tree};
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::encode::from_tree::struct_from_tree;
+use kdissect::protocol::encode::message::encode_frame;
+use kdissect::protocol::encode::sample;
+use kdissect::protocol::layout::value::Struct;
+use kdissect::protocol::layout::{Catalogue, Kind, Layout};
+use kdissect::protocol::tree::{Severity, Tree};
 
 /// Creates a frame of each message with `make`, and checks the round trip. Returns the number of messages.
 fn round_trip_of_all(make: &mut dyn FnMut(&Layout) -> Struct) -> usize {

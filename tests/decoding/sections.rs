@@ -9,18 +9,18 @@ use std::path::Path;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use common::batches;
-use kdissect::decode::{Decoder, Frame};
-use kdissect::encode::frame::{HeaderValues, assemble};
-use kdissect::encode::record_values::{Batch, Entry, Header, Message, MessageValue, Record};
-use kdissect::encode::records::encode;
-use kdissect::encode::sample;
-use kdissect::layout::Catalogue;
-use kdissect::layout::value::{Struct, Value};
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::encode::frame::{HeaderValues, assemble};
+use kdissect::protocol::encode::record_values::{Batch, Entry, Header, Message, MessageValue, Record};
+use kdissect::protocol::encode::records::encode;
+use kdissect::protocol::encode::sample;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::layout::value::{Struct, Value};
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::{Limits, Tree};
 use kdissect::render::message::json::write_json;
 use kdissect::render::message::tree::write_tree;
 use kdissect::render::{Options, Theme, View};
-use kdissect::schema::Direction;
-use kdissect::tree::{Limits, Tree};
 use kdissect::values;
 
 /// Returns the tree of a frame as text, decoded with at most `nodes` nodes in memory, and the number of

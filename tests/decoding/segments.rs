@@ -8,19 +8,19 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
-use kdissect::compression::Codec;
-use kdissect::decode::{Decoder, Frame};
-use kdissect::encode::record_values::{Batch, Entry, Record, Records};
-use kdissect::encode::records::encode;
-use kdissect::log::{LogFile, PartKind, Segment};
-use kdissect::query::Query;
+use kdissect::input::log::{LogFile, PartKind, Segment};
+use kdissect::inspect::query::Query;
+use kdissect::protocol::compression::Codec;
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::encode::record_values::{Batch, Entry, Record, Records};
+use kdissect::protocol::encode::records::encode;
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::Tree;
 use kdissect::render::log::LogPrinter;
 use kdissect::render::log::text::HEADING;
 use kdissect::render::message::diagnostics::malformed_texts;
 use kdissect::render::printer::{Form, Printer};
 use kdissect::render::{Options, Theme};
-use kdissect::schema::Direction;
-use kdissect::tree::Tree;
 
 /// Creates a batch of records with these values.
 fn batch(base_offset: i64, codec: Option<Codec>, values: impl Iterator<Item = Vec<u8>>) -> Vec<u8> {

@@ -7,9 +7,9 @@ use std::process::Command;
 
 use crate::common::program::{Run, kdissect};
 use crate::common::{catalogue, report};
-use kdissect::decode::{Decoder, Frame};
-use kdissect::schema::Meanings;
-use kdissect::tree::Tree;
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::schema::Meanings;
+use kdissect::protocol::tree::Tree;
 
 /// Parts of the names of errors that depend on what the broker has stored, on its configuration, or on time.
 const OF_STATE: &str = "UNKNOWN_TOPIC UNKNOWN_MEMBER NOT_FOUND ALREADY_EXISTS LEADER FENCED OUT_OF_RANGE \

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use kdissect::analysis::findings::Kind;
-use kdissect::render::analysis::findings::write_reference;
+use kdissect::analysis::render::findings::write_reference;
 use serde_json::Value as Json;
 
 use crate::common;

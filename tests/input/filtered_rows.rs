@@ -4,8 +4,8 @@ use std::fs;
 use std::process::Stdio;
 
 use fastrand::Rng;
-use kdissect::encode::record_values::{Batch, Entry, Record};
-use kdissect::encode::records::encode;
+use kdissect::protocol::encode::record_values::{Batch, Entry, Record};
+use kdissect::protocol::encode::records::encode;
 use serde_json::{Value as Json, json};
 
 use crate::common::batches::batch;

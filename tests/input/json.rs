@@ -3,16 +3,16 @@
 use crate::common;
 
 use common::all_messages;
-use kdissect::decode::{Decoder, Frame};
-use kdissect::encode::frame::{HeaderValues, assemble};
-use kdissect::encode::sample;
 use kdissect::input::json_frame::{frame_from_json, frames_from_json};
-use kdissect::layout::value::{Struct, TaggedValue, Value};
-use kdissect::layout::{Catalogue, Flags, Layout, Node, NodeType};
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::encode::frame::{HeaderValues, assemble};
+use kdissect::protocol::encode::sample;
+use kdissect::protocol::layout::value::{Struct, TaggedValue, Value};
+use kdissect::protocol::layout::{Catalogue, Flags, Layout, Node, NodeType};
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::Tree;
 use kdissect::render::View;
 use kdissect::render::message::json::write_json;
-use kdissect::schema::Direction;
-use kdissect::tree::Tree;
 use serde_json::{Value as Json, json};
 
 type Message = (Direction, i16, i16);

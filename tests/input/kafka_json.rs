@@ -10,16 +10,16 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use common::all_messages;
-use kdissect::decode::{Decoder, Frame};
-use kdissect::encode::message::encode;
-use kdissect::encode::sample;
 use kdissect::input::json_records::records_from_json;
-use kdissect::layout::compiled::{Body, Step};
-use kdissect::layout::value::{Struct, TaggedValue, Value};
-use kdissect::layout::{Catalogue, Layout, default};
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::encode::message::encode;
+use kdissect::protocol::encode::sample;
+use kdissect::protocol::layout::compiled::{Body, Step};
+use kdissect::protocol::layout::value::{Struct, TaggedValue, Value};
+use kdissect::protocol::layout::{Catalogue, Layout, default};
+use kdissect::protocol::tree::Tree;
 use kdissect::render::View;
 use kdissect::render::message::json::write_json;
-use kdissect::tree::Tree;
 use serde_json::Value as Json;
 
 /// The dependencies of Kafka's converters: group, artifact, and the version to download if there is none.

@@ -3,15 +3,15 @@
 use crate::common;
 
 use common::{all_messages, catalogue, decode, make_frame, seed};
-use kdissect::decode::{Decoder, Frame};
-use kdissect::encode::sample;
 use kdissect::input::json_frame::frame_from_json;
-use kdissect::layout::Kind;
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::encode::sample;
+use kdissect::protocol::layout::Kind;
+use kdissect::protocol::schema::{Payload, payload_names};
+use kdissect::protocol::tree::{Limits, Tree};
 use kdissect::render::message::json::write_json;
 use kdissect::render::message::tree::write_tree;
 use kdissect::render::{Options, Theme, View};
-use kdissect::schema::{Payload, payload_names};
-use kdissect::tree::{Limits, Tree};
 use serde_json::json;
 
 #[test]

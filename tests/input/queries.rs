@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use kdissect::capture::{
     Filter, Identity, KeptSummaries, Message, PacketReader, Session, SessionSink, Settings, Sink, TopicNames,
 };
-use kdissect::query::Query;
-use kdissect::tree::Limits;
+use kdissect::inspect::query::Query;
+use kdissect::protocol::tree::Limits;
 use serde_json::Value as Json;
 
 use crate::common;

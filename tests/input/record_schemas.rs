@@ -8,15 +8,15 @@ use std::fs;
 use std::path::Path;
 
 use fastrand::Rng;
-use kdissect::decode::records::Ending;
-use kdissect::decode::{Decoder, Frame};
-use kdissect::layout::Catalogue;
-use kdissect::layout::record_schemas::{GivenSchema, RecordSchema, RecordSchemas};
+use kdissect::protocol::decode::records::Ending;
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::layout::record_schemas::{GivenSchema, RecordSchema, RecordSchemas};
+use kdissect::protocol::schema::Payload;
+use kdissect::protocol::schema::registry::Registry;
+use kdissect::protocol::tree::Tree;
 use kdissect::render::View;
 use kdissect::render::message::json::write_json;
-use kdissect::schema::Payload;
-use kdissect::schema::registry::Registry;
-use kdissect::tree::Tree;
 use serde_json::{Value as Json, json};
 
 const EVERY: &str = "tests/record_schemas/every.log";

@@ -3,21 +3,23 @@
 
 use crate::common;
 
-use kdissect::compression::Codec;
-use kdissect::decode::records::Ending;
-use kdissect::decode::{Decoder, Frame};
-use kdissect::encode::record_values::{Batch, Entry, Header, Message, MessageValue, Record, Records};
-use kdissect::encode::records::encode;
-use kdissect::encode::sample::{self, EMPTY_BATCH};
 use kdissect::input::conversation::{Conversation, Wanted};
 use kdissect::input::json_frame::frame_from_json;
 use kdissect::input::json_records::{self, entry_from_json};
-use kdissect::layout::value::{Struct, Value};
-use kdissect::layout::{Catalogue, Flags, Kind, Node, NodeType, builtin};
+use kdissect::protocol::compression::Codec;
+use kdissect::protocol::decode::records::Ending;
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::encode::record_values::{
+    Batch, Entry, Header, Message, MessageValue, Record, Records,
+};
+use kdissect::protocol::encode::records::encode;
+use kdissect::protocol::encode::sample::{self, EMPTY_BATCH};
+use kdissect::protocol::layout::value::{Struct, Value};
+use kdissect::protocol::layout::{Catalogue, Flags, Kind, Node, NodeType, builtin};
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::Tree;
 use kdissect::render::View;
 use kdissect::render::message::json::{write_entry, write_json};
-use kdissect::schema::Direction;
-use kdissect::tree::Tree;
 use kdissect::{JsonError, values};
 use serde_json::{Value as Json, json};
 

@@ -7,14 +7,14 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use kdissect::schema::read_message;
+use kdissect::protocol::schema::read_message;
 use serde_json::{Value as Json, json};
 
 #[test]
 fn definitions_of_payloads_may_be_a_users_too() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let name = "ConsumerProtocolAssignment.json";
-    let definition = fs::read_to_string(root.join("src/schema/messages/data").join(name)).unwrap();
+    let definition = fs::read_to_string(root.join("src/protocol/schema/messages/data").join(name)).unwrap();
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("schemas");
     fs::create_dir_all(&folder).unwrap();
     fs::write(folder.join(name), definition.replace("AssignedPartitions", "GivenPartitions")).unwrap();

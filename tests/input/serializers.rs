@@ -7,8 +7,8 @@ use std::process::Command;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use kdissect::decode::Decoder;
 use kdissect::input::json_frame::frame_from_json;
+use kdissect::protocol::decode::Decoder;
 use serde_json::{Value as Json, json};
 use tempfile::TempDir;
 

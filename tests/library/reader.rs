@@ -4,7 +4,7 @@ use std::{fs, io};
 
 use crate::common::program::{Run, kdissect};
 use crate::common::{self, samples};
-use kdissect::tree::Limits;
+use kdissect::protocol::tree::Limits;
 use kdissect::{
     Capture, CaptureInput, Collector, Definitions, Direction, Dissector, Error, MessageRef, Note, Reader,
     Sink, TopicNames,

@@ -6,7 +6,7 @@ use std::process::Command;
 
 use crate::common;
 use crate::common::program::Run;
-use kdissect::render::site::{Page, Site};
+use kdissect::learn::render::site::{Page, Site};
 use kdissect::to_html;
 
 fn text(site: &Site<'_>, page: Page) -> String {

@@ -3,12 +3,12 @@
 use std::cell::RefCell;
 
 use kdissect::Dissector;
-use kdissect::encode::frame::{HeaderValues, assemble};
-use kdissect::encode::sample;
-use kdissect::layout::Catalogue;
 use kdissect::network::Address;
 use kdissect::network::proxy::{Pending, Pool, Requests, Responses, Router};
-use kdissect::schema::Direction;
+use kdissect::protocol::encode::frame::{HeaderValues, assemble};
+use kdissect::protocol::encode::sample;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::Direction;
 use serde_json::{Value, json};
 
 use super::peer::{cluster, frame, request};

@@ -14,7 +14,7 @@ fn run(arguments: &str, input: &[u8]) -> Ran {
 }
 
 fn hex(bytes: &[u8]) -> Vec<u8> {
-    kdissect::codec::hex::digits(bytes).into_bytes()
+    kdissect::protocol::codec::hex::digits(bytes).into_bytes()
 }
 
 #[test]

@@ -14,13 +14,13 @@ mod plant;
 mod views;
 
 use captured::Sent;
-use kdissect::decode::{Decoder, Frame};
-use kdissect::encode::sample;
 use kdissect::input::conversation::{Conversation, Wanted};
 use kdissect::input::json_frame::frames_from_json;
-use kdissect::layout::Catalogue;
-use kdissect::schema::Direction;
-use kdissect::tree::Tree;
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::encode::sample;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::Tree;
 use messages::{Leaks, Planted, cuts, framing, oldest_and_newest, planted};
 use needles::Needles;
 use plant::Planter;

@@ -1,15 +1,17 @@
-//! Checks the order of the modules in `src/`: each may only use those before it.
+//! Checks the order of the parts in `src/`: each may only use those before it.
 
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The top-level modules in order. They are described in `docs/architecture.md`.
-const MODULES: [&str; 28] = [
-    "budget",
-    "escape",
-    "text_file",
-    "output_file",
+/// The parts of the library in order, and its public API. They are described in `docs/architecture.md`.
+const PARTS: &[&str] = &[
+    "support", "protocol", "inspect", "input", "capture", "render", "analysis", "learn", "network", "dissect",
+];
+
+/// The modules of `protocol` in order.
+const PROTOCOL: &[&str] = &[
+    "api_keys",
     "codec",
     "compression",
     "schema",
@@ -17,23 +19,8 @@ const MODULES: [&str; 28] = [
     "tree",
     "validate",
     "decode",
+    "batches",
     "encode",
-    "scrub",
-    "matching",
-    "query",
-    "input",
-    "log",
-    "capture",
-    "reader",
-    "analysis",
-    "diff",
-    "explain",
-    "tour",
-    "playground",
-    "render",
-    "export",
-    "network",
-    "dissect",
 ];
 
 /// A path in code to another top-level module, with its line.
@@ -142,8 +129,8 @@ fn place(path: &Path) -> (String, usize) {
 }
 
 /// Returns an error for each use of a module that does not precede `module`.
-fn check(module: &str, uses: &BTreeSet<Use>) -> Vec<String> {
-    let place = |name: &str| MODULES.iter().position(|module| *module == name);
+fn check(order: &[&str], module: &str, uses: &BTreeSet<Use>) -> Vec<String> {
+    let place = |name: &str| order.iter().position(|module| *module == name);
     let own = place(module).unwrap_or_else(|| panic!("{module} is not in the list of modules"));
     let is_up = |found: &&Use| place(&found.module).is_none_or(|other| other > own);
     uses.iter()
@@ -153,7 +140,7 @@ fn check(module: &str, uses: &BTreeSet<Use>) -> Vec<String> {
 }
 
 #[test]
-fn each_module_uses_only_those_before_it() {
+fn each_part_uses_only_those_before_it() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
     let mut wrong = Vec::new();
     for path in source_files(&root) {
@@ -164,15 +151,31 @@ fn each_module_uses_only_those_before_it() {
             continue;
         }
         let text = fs::read_to_string(&path).unwrap().replace("pub use crate::wire::aliases::", "");
-        let found = check(&module, &uses(&text, &module, depth));
+        let found = check(PARTS, &module, &uses(&text, &module, depth));
         wrong.extend(found.into_iter().map(|found| format!("src/{}, {found}", relative.display())));
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
 #[test]
+fn each_module_of_the_protocol_uses_only_those_before_it() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/protocol");
+    let mut wrong = Vec::new();
+    for path in source_files(&root).into_iter().filter(|path| *path != root.join("mod.rs")) {
+        let relative = path.strip_prefix(&root).unwrap();
+        let (module, depth) = place(relative);
+        // The test above covers the uses of other parts.
+        let text = fs::read_to_string(&path).unwrap().replace("crate::support::", "");
+        let found =
+            check(PROTOCOL, &module, &uses(&text.replace("crate::protocol::", "crate::"), &module, depth));
+        wrong.extend(found.into_iter().map(|found| format!("src/protocol/{}, {found}", relative.display())));
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
 fn planted_arrows_are_found() {
-    let up = |text: &str| check("tree", &uses(text, "tree", 2));
+    let up = |text: &str| check(PROTOCOL, "tree", &uses(text, "tree", 2));
     assert_eq!(up("use crate::layout::Node;\nuse super::Tree;\n"), [""; 0]);
     assert_eq!(up("\nuse crate::render::Theme;"), ["line 2: tree uses render"]);
     assert_eq!(up("use crate::{layout::{Node, Kind}, decode::Frame};"), ["line 1: tree uses decode"]);

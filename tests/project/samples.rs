@@ -6,10 +6,10 @@ use crate::common;
 use std::fs;
 
 use crate::common::program::kdissect;
-use kdissect::decode::{Decoder, Frame};
 use kdissect::input::conversation::{Conversation, Wanted};
-use kdissect::layout::Catalogue;
-use kdissect::tree::{Severity, Tree};
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::tree::{Severity, Tree};
 
 fn readme() -> String {
     fs::read_to_string(common::samples().join("README.md")).unwrap()

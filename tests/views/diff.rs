@@ -5,13 +5,13 @@ use crate::common::{self, program};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use kdissect::decode::Decoder;
-use kdissect::diff::{Side, compare};
-use kdissect::encode::sample::random;
-use kdissect::layout::Catalogue;
-use kdissect::layout::value::{Struct, TaggedValue, Value};
-use kdissect::schema::Direction;
-use kdissect::tree::Tree;
+use kdissect::inspect::diff::{Side, compare};
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::encode::sample::random;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::layout::value::{Struct, TaggedValue, Value};
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::Tree;
 use kdissect::values;
 use serde_json::{Value as Json, json};
 

@@ -9,16 +9,16 @@ use std::collections::{HashMap, HashSet};
 use std::fs;
 use std::path::PathBuf;
 
-use kdissect::decode::{Decoder, Frame};
-use kdissect::encode::sample;
-use kdissect::explain::Explainer;
-use kdissect::explain::place::Place;
 use kdissect::input::conversation::{Conversation, Wanted};
-use kdissect::layout::Kind;
+use kdissect::inspect::explain::Explainer;
+use kdissect::inspect::explain::place::Place;
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::encode::sample;
+use kdissect::protocol::layout::Kind;
+use kdissect::protocol::tree::Tree;
 use kdissect::render::message::nodes::write_nodes;
 use kdissect::render::printer::{AboutFrame, Form, Printer};
 use kdissect::render::{Options, Theme, View};
-use kdissect::tree::Tree;
 use serde_json::Value;
 
 use crate::common::{all_messages, catalogue, decode, files, layouts, make_frame, samples, seed};

@@ -1,13 +1,13 @@
 //! Messages as Markdown, AsciiDoc and SVG.
 
 use crate::common::program;
-use kdissect::decode::{Decoder, Frame};
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::Tree;
 use kdissect::render::message::asciidoc::write_asciidoc;
 use kdissect::render::message::markdown::write_markdown;
 use kdissect::render::message::svg::write_picture;
 use kdissect::render::{Docs, Options, View};
-use kdissect::schema::Direction;
-use kdissect::tree::Tree;
 
 use super::pages::check_well_formed;
 use crate::common::{self, samples};

@@ -2,11 +2,11 @@
 //! entry or list all.
 
 use crate::common::program;
-use kdissect::codec::primitive;
-use kdissect::encode::message::encode;
 use kdissect::input::json_value::struct_from_json;
-use kdissect::layout::Catalogue;
-use kdissect::schema::{ErrorCode, WireType};
+use kdissect::protocol::codec::primitive;
+use kdissect::protocol::encode::message::encode;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::{ErrorCode, WireType};
 
 fn bytes(hex: &str) -> Vec<u8> {
     hex.split(' ').map(|byte| u8::from_str_radix(byte, 16).unwrap()).collect()

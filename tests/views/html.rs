@@ -12,12 +12,12 @@ use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
 
 use common::{catalogue, files, samples};
-use kdissect::decode::{Decoder, Frame};
 use kdissect::input::conversation::{Conversation, Wanted};
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::tree::Tree;
 use kdissect::render::message::tree::write_tree;
 use kdissect::render::printer::{AboutFrame, Form, Printer};
 use kdissect::render::{Docs, Options, Theme, View};
-use kdissect::tree::Tree;
 
 /// What separates the JSON of messages from everything else.
 const DATA: &str = "<script type=\"application/json\">";

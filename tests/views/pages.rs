@@ -9,8 +9,9 @@ use std::path::Path;
 use std::process::Output;
 
 use common::{folded, samples};
-use kdissect::layout::Catalogue;
-use kdissect::layout::{Flags, Kind};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::layout::{Flags, Kind};
+use kdissect::protocol::tree::Severity;
 use kdissect::render::message::region::Region;
 use kdissect::render::message::tree::parts::lines;
 use kdissect::render::message::tree::write_tree;
@@ -18,7 +19,6 @@ use kdissect::render::page::html::write_html;
 use kdissect::render::page::structure::Structure;
 use kdissect::render::page::{ApiPage, DEFINITION_HEADING, Documented, default_version, write_text};
 use kdissect::render::{Docs, Options, Theme};
-use kdissect::tree::Severity;
 
 fn kdissect(arguments: &[&str]) -> Output {
     program::kdissect(arguments).output().unwrap()

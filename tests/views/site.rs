@@ -12,13 +12,13 @@ use std::process::Command;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use common::folded;
-use kdissect::layout::Catalogue;
-use kdissect::playground::link;
+use kdissect::learn::playground::link;
+use kdissect::learn::render::site::{Site, grammar};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::Direction;
 use kdissect::render::message::region::Region;
 use kdissect::render::page::ApiPage;
 use kdissect::render::page::structure::Structure;
-use kdissect::render::site::{Site, grammar};
-use kdissect::schema::Direction;
 
 /// The text of a file of the site.
 fn file(site: &Site<'_>, path: &str) -> String {
@@ -131,7 +131,7 @@ fn no_link_is_dead_and_nothing_comes_from_elsewhere() {
     assert_eq!(
         files.len(),
         11 + Structure::all(catalogue).len()
-            + kdissect::tour::TOURS.len()
+            + kdissect::learn::tour::TOURS.len()
             + catalogue.apis().count()
             + versions
     );

@@ -12,9 +12,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
 use crate::common::program;
-use kdissect::decode::Decoder;
 use kdissect::input::json_frame::frames_from_json;
-use kdissect::layout::Catalogue;
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::layout::Catalogue;
 
 /// Creates an empty folder for the files of a test.
 fn folder(name: &str) -> PathBuf {

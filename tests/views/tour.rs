@@ -10,9 +10,9 @@ use std::process::Output;
 
 use common::{folded, samples};
 use kdissect::capture::PacketReader;
+use kdissect::learn::render::tour::{TourView, html, text};
+use kdissect::learn::tour::{Part, Span, TOURS, Tour};
 use kdissect::render::Theme;
-use kdissect::render::tour::{TourView, html, text};
-use kdissect::tour::{Part, Span, TOURS, Tour};
 
 /// The samples from which `examples/cut_tour_captures.rs` makes the captures.
 const CAPTURES: [&str; 6] = [
@@ -37,7 +37,7 @@ fn printed(arguments: &[&str]) -> String {
 
 /// All tours. A reference without a value and a check that fails are errors.
 fn tours() -> Vec<Tour> {
-    let tour = |entry: &kdissect::tour::Entry| {
+    let tour = |entry: &kdissect::learn::tour::Entry| {
         entry.tour(common::catalogue()).unwrap_or_else(|error| panic!("{}: {error}", entry.name))
     };
     TOURS.iter().map(tour).collect()
@@ -407,7 +407,7 @@ fn captures_are_parts_of_the_samples() {
         }
         packets
     };
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/tour/captures");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/learn/tour/captures");
     assert_eq!(common::files(&folder, "pcap").len(), CAPTURES.len());
     for name in CAPTURES {
         let mut whole = packets(&sample(name)).into_iter();

@@ -10,12 +10,12 @@ use std::path::Path;
 use common::{all_messages, decode, make_frame, seed};
 use fastrand::Rng;
 use kdissect::capture::{Message, PacketReader, Session, SessionSink, Settings, Sink, TopicNames};
-use kdissect::decode::{Decoder, Frame};
-use kdissect::encode::sample;
-use kdissect::layout::Catalogue;
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::encode::sample;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::tree::Tree;
 use kdissect::render::message::tree::{Place, append_tree, write_tree};
 use kdissect::render::{Docs, Options, Theme, View};
-use kdissect::tree::Tree;
 
 /// Removes color codes from a text.
 fn without_colors(text: &[u8]) -> String {

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use kdissect::export::{ColumnType, Table};
+use kdissect::render::export::{ColumnType, Table};
 use serde_json::{Value as Json, json};
 
 use crate::common;
@@ -129,7 +129,8 @@ impl Expected {
                     _ => -1,
                 };
                 let time = record["timestamp"].as_i64().filter(|time| *time >= 0);
-                let time = time.map(|time| kdissect::codec::dates::nanoseconds(time * 1_000_000).unwrap());
+                let time =
+                    time.map(|time| kdissect::protocol::codec::dates::nanoseconds(time * 1_000_000).unwrap());
                 let time = time.map(|time| format!("{}Z", &time[..time.len() - 4]));
                 let (key, value) = (&record["key"], &record["value"]);
                 let row = json!([number, partition, offset, time, key, value, headers, sequence]);

@@ -7,11 +7,11 @@ use std::collections::BTreeSet;
 use std::fs;
 
 use common::program::{self, Run};
-use kdissect::decode::Decoder;
-use kdissect::encode::realistic;
-use kdissect::layout::{Kind, Node};
-use kdissect::scrub::Scrubber;
-use kdissect::tree::{BUFFERS_FROM, Tree};
+use kdissect::inspect::scrub::Scrubber;
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::encode::realistic;
+use kdissect::protocol::layout::{Kind, Node};
+use kdissect::protocol::tree::{BUFFERS_FROM, Tree};
 use serde_json::Value;
 
 /// The texts that the original and the result have in common. They are part of Kafka, its clients or the JSON
@@ -354,7 +354,7 @@ fn numbers_stay_and_words_of_kafka_only_where_they_are_no_names() {
         let frame = kdissect::Dissector::default().encode(&json).unwrap();
         let (mut tree, mut out) = (Tree::new(), Vec::new());
         Decoder::new(common::catalogue())
-            .request(kdissect::decode::Frame { bytes: &frame, sized: true }, &mut tree);
+            .request(kdissect::protocol::decode::Frame { bytes: &frame, sized: true }, &mut tree);
         assert!(Scrubber::new(b"key", &Default::default()).message(&frame, &tree, &mut out));
         assert_eq!(String::from_utf8_lossy(&out).matches(word).count(), left, "{api}");
     }

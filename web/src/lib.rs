@@ -4,7 +4,7 @@
 use std::cell::RefCell;
 use std::mem;
 
-use kdissect::playground::Samples;
+use kdissect::learn::playground::Samples;
 
 const SAMPLES: Samples<'static> = include!(concat!(env!("OUT_DIR"), "/samples.rs"));
 
@@ -43,7 +43,7 @@ pub unsafe extern "C" fn dissect(input: *const u8, len: usize) -> *const u8 {
 pub unsafe extern "C" fn play(input: *mut u8, len: usize) -> *const u8 {
     // SAFETY: `allocate` has made this box, and the caller gives it up.
     let input = unsafe { Box::from_raw(std::ptr::slice_from_raw_parts_mut(input, len)) };
-    ANSWER.set(encoded(kdissect::render::playground::answer(&input, SAMPLES)));
+    ANSWER.set(encoded(kdissect::learn::render::playground::answer(&input, SAMPLES)));
     ANSWER.with_borrow(Vec::as_ptr)
 }
 

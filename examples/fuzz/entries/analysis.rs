@@ -1,7 +1,7 @@
 //! Findings and statistics of any capture.
 
+use kdissect::analysis::render::findings::{Origin, json, text};
 use kdissect::render::Theme;
-use kdissect::render::analysis::findings::{Origin, json, text};
 use kdissect::statistics::TableKind::*;
 use kdissect::{CaptureInput, Reader};
 

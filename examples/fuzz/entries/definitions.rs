@@ -1,9 +1,9 @@
 //! Interprets any text as a definition and overlays it. If it is accepted, each version must have a layout,
 //! and its smallest message must survive encoding and decoding.
 
-use kdissect::encode::sample::smallest;
-use kdissect::layout::Catalogue;
-use kdissect::layout::compile::compile;
+use kdissect::protocol::encode::sample::smallest;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::layout::compile::compile;
 
 pub fn check(input: &[u8]) {
     let Ok(text) = str::from_utf8(input) else { return };

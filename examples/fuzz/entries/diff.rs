@@ -1,11 +1,11 @@
 //! Compares any two frames as messages. A message must not differ from itself.
 
-use kdissect::decode::Frame;
-use kdissect::diff::{Side, compare};
+use kdissect::inspect::diff::{Side, compare};
+use kdissect::protocol::decode::Frame;
+use kdissect::protocol::tree::Tree;
 use kdissect::render::diff;
 use kdissect::render::diff::text::write_diff;
 use kdissect::render::{Theme, View};
-use kdissect::tree::Tree;
 
 use super::frames::DECODER;
 use super::{CATALOGUE, output};

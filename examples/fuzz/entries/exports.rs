@@ -2,7 +2,7 @@
 
 use std::io;
 
-use kdissect::export::{
+use kdissect::render::export::{
     RecordFormat, RecordLines, RowReceiver, Rows, Shape, Table, TextFormat, TextRows, read_csv,
 };
 use kdissect::{Direction, MessageRef, Reader, Sink, TopicNames};

@@ -4,15 +4,15 @@
 
 use std::cell::RefCell;
 
-use kdissect::decode::Decoder;
 use kdissect::input::conversation::{Conversation, Wanted};
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::tree::Tree;
 use kdissect::render::message::diagnostics::malformed_texts;
 use kdissect::render::message::json::write_json;
 use kdissect::render::message::outline::Outline;
 use kdissect::render::message::page::write_message;
 use kdissect::render::message::tree::write_tree;
 use kdissect::render::{Options, Theme, View};
-use kdissect::tree::Tree;
 
 use super::{CATALOGUE, decoder, output};
 

@@ -1,9 +1,9 @@
 //! Interprets any bytes as messages in JSON. The encoder must not panic, and its output must be a readable
 //! frame.
 
-use kdissect::decode::Frame;
 use kdissect::input::json_frame::frames_from_json;
-use kdissect::tree::Tree;
+use kdissect::protocol::decode::Frame;
+use kdissect::protocol::tree::Tree;
 
 use super::frames::DECODER;
 

@@ -3,16 +3,16 @@
 use std::path::Path;
 use std::sync::LazyLock;
 
-use kdissect::decode::Frame;
-use kdissect::log::content::is_segment;
-use kdissect::log::text::Lines;
-use kdissect::log::{Index, LogFile, LogFileKind, Part, PartKind, Segment, TextKind};
-use kdissect::query::Query;
+use kdissect::input::log::content::is_segment;
+use kdissect::input::log::text::Lines;
+use kdissect::input::log::{Index, LogFile, LogFileKind, Part, PartKind, Segment, TextKind};
+use kdissect::inspect::query::Query;
+use kdissect::protocol::decode::Frame;
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::Tree;
 use kdissect::render::log::json::{write_index_part, write_lines, write_segment_part};
 use kdissect::render::log::text::{HEADING, LogWriter};
 use kdissect::render::{Options, Theme, View};
-use kdissect::schema::Direction;
-use kdissect::tree::Tree;
 
 use super::{CATALOGUE, decoder, output};
 

@@ -27,8 +27,8 @@ mod tls;
 
 use std::sync::LazyLock;
 
-use kdissect::decode::Decoder;
-use kdissect::layout::Catalogue;
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::layout::Catalogue;
 
 /// A function to fuzz.
 pub type Entry = fn(&[u8]);

@@ -1,11 +1,11 @@
 //! What the proxy and the client of `kdissect send` read from others. Nothing here opens a socket.
 
-use kdissect::decode::Frame;
 use kdissect::network::Address;
 use kdissect::network::client::effect;
 use kdissect::network::client::properties::Properties;
 use kdissect::network::client::scram::{Hash, Scram};
 use kdissect::network::proxy::{Pending, Pool, Requests, Responses, Router};
+use kdissect::protocol::decode::Frame;
 
 use super::CATALOGUE;
 

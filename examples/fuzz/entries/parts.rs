@@ -2,15 +2,15 @@
 
 use std::sync::LazyLock;
 
-use kdissect::decode::fragment::completed_entry;
-use kdissect::decode::{Decoder, Frame};
+use kdissect::capture::reader::Frames;
 use kdissect::input::conversation::Wanted;
 use kdissect::input::frame_stream::FrameStream;
 use kdissect::input::titles::titles;
-use kdissect::reader::Frames;
+use kdissect::protocol::decode::fragment::completed_entry;
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::schema::{Direction, Payload, payload_names};
+use kdissect::protocol::tree::Tree;
 use kdissect::render::View;
-use kdissect::schema::{Direction, Payload, payload_names};
-use kdissect::tree::Tree;
 
 use super::CATALOGUE;
 use super::frames::{DECODER, all_views};

@@ -1,8 +1,8 @@
 //! Takes the input as a request of the playground, as a link, and as frames to edit. A well-formed frame must
 //! stay so, and its link must open.
 
-use kdissect::playground::{Draft, Edit, frames, link};
-use kdissect::render::playground::answer;
+use kdissect::learn::playground::{Draft, Edit, frames, link};
+use kdissect::learn::render::playground::answer;
 use serde_json::json;
 
 pub fn check(input: &[u8]) {

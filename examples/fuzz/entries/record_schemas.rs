@@ -1,14 +1,14 @@
 //! Interprets the bytes before the first zero as a schema, and those after it as a record with a value of that
 //! schema. The leaves must cover the record, and its JSON must be written.
 
-use kdissect::decode::{Decoder, Frame};
-use kdissect::layout::Catalogue;
-use kdissect::layout::record_schemas::{GivenSchema, RecordSchema, RecordSchemas};
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::layout::record_schemas::{GivenSchema, RecordSchema, RecordSchemas};
+use kdissect::protocol::schema::Payload;
+use kdissect::protocol::tree::Tree;
 use kdissect::render::View;
 use kdissect::render::message::json::write_json;
-use kdissect::schema::Payload;
-use kdissect::text_file;
-use kdissect::tree::Tree;
+use kdissect::support::text_file;
 
 pub fn check(input: &[u8]) {
     let mut parts = input.splitn(2, |byte| *byte == 0);

@@ -1,8 +1,8 @@
 //! Truncates and damages messages outside of the secrets that they contain. No view may show a secret.
 
 use kdissect::input::conversation::{Conversation, Wanted};
+use kdissect::protocol::tree::Tree;
 use kdissect::render::View;
-use kdissect::tree::Tree;
 
 use super::CATALOGUE;
 use super::frames::{DECODER, all_views};

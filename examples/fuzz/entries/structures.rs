@@ -1,8 +1,8 @@
 //! The parsers of fixed structures, on any bytes. They must agree with each other and with the decoder.
 
-use kdissect::codec::{frame, index, legacy_message, record, record_batch};
-use kdissect::decode::records::Ending;
-use kdissect::tree::Tree;
+use kdissect::protocol::codec::{frame, index, legacy_message, record, record_batch};
+use kdissect::protocol::decode::records::Ending;
+use kdissect::protocol::tree::Tree;
 
 pub fn check(input: &[u8]) {
     if let Ok((rest, content)) = frame::frame(input) {

@@ -10,8 +10,8 @@ use foldhash::HashSet;
 use super::{Cluster, ClusterKey, NodeKey, PartitionKey, account, table};
 use crate::analysis::events::{Details, Exchange, Metadata, Node, Status};
 use crate::analysis::periods::Periods;
-use crate::budget::{Account, Budget, HeapSize, Table};
 use crate::capture::{Endpoint, Time};
+use crate::support::budget::{Account, Budget, HeapSize, Table};
 
 /// The memory that a [`Listing`] is charged for its periods, in bytes.
 const LISTING_MEMORY: usize = 512;
@@ -269,7 +269,7 @@ impl Cluster {
 mod tests {
     use crate::analysis::testing::{Conversation, counted};
     use crate::analysis::{Statistics, Table, TableKind};
-    use crate::layout::value::Value;
+    use crate::protocol::layout::value::Value;
 
     /// The node id of the broker in a conversation.
     fn id(converse: impl Fn(&mut Conversation<Statistics<'_>>)) -> Option<i64> {

@@ -11,8 +11,8 @@ use foldhash::{HashMap, HashSet};
 use super::{ClientKey, Cluster, ClusterKey, table};
 use crate::analysis::events::{Exchange, Metadata, Node};
 use crate::analysis::names::short;
-use crate::budget::{Budget, Table};
 use crate::capture::Endpoint;
+use crate::support::budget::{Budget, Table};
 
 /// The key of the first cluster that is described, and of everything before it.
 const FIRST: ClusterKey = ClusterKey(0);

@@ -8,8 +8,8 @@ use super::{
 use crate::analysis::Protocol;
 use crate::analysis::events::{Details, Exchange, MemberAction, MemberFacts, Membership, Outcome, Status};
 use crate::analysis::names::short;
-use crate::budget::{Account, HeapSize, Table};
 use crate::capture::Time;
+use crate::support::budget::{Account, HeapSize, Table};
 
 const SECOND: i64 = 1_000_000_000;
 /// The default of `session.timeout.ms`, and of the broker's timeouts for the newer protocols.
@@ -327,7 +327,7 @@ impl Cluster {
 mod tests {
     use crate::analysis::testing::counted;
     use crate::analysis::{Table, TableKind};
-    use crate::layout::value::Value;
+    use crate::protocol::layout::value::Value;
 
     /// The lag of a group that has committed an offset, if two partitions have a high watermark.
     fn lag(api: (&str, i16), offset: i64, watermark: i64) -> Option<u64> {

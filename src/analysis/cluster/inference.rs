@@ -9,7 +9,7 @@ use std::ops::RangeInclusive;
 use super::naming::LateName;
 use super::{ClientKey, Cluster, ClusterKey, PartitionKey, TopicKey, table};
 use crate::analysis::events::{Details, Exchange, Status, batches};
-use crate::budget::{Budget, HeapSize, Table};
+use crate::support::budget::{Budget, HeapSize, Table};
 
 /// The number of batches of a topic that are kept.
 const BATCHES: u8 = 16;

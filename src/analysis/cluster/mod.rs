@@ -31,8 +31,8 @@ use super::events::{Details, Exchange, Stamp};
 use super::names::short;
 use super::terms::ClientRef;
 use super::{Client, Software};
-use crate::budget::{Account, Budget, HeapSize, Share, Table};
 use crate::capture::Time;
+use crate::support::budget::{Account, Budget, HeapSize, Share, Table};
 
 /// A fact, and when it was last seen.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -182,7 +182,7 @@ impl Cluster {
 
     /// Adds what a request says about its client.
     pub(super) fn add_request(&mut self, exchange: &Exchange) {
-        if exchange.api == super::api_keys::INIT_PRODUCER_ID
+        if exchange.api == crate::protocol::api_keys::INIT_PRODUCER_ID
             && let Some(state) = exchange.transactional_id.and_then(|key| self.transactions.get_mut(key.0))
         {
             state.is_restarting = true;

@@ -9,9 +9,9 @@ use super::{Cluster, ClusterKey, GroupKey, Named, PartitionKey, Topic, TopicKey,
 use crate::analysis::events::reading::Naming;
 use crate::analysis::events::{Details, Exchange, Metadata};
 use crate::analysis::names::short;
-use crate::budget::HeapSize;
 use crate::capture::{Note, TopicNames};
-use crate::escape;
+use crate::support::budget::HeapSize;
+use crate::support::escape;
 
 /// A name within a cluster.
 #[derive(PartialEq, Eq, Hash)]

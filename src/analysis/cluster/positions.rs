@@ -7,8 +7,8 @@ use std::ops::Range;
 
 use super::{ClientKey, Cluster, GroupKey, Known, PartitionKey, TopicKey, table};
 use crate::analysis::events::{Details, Exchange, Fetched, Handling, Status, batches};
-use crate::budget::{Account, Budget, Table};
 use crate::capture::Time;
+use crate::support::budget::{Account, Budget, Table};
 
 const OFFSET_OUT_OF_RANGE: i16 = 1;
 

@@ -2,7 +2,7 @@
 
 use crate::analysis::testing::{Conversation, counted, records};
 use crate::analysis::{Statistics, Table, TableKind};
-use crate::layout::value::Value;
+use crate::protocol::layout::value::Value;
 
 /// An exchange with the broker at a host. Each cluster has ten hosts and a client of its own.
 #[derive(Clone, Copy, Debug)]

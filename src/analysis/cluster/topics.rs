@@ -3,7 +3,7 @@
 use super::naming::{LateName, Scoped};
 use super::{Cluster, ClusterKey, Known, Named, PartitionKey, TopicKey, UNKNOWN, replace, table};
 use crate::analysis::events::{Details, Exchange, Listed, Replicas, Status, TopicMetadata};
-use crate::budget::{Budget, Table};
+use crate::support::budget::{Budget, Table};
 
 #[derive(Default, Debug)]
 pub struct Topic {

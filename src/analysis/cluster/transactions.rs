@@ -1,12 +1,12 @@
 //! Transactional ids, their open transactions, and the offsets that these will commit.
 
 use super::{ClientKey, Cluster, ClusterKey, GroupKey, Known, PartitionKey, TransactionKey, UNKNOWN, table};
-use crate::analysis::api_keys::{END_TXN, INIT_PRODUCER_ID};
 use crate::analysis::events::{
     Details, Exchange, Producer, Stamp, Status, TransactionAction, TransactionStep,
 };
-use crate::budget::Table;
 use crate::capture::Time;
+use crate::protocol::api_keys::{END_TXN, INIT_PRODUCER_ID};
+use crate::support::budget::Table;
 
 /// From this version on, each transaction has an epoch of its own (KIP-890).
 const END_TXN_BUMPS_EPOCH: i16 = 5;

@@ -7,8 +7,8 @@ use crate::analysis::cluster::Cluster;
 use crate::analysis::events::{Event, Sent, error_name};
 use crate::analysis::rows::{Counts, Rows, account};
 use crate::analysis::{Api, ResponseLatencies, Table};
-use crate::budget::{self, Account, Budget};
-use crate::schema::Direction;
+use crate::protocol::schema::Direction;
+use crate::support::budget::{self, Account, Budget};
 
 /// The counts of an API and version.
 #[derive(Default, Debug)]

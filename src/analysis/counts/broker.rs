@@ -1,14 +1,14 @@
 //! The counts of a broker.
 
 use super::Counter;
-use crate::analysis::api_keys::{FETCH, JOIN_GROUP, SHARE_FETCH, SYNC_GROUP};
 use crate::analysis::cluster::Cluster;
 use crate::analysis::events::Sent;
 use crate::analysis::rows::{Counts, Rows, account};
 use crate::analysis::{Api, Latencies, Table};
-use crate::budget::{Account, Budget};
 use crate::capture::Endpoint;
-use crate::schema::Direction;
+use crate::protocol::api_keys::{FETCH, JOIN_GROUP, SHARE_FETCH, SYNC_GROUP};
+use crate::protocol::schema::Direction;
+use crate::support::budget::{Account, Budget};
 
 /// The counts of a broker.
 #[derive(Default, Debug)]

@@ -5,8 +5,8 @@ use crate::analysis::cluster::{ClientKey, Cluster};
 use crate::analysis::events::{Event, Sent};
 use crate::analysis::rows::{Counts, Rows, account};
 use crate::analysis::{Api, Software, Table, UsedVersions};
-use crate::budget::{self, Account, Budget};
-use crate::schema::Direction;
+use crate::protocol::schema::Direction;
+use crate::support::budget::{self, Account, Budget};
 
 /// The counts of a client.
 #[derive(Default, Debug)]
@@ -109,7 +109,7 @@ impl Counter for Clients {
 mod tests {
     use crate::analysis::testing::counted;
     use crate::analysis::{Table, TableKind};
-    use crate::layout::value::Value;
+    use crate::protocol::layout::value::Value;
 
     #[test]
     fn responses_before_the_first_request_belong_to_its_client() {

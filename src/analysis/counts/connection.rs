@@ -7,8 +7,8 @@ use crate::analysis::cluster::Cluster;
 use crate::analysis::events::{Closed, Event, Sent};
 use crate::analysis::rows::{Counts, Rows, account};
 use crate::analysis::{Table, TlsParameters};
-use crate::budget::{self, Budget};
 use crate::capture::{ConnectionEnd, Endpoint, Filter};
+use crate::support::budget::{self, Budget};
 
 /// The counts of a connection.
 #[derive(Default, Debug)]

@@ -7,8 +7,8 @@ use crate::analysis::Table;
 use crate::analysis::cluster::Cluster;
 use crate::analysis::events::Event;
 use crate::analysis::rows::Rows;
-use crate::budget::{Budget, HeapSize};
 use crate::capture::Filter;
+use crate::support::budget::{Budget, HeapSize};
 
 /// Connections from a host to a broker that failed in the same way.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]

@@ -5,8 +5,8 @@ use crate::analysis::cluster::{Cluster, GroupKey, Lag, TransactionKey};
 use crate::analysis::events::{Details, Event, Exchange, MemberAction, Outcome, Stamp, Status};
 use crate::analysis::rows::{Counts, Rows, account};
 use crate::analysis::{Protocol, Rebalances, Row, Table, is_selected};
-use crate::budget::{self, Budget};
 use crate::capture::Filter;
+use crate::support::budget::{self, Budget};
 
 /// The counts of a group.
 #[derive(Default, Debug)]
@@ -163,7 +163,7 @@ impl Counter for Groups {
 mod tests {
     use crate::analysis::testing::counted;
     use crate::analysis::{Table, TableKind};
-    use crate::layout::value::{Struct, Value};
+    use crate::protocol::layout::value::{Struct, Value};
 
     /// The number of rebalances and the longest one in milliseconds. Heartbeats are a second apart and take 10 ms.
     /// Each has the port of the member, the epochs of the request and the response, and the number of

@@ -6,8 +6,8 @@ use crate::analysis::events::Event;
 use crate::analysis::ledger::{Account, Delays, Ledger, OffsetRanges, Reader, StartReason, Tally};
 use crate::analysis::rows::{Counts, Top};
 use crate::analysis::{Table, is_selected};
-use crate::budget::Budget;
 use crate::capture::Filter;
+use crate::support::budget::Budget;
 
 /// A partition and one of its readers.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]

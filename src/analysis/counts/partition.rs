@@ -1,14 +1,14 @@
 //! The counts of topics and partitions: who produces and fetches their records.
 
 use super::{Counter, RecordCounts};
-use crate::analysis::api_keys::SHARE_ACKNOWLEDGE;
 use crate::analysis::cluster::{Cluster, Lag, PartitionKey, TopicKey};
 use crate::analysis::events::{Details, Event, Exchange, Fetch, Outcome, Produce, Status};
 use crate::analysis::rows::{Counts, Rows};
 use crate::analysis::users::UserSets;
 use crate::analysis::{Row, Table, is_selected};
-use crate::budget::Budget;
 use crate::capture::Filter;
+use crate::protocol::api_keys::SHARE_ACKNOWLEDGE;
+use crate::support::budget::Budget;
 
 /// A partition of a topic.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
@@ -268,7 +268,7 @@ impl Counter for Partitions {
 mod tests {
     use crate::analysis::testing::{counted, records};
     use crate::analysis::{Table, TableKind};
-    use crate::layout::value::Value;
+    use crate::protocol::layout::value::Value;
 
     #[test]
     fn consumers_lag_behind_the_high_watermark() {

@@ -2,12 +2,12 @@
 
 use super::Counter;
 use crate::analysis::Table;
-use crate::analysis::api_keys::{END_TXN, INIT_PRODUCER_ID};
 use crate::analysis::cluster::{Cluster, ClusterKey, TransactionKey};
 use crate::analysis::events::{Details, Event, Exchange, Producer};
 use crate::analysis::rows::{Counts, Rows};
 use crate::analysis::users::{UserSets, Users};
-use crate::budget::Budget;
+use crate::protocol::api_keys::{END_TXN, INIT_PRODUCER_ID};
+use crate::support::budget::Budget;
 
 /// The counts of a producer id.
 #[derive(Default, Debug)]

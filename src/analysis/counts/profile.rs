@@ -13,7 +13,7 @@ use crate::analysis::profiles::{
 };
 use crate::analysis::settings::{KeyHash, Library};
 use crate::analysis::{Row, Table};
-use crate::budget::Budget;
+use crate::support::budget::Budget;
 
 /// A consumer that has not fetched for this time has stopped.
 const STOPPED: i64 = 5 * SECOND;

@@ -2,7 +2,7 @@
 
 use crate::analysis::Users;
 use crate::analysis::events::{Batches, batches};
-use crate::compression::Codec;
+use crate::protocol::compression::Codec;
 
 /// Records that were produced or fetched.
 #[derive(Default, Debug)]

@@ -2,10 +2,10 @@
 
 use crate::analysis::testing::{CATALOGUE, Conversation, Set, counted, records};
 use crate::analysis::{GroupCounts, PartitionCounts, Statistics, Table, TableKind};
-use crate::budget::Budget;
 use crate::capture::Filter;
-use crate::encode::record_values::{Batch, Record, Records};
-use crate::layout::value::Value::{self, Int};
+use crate::protocol::encode::record_values::{Batch, Record, Records};
+use crate::protocol::layout::value::Value::{self, Int};
+use crate::support::budget::Budget;
 
 type Talk = Conversation<Statistics<'static>>;
 
@@ -136,8 +136,10 @@ fn records_count_once_for_each_consumer() {
 #[test]
 fn markers_and_aborted_records_are_not_consumed() {
     let log = [transactional(0, 3), marker(3, false), transactional(4, 2), marker(6, true)].concat();
-    let aborted =
-        Value::Struct(crate::layout::value::Struct { fields: vec![Int(7), Int(0)], ..Default::default() });
+    let aborted = Value::Struct(crate::protocol::layout::value::Struct {
+        fields: vec![Int(7), Int(0)],
+        ..Default::default()
+    });
     let response = [("Responses.Partitions.AbortedTransactions", Value::Array(vec![aborted]))];
     let read = |level| {
         consumed(|talk| fetch_with(talk, 50000, 0, &log, [&[("IsolationLevel", Int(level))], &response]))
@@ -355,7 +357,7 @@ fn memory_does_not_grow_with_the_length_of_the_capture() {
             commit(&mut talk, "TxnOffsetCommit", offset, 0);
             end(&mut talk, true, 0);
             talk.close(port, true);
-            budget.available(crate::budget::Share::Tables)
+            budget.available(crate::support::budget::Share::Tables)
         })
         .collect();
     assert_eq!(available[30], available[59]);

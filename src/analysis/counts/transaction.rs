@@ -2,11 +2,11 @@
 
 use super::Counter;
 use crate::analysis::Table;
-use crate::analysis::api_keys::INIT_PRODUCER_ID;
 use crate::analysis::cluster::{Cluster, Fate, TransactionKey};
 use crate::analysis::events::{Details, Event};
 use crate::analysis::rows::{Counts, Rows};
-use crate::budget::Budget;
+use crate::protocol::api_keys::INIT_PRODUCER_ID;
+use crate::support::budget::Budget;
 
 /// The counts of a transactional id.
 #[derive(Default, Debug)]

@@ -16,8 +16,8 @@ pub use view::View;
 use foldhash::HashMap;
 
 use super::keys::ClientKey;
-use crate::budget::{Account, Budget, Share};
 use crate::capture::{ClosedConnection, Endpoint, Gap, GapKind, Side, Stretch, Time};
+use crate::support::budget::{Account, Budget, Share};
 use stretches::Stretches;
 use view::Scope;
 

@@ -1,7 +1,7 @@
 //! A set of times in bounded memory.
 
-use crate::budget::Account;
 use crate::capture::Stretch;
+use crate::support::budget::Account;
 
 /// The maximum number of stretches in a set.
 const MAX_STRETCHES: usize = 4096;
@@ -71,8 +71,8 @@ impl Stretches {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::budget::{Budget, Share};
     use crate::capture::Time;
+    use crate::support::budget::{Budget, Share};
 
     #[test]
     fn a_set_is_exact_with_memory_and_loses_no_time_without() {

@@ -1,5 +1,6 @@
 //! What an exchange says, in the same terms for all versions of its API.
 
+use crate::protocol::batches::{Marker, Producer};
 use std::ops::Range;
 
 use super::{Batch, Batches, Status};
@@ -176,14 +177,6 @@ pub struct Fetched {
     pub(in crate::analysis) acquired: Vec<(Range<i64>, bool)>,
 }
 
-/// The end of a transaction in a partition.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Marker {
-    pub producer_id: i64,
-    pub offset: i64,
-    pub is_commit: bool,
-}
-
 #[derive(Default, Debug)]
 pub struct ListOffsets {
     pub is_replica: bool,
@@ -276,12 +269,6 @@ pub struct MemberFacts {
     /// Whether it also subscribes by a regular expression that the broker evaluates.
     pub has_pattern: bool,
     pub assignment: Option<Vec<PartitionKey>>,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
-pub struct Producer {
-    pub id: i64,
-    pub epoch: i16,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -4,7 +4,7 @@ use super::{Details, Flow, MemberAction, Node, RoundTrip};
 use crate::analysis::Api;
 use crate::analysis::keys::{ClientKey, ClusterKey, GroupKey, TopicKey, TransactionKey};
 use crate::capture::{ClosedConnection, ConnectFailure, ConnectionEnd, Endpoint, Latency, Side, Time};
-use crate::schema::{Direction, Meanings};
+use crate::protocol::schema::{Direction, Meanings};
 
 /// Something that happened in a capture. The [`Cluster`](crate::analysis::cluster::Cluster) that comes with
 /// it already reflects it.
@@ -198,7 +198,7 @@ impl Exchange {
         let limit = match &self.details {
             Details::Fetch(fetch) => fetch.max_wait_ms,
             Details::Membership(member)
-                if self.api == crate::analysis::api_keys::JOIN_GROUP
+                if self.api == crate::protocol::api_keys::JOIN_GROUP
                     || member.action == MemberAction::Syncs =>
             {
                 member.rebalance_timeout_ms.or(member.session_timeout_ms).unwrap_or(REBALANCE_TIMEOUT_MS)

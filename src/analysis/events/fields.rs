@@ -2,9 +2,9 @@
 //!
 //! Groups, error codes and throttle times are found in all messages by the roles of their fields.
 
-use crate::layout::Layout;
-use crate::layout::compiled::{Op, Step};
-use crate::schema::Role;
+use crate::protocol::layout::Layout;
+use crate::protocol::layout::compiled::{Op, Step};
+use crate::protocol::schema::Role;
 
 /// The meaning of a field, whatever its name and place are in a version.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -468,7 +468,7 @@ mod tests {
 
     use super::*;
     use crate::analysis::testing::CATALOGUE;
-    use crate::schema::Versions;
+    use crate::protocol::schema::Versions;
 
     /// Fails if a new version renames, moves or retypes a field.
     #[test]

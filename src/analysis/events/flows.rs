@@ -2,8 +2,8 @@
 
 use super::retransmissions::{OldSegment, Retransmissions};
 use super::round_trip::{RoundTrip, Stopwatch};
-use crate::budget::{Budget, HeapSize, Share, Table};
 use crate::capture::{Endpoint, EndpointPair, Segment, Time};
+use crate::support::budget::{Budget, HeapSize, Share, Table};
 
 const MILLISECOND: i64 = 1_000_000;
 /// The minimum delay of an acknowledgment. Linux waits 40 ms, other systems up to 200 ms.
@@ -110,7 +110,7 @@ impl HeapSize for EndpointPair {
 /// The segments of all open connections.
 pub(in crate::analysis) struct Flows {
     pairs: Table<EndpointPair, Pair>,
-    rare: crate::budget::Account,
+    rare: crate::support::budget::Account,
 }
 
 /// The key of a connection, and the place of the first endpoint in it.

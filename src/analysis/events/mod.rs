@@ -1,7 +1,6 @@
 //! From messages and connections to events: typed, independent of API versions, and with an outcome for each
 //! partition.
 
-mod batches;
 mod details;
 mod event;
 mod fields;
@@ -14,7 +13,7 @@ mod round_trip;
 pub(super) mod scan;
 mod truncated;
 
-pub use batches::{Batch, Batches, batches, keys};
+pub use crate::protocol::batches::{Batch, Batches, Marker, Producer, batches, keys};
 pub use details::*;
 pub use event::*;
 pub use flows::Flow;

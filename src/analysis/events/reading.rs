@@ -4,7 +4,6 @@ use std::ops::Range;
 
 use foldhash::HashMap;
 
-use super::batches::stated_size;
 use super::fields::Fact;
 use super::scan::{Elements, Value};
 use super::{
@@ -12,9 +11,11 @@ use super::{
     MemberAction, MemberFacts, Membership, Metadata, Node, Offsets, Produce, Produced, Producer, Refusal,
     Replicas, Status, TopicMetadata, TransactionAction, TransactionStep, Versions, batches,
 };
+use crate::analysis::Protocol;
 use crate::analysis::keys::{ClusterKey, GroupKey, PartitionKey, TopicKey, TransactionKey};
-use crate::analysis::{Protocol, api_keys as api};
 use crate::capture::TopicNames;
+use crate::protocol::api_keys as api;
+use crate::protocol::batches::stated_size;
 
 /// The number of partitions up to which a search needs no index.
 const FEW: usize = 16;

@@ -5,7 +5,7 @@ use super::reading::Reading;
 use super::scan::sections;
 use crate::capture::walk::{Places, Walk};
 use crate::capture::{Message, TopicNames};
-use crate::layout::{Catalogue, Marks};
+use crate::protocol::layout::{Catalogue, Marks};
 
 #[cold]
 pub(in crate::analysis) fn refusals(

@@ -6,12 +6,12 @@ use std::sync::Arc;
 use foldhash::HashMap;
 
 use super::fields::{self, Fact};
-use crate::analysis::api_keys::METADATA;
 use crate::capture::{Identity, Message};
-use crate::codec::{primitive, text};
-use crate::decode::Decoder;
-use crate::layout::{Catalogue, Kind, Layout, LayoutId, Node};
-use crate::tree::{Data, Tree};
+use crate::protocol::api_keys::METADATA;
+use crate::protocol::codec::{primitive, text};
+use crate::protocol::decode::Decoder;
+use crate::protocol::layout::{Catalogue, Kind, Layout, LayoutId, Node};
+use crate::protocol::tree::{Data, Tree};
 
 /// A field or an element that is not null. A user's definitions can give it any type, so reading it as
 /// another one returns nothing.

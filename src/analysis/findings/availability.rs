@@ -10,8 +10,8 @@ use super::rows::Rows;
 use super::time::{MILLISECOND, Periods, SECOND, after, between};
 use crate::analysis::cluster::{Cluster, ClusterKey};
 use crate::analysis::events::{Closed, Details, Exchange, Node, Sent, error_name};
-use crate::budget::{Account, Budget, Share};
 use crate::capture::{ConnectFailure, Endpoint, Side, Time};
+use crate::support::budget::{Account, Budget, Share};
 
 /// The longest time that clients wait between attempts to connect, by default.
 const BACKOFF: i64 = 10 * SECOND;

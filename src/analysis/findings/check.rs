@@ -16,12 +16,12 @@ use crate::analysis::events::{Details, Event, Exchange, Outcome};
 use crate::analysis::ledger::{Ledger, summary};
 use crate::analysis::pipeline::Events;
 use crate::analysis::profiles::{Profiles, Purpose};
-use crate::budget::Budget;
+use crate::capture::reader::{Note, Sink};
 use crate::capture::{
     CaptureNote, ClosedConnection, Filter, Gap, Message, Reread, Segment, SessionSink, TopicNames,
 };
-use crate::layout::Catalogue;
-use crate::reader::{Note, Sink};
+use crate::protocol::layout::Catalogue;
+use crate::support::budget::Budget;
 
 /// Collects findings, within the memory budget.
 pub struct Check<'c, L = ()> {

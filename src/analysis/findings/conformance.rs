@@ -10,20 +10,20 @@ use super::fetched_records::FetchedRecords;
 use super::report::Report;
 use super::rows::Rows;
 use super::{Evidence, Kind, Severity, Subject, log_repair};
-use crate::analysis::api_keys::{FETCH, SHARE_FETCH};
 use crate::analysis::api_versions::is_removed;
 use crate::analysis::cluster::ClientKey;
-use crate::budget::Budget;
+use crate::capture::reader::Identified;
 use crate::capture::{CaptureNote, ConversationRule, Endpoint, Identity, Message, Side, Time};
-use crate::decode::{Decoder, Frame, Heading};
 use crate::input::conversation::Reason;
-use crate::layout::{self, Catalogue};
-use crate::log::{self, Found, LogFile, LogFileKind};
-use crate::matching::repair::{Change, ChangeKind, Repair, repairs};
-use crate::reader::Identified;
-use crate::schema::Direction;
-use crate::schema::conformance::Rule;
-use crate::tree::{self, Limits, Tree};
+use crate::input::log::{self, Found, LogFile, LogFileKind};
+use crate::inspect::matching::repair::{Change, ChangeKind, Repair, repairs};
+use crate::protocol::api_keys::{FETCH, SHARE_FETCH};
+use crate::protocol::decode::{Decoder, Frame, Heading};
+use crate::protocol::layout::{self, Catalogue};
+use crate::protocol::schema::Direction;
+use crate::protocol::schema::conformance::Rule;
+use crate::protocol::tree::{self, Limits, Tree};
+use crate::support::budget::Budget;
 
 /// What a receiver does with bytes that it cannot read.
 const DISCONNECTS: &[&str] = &[

@@ -4,7 +4,7 @@ use std::hash::Hash;
 
 use super::episodes::{End, Episode, Episodes};
 use super::rows::Rows;
-use crate::budget::Budget;
+use crate::support::budget::Budget;
 
 pub(super) struct EpisodeLog<K, T = ()> {
     open: Rows<K, Episodes<T>, 128>,

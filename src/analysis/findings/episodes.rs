@@ -9,8 +9,8 @@ use super::rows::Rows;
 use super::time::{SECOND, between};
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::events::{Closed, Exchange, Stamp};
-use crate::budget::Budget;
 use crate::capture::Time;
+use crate::support::budget::Budget;
 
 /// The point from which occurrences are an episode, and what ends it. Durations are in nanoseconds.
 #[derive(Clone, Copy, Debug)]

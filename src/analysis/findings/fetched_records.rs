@@ -5,12 +5,14 @@
 
 use nom::combinator::iterator;
 
-use crate::codec::legacy_message::message;
-use crate::codec::record::{control_key, record};
-use crate::codec::record_batch::{BatchHeader, CONTROL_FLAG_MASK, batch_header, entry, has_valid_checksum};
-use crate::compression::{Codec, Compression, DecompressError};
-use crate::layout::Kind;
-use crate::tree::Tree;
+use crate::protocol::codec::legacy_message::message;
+use crate::protocol::codec::record::{control_key, record};
+use crate::protocol::codec::record_batch::{
+    BatchHeader, CONTROL_FLAG_MASK, batch_header, entry, has_valid_checksum,
+};
+use crate::protocol::compression::{Codec, Compression, DecompressError};
+use crate::protocol::layout::Kind;
+use crate::protocol::tree::Tree;
 
 /// The number of bytes that are decompressed before sampling begins.
 const ALLOWANCE: i64 = 32 << 20;
@@ -161,7 +163,7 @@ fn are_messages(mut bytes: &[u8]) -> bool {
 mod tests {
     use super::*;
     use crate::analysis::findings::testing::*;
-    use crate::encode::record_values::Records;
+    use crate::protocol::encode::record_values::Records;
 
     /// A record with a null key and a null value.
     const RECORD: [u8; 7] = [12, 0, 0, 0, 1, 1, 0];

@@ -5,9 +5,9 @@ use std::net::{IpAddr, SocketAddr};
 
 use super::diagnosis::{Key, Span};
 use super::{Evidence, Kind, Severity};
-use crate::budget::Incomplete;
 use crate::capture::Time;
-use crate::escape;
+use crate::support::budget::Incomplete;
+use crate::support::escape;
 
 /// Everything that a check found.
 #[derive(Debug)]

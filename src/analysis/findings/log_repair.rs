@@ -1,6 +1,6 @@
 //! What to do about a damaged file in a log directory. `tests/kafka/advice/files.py` tries the repairs.
 
-use crate::log::{LogFile, LogFileKind, TextKind};
+use crate::input::log::{LogFile, LogFileKind, TextKind};
 
 /// The action for a damaged file, given all damaged segments.
 pub(super) fn action(file: &LogFile, segments: &[&LogFile]) -> String {

@@ -8,7 +8,7 @@ use super::rows::Rows;
 use crate::analysis::Protocol;
 use crate::analysis::cluster::{ClientKey, Cluster, GroupKey};
 use crate::analysis::events::{Exchange, MemberAction, Membership, Stamp, error_name};
-use crate::budget::Budget;
+use crate::support::budget::Budget;
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct MemberKey {

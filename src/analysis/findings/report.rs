@@ -16,9 +16,9 @@ use crate::analysis::ledger::Ledger;
 use crate::analysis::names::short;
 pub(super) use crate::analysis::names::{counted, listed};
 use crate::analysis::profiles::Profiles;
-use crate::budget::Account;
 use crate::capture::{Endpoint, Time};
-use crate::layout::Catalogue;
+use crate::protocol::layout::Catalogue;
+use crate::support::budget::Account;
 
 /// The bytes that a finding takes with its texts.
 const FINDING_SIZE: usize = 1 << 10;

@@ -2,7 +2,7 @@
 
 use std::hash::Hash;
 
-use crate::budget::{Account, Budget, HeapSize, Share, Table};
+use crate::support::budget::{Account, Budget, HeapSize, Share, Table};
 
 const MISSING: &str = "findings can be missing";
 

@@ -4,9 +4,9 @@ pub(super) use super::Severity::{Error, Info, Warning};
 use super::{Check, Finding, Severity, Wording};
 pub(super) use crate::analysis::testing::records;
 use crate::analysis::testing::{CATALOGUE, Conversation, Set};
-use crate::budget::Budget;
 use crate::capture::Filter;
-pub(super) use crate::layout::value::Value;
+pub(super) use crate::protocol::layout::value::Value;
+use crate::support::budget::Budget;
 
 pub(super) type Talk = Conversation<Check<'static>>;
 /// The ids of findings, and the number of times that each happened.

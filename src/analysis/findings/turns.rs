@@ -3,12 +3,12 @@
 use super::availability::Availability;
 use super::rows::Rows;
 use super::time::{MILLISECOND, SECOND, after, between};
-use crate::analysis::api_keys::API_VERSIONS;
 use crate::analysis::cluster::Cluster;
 use crate::analysis::events::{Details, Exchange, MemberAction, Outcome, Sent};
-use crate::budget::Budget;
 use crate::capture::Time;
-use crate::schema::Direction;
+use crate::protocol::api_keys::API_VERSIONS;
+use crate::protocol::schema::Direction;
+use crate::support::budget::Budget;
 
 /// The time that a broker had for a request. Brokers process the requests of a connection one after the other.
 #[derive(Clone, Copy, Default)]

@@ -6,9 +6,9 @@ use std::net::IpAddr;
 use crate::analysis::cluster::{ClientKey, Cluster};
 use crate::analysis::events::Closed;
 use crate::analysis::names::short;
-use crate::budget::{Account, Budget, Table};
 use crate::capture::tcp::EndFlag;
 use crate::capture::{Endpoint, Side, Time};
+use crate::support::budget::{Account, Budget, Table};
 
 /// The maximum number of connections of a client that are drawn. Further ones are counted.
 const MAX_CONNECTIONS: usize = 200;

@@ -6,8 +6,8 @@ use crate::analysis::cluster::{Cluster, GroupKey};
 use crate::analysis::events::{self, Details, MemberAction, error_text};
 use crate::analysis::names::short;
 use crate::analysis::rebalances::{self, Rebalances};
-use crate::budget::{Account, Budget, Table};
 use crate::capture::Time;
+use crate::support::budget::{Account, Budget, Table};
 
 /// The maximum number of members of a group that are drawn. Further ones are counted.
 const MAX_MEMBERS: usize = 100;
@@ -214,7 +214,7 @@ mod tests {
     use crate::analysis::pipeline::Events;
     use crate::analysis::testing::{CATALOGUE, Conversation};
     use crate::capture::{ClosedConnection, Message, SessionSink, Sink, TopicNames};
-    use crate::layout::value::Value;
+    use crate::protocol::layout::value::Value;
 
     struct Drawn(Events<'static>, Groups);
 

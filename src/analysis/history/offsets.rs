@@ -7,8 +7,8 @@ use crate::analysis::cluster::{Cluster, PartitionKey};
 use crate::analysis::events::{Details, Exchange, Listed};
 use crate::analysis::ledger::{AccountKey, Entry, Ledger};
 use crate::analysis::timeline::{Interval, Series};
-use crate::budget::{Budget, HeapSize, Table};
 use crate::capture::Time;
+use crate::support::budget::{Budget, HeapSize, Table};
 
 /// The values of an offset within an interval. The extremes keep a short seek visible.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use crate::analysis::cluster::{Cluster, TopicKey};
 use crate::analysis::events::{Details, Exchange, Stamp};
 use crate::analysis::timeline::{Interval, Series, Track};
-use crate::budget::{Budget, Table};
+use crate::support::budget::{Budget, Table};
 
 /// The size of the record batches of an interval, in bytes.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]

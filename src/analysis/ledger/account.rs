@@ -7,8 +7,8 @@ use super::{Delays, Move, OffsetRanges};
 use crate::analysis::cluster::{ClientKey, Cluster, GroupKey, PartitionKey, TransactionKey};
 use crate::analysis::events::Stamp;
 use crate::analysis::names::short;
-use crate::budget::HeapSize;
 use crate::capture::Time;
+use crate::support::budget::HeapSize;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct AccountKey(pub(super) u32);

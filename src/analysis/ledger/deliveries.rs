@@ -9,7 +9,7 @@ use super::{Account, AccountKey, Charged, Delays, Delivery, Entry, Ledger, Reade
 use crate::analysis::cluster::{ClientKey, Cluster, TopicKey};
 use crate::analysis::events::{Exchange, Fetch, Fetched, Handling, Status, batches, error_name};
 use crate::analysis::periods::between;
-use crate::budget::{Budget, Table};
+use crate::support::budget::{Budget, Table};
 
 /// The number of open transactions of a partition whose delivered records are counted.
 const UNDECIDED: usize = 64;

@@ -29,8 +29,8 @@ pub use ranges::OffsetRanges;
 
 use super::cluster::{ClientKey, Cluster, PartitionKey, TopicKey, TransactionKey};
 use super::events::{Details, Event, Exchange, Fetch};
-use crate::budget::{Budget, HeapSize, Share, Table};
 use crate::capture::Time;
+use crate::support::budget::{Budget, HeapSize, Share, Table};
 
 /// The accounts of all partitions.
 pub struct Ledger {

@@ -6,8 +6,8 @@
 use super::{Account, AccountKey, Charged, Ledger, Reader, table};
 use crate::analysis::cluster::{ClientKey, Cluster, GroupKey, PartitionKey};
 use crate::analysis::events::{Details, Exchange, Listed, Status};
-use crate::budget::{Budget, Table};
 use crate::capture::{Endpoint, Time};
+use crate::support::budget::{Budget, Table};
 
 /// The number of accounts of a partition, the newest first, among which a predecessor is sought.
 pub(super) const SEARCHED: usize = 32;

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{OffsetRanges, StartReason, Tally};
 use crate::analysis::testing::{Conversation, counted, marker, records};
 use crate::analysis::{Statistics, Table, TableKind};
-use crate::encode::record_values::Records;
-use crate::layout::value::{Struct, Value};
+use crate::protocol::encode::record_values::Records;
+use crate::protocol::layout::value::{Struct, Value};
 
 const PARTITIONS: usize = 2;
 const PRODUCER: i64 = 7;

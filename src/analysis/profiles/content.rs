@@ -4,7 +4,7 @@ use std::hash::BuildHasher;
 
 use crate::analysis::events::Stamp;
 use crate::analysis::periods::MILLISECOND;
-use crate::budget::Account;
+use crate::support::budget::Account;
 
 /// The number of recent values of a topic that are remembered, and of topics for which that is done.
 const SLOTS: usize = 1024;

@@ -1,14 +1,14 @@
 //! The steps of a client, from its first connection to its last.
 
-use crate::analysis::api_keys::{
-    END_TXN, GET_TELEMETRY_SUBSCRIPTIONS, INIT_PRODUCER_ID, PUSH_TELEMETRY, SASL_AUTHENTICATE,
-};
 use crate::analysis::cluster::{Cluster, GroupKey, PartitionKey, TopicKey};
 use crate::analysis::events::{
     Closed, Details, Exchange, MemberAction, Membership, Outcome, Sent, Stamp, error_name,
 };
 use crate::analysis::periods::{MILLISECOND, after};
 use crate::capture::{Side, Time};
+use crate::protocol::api_keys::{
+    END_TXN, GET_TELEMETRY_SUBSCRIPTIONS, INIT_PRODUCER_ID, PUSH_TELEMETRY, SASL_AUTHENTICATE,
+};
 
 /// The errors that are part of an ordinary start.
 const ROUTINE: [&str; 4] = [

@@ -25,7 +25,7 @@ pub(super) use writing::{Skew, TopicWritten};
 
 use super::cluster::{ClientKey, Cluster, GroupKey, PartitionKey, TopicKey};
 use super::events::{Details, Event, Exchange, RoundTrip, Sent};
-use crate::budget::{Account, Budget, Share, Table};
+use crate::support::budget::{Account, Budget, Share, Table};
 use content::{COMPARED_TOPICS, Recent};
 use pace::Paces;
 use sample::{Allowance, Sampler};

@@ -3,11 +3,11 @@
 //! Rounds are judged in blocks, so healthy time before or after a stretch cannot dilute it.
 
 use super::push;
-use crate::analysis::api_keys::{END_TXN, OFFSET_COMMIT};
 use crate::analysis::events::{Details, Exchange, Fetch, RoundTrip, Stamp};
 use crate::analysis::periods::{MILLISECOND, SECOND, between};
-use crate::budget::Account;
 use crate::capture::{Endpoint, Time, duration};
+use crate::protocol::api_keys::{END_TXN, OFFSET_COMMIT};
+use crate::support::budget::Account;
 
 /// The number of rounds that are judged together.
 const BLOCK: u64 = 20;

@@ -9,9 +9,9 @@ use super::sample::MAX_BATCH;
 use crate::analysis::cluster::PartitionKey;
 use crate::analysis::events::{Batch, Fetched, Stamp, batches};
 use crate::analysis::periods::{SECOND, between};
-use crate::budget::Account;
-use crate::codec::record::record;
-use crate::compression::Codec;
+use crate::protocol::codec::record::record;
+use crate::protocol::compression::Codec;
+use crate::support::budget::Account;
 
 /// The number of records after which something counts as new.
 const FAMILIAR: u64 = 5;

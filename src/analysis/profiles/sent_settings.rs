@@ -5,8 +5,8 @@ use crate::analysis::Protocol;
 use crate::analysis::events::{Details, Exchange};
 use crate::analysis::names::short;
 use crate::analysis::settings::{Library, Role, Value};
-use crate::budget::Account;
-use crate::compression::Codec;
+use crate::protocol::compression::Codec;
+use crate::support::budget::Account;
 
 /// A setting of a client.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -4,8 +4,8 @@ use super::{ClientEnd, ClientRole};
 use crate::analysis::settings::KeyHash;
 use crate::analysis::testing::{Conversation, counted, records};
 use crate::analysis::{ClientProfile, Statistics, Table, TableKind};
-use crate::encode::record_values::{Record, Records};
-use crate::layout::value::Value;
+use crate::protocol::encode::record_values::{Record, Records};
+use crate::protocol::layout::value::Value;
 
 const MILLISECOND: i64 = 1_000_000;
 

@@ -3,8 +3,8 @@
 use super::push;
 use crate::analysis::events::{Details, Exchange, MemberAction, RoundTrip};
 use crate::analysis::periods::{after, between};
-use crate::budget::Account;
 use crate::capture::Time;
+use crate::support::budget::Account;
 
 /// The number of separate busy periods that are kept. Older ones are merged.
 const KEPT: usize = 16;

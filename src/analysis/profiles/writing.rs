@@ -11,9 +11,9 @@ use super::{Profiles, insert, push};
 use crate::analysis::cluster::{ClientKey, PartitionKey, TopicKey};
 use crate::analysis::events::{Exchange, Produced, Stamp};
 use crate::analysis::settings::KeyHash;
-use crate::budget::Account;
 use crate::capture::{Endpoint, Time};
-use crate::codec::record::record;
+use crate::protocol::codec::record::record;
+use crate::support::budget::Account;
 
 /// The number of keys that are followed.
 const KEYS: usize = 64;
@@ -199,7 +199,7 @@ impl TopicWritten {
         let is_quoted = key.len() <= QUOTED && key.iter().all(|byte| (b' '..=b'~').contains(byte));
         let text = is_quoted
             .then(|| String::from_utf8_lossy(key))
-            .filter(|text| !crate::decode::text_has_secret(text))
+            .filter(|text| !crate::protocol::decode::text_has_secret(text))
             .map(Box::from);
         push(&mut self.keys, KeyUse { hash, text, records: 1, moves: 0, moved_in: [0; 2], place }, account);
     }

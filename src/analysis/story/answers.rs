@@ -10,7 +10,7 @@ use crate::analysis::cluster::{ClientKey, PartitionKey, TopicKey};
 use crate::analysis::events::{ListOffsets, Listed, Metadata, Offsets, Status, TopicMetadata};
 use crate::analysis::ledger::{Move, StartReason};
 use crate::analysis::names::short;
-use crate::budget::Table;
+use crate::support::budget::Table;
 
 /// What a client last heard about a topic.
 #[derive(Clone, Copy, PartialEq, Eq)]

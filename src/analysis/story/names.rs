@@ -3,12 +3,12 @@
 use std::net::IpAddr;
 
 use super::table;
-use crate::analysis::api_keys::{FETCH, PRODUCE};
 use crate::analysis::cluster::{ClientKey, Cluster};
 use crate::analysis::events::{Details, Exchange, MemberAction};
 use crate::analysis::names::short;
-use crate::budget::{Budget, Table};
 use crate::capture::Endpoint;
+use crate::protocol::api_keys::{FETCH, PRODUCE};
+use crate::support::budget::{Budget, Table};
 
 /// A client, with the port of a connection if its client id does not tell it apart on its host.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Default)]

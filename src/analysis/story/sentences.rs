@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::Selection;
 use super::event::{MAX_TOPICS, Routine, Step, counted};
 use super::partitions::{limited, offsets, partitions};
-use crate::analysis::api_keys::{API_VERSIONS, METADATA, SASL_AUTHENTICATE, SHARE_ACKNOWLEDGE};
 use crate::analysis::cluster::{Cluster, TopicKey};
 use crate::analysis::events::{
     Coordinator, Details, Exchange, Fetch, MemberAction, Membership, Offsets, Outcome, Produce, Status,
@@ -14,6 +13,7 @@ use crate::analysis::events::{
 use crate::analysis::names::short;
 use crate::analysis::{Protocol, is_selected};
 use crate::capture::duration;
+use crate::protocol::api_keys::{API_VERSIONS, METADATA, SASL_AUTHENTICATE, SHARE_ACKNOWLEDGE};
 
 /// Waiting for less than this is not worth a word, in nanoseconds.
 const WAITED: i64 = 100_000_000;

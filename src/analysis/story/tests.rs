@@ -4,7 +4,7 @@ use super::{Selection, Story};
 use crate::analysis::testing::{CATALOGUE, Conversation, records};
 use crate::capture::tcp::Opening;
 use crate::capture::{CaptureNote, ClosedConnection, Message, SessionSink, Sink, TopicNames};
-use crate::layout::value::Value;
+use crate::protocol::layout::value::Value;
 
 impl Sink for Story<'_> {
     fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> std::io::Result<()> {

@@ -2,9 +2,9 @@
 
 use std::ops::Range;
 
-use crate::compression::Codec;
-use crate::layout::{Kind, Node, builtin};
-use crate::tree::Tree;
+use crate::protocol::compression::Codec;
+use crate::protocol::layout::{Kind, Node, builtin};
+use crate::protocol::tree::Tree;
 
 /// The minimum length of records that are omitted, in bytes. Copying shorter ones is faster.
 const MIN_OMITTED: u32 = 512;

@@ -1,7 +1,7 @@
 //! The nodes of messages, which are often those of an earlier message. Such a pattern is only passed on once.
 
-use crate::layout::Node;
-use crate::tree::{Pattern, Tree};
+use crate::protocol::layout::Node;
+use crate::protocol::tree::{Pattern, Tree};
 
 /// The number of patterns that both threads keep.
 const KEPT: usize = 256;
@@ -94,8 +94,8 @@ pub(super) fn take<'s, T>(rest: &mut &'s [T], count: u32) -> &'s [T] {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decode::{Decoder, Frame};
-    use crate::layout::Catalogue;
+    use crate::protocol::decode::{Decoder, Frame};
+    use crate::protocol::layout::Catalogue;
 
     /// The number of nodes sent for each of six requests, of which the fifth is concealed, and that of all nodes.
     fn sent(bytes: &[u8]) -> ([usize; 6], usize) {

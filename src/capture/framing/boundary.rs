@@ -3,10 +3,10 @@
 //! The maxima only limit what counts as evidence. Where a message is due, any header is accepted.
 
 use super::receiver::Plausibility;
-use crate::codec::primitive;
-use crate::decode::frame::{MIN_REQUEST_SIZE, MIN_RESPONSE_SIZE};
-use crate::layout::Catalogue;
-use crate::schema::{Direction, Rules};
+use crate::protocol::codec::primitive;
+use crate::protocol::decode::frame::{MIN_REQUEST_SIZE, MIN_RESPONSE_SIZE};
+use crate::protocol::layout::Catalogue;
+use crate::protocol::schema::{Direction, Rules};
 
 /// The maximum length of a client id, in bytes. Longer ones are legal, but two letters of a text read as a
 /// length are more likely.

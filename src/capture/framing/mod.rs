@@ -24,8 +24,8 @@ pub(crate) use receiver::{Completeness, SkipReason};
 
 /// Whether the bytes consist of complete frames with headers, judging by their sizes.
 pub(crate) fn are_frames(mut bytes: &[u8]) -> bool {
-    while let Ok((rest, content)) = crate::codec::frame::frame(bytes) {
-        if content.len() < crate::decode::frame::MIN_RESPONSE_SIZE as usize {
+    while let Ok((rest, content)) = crate::protocol::codec::frame::frame(bytes) {
+        if content.len() < crate::protocol::decode::frame::MIN_RESPONSE_SIZE as usize {
             return false;
         }
         bytes = rest;

@@ -2,8 +2,8 @@
 
 use super::frame_buffer::Piece;
 use crate::capture::tcp::PacketRef;
-use crate::decode::Frame;
-use crate::decode::frame::MIN_RESPONSE_SIZE;
+use crate::protocol::decode::Frame;
+use crate::protocol::decode::frame::MIN_RESPONSE_SIZE;
 
 /// Whether a frame is complete.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

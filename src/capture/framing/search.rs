@@ -3,7 +3,7 @@
 use super::framer::FrameLimits;
 use super::receiver::{Expected, FrameReceiver, Plausibility, SkipReason};
 use crate::capture::tcp::PacketRef;
-use crate::codec::frame;
+use crate::protocol::codec::frame;
 
 /// The number of skipped bytes kept for display.
 pub(super) const MAX_SHOWN: usize = 64;

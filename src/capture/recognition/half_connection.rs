@@ -5,10 +5,10 @@ use std::collections::VecDeque;
 
 use super::weight::{self, BIT, OpenRequest};
 use crate::capture::framing::{Plausibility, boundary};
-use crate::codec::frame::{self, request_header, response_header};
-use crate::decode::{Decoder, Frame};
-use crate::layout::Catalogue;
-use crate::schema::Direction;
+use crate::protocol::codec::frame::{self, request_header, response_header};
+use crate::protocol::decode::{Decoder, Frame};
+use crate::protocol::layout::Catalogue;
+use crate::protocol::schema::Direction;
 
 /// The maximum number of chains. The one with the least evidence makes room.
 const MAX_CHAINS: usize = 48;

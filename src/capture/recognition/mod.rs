@@ -16,11 +16,11 @@ use weight::BIT;
 use super::Endpoint;
 use super::framing::{Plausibility, are_frames, boundary};
 use super::tcp::{Flow, Opening, PacketRef, StreamPosition};
-use crate::decode::{Decoder, Frame};
-use crate::layout::Catalogue;
-use crate::matching::repair::little_endian;
-use crate::matching::{Candidate, Grade, request};
-use crate::schema::Direction;
+use crate::inspect::matching::repair::little_endian;
+use crate::inspect::matching::{Candidate, Grade, request};
+use crate::protocol::decode::{Decoder, Frame};
+use crate::protocol::layout::Catalogue;
+use crate::protocol::schema::Direction;
 
 /// The result of recognition.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -1,16 +1,16 @@
 //! The evidence of a frame for and against being a Kafka request or response.
 //!
-//! Weights are in quarters of a bit, like [`Fit::evidence`](crate::matching::Fit), and are added up over the
+//! Weights are in quarters of a bit, like [`Fit::evidence`](crate::inspect::matching::Fit), and are added up over the
 //! frames of a connection.
 //!
 //! The maxima here are those of evidence, not of what is decoded.
 
 use crate::capture::framing::{Plausibility, boundary};
-use crate::codec::frame::{request_header, response_header};
-use crate::codec::primitive;
-use crate::decode::{Decoder, Frame, payload};
-use crate::matching::{self, Candidate, Fit, Grade};
-use crate::schema::Rules;
+use crate::inspect::matching::{self, Candidate, Fit, Grade};
+use crate::protocol::codec::frame::{request_header, response_header};
+use crate::protocol::codec::primitive;
+use crate::protocol::decode::{Decoder, Frame, payload};
+use crate::protocol::schema::Rules;
 
 /// One bit.
 pub(super) const BIT: i32 = 4;

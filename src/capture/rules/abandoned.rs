@@ -3,9 +3,9 @@
 use nom::FindSubstring;
 
 use crate::capture::framing::{Plausibility, boundary};
-use crate::codec::frame::{RequestHeader, client_id, request_header};
-use crate::decode::Frame;
-use crate::layout::Catalogue;
+use crate::protocol::codec::frame::{RequestHeader, client_id, request_header};
+use crate::protocol::decode::Frame;
+use crate::protocol::layout::Catalogue;
 
 /// The offsets of the correlation id and of the client id in the frame of a request.
 const CORRELATION_ID_AT: usize = 8;

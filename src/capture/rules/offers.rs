@@ -4,9 +4,9 @@ use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 
-use crate::budget::{Budget, Share, Table};
-use crate::layout::Kind;
-use crate::tree::{Data, Tree};
+use crate::protocol::layout::Kind;
+use crate::protocol::tree::{Data, Tree};
+use crate::support::budget::{Budget, Share, Table};
 
 /// The API key of ApiVersions.
 pub const API_VERSIONS: i16 = 18;

@@ -5,16 +5,16 @@ use std::collections::BTreeSet;
 use nom::Parser;
 use nom::bytes::complete::take;
 
-use crate::budget::{Budget, Share};
 use crate::capture::TopicNames;
 use crate::capture::walk::Walk;
-use crate::codec::primitive::{int8, int32, uint16};
-use crate::codec::text;
-use crate::decode::Heading;
-use crate::escape;
-use crate::layout::{Kind, Marks};
-use crate::schema::Direction;
-use crate::tree::{Data, Tree};
+use crate::protocol::codec::primitive::{int8, int32, uint16};
+use crate::protocol::codec::text;
+use crate::protocol::decode::Heading;
+use crate::protocol::layout::{Kind, Marks};
+use crate::protocol::schema::Direction;
+use crate::protocol::tree::{Data, Tree};
+use crate::support::budget::{Budget, Share};
+use crate::support::escape;
 
 /// What the responses of an API repeat.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -12,10 +12,10 @@ use crate::capture::note::CaptureNote;
 use crate::capture::recognition::is_little_endian_request;
 use crate::capture::tcp::{ConnectionId, Flow};
 use crate::capture::{GapKind, Stretch};
-use crate::codec::frame::{self, request_header};
-use crate::decode::Frame;
 use crate::input::conversation::response_id;
-use crate::schema::Rules;
+use crate::protocol::codec::frame::{self, request_header};
+use crate::protocol::decode::Frame;
+use crate::protocol::schema::Rules;
 
 /// Receives the frames of a direction.
 pub(super) struct FrameHandler<'f, 'c> {
@@ -169,7 +169,7 @@ impl FrameReceiver for FrameHandler<'_, '_> {
 
     fn foreign(&mut self, foreign: &Foreign<'_>) {
         let (from, to) = self.conn.endpoints(self.flow);
-        let name = crate::decode::frame::bad_size(foreign.first, 4).flatten();
+        let name = crate::protocol::decode::frame::bad_size(foreign.first, 4).flatten();
         let was_kafka = self.conn.has_frames;
         self.conn.set_foreign();
         if was_kafka || name.is_some() {

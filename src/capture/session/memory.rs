@@ -9,10 +9,10 @@ use super::messages::unanswered_note;
 use super::{
     Connection, Flow, Messages, Reason, Session, SessionSink, StreamHandler, SuspendedConnection, Wait,
 };
-use crate::budget::Share;
 use crate::capture::connection::{ReleaseCondition, Side};
 use crate::capture::dropped::Loss;
 use crate::capture::tcp::{CloseReason, ConnectionId, Key};
+use crate::support::budget::Share;
 
 /// The number of bytes kept of an incomplete message. They contain the topics of most messages.
 const KEPT: usize = 4 << 10;

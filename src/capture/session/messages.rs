@@ -12,9 +12,9 @@ use crate::capture::{
     ConnectionEnd, ConnectionNote, GapKind, Identity, Latency, PendingRequest, RequestInfo, Stretch,
     Violation,
 };
-use crate::decode::Heading;
 use crate::input::made_up::TlsMark;
-use crate::schema::Direction;
+use crate::protocol::decode::Heading;
+use crate::protocol::schema::Direction;
 
 impl Messages<'_> {
     /// The condition for releasing responses whose requests have not arrived.

@@ -6,8 +6,8 @@ use super::{Connection, ConnectionId, Endpoint, Flow, PacketRef, StreamHandler, 
 use crate::capture::Side;
 use crate::capture::framing::{Plausibility, are_frames, boundary};
 use crate::capture::recognition::{Recognition, ReleasedSegment, Urgency, Verdict, is_plausible};
-use crate::decode::Frame;
 use crate::input::conversation::response_id;
+use crate::protocol::decode::Frame;
 
 /// The number of packets after which less evidence is sufficient.
 const RECOGNITION_WAIT: u64 = 8;

@@ -6,9 +6,9 @@ use crate::capture::exchange::Irregularity;
 use crate::capture::rules::abandoned;
 use crate::capture::rules::offers::API_VERSIONS;
 use crate::capture::{ConversationRule, Identity, PendingRequest, RequestInfo};
-use crate::decode::{Frame, Heading};
-use crate::escape;
-use crate::matching::repair::size_hint;
+use crate::inspect::matching::repair::size_hint;
+use crate::protocol::decode::{Frame, Heading};
+use crate::support::escape;
 
 impl Messages<'_> {
     /// Collects the violations of the message that is in the tree.

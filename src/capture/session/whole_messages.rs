@@ -6,7 +6,7 @@
 use super::{Messages, SessionSink, StreamHandler};
 use crate::capture::connection::{Connection, FrameData, Side};
 use crate::capture::tcp::{PacketRef, StreamPosition};
-use crate::decode::Frame;
+use crate::protocol::decode::Frame;
 
 impl StreamHandler<'_, '_> {
     /// Processes data if it is exactly one message. Otherwise returns `false`.

@@ -7,7 +7,7 @@ use x509_cert::Certificate as X509;
 use x509_cert::der::Decode;
 
 use crate::capture::Time;
-use crate::escape;
+use crate::support::escape;
 
 /// A certificate of a connection.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -15,9 +15,9 @@ use sha2::{Digest, Sha256};
 
 use super::protection;
 use super::secrets::Secrets;
-use crate::budget::Budget;
-use crate::codec::hex;
-use crate::{escape, text_file};
+use crate::protocol::codec::hex;
+use crate::support::budget::Budget;
+use crate::support::{escape, text_file};
 
 /// The client random of a session.
 pub type Random = [u8; 32];

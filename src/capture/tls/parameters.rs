@@ -4,8 +4,8 @@ use std::fmt;
 
 use super::certificate::Certificate;
 use super::suites::Suite;
-use crate::codec::hex;
-use crate::escape;
+use crate::protocol::codec::hex;
+use crate::support::escape;
 
 /// The parameters of a TLS connection.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]

@@ -1,7 +1,7 @@
 //! The secrets of many sessions in little memory: about 330 bytes for a session of TLS 1.3.
 
 use super::key_log::{Random, SecretKind};
-use crate::budget::{Budget, Share, Table};
+use crate::support::budget::{Budget, Share, Table};
 
 /// The memory of a session besides its row and its secrets: its place in the order, and the allocator's overhead.
 const OVERHEAD: usize = size_of::<Random>() + 16;

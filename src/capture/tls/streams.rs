@@ -7,12 +7,12 @@ use super::content_type::HANDSHAKE;
 use super::key_log::{KeyLog, KeyLogNote};
 use super::parameters::Reason;
 use super::record::is_tls;
-use crate::budget::Share;
 use crate::capture::tcp::{
     CloseReason, ConnectionId, Flow, GapReason, Limits, Opening, PacketRef, Receiver, StreamPosition, Tcp,
 };
 use crate::capture::{Packet, Segment, Stretch};
 use crate::input::made_up::TlsMark;
+use crate::support::budget::Share;
 
 const NOT_DECRYPTED: &str = "parts of connections were not decrypted";
 

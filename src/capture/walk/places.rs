@@ -5,8 +5,8 @@ use std::borrow::Cow;
 
 use super::{Found, Walk};
 use crate::capture::TopicNames;
-use crate::layout::{Kind, Marks};
-use crate::tree::{Data, FieldPath, Tree};
+use crate::protocol::layout::{Kind, Marks};
+use crate::protocol::tree::{Data, FieldPath, Tree};
 
 /// What a field is about.
 #[derive(Clone, Default, Debug)]

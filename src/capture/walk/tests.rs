@@ -3,11 +3,11 @@ use std::sync::LazyLock;
 use super::*;
 use crate::capture::TopicNames;
 use crate::capture::testing::seed;
-use crate::decode::{Decoder, Frame};
-use crate::encode::frame::{HeaderValues, assemble};
-use crate::encode::sample::random;
-use crate::layout::{Catalogue, Layout};
-use crate::schema::{Direction, MessageKind};
+use crate::protocol::decode::{Decoder, Frame};
+use crate::protocol::encode::frame::{HeaderValues, assemble};
+use crate::protocol::encode::sample::random;
+use crate::protocol::layout::{Catalogue, Layout};
+use crate::protocol::schema::{Direction, MessageKind};
 
 static CATALOGUE: LazyLock<Catalogue> = LazyLock::new(Catalogue::embedded);
 

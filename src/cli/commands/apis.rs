@@ -6,9 +6,9 @@ use crate::cli::args::{ColorArgs, SchemaArgs, format};
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::settings;
 use crate::cli::streams::{Output, written};
+use kdissect::protocol::schema::Overview;
 use kdissect::render::Options;
 use kdissect::render::printer::{FORMATS, Form, Printer};
-use kdissect::schema::Overview;
 
 const LEGEND: &str = "\
 versions   all versions supported by any release since 0.8

@@ -19,10 +19,10 @@ use crate::cli::streams::{say, terminal};
 use inputs::Inputs;
 use kdissect::Note;
 use kdissect::analysis::findings::{Check, Findings, Kind, Listener, Severity};
-use kdissect::render::analysis::findings::{WORDING, json, text, write_explanation};
+use kdissect::analysis::render::findings::{WORDING, json, text, write_explanation};
+use kdissect::protocol::schema::conformance::Rule;
 use kdissect::render::capture::clock::TimeForm;
 use kdissect::render::printer::{Form, REPORT_FORMATS};
-use kdissect::schema::conformance::Rule;
 
 const FILES: &str = "Captures, or frames, pasted text, log files and log directories; - for standard input";
 

@@ -12,11 +12,11 @@ use crate::cli::packet_files::{Failure, OutputFile, decrypt_item, read_packets, 
 use crate::cli::streams::Output;
 use crate::cli::{output_files, settings};
 use kdissect::capture::file::PacketWriter;
+use kdissect::capture::reader::PacketItem;
 use kdissect::capture::tcp::{ConnectionId, Flow, Opening, PacketRef};
 use kdissect::capture::tls::{PlainReceiver, SyntheticPackets, TlsStreams};
 use kdissect::capture::{ClosedConnection, Filter, Message, SelectedConnections, SessionSink, TopicNames};
-use kdissect::layout::Catalogue;
-use kdissect::reader::PacketItem;
+use kdissect::protocol::layout::Catalogue;
 use kdissect::{Note, Sink};
 
 const EXAMPLES: &str = "\

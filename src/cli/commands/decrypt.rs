@@ -8,8 +8,8 @@ use crate::cli::key_log::key_log;
 use crate::cli::packet_files::{Failure, OutputFile, decrypt_item, read_packets, refuse_streams};
 use crate::cli::streams::{Output, say};
 use kdissect::capture::file::PacketWriter;
+use kdissect::capture::reader::PacketItem;
 use kdissect::capture::tls::{NoReceiver, SyntheticPackets, TlsCounts, TlsStreams};
-use kdissect::reader::PacketItem;
 
 const EXAMPLES: &str = "\
 Anyone who has the output can read the data in it.

@@ -8,8 +8,8 @@ use crate::cli::inputs::read;
 use crate::cli::output::FrameOutputArgs;
 use crate::cli::streams::say;
 use crate::cli::{budget, settings};
-use kdissect::decode::Decoder;
 use kdissect::input::json_frame::frames_from_json_within;
+use kdissect::protocol::decode::Decoder;
 
 const EXAMPLES: &str = "\
 Missing fields get their default values; direction, apiKey or apiName, apiVersion and body are required. \

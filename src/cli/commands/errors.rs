@@ -7,11 +7,11 @@ use crate::cli::exit::{Error, Outcome};
 use crate::cli::settings;
 use crate::cli::streams::{Output, written};
 use crate::cli::suggestions::did_you_mean;
-use kdissect::escape;
-use kdissect::layout::Catalogue;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::ErrorCode;
 use kdissect::render::Options;
 use kdissect::render::printer::{FORMATS, Form, Printer};
-use kdissect::schema::ErrorCode;
+use kdissect::support::escape;
 
 const LEGEND: &str = "\
 retriable  whether Kafka's clients send the request again

@@ -12,7 +12,9 @@ use crate::cli::rows::RowSource;
 use crate::cli::source::definitions;
 use crate::cli::streams::{Output, print, say, written};
 use crate::cli::{budget, output_files, signals};
-use kdissect::export::{DataSet, FileFormat, RowSelection, Shape, Table, TextFormat, TextRows, Written};
+use kdissect::render::export::{
+    DataSet, FileFormat, RowSelection, Shape, Table, TextFormat, TextRows, Written,
+};
 
 const EXAMPLES: &str = "\
 The files are in folders by table, hour and host: DIR/messages/date=2026-12-17/hour=13/host=broker-1/….parquet. \

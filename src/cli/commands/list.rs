@@ -12,12 +12,12 @@ use crate::cli::rows::{RecordListArgs, RowSource};
 use crate::cli::source::{Product, definitions};
 use crate::cli::streams::{Output, written};
 use kdissect::capture::{Filter, Message, SessionSink, TopicNames};
-use kdissect::escape;
-use kdissect::layout::Catalogue;
+use kdissect::protocol::layout::Catalogue;
 use kdissect::render::capture::about::write_row;
 use kdissect::render::capture::clock::Clock;
 use kdissect::render::capture::list::{Column, List};
 use kdissect::render::printer::{FORMATS, Form};
+use kdissect::support::escape;
 use kdissect::{Note, Sink};
 
 const EXAMPLES: &str = "\

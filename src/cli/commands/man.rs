@@ -7,7 +7,7 @@ use crate::cli::args::Args;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::streams::print;
 use crate::cli::suggestions::did_you_mean;
-use kdissect::escape;
+use kdissect::support::escape;
 
 /// Arguments of `kdissect man`.
 #[derive(clap::Args, Debug)]

@@ -9,12 +9,12 @@ use crate::cli::output_files;
 use crate::cli::settings;
 use crate::cli::streams::{Output, terminal, written};
 use crate::cli::suggestions::did_you_mean;
-use kdissect::escape;
-use kdissect::layout::Catalogue;
+use kdissect::protocol::layout::Catalogue;
 use kdissect::render::page::structure::Structure;
 use kdissect::render::page::{ApiPage, Documented, default_version};
 use kdissect::render::printer::{Form, PAGE_FORMATS, Printer};
 use kdissect::render::{Options, Theme};
+use kdissect::support::escape;
 
 /// Arguments of `kdissect page`.
 #[derive(clap::Args, Debug)]

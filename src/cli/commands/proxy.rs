@@ -16,11 +16,12 @@ use crate::cli::rows::RowSource;
 use crate::cli::source::{Source, definitions};
 use crate::cli::streams::{say, say_lines};
 use crate::cli::{budget, dissect, inputs, signals};
+use kdissect::CaptureInput;
 use kdissect::capture::Filter;
-use kdissect::layout::Catalogue;
 use kdissect::network::Address;
 use kdissect::network::proxy::{Proxy, Settings};
-use kdissect::{CaptureInput, escape};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::support::escape;
 
 const EXAMPLES: &str = "\
 Each broker gets a port of its own. The client connects to the proxy without TLS, and keeps its SASL settings. \

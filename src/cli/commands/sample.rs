@@ -4,10 +4,10 @@ use crate::cli::args::SchemaArgs;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::output::FrameOutputArgs;
 use crate::cli::settings;
-use kdissect::encode::frame::{HeaderValues, assemble};
-use kdissect::encode::{realistic, sample};
-use kdissect::layout::Catalogue;
-use kdissect::schema::{Api, Direction};
+use kdissect::protocol::encode::frame::{HeaderValues, assemble};
+use kdissect::protocol::encode::{realistic, sample};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::{Api, Direction};
 
 const EXAMPLES: &str = "\
 Examples:

@@ -12,19 +12,19 @@ use crate::cli::inputs::captures;
 use crate::cli::packet_files::{Failure, OutputFile, refuse_streams};
 use crate::cli::streams::{Output, say};
 use crate::cli::{budget, settings};
-use kdissect::budget::Share;
 use kdissect::capture::tcp::{ConnectionId, Opening, PacketRef};
 use kdissect::capture::tls::Replica;
 use kdissect::capture::{
     CaptureNote, ClosedConnection, Endpoint, Filter, Identity, Message, Segment, SelectedConnections,
     SessionSink, TopicNames,
 };
-use kdissect::layout::{Catalogue, Node};
-use kdissect::output_file::{self, Access};
-use kdissect::scrub::{Losses, Scrubber};
-use kdissect::tree::Limits;
+use kdissect::inspect::scrub::{Losses, Scrubber};
+use kdissect::protocol::layout::{Catalogue, Node};
+use kdissect::protocol::tree::Limits;
+use kdissect::support::budget::Share;
+use kdissect::support::output_file::{self, Access};
+use kdissect::support::{escape, text_file};
 use kdissect::{Note, Sink};
-use kdissect::{escape, text_file};
 
 const EXAMPLES: &str = "\
 Names are replaced consistently: addresses, hosts, client ids, topics, groups, transactional ids, users and \

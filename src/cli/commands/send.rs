@@ -14,18 +14,18 @@ use crate::cli::network::{TlsArgs, TreeArgs, tls};
 use crate::cli::streams::say;
 use crate::cli::{budget, dissect, filter, settings};
 use kdissect::capture::file::recognize;
-use kdissect::codec::frame;
-use kdissect::decode::{Decoder, Frame};
 use kdissect::input::conversation::Wanted;
 use kdissect::input::json_frame::frames_from_json_within;
-use kdissect::layout::Catalogue;
 use kdissect::network::Address;
 use kdissect::network::client::properties::Properties;
 use kdissect::network::client::{self, Client, End, Mechanism, Reply, Target};
+use kdissect::protocol::codec::frame;
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::Api;
+use kdissect::protocol::tree::Tree;
 use kdissect::render::printer::{Form, MESSAGE_FORMATS};
-use kdissect::schema::Api;
-use kdissect::tree::Tree;
-use kdissect::{escape, text_file};
+use kdissect::support::{escape, text_file};
 
 const EXAMPLES: &str = "\
 The bytes are sent exactly as they are, malformed ones too. A login with PLAIN or SCRAM comes from --command-config, \

@@ -9,8 +9,8 @@ use std::thread;
 use crate::cli::args::SchemaArgs;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::{output_files, settings};
-use kdissect::escape;
-use kdissect::render::site::Site;
+use kdissect::learn::render::site::Site;
+use kdissect::support::escape;
 
 const EXAMPLES: &str = "\
 Example:

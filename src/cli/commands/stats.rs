@@ -11,12 +11,12 @@ use crate::cli::report::{self, ReportArgs};
 use crate::cli::settings;
 use crate::cli::source::{Source, definitions};
 use crate::cli::streams::{say, terminal, written};
+use kdissect::analysis::render::timeline::length;
 use kdissect::analysis::timeline::{OverTime, Timeline};
 use kdissect::analysis::{Statistics, TableKind};
-use kdissect::budget::Share;
 use kdissect::render::Options;
-use kdissect::render::analysis::timeline::length;
 use kdissect::render::printer::{Form, Printer, REPORT_FORMATS};
+use kdissect::support::budget::Share;
 
 const EXAMPLES: &str = "\
 Errors are malformed messages and messages with an error code. Latencies are from the last byte of a request \

@@ -9,11 +9,11 @@ use crate::cli::output_files;
 use crate::cli::settings;
 use crate::cli::streams::{Output, written};
 use crate::cli::suggestions::did_you_mean;
-use kdissect::escape;
-use kdissect::layout::Catalogue;
+use kdissect::learn::tour::{Entry, TOURS, Tour};
+use kdissect::protocol::layout::Catalogue;
 use kdissect::render::printer::{Form, PAGE_FORMATS, Printer};
 use kdissect::render::{Options, Theme};
-use kdissect::tour::{Entry, TOURS, Tour};
+use kdissect::support::escape;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -7,11 +7,11 @@ use crate::cli::exit::{Error, Outcome};
 use crate::cli::settings;
 use crate::cli::streams::{Output, written};
 use crate::cli::suggestions::did_you_mean;
-use kdissect::escape;
-use kdissect::layout::Catalogue;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::WireType;
 use kdissect::render::Options;
 use kdissect::render::printer::{FORMATS, Form, Printer};
-use kdissect::schema::WireType;
+use kdissect::support::escape;
 
 /// Arguments of `kdissect types`.
 #[derive(clap::Args, Debug)]

@@ -3,8 +3,8 @@
 use std::ops::Range;
 
 use super::opened::Opened;
-use kdissect::layout::Kind;
-use kdissect::tree::Tree;
+use kdissect::protocol::layout::Kind;
+use kdissect::protocol::tree::Tree;
 
 /// The bytes that the selected field lies in.
 pub struct Space<'s> {
@@ -44,7 +44,7 @@ impl Opened {
 
     /// The innermost node that covers the byte at an offset.
     pub fn node_at(&self, offset: u32) -> Option<usize> {
-        let covers = |node: &kdissect::layout::Node| {
+        let covers = |node: &kdissect::protocol::layout::Node| {
             node.kind() != Kind::Diagnostic && (node.start()..node.stop()).contains(&offset)
         };
         self.tree.nodes.iter().rposition(covers)

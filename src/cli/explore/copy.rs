@@ -1,7 +1,7 @@
 //! Copies the path or the bytes of a field.
 
 use super::state::Explorer;
-use kdissect::codec::hex;
+use kdissect::protocol::codec::hex;
 
 /// The maximum number of bytes to copy. Terminals limit the length of the control sequence.
 const MOST_BYTES: usize = 32 << 10;

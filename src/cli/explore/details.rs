@@ -1,12 +1,12 @@
 //! Everything about the selected field: its value, where it is, its bytes and its documentation.
 
 use super::opened::{Opened, Opener};
-use kdissect::codec::hex;
-use kdissect::escape;
-use kdissect::explain::Explanation;
+use kdissect::inspect::explain::Explanation;
+use kdissect::protocol::codec::hex;
 use kdissect::render::message::tree::Place;
 use kdissect::render::message::tree::parts::each_line;
 use kdissect::render::theme::Role;
+use kdissect::support::escape;
 
 /// Longer values are shortened.
 const LONG_VALUE: u32 = 16 << 10;

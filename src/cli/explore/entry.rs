@@ -6,10 +6,10 @@ use std::net::{IpAddr, Ipv4Addr};
 use kdissect::capture::{
     Endpoint, Identity, Latency, Message, PendingRequest, RequestInfo, Side, Summary, Time, tcp::PacketRef,
 };
-use kdissect::decode::{Decoder, Frame, Heading, Interpretation};
-use kdissect::layout::Catalogue;
-use kdissect::schema::Direction;
-use kdissect::tree::Tree;
+use kdissect::protocol::decode::{Decoder, Frame, Heading, Interpretation};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::Tree;
 use serde::{Deserialize, Serialize};
 
 /// A message, or a part of a log file.

@@ -10,10 +10,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use super::entry::{BytesPlace, Entry};
 use super::spool::Spool;
 use crate::cli::budget;
-use kdissect::budget::Share;
 use kdissect::capture::{Time, TopicNames};
-use kdissect::log::LogFile;
-use kdissect::schema::Topic;
+use kdissect::input::log::LogFile;
+use kdissect::protocol::schema::Topic;
+use kdissect::support::budget::Share;
 
 /// The memory for entries, and for the bytes of messages. The rest is in temporary files.
 const MEMORY: usize = 4 << 20;

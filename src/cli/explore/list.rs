@@ -5,14 +5,14 @@ use std::time::Instant;
 use super::entry::{Entry, Form, Messages};
 use super::index::{Index, Shared};
 use kdissect::capture::Filter;
-use kdissect::escape;
-use kdissect::layout::Catalogue;
-use kdissect::log::LogFile;
-use kdissect::reader::Sieve;
+use kdissect::capture::reader::Sieve;
+use kdissect::input::log::LogFile;
+use kdissect::protocol::layout::Catalogue;
 use kdissect::render::Theme;
 use kdissect::render::capture::clock::{Clock, TimeForm, duration};
 use kdissect::render::capture::heading::{arrow, client_name, heading_line};
 use kdissect::render::capture::list::{api_and_version, write_details};
+use kdissect::support::escape;
 
 /// The number of messages that are filtered before the time is checked.
 const STEP: usize = 256;
@@ -224,7 +224,7 @@ impl List {
             error: entry.summary.error.as_ref().and_then(|error| error.name.clone()),
             details,
             is_bad: entry.is_malformed || entry.summary.error.is_some(),
-            is_request: entry.direction == kdissect::schema::Direction::Request,
+            is_request: entry.direction == kdissect::protocol::schema::Direction::Request,
         }
     }
 

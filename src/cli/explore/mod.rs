@@ -37,8 +37,8 @@ use self::state::Explorer;
 use super::capture::NODES;
 use super::exit::{Error, Outcome};
 use kdissect::capture::Filter;
-use kdissect::decode::Decoder;
-use kdissect::layout::Catalogue;
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::layout::Catalogue;
 use kdissect::render::Theme;
 use kdissect::render::capture::clock::TimeForm;
 

@@ -9,16 +9,16 @@ use super::entry::{Entry, Form};
 use super::index::{Index, Shared};
 use super::read::logs::ENTRIES;
 use kdissect::capture::TopicNames;
-use kdissect::decode::{Decoder, Frame, Heading};
-use kdissect::explain;
-use kdissect::layout::{Flags, Kind};
-use kdissect::log::{Index as LogIndex, LogFileKind, Segment};
+use kdissect::input::log::{Index as LogIndex, LogFileKind, Segment};
+use kdissect::inspect::explain;
+use kdissect::protocol::decode::{Decoder, Frame, Heading};
+use kdissect::protocol::layout::{Flags, Kind};
+use kdissect::protocol::tree::{Severity, Tree};
 use kdissect::render::View;
 use kdissect::render::log::text::HEADING;
 use kdissect::render::message::region::{Region, region_runs};
 use kdissect::render::message::tree::Place;
 use kdissect::render::message::tree::parts::{Line, each_line};
-use kdissect::tree::{Severity, Tree};
 
 /// The elements of arrays and the records of messages with more nodes are folded at first.
 const MANY_NODES: usize = 150;

@@ -5,7 +5,7 @@ use clap::{CommandFactory, Parser};
 use crate::cli::exit::Error;
 use crate::cli::filter::{FilterArgs, MessageArgs};
 use kdissect::capture::Filter;
-use kdissect::layout::Catalogue;
+use kdissect::protocol::layout::Catalogue;
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 /// The purpose of a text.
@@ -102,7 +102,7 @@ fn parse_options(words: Vec<String>, catalogue: &'static Catalogue) -> Result<(F
 #[cfg(test)]
 mod tests {
     use super::*;
-    use kdissect::schema::Direction;
+    use kdissect::protocol::schema::Direction;
 
     #[test]
     fn filters_are_those_of_the_command_line() {

@@ -61,7 +61,7 @@ impl Explorer {
     pub fn continue_search(&mut self, end: Instant) {
         while let Some(mut search) = self.search.take() {
             if search.left == 0 {
-                self.status = format!("not found: {}", kdissect::escape::quoted(&self.searched))
+                self.status = format!("not found: {}", kdissect::support::escape::quoted(&self.searched))
                     + &search.caveat(", but ");
                 return;
             }

@@ -9,8 +9,8 @@ use super::opened::{Opened, Opener};
 use super::prompt::{Entered, Prompt, Purpose, parse_filter};
 use super::search::Search;
 use crate::cli::exit::Error;
-use kdissect::layout::Catalogue;
-use kdissect::tree::Tree;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::tree::Tree;
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use ratatui::layout::Rect;
 

@@ -14,8 +14,8 @@ use super::opened::Opener;
 use super::read::{Inputs, read};
 use super::state::{Explorer, Pane};
 use crate::cli::exit::Error;
-use kdissect::decode::Decoder;
-use kdissect::layout::Catalogue;
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::layout::Catalogue;
 use kdissect::render::Theme;
 use kdissect::render::capture::clock::TimeForm;
 

@@ -5,7 +5,7 @@ use std::io::{self, IsTerminal, Write};
 use std::path::Path;
 
 use crate::cli::streams::Guarded;
-use kdissect::output_file::{self, Access};
+use kdissect::support::output_file::{self, Access};
 
 /// Unlike other outputs, the recording has its name from the start: it is read while it grows, and after a crash.
 ///

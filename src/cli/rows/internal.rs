@@ -2,13 +2,13 @@
 
 use std::io;
 
-use kdissect::decode::{Decoder, Frame};
-use kdissect::export::{Cell, Origin, RowReceiver, Table};
-use kdissect::layout::Catalogue;
-use kdissect::matching::Part;
+use kdissect::inspect::matching::Part;
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::{Payload, Topic};
+use kdissect::protocol::tree::Tree;
+use kdissect::render::export::{Cell, Origin, RowReceiver, Table};
 use kdissect::render::message::json::payload::write_payload;
-use kdissect::schema::{Payload, Topic};
-use kdissect::tree::Tree;
 
 /// Passes on rows of records. Keys and values with a definition get its name and their fields as their JSON.
 pub struct InternalTopics<'c, R> {

@@ -10,11 +10,11 @@ use crate::cli::filter::CaptureArgs;
 use crate::cli::output_files;
 use crate::cli::streams::{Output, say, written};
 use kdissect::capture::Filter;
-use kdissect::escape;
-use kdissect::export::{
+use kdissect::protocol::layout::Catalogue;
+use kdissect::render::export::{
     RecordFormat, RecordLines, RowCounts, RowReceiver, RowSelection, Shape, Table, TextFormat, TextRows,
 };
-use kdissect::layout::Catalogue;
+use kdissect::support::escape;
 
 /// Options for lists of records.
 #[derive(clap::Args, Debug)]

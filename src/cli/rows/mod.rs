@@ -16,9 +16,9 @@ use super::filter::CaptureArgs;
 use super::source::{Opened, Product, Source};
 use super::streams::say;
 use kdissect::capture::{Filter, Message, TopicNames};
-use kdissect::export::{RowCounts, RowReceiver, RowSelection, Rows, Table};
-use kdissect::layout::Catalogue;
-use kdissect::query::Query;
+use kdissect::inspect::query::Query;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::render::export::{RowCounts, RowReceiver, RowSelection, Rows, Table};
 use kdissect::{Note, Sink};
 
 /// The inputs.

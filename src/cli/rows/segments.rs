@@ -11,10 +11,10 @@ use crate::cli::log_files::files_in;
 use crate::cli::streams::say;
 use kdissect::capture::Filter;
 use kdissect::capture::file::is_capture;
-use kdissect::escape;
-use kdissect::export::{RowReceiver, Rows};
-use kdissect::log::content::{HEAD, is_segment};
-use kdissect::log::{LogFile, LogFileKind};
+use kdissect::input::log::content::{HEAD, is_segment};
+use kdissect::input::log::{LogFile, LogFileKind};
+use kdissect::render::export::{RowReceiver, Rows};
+use kdissect::support::escape;
 
 /// Log segments.
 pub struct Segments(Vec<LogInput>);

@@ -3,9 +3,9 @@
 
 use serde_json::Value as Json;
 
-use crate::encode::record_values::{Batch, Header, Record, Records};
 use crate::input::json_object::{Object, Path};
 use crate::input::json_value::JsonError;
+use crate::protocol::encode::record_values::{Batch, Header, Record, Records};
 
 const RECORD: &[&str] = &[
     "attributes",

@@ -1,6 +1,6 @@
 //! Slices of text with their positions, and errors with a position.
 
-use crate::decode::payload;
+use crate::protocol::decode::payload;
 
 /// An error at a byte of the text. [`super::TextError`] converts the position to line and column.
 #[derive(Clone, PartialEq, Debug)]

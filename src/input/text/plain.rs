@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use crate::text_file;
+use crate::support::text_file;
 
 /// Returns the input as text, or `None` for binary data.
 ///

@@ -2,7 +2,7 @@
 //!
 //! A size field that matches the number of bytes after it is unlikely to occur by accident.
 
-use crate::codec::frame;
+use crate::protocol::codec::frame;
 
 /// The result of splitting bytes into frames by their size fields.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]

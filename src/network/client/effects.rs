@@ -1,11 +1,11 @@
 //! Whether a request can change a cluster. Any can, unless it is known not to.
 
 use super::is_malformed;
-use crate::analysis::api_keys::{FETCH, METADATA};
-use crate::codec::{frame, primitive};
-use crate::decode::{Decoder, Frame};
-use crate::layout::{Catalogue, Kind};
-use crate::tree::Tree;
+use crate::protocol::api_keys::{FETCH, METADATA};
+use crate::protocol::codec::{frame, primitive};
+use crate::protocol::decode::{Decoder, Frame};
+use crate::protocol::layout::{Catalogue, Kind};
+use crate::protocol::tree::Tree;
 
 /// The APIs that only read, besides those whose names have `Describe` or begin with `List`.
 const READING: [&str; 9] = [

@@ -2,8 +2,8 @@
 
 use super::scram::{Hash, Scram};
 use super::{Answer, Client};
-use crate::analysis::api_keys::{SASL_AUTHENTICATE, SASL_HANDSHAKE};
-use crate::escape;
+use crate::protocol::api_keys::{SASL_AUTHENTICATE, SASL_HANDSHAKE};
+use crate::support::escape;
 
 const UNSUPPORTED_SASL_MECHANISM: i64 = 33;
 const ILLEGAL_SASL_STATE: i64 = 34;

@@ -16,17 +16,17 @@ pub use login::{Login, Mechanism};
 
 use super::link::Link;
 use super::{Address, Tls, tls};
-use crate::analysis::api_keys::API_VERSIONS;
-use crate::codec::{frame, primitive};
-use crate::decode::frame::bad_size;
-use crate::decode::{Decoder, Frame};
-use crate::encode::frame::{HeaderValues, assemble};
-use crate::escape;
-use crate::layout::compiled::Op;
-use crate::layout::value::Value;
-use crate::layout::{Catalogue, Kind, default};
-use crate::schema::{Direction, ErrorCode, Versions};
-use crate::tree::Tree;
+use crate::protocol::api_keys::API_VERSIONS;
+use crate::protocol::codec::{frame, primitive};
+use crate::protocol::decode::frame::bad_size;
+use crate::protocol::decode::{Decoder, Frame};
+use crate::protocol::encode::frame::{HeaderValues, assemble};
+use crate::protocol::layout::compiled::Op;
+use crate::protocol::layout::value::Value;
+use crate::protocol::layout::{Catalogue, Kind, default};
+use crate::protocol::schema::{Direction, ErrorCode, Versions};
+use crate::protocol::tree::Tree;
+use crate::support::escape;
 
 const NAME: &str = "kdissect";
 
@@ -178,8 +178,9 @@ impl Client<'_> {
 impl Answer {
     /// The indices of the nodes of a field.
     fn named<'a>(&'a self, name: &'a str, kind: Kind) -> impl Iterator<Item = usize> + 'a {
-        let is_it =
-            move |node: &crate::layout::Node| node.kind() == kind && &*self.tree.field_of(node).name == name;
+        let is_it = move |node: &crate::protocol::layout::Node| {
+            node.kind() == kind && &*self.tree.field_of(node).name == name
+        };
         self.tree.nodes.iter().enumerate().filter(move |(_, node)| is_it(node)).map(|(index, _)| index)
     }
 

@@ -33,8 +33,8 @@ pub use responses::Responses;
 pub use rewrite::Router;
 
 use super::{Address, Tls, lock};
-use crate::budget::{Account, Budget, Share};
-use crate::layout::Catalogue;
+use crate::protocol::layout::Catalogue;
+use crate::support::budget::{Account, Budget, Share};
 use feed::Feed;
 use notices::Notices;
 use recording::Recorder;

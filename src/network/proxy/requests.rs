@@ -3,13 +3,13 @@
 use std::collections::VecDeque;
 use std::sync::Mutex;
 
-use crate::analysis::api_keys::{PRODUCE, SASL_HANDSHAKE};
-use crate::codec::{frame, primitive};
-use crate::decode::frame::bad_size;
-use crate::decode::{Decoder, Frame};
-use crate::layout::Catalogue;
 use crate::network::lock;
-use crate::tree::Tree;
+use crate::protocol::api_keys::{PRODUCE, SASL_HANDSHAKE};
+use crate::protocol::codec::{frame, primitive};
+use crate::protocol::decode::frame::bad_size;
+use crate::protocol::decode::{Decoder, Frame};
+use crate::protocol::layout::Catalogue;
+use crate::protocol::tree::Tree;
 
 /// The number of bytes of a request that are looked at. Acks and the SASL mechanism follow the header.
 const HEAD: usize = 1024;

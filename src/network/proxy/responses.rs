@@ -6,9 +6,9 @@ use std::time::Duration;
 use super::pool::{Loan, Pool};
 use super::requests::{Pending, fill};
 use super::rewrite::{Rewriter, Router};
-use crate::codec::{frame, primitive};
-use crate::decode::frame::bad_size;
-use crate::layout::Catalogue;
+use crate::protocol::codec::{frame, primitive};
+use crate::protocol::decode::frame::bad_size;
+use crate::protocol::layout::Catalogue;
 
 /// The size field and the correlation id, in bytes.
 const HEAD: usize = 8;

@@ -4,17 +4,17 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use crate::analysis::api_keys::{
+use crate::network::Address;
+use crate::protocol::api_keys::{
     API_VERSIONS, DESCRIBE_CLUSTER, FETCH, FIND_COORDINATOR, METADATA, PRODUCE, SHARE_ACKNOWLEDGE,
     SHARE_FETCH,
 };
-use crate::codec::frame::RequestHeader;
-use crate::codec::primitive::write_uvarint;
-use crate::decode::{Decoder, Frame};
-use crate::layout::{Catalogue, Flags, Kind, Node};
-use crate::network::Address;
-use crate::schema::Direction;
-use crate::tree::Tree;
+use crate::protocol::codec::frame::RequestHeader;
+use crate::protocol::codec::primitive::write_uvarint;
+use crate::protocol::decode::{Decoder, Frame};
+use crate::protocol::layout::{Catalogue, Flags, Kind, Node};
+use crate::protocol::schema::Direction;
+use crate::protocol::tree::Tree;
 
 /// The APIs whose responses tell clients where to connect. Others with addresses are for controllers and people.
 const ROUTING: [i16; 7] =

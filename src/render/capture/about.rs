@@ -8,7 +8,7 @@ use serde_json::json;
 use super::clock::Clock;
 use super::heading::{write_endpoint, write_heading_line};
 use crate::capture::{Endpoint, Identity, Message, Side, Time};
-use crate::layout::Catalogue;
+use crate::protocol::layout::Catalogue;
 use crate::render::View;
 use crate::render::json_writer::JsonText;
 use crate::render::message::json::write_object;
@@ -235,7 +235,7 @@ pub fn write_row(
         "apiGuessed": matches!(message.identity, Identity::Unmatched(_)),
     });
     json.key("summary")?;
-    crate::escape::write_json(json.value()?, &summary)?;
+    crate::support::escape::write_json(json.value()?, &summary)?;
     json.close(b'}')?;
     json.end_line()
 }

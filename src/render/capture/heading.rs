@@ -4,10 +4,10 @@ use std::net::IpAddr;
 
 use super::clock::{Clock, write_duration};
 use crate::capture::{Endpoint, FirstError, Identity, Latency, Message};
-use crate::layout::Catalogue;
+use crate::protocol::layout::Catalogue;
+use crate::protocol::schema::Direction;
 use crate::render::quoted::quoted;
 use crate::render::text::{CommaList, bytes_counted, count, decimal, string};
-use crate::schema::Direction;
 
 /// `#12 10:00:00 connection 3, 127.0.0.1:51234 -> 127.0.0.1:9092: Fetch request v17, correlation id 42, 120 bytes`.
 pub fn heading_line(message: &Message<'_>, catalogue: &Catalogue, clock: &mut Clock) -> String {

@@ -4,10 +4,10 @@ use super::clock::{Clock, duration};
 use super::heading::{client_name, heading_line};
 use super::list::{api_and_version, write_details};
 use crate::capture::Message;
-use crate::layout::Catalogue;
+use crate::protocol::layout::Catalogue;
+use crate::protocol::schema::Direction;
 use crate::render::Theme;
 use crate::render::message::html::Entry;
-use crate::schema::Direction;
 
 /// The entry of a message.
 pub fn entry(message: &Message<'_>, catalogue: &Catalogue, clock: &mut Clock, hint: Option<String>) -> Entry {

@@ -3,14 +3,14 @@
 use super::clock::{Clock, write_duration};
 use super::heading::{UNASKED, arrow, broken_off, client_name, error_text, write_endpoint};
 use crate::capture::{Identity, Message, Summary};
-use crate::escape;
-use crate::layout::Catalogue;
+use crate::protocol::layout::Catalogue;
+use crate::protocol::schema::Direction;
 use crate::render::fit::columns;
 use crate::render::quoted::quoted;
 use crate::render::shortened;
 use crate::render::text::{CommaList, MAX_DIGITS, bytes_counted, compose, count, decimal, string};
 use crate::render::theme::{Canvas, Role, Text, Theme};
-use crate::schema::Direction;
+use crate::support::escape;
 
 /// The alignment of a column, with its minimum width.
 #[derive(Clone, Copy)]
@@ -460,6 +460,6 @@ fn write_name(out: &mut Vec<u8>, name: &str) {
 }
 
 /// A name, quoted only if necessary.
-pub(in crate::render) fn plain(name: &str) -> String {
+pub(crate) fn plain(name: &str) -> String {
     string(|out| write_name(out, name))
 }

@@ -2,9 +2,9 @@
 
 use std::io::{self, Write};
 
+use crate::protocol::schema::ErrorCode;
 use crate::render::table::{Cell, Table};
 use crate::render::theme::{Role, Theme};
-use crate::schema::ErrorCode;
 
 /// Writes all error codes, one per line.
 ///

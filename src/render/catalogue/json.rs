@@ -1,11 +1,11 @@
-//! The catalogue as JSON. The keys are those of [`Overview`](crate::schema::Overview),
-//! [`ErrorCode`](crate::schema::ErrorCode) and [`WireType`](crate::schema::WireType).
+//! The catalogue as JSON. The keys are those of [`Overview`](crate::protocol::schema::Overview),
+//! [`ErrorCode`](crate::protocol::schema::ErrorCode) and [`WireType`](crate::protocol::schema::WireType).
 
 use std::io::{self, Write};
 
 use serde::Serialize;
 
-use crate::escape;
+use crate::support::escape;
 
 /// Writes an array with one entry per line.
 ///

@@ -2,10 +2,10 @@
 
 use std::io::{self, Write};
 
-use crate::escape;
+use crate::protocol::schema::{Overview, VersionOverview};
 use crate::render::table::{Cell, Table};
 use crate::render::theme::{Role, Text, Theme};
-use crate::schema::{Overview, VersionOverview};
+use crate::support::escape;
 
 /// The placeholder for empty cells.
 const NOTHING: &str = "-";

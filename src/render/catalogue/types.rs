@@ -2,9 +2,9 @@
 
 use std::io::{self, Write};
 
+use crate::protocol::schema::WireType;
 use crate::render::table::{Cell, Table};
 use crate::render::theme::{Role, Theme};
-use crate::schema::WireType;
 
 /// Writes all types, one per line, each with its first example.
 ///

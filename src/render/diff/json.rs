@@ -5,9 +5,9 @@ use std::io::{self, Write};
 use serde::Serialize;
 
 use super::text::{Side, first_difference, note_text, value_text};
-use crate::diff::{Change, Comparison, Difference};
-use crate::escape;
+use crate::inspect::diff::{Change, Comparison, Difference};
 use crate::render::View;
+use crate::support::escape;
 
 /// The JSON object of a comparison.
 #[derive(Serialize)]

@@ -2,8 +2,9 @@
 
 use std::io::{self, Write};
 
-use crate::diff::{Change, Comparison, Difference, Note, content};
-use crate::layout::{Kind, Node, builtin};
+use crate::inspect::diff::{Change, Comparison, Difference, Note, content};
+use crate::protocol::layout::{Kind, Node, builtin};
+use crate::protocol::tree::Tree;
 use crate::render::View;
 use crate::render::message::page::title;
 use crate::render::message::tree::{location, offset};
@@ -11,7 +12,6 @@ use crate::render::message::value::{hidden, value};
 use crate::render::quoted::{STRING_WHOLE, byte_string, quoted};
 use crate::render::text::count;
 use crate::render::theme::{Role, Text, Theme};
-use crate::tree::Tree;
 
 /// One of the two messages.
 #[derive(Clone, Copy)]

@@ -5,10 +5,10 @@ use std::io::{self, Write};
 use base64::display::Base64Display;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 
-use crate::codec::scalar::Scalar;
-use crate::codec::text;
-use crate::escape;
-use crate::layout::Field;
+use crate::protocol::codec::scalar::Scalar;
+use crate::protocol::codec::text;
+use crate::protocol::layout::Field;
+use crate::support::escape;
 
 /// Writes JSON without white space. The caller is responsible for matching brackets and for the positions of
 /// keys.

@@ -1,8 +1,8 @@
 //! Parts of log files in the list of an HTML file.
 
-use crate::compression::Codec;
-use crate::layout::Kind;
-use crate::log::{EntryFacts, Part};
+use crate::input::log::{EntryFacts, Part};
+use crate::protocol::compression::Codec;
+use crate::protocol::layout::Kind;
 use crate::render::View;
 use crate::render::message::html::Entry;
 use crate::render::message::tree::Piece;

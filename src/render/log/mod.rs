@@ -11,8 +11,8 @@ use super::message::nodes::write_nodes;
 use super::message::tree::Piece;
 use super::printer::{Form, Printer};
 use super::theme::{Role, Theme};
-use crate::log::text::Lines;
-use crate::log::{LogFile, LogFileKind, Part, PartKind, Summary};
+use crate::input::log::text::Lines;
+use crate::input::log::{LogFile, LogFileKind, Part, PartKind, Summary};
 use text::{LogWriter, Progress};
 
 /// Writes a log file part by part, in one format. Clones continue at the same part.

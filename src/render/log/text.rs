@@ -2,12 +2,13 @@
 
 use std::io::{self, Write};
 
-use crate::compression::Codec;
-use crate::decode::Heading;
-use crate::escape;
-use crate::layout::Kind;
-use crate::log::text::{Leaf, Lines, TextPart, Value};
-use crate::log::{LogFile, LogFileKind, OpenTransaction, Part, PartKind, Summary, TextKind};
+use crate::input::log::text::{Leaf, Lines, TextPart, Value};
+use crate::input::log::{LogFile, LogFileKind, OpenTransaction, Part, PartKind, Summary, TextKind};
+use crate::protocol::compression::Codec;
+use crate::protocol::decode::Heading;
+use crate::protocol::layout::Kind;
+use crate::protocol::schema::Direction;
+use crate::protocol::tree::Tree;
 use crate::render::dates::timestamp;
 use crate::render::message::byte_layout::write_byte_layout;
 use crate::render::message::diagnostics::DiagnosticTexts;
@@ -17,8 +18,7 @@ use crate::render::quoted::quoted;
 use crate::render::text::{count, decimal, hex};
 use crate::render::theme::{Role, Text, Theme};
 use crate::render::{Docs, Options, RecordsDepth, View};
-use crate::schema::Direction;
-use crate::tree::Tree;
+use crate::support::escape;
 
 /// The heading for parts of a log file, which are neither requests nor responses.
 pub const HEADING: Heading = Heading {

@@ -6,8 +6,8 @@ use std::io::{self, Write};
 use super::byte_layout::write_byte_layout;
 use super::fields::{TITLES, for_each_row};
 use super::page::title;
-use crate::escape;
 use crate::render::{Docs, Options, Theme, View};
+use crate::support::escape;
 
 /// The indent of a field for each structure around it. No line is broken after it.
 const INDENT: &str = "&#160;&#160;&#160;";

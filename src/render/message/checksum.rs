@@ -1,12 +1,12 @@
 //! The cause of a wrong checksum, as text.
 
-use crate::codec::record_batch::{
+use crate::protocol::codec::record_batch::{
     COMPRESSION_CODEC_MASK, CONTROL_FLAG_MASK, DELETE_HORIZON_FLAG_MASK, TIMESTAMP_TYPE_MASK,
     TRANSACTIONAL_FLAG_MASK,
 };
-use crate::layout::LayoutId;
+use crate::protocol::layout::LayoutId;
+use crate::protocol::tree::{ChecksumCause, Crc, Tree};
 use crate::render::text::bytes_counted;
-use crate::tree::{ChecksumCause, Crc, Tree};
 
 const STALE: &str = "changed after the checksum was calculated";
 

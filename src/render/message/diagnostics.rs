@@ -4,9 +4,9 @@ use std::cell::OnceCell;
 
 use super::checksum::cause_text;
 use super::tree::{Place, offset};
-use crate::layout::{Flags, Kind, Layout};
+use crate::protocol::layout::{Flags, Kind, Layout};
+use crate::protocol::tree::{self, Diagnostic, DiagnosticKind, FieldPath, Limit, Severity, Tree};
 use crate::render::text::bytes_counted;
-use crate::tree::{self, Diagnostic, DiagnosticKind, FieldPath, Limit, Severity, Tree};
 
 /// The text of a note, without path and offset: notes are shown at the field that they are about. `node` is
 /// the index of the diagnostic's node.

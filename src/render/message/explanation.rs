@@ -6,12 +6,12 @@ use std::ops::Range;
 use super::diagnostics::{DiagnosticTexts, note_text};
 use super::tree::Place;
 use super::tree::parts::{Line, each_line};
-use crate::explain::Subjects;
-use crate::layout::Kind;
+use crate::inspect::explain::Subjects;
+use crate::protocol::layout::Kind;
+use crate::protocol::tree::Severity;
 use crate::render::text::{bytes_counted, hex_byte};
 use crate::render::theme::{Role, Text, Theme};
 use crate::render::{Options, View};
-use crate::tree::Severity;
 
 /// Bytes per row.
 const ROW: usize = 16;
@@ -104,7 +104,7 @@ impl Writer<'_> {
                 .word_splitter(textwrap::WordSplitter::NoHyphenation);
             for row in textwrap::wrap(paragraph, indents) {
                 self.text.extend_from_slice(INDENT.as_bytes());
-                self.text.extend_from_slice(crate::escape::line(&row).as_bytes());
+                self.text.extend_from_slice(crate::support::escape::line(&row).as_bytes());
                 self.text.push(b'\n');
             }
         }

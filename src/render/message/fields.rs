@@ -1,7 +1,7 @@
 //! The fields of a message as rows of a table, for Markdown and AsciiDoc.
 
 use super::tree::parts::{Line, Lines};
-use crate::layout::{Flags, Kind};
+use crate::protocol::layout::{Flags, Kind};
 use crate::render::message::tree::offset;
 use crate::render::{Docs, Options, View};
 

@@ -7,12 +7,12 @@ use super::diagnostics::{DiagnosticTexts, note_text};
 use super::explanation::secrets_in;
 use super::tree::Place;
 use super::tree::parts::{Line, each_line};
-use crate::codec::{hex, primitive};
-use crate::explain::{Explainer, Explanation, Subjects};
-use crate::layout::{Kind, Node};
+use crate::inspect::explain::{Explainer, Explanation, Subjects};
+use crate::protocol::codec::{hex, primitive};
+use crate::protocol::layout::{Kind, Node};
+use crate::protocol::tree::{Diagnostic, Severity, Tree};
 use crate::render::View;
 use crate::render::json_writer::JsonText;
-use crate::tree::{Diagnostic, Severity, Tree};
 
 /// Writes the nodes of a message, or of a section of one.
 ///

@@ -5,11 +5,11 @@ use std::io::{self, Write};
 use super::byte_layout::write_byte_layout;
 use super::region::Region;
 use super::tree::write_tree;
-use crate::layout::Kind;
+use crate::protocol::layout::Kind;
+use crate::protocol::schema::Direction;
 use crate::render::text::bytes_counted;
 use crate::render::theme::{Role, Text, Theme};
 use crate::render::{Options, View};
-use crate::schema::Direction;
 
 /// Writes a message: title line, byte layout, object tree.
 ///

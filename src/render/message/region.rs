@@ -1,8 +1,8 @@
 //! Regions: the parts of a frame, each with the same color in every view.
 
-use crate::layout::{Kind, Node, builtin};
-use crate::schema::Direction;
-use crate::tree::Tree;
+use crate::protocol::layout::{Kind, Node, builtin};
+use crate::protocol::schema::Direction;
+use crate::protocol::tree::Tree;
 
 /// A part of a frame, as the documentation's legend names them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -1,15 +1,15 @@
 //! Hints for malformed messages: the single change that would make all bytes valid.
 
 use crate::capture::file::is_capture;
-use crate::decode::{Frame, Heading};
-use crate::layout::compiled::{Op, Step};
-use crate::layout::{Catalogue, Layout};
-use crate::matching::repair::{
+use crate::inspect::matching::repair::{
     Change, ChangeKind, Encoding, Repair, Spot, body_repairs, little_endian, repairs, size_hint,
 };
-use crate::matching::{Fit, Grade, Part, Verdict, judge, ranking, request};
-use crate::schema::Direction;
-use crate::tree::{DiagnosticKind, ReadAs, Tree};
+use crate::inspect::matching::{Fit, Grade, Part, Verdict, judge, ranking, request};
+use crate::protocol::decode::{Frame, Heading};
+use crate::protocol::layout::compiled::{Op, Step};
+use crate::protocol::layout::{Catalogue, Layout};
+use crate::protocol::schema::Direction;
+use crate::protocol::tree::{DiagnosticKind, ReadAs, Tree};
 
 /// The maximum number of malformed messages for which a hint is searched. Each search takes some hundred attempts
 /// to decode the message. Later messages are still reported as malformed.

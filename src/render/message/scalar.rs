@@ -1,12 +1,12 @@
 //! Scalars of Protocol Buffers messages and Avro values, as text.
 
 use super::value::note;
-use crate::codec::protobuf;
-use crate::codec::scalar::Scalar;
-use crate::layout::{Field, Node};
+use crate::protocol::codec::protobuf;
+use crate::protocol::codec::scalar::Scalar;
+use crate::protocol::layout::{Field, Node};
+use crate::protocol::tree::Data;
 use crate::render::quoted::{byte_string, quoted};
 use crate::render::text::decimal;
-use crate::tree::Data;
 
 /// Appends a value.
 fn scalar(out: &mut Vec<u8>, value: Scalar<'_>, full: bool) {

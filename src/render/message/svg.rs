@@ -12,10 +12,10 @@ use super::html::escape::Escaped;
 use super::page::title;
 use super::region::Region;
 use super::tree::{annotated, draw_tree};
-use crate::budget::{self, Budget};
 use crate::render::fit::columns;
 use crate::render::theme::{Role, Text};
 use crate::render::{Options, Theme, View};
+use crate::support::budget::{self, Budget};
 
 /// Colors for light and for dark backgrounds, as on the HTML pages. They stand in each rule, as some programs that
 /// read SVG know no variables.

@@ -7,18 +7,18 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 
 use super::json_form::json_form;
 use super::scalar::{field_number, protobuf_field, typed_scalar};
-use crate::codec::primitive;
-use crate::codec::protobuf::{Head, Wire};
-use crate::decode::payload::StreamsCommit;
-use crate::escape;
-use crate::layout::compiled::Entity;
-use crate::layout::{Catalogue, Field, Flags, Kind, Node, builtin};
+use crate::protocol::codec::primitive;
+use crate::protocol::codec::protobuf::{Head, Wire};
+use crate::protocol::decode::payload::StreamsCommit;
+use crate::protocol::layout::compiled::Entity;
+use crate::protocol::layout::{Catalogue, Field, Flags, Kind, Node, builtin};
+use crate::protocol::schema::{Meaning, MeaningKind, Topic};
+use crate::protocol::tree::Data;
 use crate::render::View;
 use crate::render::dates::{nanoseconds, timestamp};
 use crate::render::quoted::{byte_string, quoted};
 use crate::render::text::{MAX_DIGITS, compose, count, decimal, hex_byte, put, put_decimal};
-use crate::schema::{Meaning, MeaningKind, Topic};
-use crate::tree::Data;
+use crate::support::escape;
 
 /// Appends the value of a node with its meaning and encoding: the text between `=` and the location.
 ///
@@ -268,7 +268,7 @@ fn words(out: &mut Vec<u8>, meaning: &Meaning, number: i64, catalogue: &Catalogu
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::schema::Meanings;
+    use crate::protocol::schema::Meanings;
 
     #[test]
     fn numbers_say_what_they_mean() {

@@ -1,9 +1,9 @@
 //! The fact list of a page.
 
 use super::Sample;
-use crate::layout::Catalogue;
+use crate::protocol::layout::Catalogue;
+use crate::protocol::schema::{Api, Direction, Versions};
 use crate::render::text::bytes_counted;
-use crate::schema::{Api, Direction, Versions};
 
 /// Returns the facts of an API with their names, in the order of the page.
 pub fn facts(

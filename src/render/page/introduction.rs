@@ -1,9 +1,9 @@
 //! The introduction of a page: how its messages are generated and encoded, as far as it applies to them.
 
 use super::{Sample, is_unstable};
-use crate::layout::compiled::{Body, Op, Step};
-use crate::layout::{Catalogue, Layout};
-use crate::schema::{Api, Direction, Meanings, Rules};
+use crate::protocol::layout::compiled::{Body, Op, Step};
+use crate::protocol::layout::{Catalogue, Layout};
+use crate::protocol::schema::{Api, Direction, Meanings, Rules};
 
 /// Returns the introduction as one paragraph.
 pub fn introduction(catalogue: &Catalogue, api: &Api, request: &Sample<'_>, response: &Sample<'_>) -> String {

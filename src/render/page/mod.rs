@@ -14,14 +14,14 @@ use super::message::page::write_message;
 use super::message::region::Region;
 use super::theme::{Role, Text, Theme};
 use super::{Options, View};
-use crate::decode::{Decoder, Frame, Heading};
-use crate::encode::frame::{HeaderValues, assemble};
-use crate::encode::realistic;
-use crate::encode::sample::smallest;
-use crate::escape;
-use crate::layout::{Catalogue, Layout};
-use crate::schema::{Api, Direction, History, Message};
-use crate::tree::Tree;
+use crate::protocol::decode::{Decoder, Frame, Heading};
+use crate::protocol::encode::frame::{HeaderValues, assemble};
+use crate::protocol::encode::realistic;
+use crate::protocol::encode::sample::smallest;
+use crate::protocol::layout::{Catalogue, Layout};
+use crate::protocol::schema::{Api, Direction, History, Message};
+use crate::protocol::tree::Tree;
+use crate::support::escape;
 
 /// The heading of a message's definition.
 pub const DEFINITION_HEADING: &str = "kafka message schema (.json)";

@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use super::{Content, Documented, Part};
-use crate::decode::{Decoder, Frame, Heading};
-use crate::encode::realistic;
-use crate::layout::{Catalogue, Flags, Kind, Layout};
+use crate::protocol::decode::{Decoder, Frame, Heading};
+use crate::protocol::encode::realistic;
+use crate::protocol::layout::{Catalogue, Flags, Kind, Layout};
 use crate::render::View;
 
-use crate::schema::{Definition, Direction, Form, MessageKind, Payload, Role, Versions};
-use crate::tree::Tree;
+use crate::protocol::schema::{Definition, Direction, Form, MessageKind, Payload, Role, Versions};
+use crate::protocol::tree::Tree;
 
 /// The formats of records, which have no definitions: name, first and last version, and purpose.
 const FORMATS: [(&str, [i16; 2], &str); 2] = [
@@ -137,7 +137,7 @@ impl<'c> Structure<'c> {
                     .find(|node| node.kind() == Kind::Batch)?
                     .bytes(&request.bytes)
                     .to_vec();
-                (i16::from(*batch.get(crate::codec::record_batch::MAGIC_OFFSET)?) == version)
+                (i16::from(*batch.get(crate::protocol::codec::record_batch::MAGIC_OFFSET)?) == version)
                     .then_some((batch, request))
             })?;
             let example = self.payload(records, &Payload::named("records", self.catalogue)?)?;

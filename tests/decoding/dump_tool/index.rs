@@ -3,9 +3,9 @@
 use std::collections::HashMap;
 use std::path::Path;
 
-use kdissect::layout::{Catalogue, Flags, Kind, Node};
-use kdissect::log::{Index, LogFile, LogFileKind, Part, PartKind};
-use kdissect::tree::{Data, Tree};
+use kdissect::input::log::{Index, LogFile, LogFileKind, Part, PartKind};
+use kdissect::protocol::layout::{Catalogue, Flags, Kind, Node};
+use kdissect::protocol::tree::{Data, Tree};
 
 use super::dump::Counts;
 

@@ -1,8 +1,8 @@
 //! Records of internal topics in the JSON format of the dump tool.
 
-use kdissect::layout::{Catalogue, Kind, builtin};
+use kdissect::protocol::layout::{Catalogue, Kind, builtin};
+use kdissect::protocol::schema::{MessageKind, Topic};
 use kdissect::render::message::json::payload::write_payload;
-use kdissect::schema::{MessageKind, Topic};
 use serde_json::{Value as Json, json};
 
 use super::dump::Content;

@@ -8,7 +8,7 @@ from io import BytesIO
 from pathlib import Path
 from typing import Any
 
-DEFINITIONS = Path(__file__).resolve().parents[3] / "src/schema/messages/api"
+DEFINITIONS = Path(__file__).resolve().parents[3] / "src/protocol/schema/messages/api"
 FORMATS = {"bool": ">?", "int8": ">b", "int16": ">h", "uint16": ">H", "int32": ">i", "int64": ">q", "float64": ">d",
            "uuid": "16s"}
 Struct = dict[str, Any]

@@ -1,10 +1,10 @@
 //! Laws of edits, over the samples.
 
 use kafka_protocol::records::RecordBatchDecoder;
-use kdissect::encode::realistic;
-use kdissect::layout::Kind;
-use kdissect::playground::{Draft, Edit, Form, Reading};
-use kdissect::schema::Direction;
+use kdissect::learn::playground::{Draft, Edit, Form, Reading};
+use kdissect::protocol::encode::realistic;
+use kdissect::protocol::layout::Kind;
+use kdissect::protocol::schema::Direction;
 
 use super::{after, bytes, is_sound, sample, samples, value};
 use crate::common;

@@ -1,7 +1,7 @@
 //! The exercises can be solved, and only by doing what they say.
 
-use kdissect::playground::{Draft, Edit, Exercise, Verdict, link};
-use kdissect::tour::{Entry, Part, TOURS};
+use kdissect::learn::playground::{Draft, Edit, Exercise, Verdict, link};
+use kdissect::learn::tour::{Entry, Part, TOURS};
 
 use super::{after, bytes, sample, value};
 use crate::common;

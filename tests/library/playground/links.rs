@@ -1,10 +1,10 @@
 //! Links hold the bytes of a frame, but none of its secrets.
 
-use kdissect::playground::{Draft, Edit, Reading, link};
+use kdissect::learn::playground::{Draft, Edit, Reading, link};
+use kdissect::learn::render::playground::answer;
+use kdissect::learn::render::site::playground::href;
+use kdissect::learn::tour::TOURS;
 use kdissect::render::View;
-use kdissect::render::playground::answer;
-use kdissect::render::site::playground::href;
-use kdissect::tour::TOURS;
 use serde_json::json;
 
 use super::{after, bytes, is_sound, sample, samples, value};

@@ -6,7 +6,7 @@ mod links;
 
 use std::fs;
 
-use kdissect::playground::{Draft, Edit, frames};
+use kdissect::learn::playground::{Draft, Edit, frames};
 
 use crate::common;
 

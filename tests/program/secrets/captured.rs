@@ -5,11 +5,11 @@ use std::io::{self, Cursor};
 use kdissect::capture::{
     CaptureNote, Message, PacketReader, Session, SessionSink, Settings, Sink, TopicNames,
 };
-use kdissect::export::{Cell, Origin, RowReceiver, Rows, Table};
-use kdissect::layout::Catalogue;
+use kdissect::protocol::layout::Catalogue;
 use kdissect::render::capture::clock::{Clock, TimeForm};
 use kdissect::render::capture::heading::heading_line;
 use kdissect::render::capture::list::List;
+use kdissect::render::export::{Cell, Origin, RowReceiver, Rows, Table};
 use kdissect::render::{Theme, View};
 
 use super::views;

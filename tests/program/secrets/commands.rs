@@ -4,10 +4,10 @@ use std::fs;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use kdissect::codec::hex;
-use kdissect::decode::Decoder;
-use kdissect::layout::Catalogue;
-use kdissect::schema::Direction;
+use kdissect::protocol::codec::hex;
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::Direction;
 use tempfile::NamedTempFile;
 
 use super::captured::{Sent, capture};

@@ -1,19 +1,19 @@
 //! Records with secrets, from the metadata log and from Connect's topic, in log files and in messages.
 
-use kdissect::decode::{Decoder, Frame};
-use kdissect::encode::message::encode;
-use kdissect::encode::record_values::{Batch, Entry, Message, MessageValue, Record};
-use kdissect::layout::Catalogue;
-use kdissect::layout::compile::compile;
-use kdissect::log::{LogFile, LogFileKind, Segment};
-use kdissect::query::Query;
+use kdissect::input::log::{LogFile, LogFileKind, Segment};
+use kdissect::inspect::query::Query;
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::encode::message::encode;
+use kdissect::protocol::encode::record_values::{Batch, Entry, Message, MessageValue, Record};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::layout::compile::compile;
+use kdissect::protocol::schema::{Direction, Topic};
+use kdissect::protocol::tree::Tree;
 use kdissect::render::log::json::write_segment_part;
 use kdissect::render::log::text::{HEADING, LogWriter};
 use kdissect::render::message::diagnostics::malformed_texts;
 use kdissect::render::message::nodes::write_nodes;
 use kdissect::render::{Docs, Options, RecordsDepth, Theme, View};
-use kdissect::schema::{Direction, Topic};
-use kdissect::tree::Tree;
 
 use super::common::batches;
 
@@ -84,7 +84,7 @@ impl Planted {
         let records = self.records.iter().enumerate().map(record).collect();
         let batch = Entry::Batch(Batch { attributes: codec, ..batches::batch(records) });
         let mut bytes = Vec::new();
-        kdissect::encode::records::encode(&batch, &mut bytes).unwrap();
+        kdissect::protocol::encode::records::encode(&batch, &mut bytes).unwrap();
         bytes
     }
 
@@ -100,7 +100,7 @@ impl Planted {
                 key: key.clone(),
                 value: MessageValue::Bytes(Some(value.clone())),
             });
-            kdissect::encode::records::encode(&message, &mut bytes).unwrap();
+            kdissect::protocol::encode::records::encode(&message, &mut bytes).unwrap();
         }
         bytes
     }

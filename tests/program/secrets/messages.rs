@@ -1,11 +1,11 @@
 //! Messages with secrets, and the search for secrets in their output.
 
-use kdissect::decode::Decoder;
-use kdissect::encode::sample;
 use kdissect::input::conversation::Wanted;
-use kdissect::layout::Kind;
-use kdissect::schema::Direction;
-use kdissect::tree::Tree;
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::encode::sample;
+use kdissect::protocol::layout::Kind;
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::Tree;
 
 use super::needles::Needles;
 use super::plant::{Planter, is_holder};

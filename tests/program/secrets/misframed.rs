@@ -3,13 +3,13 @@
 
 use std::io;
 
-use kdissect::decode::{Decoder, Frame};
+use kdissect::capture::reader::Frames;
 use kdissect::input::conversation::Wanted;
-use kdissect::layout::Catalogue;
-use kdissect::reader::Frames;
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::Tree;
 use kdissect::render::message::diagnostics::malformed_texts;
-use kdissect::schema::Direction;
-use kdissect::tree::Tree;
 use kdissect::{MessageRef, Note, Reader, Sink, TopicNames};
 
 use super::captured::{Sent, capture};

@@ -2,12 +2,12 @@
 
 use std::io;
 
-use kdissect::decode::Decoder;
+use kdissect::capture::reader::Frames;
 use kdissect::input::conversation::Wanted;
 use kdissect::input::frame_stream::FrameStream;
-use kdissect::layout::Kind;
-use kdissect::reader::Frames;
-use kdissect::tree::Tree;
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::layout::Kind;
+use kdissect::protocol::tree::Tree;
 
 use super::messages::{oldest_and_newest, planted};
 use crate::common::{self, catalogue};

@@ -1,10 +1,10 @@
 //! Creates messages and records with secrets in all fields that can contain them. These fields are listed
 //! here independently of the program.
 
-use kdissect::encode::sample::EMPTY_BATCH;
-use kdissect::layout::Layout;
-use kdissect::layout::compiled::{Body, Op, Step};
-use kdissect::layout::value::{Struct, TaggedValue, Value};
+use kdissect::protocol::encode::sample::EMPTY_BATCH;
+use kdissect::protocol::layout::Layout;
+use kdissect::protocol::layout::compiled::{Body, Op, Step};
+use kdissect::protocol::layout::value::{Struct, TaggedValue, Value};
 
 /// The messages that can contain secrets, and the fields.
 const HOLDERS: [(&str, &[&str]); 17] = [

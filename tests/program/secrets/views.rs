@@ -5,11 +5,13 @@ use std::collections::VecDeque;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use kdissect::decode::{Decoder, Frame, Heading};
-use kdissect::diff;
 use kdissect::input::conversation::{Conversation, Reason, Wanted};
-use kdissect::layout::{Catalogue, Node};
-use kdissect::matching::names::{Alternative, alternatives};
+use kdissect::inspect::diff;
+use kdissect::inspect::matching::names::{Alternative, alternatives};
+use kdissect::protocol::decode::{Decoder, Frame, Heading};
+use kdissect::protocol::layout::{Catalogue, Node};
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::{Diagnostic, Tree};
 use kdissect::render::diff::json::write_diff as write_json_diff;
 use kdissect::render::diff::text::{Side, write_diff};
 use kdissect::render::message::asciidoc::write_asciidoc;
@@ -21,8 +23,6 @@ use kdissect::render::message::page::write_message;
 use kdissect::render::message::svg::write_picture;
 use kdissect::render::printer::{AboutFrame, Form, Printer};
 use kdissect::render::{Docs, Options, Theme, View};
-use kdissect::schema::Direction;
-use kdissect::tree::{Diagnostic, Tree};
 
 use crate::common;
 

@@ -1,6 +1,6 @@
 //! The values of nodes, computed from their bytes without the library's codec.
 
-use kdissect::layout::{Flags, Kind, Node};
+use kdissect::protocol::layout::{Flags, Kind, Node};
 use serde_json::{Value, json};
 
 fn big(bytes: &[u8]) -> i128 {

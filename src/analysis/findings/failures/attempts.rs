@@ -4,12 +4,12 @@
 //! another process. And a capture can lack the success, so only the time that it shows completely counts.
 
 use super::{Ending, Failure, Meaning};
-use crate::analysis::api_keys::METADATA;
 use crate::analysis::cluster::Cluster;
 use crate::analysis::coverage::View;
 use crate::analysis::events::{Exchange, Produced, Stamp};
 use crate::analysis::findings::time::{SECOND, after, between};
 use crate::capture::Endpoint;
+use crate::protocol::api_keys::METADATA;
 
 /// The attempts in a row, and their duration, from which on an operation keeps failing.
 const ATTEMPTS: u64 = 3;

@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::attempts::LONG;
 use super::meaning::Meaning;
 use crate::analysis::Protocol;
-use crate::analysis::api_keys::PRODUCE;
 use crate::analysis::cluster::{ClientKey, ClusterKey, GroupKey, PartitionKey, TopicKey, TransactionKey};
 use crate::analysis::events::{Batches, Details, Exchange, Produced, Refusal, Stamp, error_name};
 use crate::analysis::findings::diagnosis::Key;
 use crate::analysis::findings::{Evidence, Severity};
 use crate::analysis::names::shortened;
 use crate::capture::{Endpoint, Time};
+use crate::protocol::api_keys::PRODUCE;
 
 /// The partitions of a request that are searched for a refused batch. Beyond them, a finding lacks its size.
 const SEARCHED: usize = 1024;

@@ -1,10 +1,10 @@
 //! The meaning of an error code for its client, which also depends on the request.
 
-use crate::analysis::api_keys::{
+use crate::analysis::events::{Details, Exchange, MemberAction, Refusal};
+use crate::protocol::api_keys::{
     API_VERSIONS, GET_TELEMETRY_SUBSCRIPTIONS, HEARTBEAT, LEAVE_GROUP, METADATA, OFFSET_COMMIT,
 };
-use crate::analysis::events::{Details, Exchange, MemberAction, Refusal};
-use crate::schema::error_codes::ErrorCode;
+use crate::protocol::schema::error_codes::ErrorCode;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(in crate::analysis::findings) enum Meaning {

@@ -18,18 +18,18 @@ pub(super) use failure::{Ending, Failure, MAX_MESSAGE, combined};
 pub(super) use meaning::{Meaning, described};
 
 use super::rows::Rows;
-use crate::analysis::api_keys::{
-    API_VERSIONS, FETCH, FIND_COORDINATOR, HEARTBEAT, JOIN_GROUP, LIST_OFFSETS, PRODUCE, SASL_AUTHENTICATE,
-    SASL_HANDSHAKE, SHARE_FETCH,
-};
 use crate::analysis::cluster::{
     ClientKey, Cluster, ClusterKey, GroupKey, PartitionKey, TopicKey, TransactionKey,
 };
 use crate::analysis::events::{
     Details, Exchange, MemberAction, Outcome, Produced, Refusal, Status, error_name,
 };
-use crate::budget::Budget;
 use crate::capture::Endpoint;
+use crate::protocol::api_keys::{
+    API_VERSIONS, FETCH, FIND_COORDINATOR, HEARTBEAT, JOIN_GROUP, LIST_OFFSETS, PRODUCE, SASL_AUTHENTICATE,
+    SASL_HANDSHAKE, SHARE_FETCH,
+};
+use crate::support::budget::Budget;
 
 /// The codes of one operation that are followed at a time. With one more, the outcome of the oldest is unknown.
 const CODES: usize = 6;

@@ -2,7 +2,6 @@
 
 use super::failure::Explanation;
 use super::{Ending, Failure};
-use crate::analysis::api_keys::PRODUCE;
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::events::error_text;
 use crate::analysis::findings::Evidence;
@@ -11,6 +10,7 @@ use crate::analysis::findings::time::between;
 use crate::analysis::findings::{Finding, Kind};
 use crate::analysis::names::short;
 use crate::capture::duration;
+use crate::protocol::api_keys::PRODUCE;
 
 impl<'r> Report<'r> {
     /// The failures with these error codes.

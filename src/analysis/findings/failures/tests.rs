@@ -1,5 +1,5 @@
 use crate::analysis::findings::testing::*;
-use crate::schema::error_codes::ErrorCode;
+use crate::protocol::schema::error_codes::ErrorCode;
 
 const COMMIT_ERROR: &str = "Topics.Partitions.ErrorCode";
 

@@ -3,7 +3,7 @@
 use super::prelude::*;
 use crate::analysis::Api;
 use crate::analysis::periods::Periods;
-use crate::schema::Direction;
+use crate::protocol::schema::Direction;
 
 pub(super) static KIND: Kind = Kind {
     id: "authentication-failed",

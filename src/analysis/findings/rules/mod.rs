@@ -109,7 +109,6 @@ mod zero_window;
 /// What most rules use.
 mod prelude {
     pub(super) use super::{Observer, route};
-    pub(super) use crate::analysis::api_keys::*;
     pub(super) use crate::analysis::cluster::{
         ClientKey, Cluster, ClusterKey, GroupKey, NodeKey, PartitionKey, TopicKey, TransactionKey,
     };
@@ -131,8 +130,9 @@ mod prelude {
         Account, AccountKey, Commit, Delivery, Entry, Ledger, Move, Reader, StartReason,
     };
     pub(super) use crate::analysis::names::short;
-    pub(super) use crate::budget::Budget;
     pub(super) use crate::capture::{CaptureNote, Endpoint, Segment, Side, Time, duration};
+    pub(super) use crate::protocol::api_keys::*;
+    pub(super) use crate::support::budget::Budget;
 }
 
 use prelude::*;

@@ -328,7 +328,7 @@ mod tests {
 
     use crate::analysis::findings::testing::*;
     use crate::analysis::settings::KeyHash::{self, *};
-    use crate::encode::record_values::{Record, Records};
+    use crate::protocol::encode::record_values::{Record, Records};
 
     const ID: &str = "partitioner-mismatch";
 

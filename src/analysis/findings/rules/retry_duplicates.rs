@@ -5,10 +5,10 @@ use std::{collections::VecDeque, hash::BuildHasher};
 use super::prelude::*;
 use crate::analysis::events::Batch;
 use crate::analysis::findings::episode_log::note;
-use crate::budget::{Account, Share};
 use crate::capture::tcp::EndFlag;
-use crate::codec::record_batch::RECORD_BATCH_OVERHEAD;
-use crate::compression::Codec;
+use crate::protocol::codec::record_batch::RECORD_BATCH_OVERHEAD;
+use crate::protocol::compression::Codec;
+use crate::support::budget::{Account, Share};
 
 pub(super) static KIND: Kind = Kind {
     id: "retry-duplicates",

@@ -1,8 +1,8 @@
 //! Proxy refuses the tunnel to a broker.
 
 use super::prelude::*;
-use crate::budget::{HeapSize, Share, Table};
 use crate::capture::{ConnectionNote, ProxyRefusal};
+use crate::support::budget::{HeapSize, Share, Table};
 
 pub(super) static KIND: Kind = Kind {
     id: "tunnel-refused",

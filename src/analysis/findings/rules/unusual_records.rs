@@ -61,7 +61,7 @@ pub(super) fn report(report: &mut Report<'_>) {
 #[cfg(test)]
 mod tests {
     use crate::analysis::findings::testing::*;
-    use crate::encode::record_values::{Record, Records};
+    use crate::protocol::encode::record_values::{Record, Records};
 
     /// 80 records with one key. `timestamp` gets the number of a record and the time at which it is sent.
     fn sent(has_value: fn(u16) -> bool, timestamp: fn(u16, i64) -> i64) -> Talk {

@@ -8,7 +8,7 @@ use std::sync::OnceLock;
 
 use super::*;
 use crate::capture::tcp::{Beginning, PacketRef};
-use crate::layout::Catalogue;
+use crate::protocol::layout::Catalogue;
 
 pub fn catalogue() -> &'static Catalogue {
     static CATALOGUE: OnceLock<Catalogue> = OnceLock::new();
@@ -29,7 +29,7 @@ pub struct Found {
 /// Records everything, and checks that no byte is reported twice.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Recorder {
-    pub side: crate::schema::Direction,
+    pub side: crate::protocol::schema::Direction,
     pub expected: Expected,
     pub pending: Vec<i32>,
     pub frames: Vec<Found>,
@@ -39,7 +39,7 @@ pub struct Recorder {
 }
 
 impl Recorder {
-    pub fn new(side: crate::schema::Direction) -> Recorder {
+    pub fn new(side: crate::protocol::schema::Direction) -> Recorder {
         Recorder {
             side,
             expected: Expected::Messages,
@@ -52,11 +52,11 @@ impl Recorder {
     }
 
     pub fn requests() -> Recorder {
-        Recorder::new(crate::schema::Direction::Request)
+        Recorder::new(crate::protocol::schema::Direction::Request)
     }
 
     pub fn responses() -> Recorder {
-        Recorder::new(crate::schema::Direction::Response)
+        Recorder::new(crate::protocol::schema::Direction::Response)
     }
 
     /// The offsets of the complete frames.
@@ -73,12 +73,12 @@ impl FrameReceiver for Recorder {
 
     fn judge(&self, beginning: &[u8]) -> Plausibility {
         match self.side {
-            crate::schema::Direction::Request => {
+            crate::protocol::schema::Direction::Request => {
                 // All clients in these tests have the same client id.
                 let known = (!self.frames.is_empty()).then_some(&b"client"[..]);
                 boundary::request(catalogue(), known, beginning)
             }
-            crate::schema::Direction::Response => {
+            crate::protocol::schema::Direction::Response => {
                 let known = !self.pending.is_empty();
                 boundary::response(known.then_some(|id| self.pending.contains(&id)), beginning)
             }

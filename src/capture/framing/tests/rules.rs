@@ -1,7 +1,7 @@
 //! Tests of the rules of framing.
 
 use super::*;
-use crate::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
+use crate::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
 use Beginning::{Handshake, Midway};
 
 #[test]

@@ -23,10 +23,10 @@ fn stream(rng: &mut Rng, out: &mut Recorder, count: usize, most: usize) -> (Vec<
         let id = rng.i32(1_000_000_000..);
         let body = body(rng, most);
         let frame = match out.side {
-            crate::schema::Direction::Request => {
+            crate::protocol::schema::Direction::Request => {
                 request(rng.i16(0..10), rng.i16(0..2).max(1), id, "client", &body)
             }
-            crate::schema::Direction::Response => response(id, &body),
+            crate::protocol::schema::Direction::Response => response(id, &body),
         };
         out.pending.push(id);
         stream.extend(frame);

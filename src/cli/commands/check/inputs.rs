@@ -12,14 +12,14 @@ use crate::cli::inputs::{Input, LogBytes, LogInput, Source, sources};
 use crate::cli::streams::{say, written};
 use crate::cli::{budget, settings, source};
 use kdissect::analysis::findings::{Check, Conformance, Listener};
+use kdissect::analysis::render::findings::Origin;
 use kdissect::capture::Filter;
-use kdissect::codec::hex;
-use kdissect::decode::Decoder;
-use kdissect::layout::Catalogue;
-use kdissect::reader::{FrameInput, Frames, LOST};
-use kdissect::render::analysis::findings::Origin;
+use kdissect::capture::reader::{FrameInput, Frames, LOST};
+use kdissect::protocol::codec::hex;
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::tree::{Limits, Tree};
 use kdissect::render::capture::clock::TimeForm;
-use kdissect::tree::{Limits, Tree};
 
 /// Inputs that are open.
 pub enum Inputs {
@@ -186,7 +186,7 @@ fn read_others(
     let (mut decoder, mut tree) = (Decoder::new(catalogue), Tree::new());
     decoder.limits =
         Limits { decompressed: budget::decompressed(), records: false, rules: true, ..Limits::default() };
-    let mut logs = kdissect::log::Check::new(catalogue)
+    let mut logs = kdissect::input::log::Check::new(catalogue)
         .within(Limits { records: true, ..decoder.limits }, budget::get());
     // A response can be in another file than its request.
     let mut frames = Frames::new(settings::wanted(input, catalogue)?).within(budget::get()).with_parts();

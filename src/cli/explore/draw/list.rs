@@ -166,5 +166,5 @@ pub fn reasons(explorer: &Explorer) -> Vec<String> {
     }
     let reasons = explorer.list.reasons();
     let clauses = reasons.iter().flat_map(|reason| reason.split_inclusive("; "));
-    clauses.map(|text| kdissect::escape::line(text).into_owned()).collect()
+    clauses.map(|text| kdissect::support::escape::line(text).into_owned()).collect()
 }

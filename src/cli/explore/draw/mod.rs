@@ -104,7 +104,7 @@ fn draw_footer(frame: &mut Frame<'_>, area: Rect, explorer: &Explorer, palette: 
             Purpose::Search => "/",
             Purpose::Filter => "filter: ",
         };
-        let shown = kdissect::escape::line(&prompt.text).into_owned();
+        let shown = kdissect::support::escape::line(&prompt.text).into_owned();
         let line = Line::from(format!("{label}{shown}"));
         // The end of a long text is visible.
         let (width, room) = (line.width() as u16, area.width.saturating_sub(1));
@@ -119,7 +119,7 @@ fn draw_footer(frame: &mut Frame<'_>, area: Rect, explorer: &Explorer, palette: 
     let line = match searched {
         Some(text) => Line::styled(text, palette.style(Role::Heading)),
         None if !explorer.status.is_empty() => {
-            let status = kdissect::escape::line(&explorer.status).into_owned();
+            let status = kdissect::support::escape::line(&explorer.status).into_owned();
             Line::styled(status, palette.style(Role::Heading))
         }
         None => Line::styled(

@@ -55,7 +55,7 @@ pub fn notes(frame: &mut Frame<'_>, explorer: &Explorer, palette: Palette) {
     let width = usize::from(frame.area().width.saturating_sub(MARGINS).max(1));
     let mut lines: Vec<Line<'_>> = Vec::new();
     for note in &notes {
-        let note = kdissect::escape::line(note);
+        let note = kdissect::support::escape::line(note);
         lines.extend(textwrap::wrap(&note, width).into_iter().map(|row| Line::raw(row.into_owned())));
     }
     if lines.is_empty() {

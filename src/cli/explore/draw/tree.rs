@@ -9,16 +9,16 @@ use super::palette::Palette;
 use super::{begin, follow, mark};
 use crate::cli::explore::opened::Opened;
 use crate::cli::explore::state::{Explorer, Pane};
-use kdissect::layout::Kind;
+use kdissect::protocol::layout::Kind;
+use kdissect::protocol::tree::Severity;
 use kdissect::render::message::tree::parts::Line as TreeLine;
 use kdissect::render::theme::Role;
-use kdissect::tree::Severity;
 
 /// Draws the lines of the object tree.
 pub fn draw(frame: &mut Frame<'_>, area: Rect, explorer: &mut Explorer, palette: Palette) {
     let inside = begin(frame, area, Pane::Tree, "fields".to_owned(), explorer, palette);
     if let Some((_, reason)) = &explorer.unreadable {
-        let text = format!("cannot read the message: {}", kdissect::escape::line(reason));
+        let text = format!("cannot read the message: {}", kdissect::support::escape::line(reason));
         frame.render_widget(Line::styled(text, palette.style(Role::Diagnostic)), inside);
     }
     let Some(opened) = &explorer.opened else { return };

@@ -8,11 +8,11 @@ use super::super::index::InputFile;
 use super::{Reader, add, failed};
 use crate::cli::exit::Error;
 use crate::cli::inputs::Input;
-use kdissect::decode::Heading;
+use kdissect::capture::reader::{FrameInput, LOST};
 use kdissect::input::conversation::Reason;
 use kdissect::input::frame_stream::FrameStream;
-use kdissect::reader::{FrameInput, LOST};
-use kdissect::schema::Direction;
+use kdissect::protocol::decode::Heading;
+use kdissect::protocol::schema::Direction;
 
 impl Reader<'_> {
     /// Adds the frames of an input that is in memory.
@@ -73,7 +73,7 @@ mod tests {
     use super::*;
     use crate::cli::explore::index::Shared;
     use crate::cli::explore::read::{Inputs, read};
-    use kdissect::layout::Catalogue;
+    use kdissect::protocol::layout::Catalogue;
 
     #[test]
     fn requests_and_responses_refer_to_each_other() -> Result<(), Error> {

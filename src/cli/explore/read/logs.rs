@@ -9,10 +9,10 @@ use super::{Reader, failed};
 use crate::cli::exit::Error;
 use crate::cli::inputs::{LogBytes, LogInput};
 use kdissect::capture::{Summary, Time};
-use kdissect::compression::Codec;
-use kdissect::log::{EntryFacts, LogFile, LogFileKind, Part, PartKind};
+use kdissect::input::log::{EntryFacts, LogFile, LogFileKind, Part, PartKind};
+use kdissect::protocol::compression::Codec;
+use kdissect::protocol::schema::Topic;
 use kdissect::render::log::text::{HEADING, kind_name};
-use kdissect::schema::Topic;
 
 /// The number of index entries that are shown together.
 pub const ENTRIES: usize = 256;

@@ -16,12 +16,12 @@ use crate::cli::exit::Error;
 use crate::cli::inputs::{Source, sources};
 use crate::cli::key_log::key_log;
 use kdissect::capture::Message;
+use kdissect::capture::reader::FrameReader;
 use kdissect::capture::tls::KeyLog;
-use kdissect::decode::Decoder;
-use kdissect::layout::Catalogue;
-use kdissect::reader::FrameReader;
-use kdissect::schema::Direction;
-use kdissect::tree::{Limits, Tree};
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::{Limits, Tree};
 
 /// The inputs to read.
 pub struct Inputs {

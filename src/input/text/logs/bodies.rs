@@ -9,7 +9,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use super::exchange::{CATALOGUE, Request};
 use super::traffic::{Data, Kind, Moment, Socket, Traffic};
 use crate::input::made_up::TlsMark;
-use crate::schema::Direction;
+use crate::protocol::schema::Direction;
 
 /// A response in a log.
 pub(super) struct Body<'a> {

@@ -2,10 +2,10 @@
 
 use std::sync::LazyLock;
 
-use crate::codec::frame;
-use crate::decode::{Decoder, Frame};
-use crate::layout::Catalogue;
-use crate::tree::Tree;
+use crate::protocol::codec::frame;
+use crate::protocol::decode::{Decoder, Frame};
+use crate::protocol::layout::Catalogue;
+use crate::protocol::tree::Tree;
 
 /// The built-in definitions. They only serve as evidence: messages are decoded later, with those of the user.
 pub(super) static CATALOGUE: LazyLock<Catalogue> = LazyLock::new(Catalogue::embedded);

@@ -21,14 +21,14 @@ use base64::write::EncoderWriter;
 
 use super::class;
 use super::words::Words;
-use crate::escape::{write_json, write_json_string};
-use crate::explain::Explainer;
-use crate::layout::{Flags, Kind};
+use crate::inspect::explain::Explainer;
+use crate::protocol::layout::{Flags, Kind};
+use crate::protocol::tree::{BUFFERS_FROM, Severity, Tree};
 use crate::render::message::tree::Piece;
 use crate::render::message::tree::parts::{Line, Lines};
 use crate::render::text::decimal;
 use crate::render::{Options, View};
-use crate::tree::{BUFFERS_FROM, Severity, Tree};
+use crate::support::escape::{write_json, write_json_string};
 
 /// Text is handed on when there is more than this.
 const FLUSH_AT: usize = 1 << 16;

@@ -11,12 +11,12 @@ use super::entry::Entry;
 use super::escape::Escaped;
 use super::pack::Pack;
 use super::words::Words;
-use crate::budget::{Budget, Incomplete, Share};
-use crate::escape::write_json;
 use crate::render::message::page::write_message;
 use crate::render::message::region::Region;
 use crate::render::message::tree::Piece;
 use crate::render::{Docs, Options, Theme, View};
+use crate::support::budget::{Budget, Incomplete, Share};
+use crate::support::escape::write_json;
 
 /// The colors, fonts and columns that all HTML files share.
 pub const SHARED_STYLE: &str = include_str!("shared.css");

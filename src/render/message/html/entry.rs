@@ -3,11 +3,11 @@
 use serde::Serialize;
 
 use crate::capture::{Summary, TopicNames};
+use crate::protocol::schema::Direction;
 use crate::render::View;
 use crate::render::capture::list::write_summary;
 use crate::render::message::page::title;
 use crate::render::printer::AboutFrame;
-use crate::schema::Direction;
 
 /// A message in the list. Columns that no message has a value for are not shown.
 #[derive(Clone, PartialEq, Default, Serialize, Debug)]

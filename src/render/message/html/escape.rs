@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Write};
 
-use crate::escape;
+use crate::support::escape;
 
 /// Text that is displayed unchanged, in content and in quoted attributes.
 pub struct Escaped<'t>(pub &'t str);

@@ -14,8 +14,8 @@ use super::body::Reach;
 use super::lossless::LosslessCheck;
 use super::records::RecordsJson;
 use super::{Message, payload};
-use crate::codec::primitive;
-use crate::layout::{Kind, LayoutId, Node, builtin};
+use crate::protocol::codec::primitive;
+use crate::protocol::layout::{Kind, LayoutId, Node, builtin};
 use crate::render::View;
 
 /// Fields for bytes that do not belong to any other field.

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::io::{self, Write};
 
 use super::records::RecordsJson;
-use crate::layout::compiled::Body;
-use crate::layout::{Flags, Kind, Layout, LayoutId, Node, builtin};
+use crate::protocol::layout::compiled::Body;
+use crate::protocol::layout::{Flags, Kind, Layout, LayoutId, Node, builtin};
+use crate::protocol::schema::Rules;
+use crate::protocol::tree::{Data, DiagnosticKind, Severity, Tree};
 use crate::render::json_writer::JsonText;
-use crate::schema::Rules;
-use crate::tree::{Data, DiagnosticKind, Severity, Tree};
 
 /// The extent to which a value was decoded and written.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -4,9 +4,9 @@
 //! This is not the case for varints that are longer than necessary, bytes after the last field, undecoded
 //! bytes, and truncated entries.
 
-use crate::compression::Compression;
-use crate::layout::{Kind, builtin};
-use crate::tree::{Data, Severity, Tree};
+use crate::protocol::compression::Compression;
+use crate::protocol::layout::{Kind, builtin};
+use crate::protocol::tree::{Data, Severity, Tree};
 
 /// The fields of a batch, in order.
 const BATCH_FIELDS: [u16; 13] = [

@@ -33,7 +33,7 @@
 //! - `undecoded` has the bytes that were not decoded, in base64. `body` then only has the fields before them.
 //!   It is null if the API or version is unknown, or if the frame is a SASL token without a header. Without
 //!   `undecoded`, the body is complete.
-//! - If a message exceeds the maximum number of nodes in memory ([`Limits::nodes`](crate::tree::Limits)),
+//! - If a message exceeds the maximum number of nodes in memory ([`Limits::nodes`](crate::protocol::tree::Limits)),
 //!   `undecoded` has the bytes from the first element that is not in memory; records beyond the limit are in
 //!   base64. `notes` then has a note about this.
 //! - `trailing` has any bytes after the body, in base64.
@@ -94,11 +94,11 @@ pub(crate) use schema_value::value_as_json;
 use std::io::{self, Write};
 
 use super::diagnostics::{DiagnosticTexts, note_text};
-use crate::layout::{Kind, LayoutId, builtin};
-use crate::matching::names::Alternative;
+use crate::inspect::matching::names::Alternative;
+use crate::protocol::layout::{Kind, LayoutId, builtin};
+use crate::protocol::schema::Direction;
+use crate::protocol::tree::{Data, OMITTED_RECORDS, Severity, Tree};
 use crate::render::View;
-use crate::schema::Direction;
-use crate::tree::{Data, OMITTED_RECORDS, Severity, Tree};
 
 use crate::render::json_writer::JsonText;
 use body::{Fields, Reach};

@@ -3,9 +3,9 @@
 use std::io::{self, Write};
 
 use super::body::{Fields, Reach};
-use crate::layout::{Kind, Layout};
+use crate::protocol::layout::{Kind, Layout};
+use crate::protocol::tree::{Data, Tree};
 use crate::render::json_writer::JsonText;
-use crate::tree::{Data, Tree};
 
 /// Writes the fields of a payload, the node at `node`, as one JSON object in the format of Kafka's own
 /// converters. Data before the fields, such as a version, is omitted; for an embedded request or response,

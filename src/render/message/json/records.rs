@@ -5,13 +5,13 @@ use std::io::{self, Write};
 use super::lossless::{self, Content, Entry, LosslessCheck};
 use super::payload;
 use super::schema_value::SchemaValue;
-use crate::compression::Codec;
-use crate::decode::records::{RecordBase, SetBase};
-use crate::encode::record_values::{TIMESTAMP_TYPES, known_bits};
-use crate::layout::{Kind, Node, builtin};
+use crate::protocol::compression::Codec;
+use crate::protocol::decode::records::{RecordBase, SetBase};
+use crate::protocol::encode::record_values::{TIMESTAMP_TYPES, known_bits};
+use crate::protocol::layout::{Kind, Node, builtin};
+use crate::protocol::tree::{Data, Tree};
 use crate::render::json_writer::JsonText;
 use crate::render::message::diagnostics::note_text;
-use crate::tree::{Data, Tree};
 
 /// The names in Kafka's ControlRecordType, indexed by number.
 const CONTROL_TYPES: [&str; 7] = [

@@ -2,10 +2,10 @@
 
 use std::io::{self, Write};
 
-use crate::codec::scalar::Scalar;
-use crate::decode::payload::value::{Value, Values};
+use crate::protocol::codec::scalar::Scalar;
+use crate::protocol::decode::payload::value::{Value, Values};
+use crate::protocol::tree::{Data, Tree};
 use crate::render::json_writer::JsonText;
-use crate::tree::{Data, Tree};
 
 /// Returns a key or value as JSON: decoded with a user's schema, or as it is if it is a JSON object or array, also
 /// after a schema id. Returns `None` for others, and for those that do not match their schema.
@@ -13,7 +13,9 @@ use crate::tree::{Data, Tree};
 pub(crate) fn value_as_json(tree: &Tree, data: Data<'_>, index: usize) -> Option<String> {
     if let Some(root) = tree.schema_value(index) {
         // Notes before it are about the schema.
-        if tree.nodes[root..tree.end(index)].iter().any(|node| node.kind() == crate::layout::Kind::Diagnostic)
+        if tree.nodes[root..tree.end(index)]
+            .iter()
+            .any(|node| node.kind() == crate::protocol::layout::Kind::Diagnostic)
         {
             return None;
         }

@@ -15,7 +15,7 @@ pub use selection::Selection;
 
 use super::tree::Piece;
 use super::tree::parts::{Line, Lines};
-use crate::layout::{Flags, Kind};
+use crate::protocol::layout::{Flags, Kind};
 use crate::render::fit::columns;
 use crate::render::theme::{Role, Text};
 use crate::render::{Options, Theme, View};

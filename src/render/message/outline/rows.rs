@@ -1,12 +1,12 @@
 //! Finds the nodes of an outline.
 
 use super::Selection;
-use crate::decode::records::Entry;
-use crate::explain::Subjects;
-use crate::layout::compiled::Entity;
-use crate::layout::{Flags, Kind, builtin};
+use crate::inspect::explain::Subjects;
+use crate::protocol::decode::records::Entry;
+use crate::protocol::layout::compiled::Entity;
+use crate::protocol::layout::{Flags, Kind, builtin};
+use crate::protocol::schema::Role;
 use crate::render::View;
-use crate::schema::Role;
 
 /// A structure with the fields to show, or a diagnostic.
 pub(super) struct Row {

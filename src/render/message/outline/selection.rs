@@ -2,7 +2,7 @@
 
 use std::str::FromStr;
 
-use crate::escape;
+use crate::support::escape;
 
 /// Names of fields, and conditions for the structures that have them.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]

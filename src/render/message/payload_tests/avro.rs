@@ -1,9 +1,9 @@
 //! Tests of Avro values.
 
 use super::{any_change_is_tiled, cursor, tree_text};
-use crate::decode::payload::avro::value;
-use crate::layout::record_schemas::AvroSchema;
-use crate::tree::Tree;
+use crate::protocol::decode::payload::avro::value;
+use crate::protocol::layout::record_schemas::AvroSchema;
+use crate::protocol::tree::Tree;
 
 /// Returns the tree of a value without offsets and docs, one line for each node.
 fn shown(schema: &str, bytes: &[u8]) -> Vec<String> {

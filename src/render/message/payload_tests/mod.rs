@@ -9,12 +9,12 @@ mod schema_registry;
 use std::sync::LazyLock;
 
 use super::tree;
-use crate::decode::cursor::{Cursor, Scope};
-use crate::decode::{Frame, Heading};
-use crate::layout::Catalogue;
+use crate::protocol::decode::cursor::{Cursor, Scope};
+use crate::protocol::decode::{Frame, Heading};
+use crate::protocol::layout::Catalogue;
+use crate::protocol::schema::Direction;
+use crate::protocol::tree::Tree;
 use crate::render::{Options, Theme, View};
-use crate::schema::Direction;
-use crate::tree::Tree;
 
 static CATALOGUE: LazyLock<Catalogue> = LazyLock::new(Catalogue::embedded);
 

@@ -1,8 +1,8 @@
 //! Metrics of the OpenTelemetry protocol.
 
 use super::{any_change_is_tiled, cursor, tree_text};
-use crate::decode::payload::otlp::*;
-use crate::tree::Tree;
+use crate::protocol::decode::payload::otlp::*;
+use crate::protocol::tree::Tree;
 
 fn walk(bytes: &[u8], tree: &mut Tree) -> bool {
     metrics(&mut cursor(bytes, tree))

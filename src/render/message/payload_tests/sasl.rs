@@ -1,9 +1,9 @@
 //! Tests of SASL tokens.
 
 use super::{any_change_is_tiled, cursor, tree_text};
-use crate::decode::payload::sasl::*;
-use crate::layout::Flags;
-use crate::tree::Tree;
+use crate::protocol::decode::payload::sasl::*;
+use crate::protocol::layout::Flags;
+use crate::protocol::tree::Tree;
 
 fn walk(bytes: &[u8], tree: &mut Tree) -> bool {
     token(&mut cursor(bytes, tree))

@@ -1,10 +1,10 @@
 //! Tests of schema ids before values and in headers.
 
 use super::{any_change_is_tiled, cursor, tree_text};
-use crate::decode::payload::schema_registry::*;
-use crate::decode::receiver::Receiver;
-use crate::layout::{Flags, Kind, NodeType, builtin};
-use crate::tree::Tree;
+use crate::protocol::decode::payload::schema_registry::*;
+use crate::protocol::decode::receiver::Receiver;
+use crate::protocol::layout::{Flags, Kind, NodeType, builtin};
+use crate::protocol::tree::Tree;
 
 /// Creates the parent node for the leaves that `walk` adds, as the caller does.
 fn within(bytes: &[u8], tree: &mut Tree, walk: impl Fn(&mut Tree) -> bool) -> bool {

@@ -12,13 +12,13 @@ use std::ops::Range;
 use super::doc::shortened;
 use super::parts::Line;
 use super::{FLUSH_AT, Piece, TreeWriter};
-use crate::escape;
-use crate::layout::Kind;
+use crate::protocol::layout::Kind;
+use crate::protocol::tree::Severity;
 use crate::render::fit::{columns, wrap};
 use crate::render::text::hex_byte;
 use crate::render::theme::{Role, Sink, Text, Theme};
 use crate::render::{Docs, Options, View};
-use crate::tree::Severity;
+use crate::support::escape;
 
 /// Bytes per row.
 const ROW: usize = 8;

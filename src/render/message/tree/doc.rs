@@ -1,13 +1,13 @@
 //! The end of a line of the tree: the documentation of its node.
 
 use super::{BRANCH, TreeWriter, UNDER_LAST, UNDER_OTHER};
-use crate::encode::sample::EMPTY_BATCH;
-use crate::layout::{Field, Kind, LayoutId, Node, builtin};
+use crate::protocol::encode::sample::EMPTY_BATCH;
+use crate::protocol::layout::{Field, Kind, LayoutId, Node, builtin};
+use crate::protocol::schema::Direction;
 use crate::render::Docs;
 use crate::render::fit::{columns, wrap};
 use crate::render::text::{count, decimal};
 use crate::render::theme::{Role, Text};
-use crate::schema::Direction;
 
 /// The end of a doc that is not shown in full.
 const ELLIPSIS: &str = "...";

@@ -2,10 +2,10 @@
 
 use std::ops::Range;
 
-use crate::layout::Node;
+use crate::protocol::layout::Node;
+use crate::protocol::tree::{BUFFERS_FROM, Tree};
 use crate::render::text::{MAX_DIGITS, compose, decimal, hex, hex_digits, put, put_decimal};
 use crate::render::theme::{Canvas, Role, Theme};
-use crate::tree::{BUFFERS_FROM, Tree};
 
 /// Appends the location of a node.
 pub fn location(line: &mut impl Canvas, tree: &Tree, node: &Node, theme: &Theme) {

@@ -17,13 +17,13 @@ pub use place::Place;
 
 use super::diagnostics::{DiagnosticTexts, note_text};
 use super::region::Region;
-use crate::decode::records::{RecordBase, SetBase};
-use crate::layout::{Flags, Kind, Node, builtin};
+use crate::protocol::decode::records::{RecordBase, SetBase};
+use crate::protocol::layout::{Flags, Kind, Node, builtin};
+use crate::protocol::tree::{Data, Fold, Severity};
 use crate::render::dates::Dates;
 use crate::render::text::{count, decimal};
 use crate::render::theme::{Role, Sink, Text, Theme};
 use crate::render::{Options, RecordsDepth, View};
-use crate::tree::{Data, Fold, Severity};
 use location::Space;
 use name::has_value;
 use pattern::{Gap, Patterns, has_patterns};

@@ -2,8 +2,8 @@
 
 use super::TreeWriter;
 use super::pattern::Gap;
-use crate::codec::record_batch::MAGIC_OFFSET;
-use crate::layout::{Field, Flags, Kind, LayoutId, Node, builtin};
+use crate::protocol::codec::record_batch::MAGIC_OFFSET;
+use crate::protocol::layout::{Field, Flags, Kind, LayoutId, Node, builtin};
 use crate::render::message::region::Region;
 use crate::render::text::decimal;
 use crate::render::theme::Role;

@@ -4,10 +4,10 @@ use std::ops::Range;
 
 use super::name::has_value;
 use super::{Piece, Place, TreeWriter};
-use crate::escape;
-use crate::layout::Kind;
+use crate::protocol::layout::Kind;
 use crate::render::message::region::Region;
 use crate::render::{Options, Theme, View};
+use crate::support::escape;
 
 /// One line of the object tree.
 #[derive(Clone, PartialEq, Eq, Debug)]

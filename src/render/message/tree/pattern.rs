@@ -4,7 +4,7 @@
 
 use super::TreeWriter;
 use super::location::LONGEST;
-use crate::layout::{Flags, Kind, Node, NodeType, builtin};
+use crate::protocol::layout::{Flags, Kind, Node, NodeType, builtin};
 use crate::render::text::{MAX_DIGITS, compose, decimal, put, put_decimal};
 use crate::render::{Docs, Options, Theme};
 

@@ -1,6 +1,6 @@
 //! Positions in a tree at which writing can continue.
 
-use crate::tree::Tree;
+use crate::protocol::tree::Tree;
 
 /// The position before a node, with the state that the following lines need.
 #[derive(Clone, Default, Debug)]

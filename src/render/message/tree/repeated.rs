@@ -8,7 +8,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use super::TreeWriter;
-use crate::layout::{Kind, Layout, Node};
+use crate::protocol::layout::{Kind, Layout, Node};
 use crate::render::Docs;
 
 /// The nodes of an array whose text is kept, and the number of such arrays. Others are written as usual.

@@ -1,17 +1,17 @@
 //! The values of nodes, including parts that depend on other nodes: counts, and the results of deltas.
 
 use super::TreeWriter;
-use crate::compression::Codec;
-use crate::decode::records::SetBase;
-use crate::layout::{Field, Kind, LayoutId, Node, builtin};
+use crate::protocol::compression::Codec;
+use crate::protocol::decode::records::SetBase;
+use crate::protocol::layout::{Field, Kind, LayoutId, Node, builtin};
+use crate::protocol::schema::{MessageKind, Role};
+use crate::protocol::tree::DiagnosticKind;
+use crate::protocol::tree::ReadAs;
 use crate::render::RecordsDepth;
 use crate::render::dates::timestamp;
 use crate::render::message::value::{hidden, note, value};
 use crate::render::quoted::byte_string;
 use crate::render::text::{count, decimal, hex};
-use crate::schema::{MessageKind, Role};
-use crate::tree::DiagnosticKind;
-use crate::tree::ReadAs;
 
 /// Whether the value of a node is a plain number without any additions, except in log files.
 pub fn is_mere_number(node: Node, field: &Field) -> bool {

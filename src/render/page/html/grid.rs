@@ -4,7 +4,7 @@
 use maud::{Markup, html};
 
 use super::Section;
-use crate::layout::Kind;
+use crate::protocol::layout::Kind;
 use crate::render::message::html::class;
 use crate::render::message::html::escape::Escaped;
 use crate::render::text::bytes_counted;

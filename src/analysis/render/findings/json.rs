@@ -1,0 +1,112 @@
+//! Findings as JSON. `docs/check.md` describes the keys.
+
+use std::io::{self, Write};
+
+use serde::{Serialize, Serializer};
+
+use super::Origin;
+use crate::analysis::findings::{Fact, Finding, Findings, Subject};
+use crate::render::capture::clock::rfc3339;
+use crate::support::budget::Incomplete;
+use crate::support::escape;
+
+/// Writes findings as JSON.
+///
+/// # Errors
+/// If `out` cannot be written to.
+pub fn write(out: &mut dyn Write, findings: &Findings, origin: &Origin) -> io::Result<()> {
+    let document = Document {
+        messages: findings.messages,
+        findings: Entries(&findings.list, origin),
+        is_lower_bound: findings.is_lower_bound,
+        not_judged: &findings.not_judged,
+        incomplete: &findings.incomplete,
+    };
+    escape::write_json(&mut *out, &document)?;
+    writeln!(out)
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Document<'f> {
+    messages: u64,
+    findings: Entries<'f>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_lower_bound: bool,
+    not_judged: &'f [String],
+    incomplete: &'f [Incomplete],
+}
+
+struct Entries<'f>(&'f [Finding], &'f Origin);
+
+impl Serialize for Entries<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(self.0.iter().map(|finding| Entry {
+            id: finding.kind.id,
+            severity: finding.severity.name(),
+            title: finding.kind.title,
+            subject: subject(&finding.subject),
+            detail: &finding.detail,
+            count: finding.evidence.count,
+            example_messages: &finding.evidence.messages,
+            first_time: finding.evidence.times.and_then(|[first, _]| rfc3339(first)),
+            last_time: finding.evidence.times.and_then(|[_, last]| rfc3339(last)),
+            why: finding.kind.why,
+            action: &finding.action,
+            reference: finding.kind.reference,
+            facts: &finding.facts,
+            cause: finding.cause.map(|index| Cause { id: self.0[index].kind.id, index }),
+            command: self.1.command(finding),
+        }))
+    }
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Entry<'f> {
+    id: &'f str,
+    severity: &'f str,
+    title: &'f str,
+    #[serde(serialize_with = "object")]
+    subject: Vec<(&'f str, Option<String>)>,
+    detail: &'f str,
+    count: u64,
+    example_messages: &'f [u64],
+    first_time: Option<String>,
+    last_time: Option<String>,
+    why: &'f str,
+    action: &'f str,
+    reference: &'f str,
+    #[serde(serialize_with = "object")]
+    facts: &'f [(&'f str, Fact)],
+    cause: Option<Cause>,
+    command: Option<String>,
+}
+
+#[derive(Serialize)]
+struct Cause {
+    id: &'static str,
+    index: usize,
+}
+
+fn object<S: Serializer>(members: &[(&str, impl Serialize)], serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_map(members.iter().map(|(name, value)| (name, value)))
+}
+
+fn subject(subject: &Subject) -> Vec<(&'static str, Option<String>)> {
+    let named = |key, name: &String| vec![(key, Some(name.clone()))];
+    match subject {
+        Subject::Client { id, address } => {
+            vec![("clientId", id.clone()), ("address", Some(address.to_string()))]
+        }
+        Subject::Clients => Vec::new(),
+        Subject::Broker(address) => named("broker", address),
+        Subject::Group(group) => named("group", group),
+        Subject::Topic(topic) => named("topic", topic),
+        Subject::TransactionalId(id) => named("transactionalId", id),
+        Subject::File(name) => named("file", name),
+        Subject::Connections(client, broker) => {
+            vec![("address", Some(client.to_string())), ("broker", Some(broker.to_string()))]
+        }
+    }
+}

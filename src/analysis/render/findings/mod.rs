@@ -1,0 +1,125 @@
+//! Findings as text and as JSON, and the explanations of their kinds.
+
+mod explanation;
+pub mod json;
+pub mod proof;
+pub mod text;
+
+pub use explanation::{write_explanation, write_reference};
+
+use crate::analysis::findings::{Evidence, Finding, Findings, Subject, Wording};
+use crate::capture::Time;
+use crate::render::capture::clock::{Clock, TimeForm};
+use crate::render::message::diagnostics::DiagnosticTexts;
+use crate::render::message::repair::Hints;
+use crate::support::escape;
+
+/// The same texts and hints as in the tree of a message.
+pub const WORDING: Wording = Wording {
+    diagnostic: |tree, node| DiagnosticTexts::new(tree).of(node),
+    hint: |catalogue, found, tree| {
+        Hints::default().of(catalogue, found.following, found.frame, &found.heading, tree)
+    },
+};
+
+/// How findings refer to their input.
+#[derive(Clone, Default, Debug)]
+pub struct Origin {
+    /// The arguments with which the program reads the same inputs again. Empty if it cannot.
+    pub arguments: Vec<String>,
+    /// The options that name definitions, and schemas of keys and values.
+    pub schemas: Vec<String>,
+    /// The argument for each log file, by its name in findings.
+    pub log_files: std::collections::HashMap<String, String>,
+    /// Whether times are dates instead of seconds since the first message.
+    pub has_dates: bool,
+}
+
+impl Origin {
+    /// The command for a POSIX shell that shows the evidence of a finding.
+    fn command(&self, finding: &Finding) -> Option<String> {
+        let log_file =
+            if let Subject::File(name) = &finding.subject { self.log_files.get(name) } else { None };
+        let inputs = log_file.map_or(&*self.arguments, std::slice::from_ref);
+        let proof = proof::arguments(finding, self.has_dates);
+        let words = proof.iter().chain(&self.schemas).chain(inputs).map(|word| quoted(word));
+        let words: Vec<String> = words.collect::<Option<_>>()?;
+        (!inputs.is_empty()).then(|| format!("kdissect {}", words.join(" ")))
+    }
+
+    /// The clock of findings whose input began at `start`.
+    pub(super) fn clock(&self, start: Option<Time>) -> Timescale {
+        Timescale { start: start.filter(|_| !self.has_dates) }
+    }
+
+    /// How often it happened, and when.
+    pub(super) fn frequency(&self, evidence: &Evidence, start: Option<Time>) -> String {
+        let count = if evidence.count == 1 { "once".to_owned() } else { format!("{} times", evidence.count) };
+        let Some((start, [first, last])) = start.zip(evidence.times) else { return count };
+        let text = |time| self.clock(Some(start)).text(time);
+        match first == last {
+            true => format!("{count} at {}", text(first)),
+            false => format!("{count} from {} to {}", text(first), text(last)),
+        }
+    }
+}
+
+/// The form of times in findings, and in the charts beside them.
+#[derive(Clone, Copy)]
+pub(super) struct Timescale {
+    /// The start of relative times; `None` for dates.
+    pub start: Option<Time>,
+}
+
+impl Timescale {
+    pub fn text(self, time: Time) -> String {
+        match self.start {
+            None => Clock::new(TimeForm::Absolute).text(Some(time)),
+            Some(start) => format!("{:.3} s", time.0.saturating_sub(start.0).max(0) as f64 / 1e9),
+        }
+    }
+}
+
+/// A word for a POSIX shell. `None` if it has characters that cannot be printed.
+fn quoted(word: &str) -> Option<String> {
+    let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "_-./,:+=".contains(letter);
+    // zsh expands a word that begins with an equals sign.
+    if !word.is_empty() && !word.starts_with('=') && word.chars().all(is_plain) {
+        return Some(word.to_owned());
+    }
+    word.chars().all(escape::is_printed).then(|| format!("'{}'", word.replace('\'', r"'\''")))
+}
+
+/// What was checked: "3 messages".
+pub(super) fn checked(findings: &Findings) -> String {
+    let counted = |count: u64, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
+    match (findings.messages, findings.files) {
+        (messages, 0) => counted(messages, "message"),
+        (0, files) => counted(files, "file"),
+        (messages, files) => format!("{} and {}", counted(messages, "message"), counted(files, "file")),
+    }
+}
+
+/// The different advice of findings.
+pub(super) fn actions(findings: &[Finding]) -> Vec<&str> {
+    let mut actions = Vec::new();
+    for finding in findings {
+        if !actions.contains(&&*finding.action) {
+            actions.push(&*finding.action);
+        }
+    }
+    actions
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn words_stay_words_in_a_shell() {
+        assert_eq!(quoted("dir/a-1.pcap").unwrap(), "dir/a-1.pcap");
+        assert_eq!(quoted("it's $(id)").unwrap(), r"'it'\''s $(id)'");
+        assert_eq!(quoted("").unwrap(), "''");
+        assert_eq!((quoted("a\nb"), quoted("\x1b[2J")), (None, None));
+    }
+}

@@ -1,0 +1,58 @@
+//! The printer's methods for statistics, reports and stories.
+
+use std::io::{self, Write};
+
+use super::report::{self, Report};
+use super::{json, story, text, timeline};
+use crate::analysis::Table;
+use crate::analysis::story::Event;
+use crate::analysis::timeline::OverTime;
+use crate::capture::Time;
+use crate::render::printer::Printer;
+
+impl Printer<'_> {
+    /// Writes statistics about messages.
+    pub fn statistics(
+        &self,
+        out: &mut dyn Write,
+        tables: &[Table],
+        over_time: Option<&OverTime>,
+        is_lower_bound: bool,
+    ) -> io::Result<()> {
+        if !self.is_text() {
+            return json::write_statistics(
+                out,
+                tables,
+                over_time,
+                is_lower_bound,
+                &self.budget.incomplete(),
+                self.catalogue,
+            );
+        }
+        if let Some(over_time) = over_time {
+            timeline::write_text(out, over_time, self.catalogue, self.options.width, &self.theme)?;
+            if tables.iter().any(|table| !table.is_empty()) {
+                out.write_all(b"\n")?;
+            }
+        }
+        let width = if self.options.fit { self.options.width } else { usize::MAX };
+        text::write_tables(out, tables, self.catalogue, width, &self.theme)?;
+        if is_lower_bound && (over_time.is_some() || tables.iter().any(|table| !table.is_empty())) {
+            writeln!(out, "\n{}", text::LOWER_BOUNDS)?;
+        }
+        Ok(())
+    }
+
+    /// Writes a report about a capture, which is HTML.
+    pub fn report(&self, out: &mut dyn Write, report: &Report<'_>) -> io::Result<()> {
+        report::write_report(out, report, self.catalogue)
+    }
+
+    /// Writes an event of a story. Times are relative to `start`.
+    pub fn event(&self, out: &mut dyn Write, event: &Event, start: Option<Time>) -> io::Result<()> {
+        match self.is_text() {
+            true => story::write_text(out, event, start, self.options.width, &self.theme),
+            false => story::write_json(out, event),
+        }
+    }
+}

@@ -1,0 +1,75 @@
+//! The connections of each client on a timeline.
+
+use maud::{Markup, html};
+
+use super::chart::{ends, places};
+use super::groups::Lane;
+use super::table::{details, moment};
+use crate::analysis::history::{Client, Connection, History};
+use crate::analysis::render::findings::Timescale;
+use crate::capture::{Side, duration};
+use crate::render::table::{Cell, Table};
+
+/// A lane for each client and broker.
+pub fn section(history: &History, clock: Timescale) -> Markup {
+    let Some(times) = history.times.filter(|_| !history.clients.is_empty()) else { return html! {} };
+    let lane = |client: &Client| {
+        let resets = client.connections.iter().filter(|connection| connection.is_reset).count();
+        let plural = if client.count == 1 { "" } else { "s" };
+        let reset = if resets > 0 { format!(", {resets} reset") } else { String::new() };
+        let label =
+            format!("{} to {}: {} connection{plural}{reset}", name(client), client.broker, client.count);
+        let bar = |connection: &Connection| {
+            let class = if connection.is_reset { "errors" } else { "responses" };
+            let about =
+                format!("connection {}, {}, {}", connection.number, length(connection), end(connection));
+            (connection.times, class, about)
+        };
+        let name = format!("{} ({})", name(client), client.count);
+        Lane { name, label, bars: client.connections.iter().map(bar).collect() }.markup(times)
+    };
+    html! {
+        div.lanes { @for client in &history.clients { (lane(client)) } (places(&ends(times, clock))) }
+        (details("connections-data", "Data", &table(history, clock)))
+    }
+}
+
+fn name(client: &Client) -> String {
+    if client.id.is_empty() {
+        crate::analysis::render::address_text(client.address)
+    } else {
+        client.id.clone()
+    }
+}
+
+fn length(connection: &Connection) -> String {
+    duration(connection.times[1].0.saturating_sub(connection.times[0].0))
+}
+
+fn end(connection: &Connection) -> String {
+    let side = match connection.ended_by {
+        None => return "open at the end".to_owned(),
+        Some(Side::Client) => "client",
+        Some(Side::Broker) => "broker",
+    };
+    format!("{} by the {side}", if connection.is_reset { "reset" } else { "closed" })
+}
+
+fn table(history: &History, clock: Timescale) -> Table<7> {
+    let mut table = Table::new(["connection", "client id", "address", "broker", "start", "duration", "end"]);
+    for client in &history.clients {
+        table.rows.extend(client.connections.iter().map(|connection| {
+            let nanoseconds = connection.times[1].0.saturating_sub(connection.times[0].0).max(0);
+            [
+                Cell::right(connection.number.to_string()),
+                Cell::plain(client.id.clone()),
+                Cell::plain(crate::analysis::render::address_text(client.address)),
+                Cell::plain(client.broker.to_string()),
+                moment(connection.times[0], clock),
+                Cell::measured(length(connection), nanoseconds.cast_unsigned()),
+                Cell::plain(end(connection)),
+            ]
+        }));
+    }
+    table
+}

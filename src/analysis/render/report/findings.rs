@@ -1,0 +1,112 @@
+//! The diagnosis of a report: each cause with its consequences, and the first ones with their charts.
+
+use maud::{Markup, html};
+
+use super::chart::{self, Bar, Chart};
+use super::groups::{self, Lane};
+use super::{Escaped, Report, folded, offsets, over_time};
+use crate::analysis::findings::{Finding, Subject};
+use crate::analysis::render::findings::{Timescale, actions, checked, proof};
+use crate::capture::Time;
+use crate::render::message::html::incomplete;
+
+/// The number of findings of a kind that are shown at once.
+const OPEN: usize = 5;
+/// The number of columns of a series.
+const COLUMNS: usize = 100;
+
+/// The diagnosis.
+pub fn section(report: &Report<'_>) -> Markup {
+    let findings = report.findings;
+    let list = |findings: &[Finding]| html! { ul { @for finding in findings { (item(finding, report)) } } };
+    html! {
+        (incomplete(&findings.incomplete))
+        @if findings.list.is_empty() { p { "No findings in " (checked(findings)) "." } }
+        @for (place, (causes, consequences)) in findings.diagnoses().enumerate() {
+            @let (kind, severity) = (causes[0].kind, causes[0].severity.name());
+            @let id = format!("finding-{place}");
+            article class={ "finding is-" (severity) } aria-labelledby=(id) {
+                h3 id=(id) {
+                    span.severity { (severity) } " " (kind.title) " " span.when { "(" (kind.id) ")" }
+                }
+                (folded(causes, OPEN, "Others", list))
+                p {
+                    (kind.why)
+                    @for action in actions(&causes[..causes.len().min(OPEN)]) { " " strong { (Escaped(action)) } }
+                    " " span.when { "(" (kind.reference) ")" }
+                }
+                @if let Some(chart) = offsets::of_finding(&causes[0], report) { (chart) }
+                @if place == 0 || causes[0].series.is_some() {
+                    (illustration(&causes[0], consequences, report).unwrap_or_default())
+                }
+                @if !consequences.is_empty() {
+                    h4 { "It led to" }
+                    (folded(consequences, OPEN, "Others", list))
+                }
+            }
+        }
+        @for part in &findings.not_judged { p.when { "Not judged: " (part) "." } }
+    }
+}
+
+fn item(finding: &Finding, report: &Report<'_>) -> Markup {
+    let Finding { subject, detail, evidence, .. } = finding;
+    let fields = proof::fields(finding);
+    html! {
+        li {
+            @if finding.cause.is_some() { (finding.kind.title) ", " }
+            strong { (subject.to_string()) } ": " (Escaped(detail)) " "
+            span.when {
+                "(" (report.origin.frequency(evidence, report.findings.start))
+                @for (place, number) in evidence.messages.iter().enumerate() {
+                    @if place > 0 { ", " } @else if evidence.messages.len() == 1 { ", message " } @else { ", messages " }
+                    @if matches!(subject, Subject::File(_)) { (number) } @else { (report.evidence.link_to(*number, &fields)) }
+                }
+                ")"
+            }
+        }
+    }
+}
+
+/// The times of a cause and of its consequences, below the chart that shows it best.
+fn illustration(cause: &Finding, consequences: &[Finding], report: &Report<'_>) -> Option<Markup> {
+    let (history, times) = (report.history, cause.evidence.times?);
+    let clock = report.clock();
+    let ends = history.times.map_or(times, |[start, end]| [start.min(times[0]), end.max(times[1])]);
+    let group = history.groups.iter().find(|group| cause.subject == Subject::Group(group.name.clone()));
+    let lane = |finding: &Finding| {
+        let about = report.origin.frequency(&finding.evidence, report.findings.start);
+        let class = if finding.cause.is_none() { "errors" } else { "rebalances" };
+        let (name, label) = (finding.kind.id.to_owned(), format!("{}: {about}", finding.kind.title));
+        Some(Lane { name, label, bars: vec![(finding.evidence.times?, class, about)] }.markup(ends))
+    };
+    Some(html! {
+        @if let Some((name, points)) = &cause.series {
+            (series(name, points, ends, clock).figure(name))
+        } @else {
+            @if group.is_none() { (over_time::around(history, times, clock)) }
+            div.lanes {
+                @for lane in std::iter::once(cause).chain(consequences.iter().take(OPEN)).filter_map(lane) { (lane) }
+                @if let Some(group) = group { (groups::lanes(group, ends, clock)) } @else { (chart::places(&chart::ends(ends, clock))) }
+            }
+        }
+    })
+}
+
+/// A bar for each known value.
+fn series(name: &str, points: &[(Time, i64)], ends: [Time; 2], clock: Timescale) -> Chart {
+    let most = points.iter().map(|(_, value)| *value).max().unwrap_or(0).max(1);
+    let bar = |(time, value): &(Time, i64)| Bar {
+        column: (groups::place(*time, ends) * (COLUMNS - 1) as f64) as usize,
+        from: 0.0,
+        to: *value as f64 / most as f64,
+        class: "errors",
+    };
+    Chart {
+        label: format!("{name} over time, at most {most}"),
+        columns: COLUMNS,
+        bars: points.iter().map(bar).collect(),
+        heights: vec![(1.0, most.to_string())],
+        places: chart::ends(ends, clock),
+    }
+}

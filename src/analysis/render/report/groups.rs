@@ -1,0 +1,144 @@
+//! Groups on a timeline: their members and rebalances.
+
+use maud::{Markup, html};
+
+use super::chart::{self, places};
+use super::table::{details, moment};
+use super::{Escaped, Messages, folded, rebalance};
+use crate::analysis::history::{Group, History, Member, Rebalance};
+use crate::analysis::render::findings::Timescale;
+use crate::capture::{Time, duration};
+use crate::protocol::layout::Catalogue;
+use crate::render::table::{Cell, Table};
+
+/// The width of a lane in its own units.
+const WIDTH: f64 = 1000.0;
+/// The minimum distance of two numbers of generations, as part of the width.
+const DISTANCE: f64 = 0.07;
+
+/// The number of groups that are shown at once.
+const OPEN: usize = 5;
+
+/// A line with bars from one time to another.
+pub struct Lane<'l> {
+    /// The name at its beginning.
+    pub name: String,
+    /// What it shows, for readers that do not see it.
+    pub label: String,
+    /// The times of each bar, its class and its description.
+    pub bars: Vec<([Time; 2], &'l str, String)>,
+}
+
+impl Lane<'_> {
+    /// The lane. `ends` are the times of its ends.
+    pub fn markup(&self, ends: [Time; 2]) -> Markup {
+        html! {
+            div.lane {
+                span { (Escaped(&self.name)) }
+                svg role="img" aria-label=(Escaped(&self.label)) viewBox=(format!("0 0 {WIDTH} 10")) preserveAspectRatio="none" {
+                    @for (times, class, about) in &self.bars {
+                        @let [start, end] = times.map(|time| place(time, ends) * WIDTH);
+                        // Short bars stay visible.
+                        @let width = (end - start).max(3.0);
+                        rect class=(class) x=(format!("{:.1}", start.min(WIDTH - width))) width=(format!("{width:.1}"))
+                            height="10" { title { (about) } }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// The place of a time, from 0 to 1.
+pub fn place(time: Time, [start, end]: [Time; 2]) -> f64 {
+    let length = (end.0 as f64 - start.0 as f64).max(1.0);
+    ((time.0 as f64 - start.0 as f64) / length).clamp(0.0, 1.0)
+}
+
+/// The groups, and the sequence of the longest rebalance.
+pub fn section(history: &History, evidence: &Messages, clock: Timescale, catalogue: &Catalogue) -> Markup {
+    let Some(ends) = history.times else { return html! {} };
+    let numbered: Vec<_> = history.groups.iter().enumerate().collect();
+    let groups = |groups: &[(usize, &Group)]| {
+        html! {
+            @for (number, group) in groups {
+                h3 { (Escaped(&group.name)) }
+                div.lanes { (lanes(group, ends, clock)) }
+                @if !group.rebalances.is_empty() {
+                    (details(&format!("rebalances-{number}"), &counted(group), &rebalances(group, clock)))
+                }
+            }
+        }
+    };
+    html! {
+        (folded(&numbered, OPEN, "Other groups", groups))
+        @if let Some((group, longest)) = rebalance::longest(history) {
+            (rebalance::diagram(group, longest, evidence, catalogue))
+        }
+    }
+}
+
+fn counted(group: &Group) -> String {
+    let count = group.rebalances.len() as u64 + group.more_rebalances;
+    format!("{count} rebalance{}", if count == 1 { "" } else { "s" })
+}
+
+/// The lanes of the members of a group and of its rebalances.
+pub fn lanes(group: &Group, ends: [Time; 2], clock: Timescale) -> Markup {
+    let lane = |member: &Member| {
+        let state = if member.has_left { ", then left" } else { "" };
+        let [from, to] = member.times.map(|time| clock.text(time));
+        let about = format!("connection {}, from {from} to {to}{state}", member.connection);
+        let name = member_name(member);
+        let label = format!("{name}: {about}");
+        Lane { name, label, bars: vec![(member.times, "requests", about)] }.markup(ends)
+    };
+    let bar = |rebalance: &Rebalance| {
+        let generation = rebalance.generation;
+        let [from, _] = rebalance.times.map(|time| clock.text(time));
+        let about = format!("generation {generation} at {from}, after {}", duration(rebalance.duration()));
+        (rebalance.times, "rebalances", about)
+    };
+    let label = format!("rebalances of group {}: {}", group.name, counted(group));
+    let bars = group.rebalances.iter().map(bar).collect();
+    let rebalances = Lane { name: "rebalances".to_owned(), label, bars };
+    // The generations, as far as there is space for their numbers.
+    let mut labels = chart::ends(ends, clock);
+    let mut next = 0.2;
+    for rebalance in &group.rebalances {
+        let place = place(rebalance.times[1], ends);
+        if place >= next && place < 0.8 {
+            labels.push((place, format!("#{}", rebalance.generation)));
+            next = place + DISTANCE;
+        }
+    }
+    html! {
+        @for member in &group.members { (lane(member)) }
+        @if group.more_members > 0 { p { "and " (group.more_members) " more members" } }
+        @if !group.rebalances.is_empty() { (rebalances.markup(ends)) }
+        (places(&labels))
+    }
+}
+
+/// The client id and the connection of a member.
+pub fn member_name(member: &Member) -> String {
+    match member.client_id.as_str() {
+        "" => format!("connection {}", member.connection),
+        id => id.to_owned(),
+    }
+}
+
+fn rebalances(group: &Group, clock: Timescale) -> Table<4> {
+    let mut table = Table::new(["generation", "start", "end", "duration"]);
+    table.rows.extend(group.rebalances.iter().map(|rebalance| {
+        let length = rebalance.duration();
+        let [start, end] = rebalance.times;
+        [
+            Cell::right(rebalance.generation.to_string()),
+            moment(start, clock),
+            moment(end, clock),
+            Cell::measured(duration(length), length.max(0).cast_unsigned()),
+        ]
+    }));
+    table
+}

@@ -1,0 +1,193 @@
+//! A report about a capture as one HTML file that needs no network: findings, tables, charts, and the messages
+//! that are the evidence, in the same viewer as in other HTML files.
+
+mod chart;
+mod connections;
+mod findings;
+mod groups;
+mod map;
+mod offsets;
+mod over_time;
+mod rebalance;
+mod table;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, Write};
+
+use maud::{Markup, PreEscaped, html};
+
+use super::columns::described;
+use super::findings::{Origin, Timescale, checked, proof};
+use crate::analysis::Table;
+use crate::analysis::findings::Findings;
+use crate::analysis::history::History;
+use crate::capture::{Time, duration};
+use crate::protocol::layout::Catalogue;
+use crate::render::View;
+use crate::render::capture::clock::rfc3339;
+use crate::render::message::html::escape::Escaped;
+use crate::render::message::html::{Head, VIEWER_STYLE, write_viewer};
+use crate::render::message::outline::Selection;
+
+const STYLE: &str = include_str!("report.css");
+const SCRIPT: &str = include_str!("report.js");
+
+/// What a report has.
+pub struct Report<'r> {
+    /// The names of the captures.
+    pub title: &'r str,
+    /// The findings.
+    pub findings: &'r Findings,
+    /// The form of their times.
+    pub origin: &'r Origin,
+    /// The statistics.
+    pub tables: &'r [Table],
+    /// The data of the charts.
+    pub history: &'r History,
+    /// The messages that the report refers to.
+    pub evidence: &'r Messages,
+}
+
+impl Report<'_> {
+    fn clock(&self) -> Timescale {
+        self.origin.clock(self.findings.start)
+    }
+}
+
+/// Messages inside a report.
+#[derive(Default, Debug)]
+pub struct Messages {
+    /// Their numbers.
+    pub numbers: BTreeSet<u64>,
+    /// Their elements, as the printer writes them.
+    pub html: Vec<u8>,
+    /// The paths at which links open, by message and by the fields of a proof.
+    paths: BTreeMap<u64, BTreeMap<String, Option<String>>>,
+}
+
+impl Messages {
+    /// Prepares for the messages of findings.
+    pub fn of(findings: &Findings) -> Messages {
+        let mut messages = Messages::default();
+        for finding in &findings.list {
+            for number in &finding.evidence.messages {
+                messages.paths.entry(*number).or_default().insert(proof::fields(finding), None);
+            }
+        }
+        messages
+    }
+
+    /// Notes that the report has a message, and finds the fields in it that prove findings.
+    pub fn add(&mut self, number: u64, view: View<'_>) {
+        self.numbers.insert(number);
+        for (fields, path) in self.paths.get_mut(&number).into_iter().flatten() {
+            *path = fields.parse::<Selection>().ok().and_then(|selection| selection.first_path(view));
+        }
+    }
+
+    /// The number of a message, as a link if the report has the message.
+    fn link(&self, number: u64) -> Markup {
+        html! { @if self.numbers.contains(&number) { a href={ "#" (number) } { (number) } } @else { (number) } }
+    }
+
+    /// A link that opens a message at the first of the fields of a proof.
+    fn link_to(&self, number: u64, fields: &str) -> Markup {
+        let Some(Some(path)) = self.paths.get(&number).and_then(|paths| paths.get(fields)) else {
+            return self.link(number);
+        };
+        let path = path.replace('%', "%25").replace('[', "%5B").replace(']', "%5D");
+        html! { a href={ "#" (number) ":" (Escaped(&path)) } { (number) } }
+    }
+}
+
+/// The numbers of the messages that findings and charts refer to.
+pub fn evidence(findings: &Findings, history: &History) -> BTreeSet<u64> {
+    let named = findings.list.iter().flat_map(|finding| finding.evidence.messages.iter().copied());
+    let exchanges = rebalance::longest(history).into_iter().flat_map(|(_, rebalance)| &rebalance.exchanges);
+    named.chain(exchanges.flat_map(|exchange| exchange.messages)).collect()
+}
+
+/// Writes a report.
+///
+/// # Errors
+/// If `out` cannot be written to.
+pub(crate) fn write_report(
+    out: &mut dyn Write,
+    report: &Report<'_>,
+    catalogue: &Catalogue,
+) -> io::Result<()> {
+    let Report { title, findings, tables, history, evidence, .. } = report;
+    let head = Head {
+        title: &format!("{title} - kdissect report"),
+        description: "Findings and statistics about the Kafka messages of a capture",
+    };
+    let statistics = html! {
+        @if findings.is_lower_bound { p.prose { (super::text::LOWER_BOUNDS) } }
+        @for table in tables.iter().filter(|table| !table.is_empty()) {
+            @let (heading, table) = described(table, catalogue);
+            (table::with_heading(heading, &*table))
+        }
+    };
+    let messages = html! {
+        @if !evidence.numbers.is_empty() {
+            p.prose { "The messages that the findings and charts refer to. Select one to see its bytes and fields." }
+            div.evidence { (PreEscaped(String::from_utf8_lossy(&evidence.html))) }
+        }
+    };
+    let summary = html! {
+        @for line in &findings.summary { p.happened.reader[line.starts_with(' ')] { (Escaped(line.trim_start())) } }
+    };
+    let clock = report.clock();
+    let mut sections = vec![
+        ("summary", "What happened", summary),
+        ("findings", "Diagnosis", findings::section(report)),
+        ("records", "Records", html! { (map::section(history)) (offsets::section(report)) }),
+        ("statistics", "Statistics", statistics),
+        ("over-time", "Over time", over_time::section(history, clock, catalogue)),
+        ("groups", "Groups", groups::section(history, evidence, clock, catalogue)),
+        ("connections", "Connections", connections::section(history, clock)),
+        ("evidence", "Evidence", messages),
+    ];
+    sections.retain(|(_, _, content)| !content.0.is_empty());
+    let mut script = format!("\n\"use strict\";\n{SCRIPT}").into_bytes();
+    if !evidence.numbers.is_empty() {
+        write_viewer(&mut script)?;
+    }
+    let content = html! {
+        header {
+            h1 { (Escaped(title)) }
+            p.title { (about(findings, history.times)) }
+            nav aria-label="sections" { @for (id, name, _) in &sections { a href={ "#" (id) } { (name) } " " } }
+        }
+        main {
+            @for (id, name, content) in sections {
+                section id=(id) aria-labelledby={ (id) "-heading" } { h2 id={ (id) "-heading" } { (name) } (content) }
+            }
+        }
+    };
+    let body = html! { body.report { (content) script { (PreEscaped(String::from_utf8_lossy(&script))) } } };
+    out.write_all(head.page(&format!("{VIEWER_STYLE}{STYLE}"), &body).0.as_bytes())
+}
+
+/// The first `open` items, and the others on request.
+fn folded<T>(items: &[T], open: usize, summary: &str, markup: impl Fn(&[T]) -> Markup) -> Markup {
+    let (shown, others) = items.split_at(items.len().min(open));
+    html! {
+        (markup(shown))
+        @if !others.is_empty() { details { summary { (summary) " (" (others.len()) ")" } (markup(others)) } }
+    }
+}
+
+/// The number of messages and their times.
+fn about(findings: &Findings, times: Option<[Time; 2]>) -> String {
+    let mut text = checked(findings);
+    if let Some([first, last]) = times {
+        // Seconds are enough.
+        let second =
+            |time| rfc3339(time).map(|text| text.split('.').next().unwrap_or_default().replace('T', " "));
+        if let Some(start) = second(first) {
+            text.push_str(&format!(" in {} from {start} UTC", duration(last.0.saturating_sub(first.0))));
+        }
+    }
+    text
+}

@@ -1,0 +1,248 @@
+//! Frames outside of captures as messages, for filters and sinks. They belong to one connection without addresses,
+//! packets and times.
+
+use std::collections::BTreeMap;
+use std::io::{self, Read};
+use std::net::Ipv4Addr;
+use std::sync::Arc;
+
+use super::selected::{Selection, reread};
+use super::{Frames, Identified, LOST, Note, Outcome, Reader, Sink};
+use crate::capture::tcp::PacketRef;
+use crate::capture::{
+    Endpoint, Identity, Message, PendingRequest, RequestInfo, Reread, SessionSink, Summary, TopicNames,
+};
+use crate::input::conversation::{Reason, Wanted};
+use crate::input::frame_stream::FrameStream;
+use crate::input::titles::Title;
+use crate::inspect::matching::response;
+use crate::protocol::decode::Decoder;
+use crate::protocol::layout::Catalogue;
+use crate::protocol::schema::Direction;
+use crate::protocol::tree::Tree;
+use crate::support::budget::{Budget, Share};
+
+/// An estimate of the memory for a request that waits for its response, in bytes.
+const REQUEST: usize = 512;
+
+/// An input with frames, of which only the start may have been read.
+pub struct FrameInput {
+    /// The name for messages.
+    pub name: String,
+    /// The bytes read so far.
+    pub begun: Vec<u8>,
+    /// The rest of the input.
+    pub rest: Box<dyn Read>,
+    /// The titles of its frames, if it is annotated text.
+    pub titles: Vec<Title>,
+}
+
+impl FrameInput {
+    /// An input that is in memory.
+    pub fn new(name: String, bytes: Vec<u8>) -> FrameInput {
+        FrameInput { name, begun: bytes, rest: Box::new(io::empty()), titles: Vec::new() }
+    }
+
+    /// Returns its name and its frames.
+    pub fn open(self, budget: &Budget) -> (String, FrameStream<Box<dyn Read>>) {
+        (self.name, FrameStream::new(self.begun, self.rest).with_budget(budget).with_titles(self.titles))
+    }
+}
+
+/// Converts frames to messages, in order.
+pub struct FrameMessages {
+    number: u64,
+    /// The requests without a response, by their numbers.
+    requests: BTreeMap<u64, PendingRequest<RequestInfo>>,
+    max_requests: usize,
+    names: TopicNames,
+    summary: Summary,
+    identity: Identity<RequestInfo>,
+    client_id: Option<Arc<str>>,
+}
+
+impl FrameMessages {
+    /// Starts before the first frame.
+    pub fn new(budget: &Budget) -> FrameMessages {
+        FrameMessages {
+            number: 0,
+            requests: BTreeMap::new(),
+            max_requests: budget.limit(Share::Tables) / 4 / REQUEST,
+            names: TopicNames::within(budget),
+            summary: Summary::default(),
+            identity: Identity::Unidentified,
+            client_id: None,
+        }
+    }
+
+    /// Returns the next frame, which was decoded into `tree`, and the names of topics so far.
+    pub fn message<'m>(
+        &'m mut self,
+        catalogue: &Catalogue,
+        found: &'m Identified<'_>,
+        tree: &'m mut Tree,
+    ) -> (Message<'m>, &'m TopicNames) {
+        let Identified { frame, heading, response_to, .. } = found;
+        self.number += 1;
+        let data = tree.data(frame.bytes);
+        if heading.direction == Direction::Response && tree.names_topics() {
+            self.names.learn(tree, data);
+        }
+        self.summary.take(tree, data, &self.names);
+        let client_id = heading.client_id.clone().and_then(|range| frame.bytes.get(range));
+        self.client_id = client_id.map(|bytes| String::from_utf8_lossy(bytes).into());
+        self.identity = self.identify(catalogue, found);
+        let (unknown, packet) = (
+            Endpoint { address: Ipv4Addr::UNSPECIFIED.into(), port: 0 },
+            PacketRef { number: 0, time: None },
+        );
+        let message = Message {
+            number: self.number,
+            connection: 1,
+            from: unknown,
+            to: unknown,
+            proxied_client: None,
+            direction: heading.direction,
+            first: packet,
+            last: packet,
+            frame: *frame,
+            size: frame.bytes.len() as u64,
+            missing: 0,
+            not_kept: 0,
+            interrupted_by: None,
+            heading,
+            identity: &self.identity,
+            response_to: *response_to,
+            is_unsolicited: false,
+            is_encrypted: false,
+            may_be_encrypted: false,
+            client_id: self.client_id.as_deref(),
+            latency: None,
+            tree,
+            summary: &self.summary,
+        };
+        (message, &self.names)
+    }
+
+    fn identify(&mut self, catalogue: &Catalogue, found: &Identified<'_>) -> Identity<RequestInfo> {
+        if let Some(request) = found.response_to.and_then(|number| self.requests.remove(&number)) {
+            self.client_id.clone_from(&request.info.client_id);
+            return Identity::Response(request);
+        }
+        let heading = &found.heading;
+        match (&found.reason, heading.direction, heading.api_key.zip(heading.api_version)) {
+            (Reason::Nothing | Reason::Part, ..) => Identity::Unidentified,
+            (Reason::Fits(candidates) | Reason::Nearest(candidates), ..) => {
+                Identity::Unmatched(candidates.clone())
+            }
+            (_, _, None) => Identity::Token,
+            (_, Direction::Response, Some((key, version))) => {
+                Identity::Unmatched(response(catalogue, found.frame, key, version).into_iter().collect())
+            }
+            (_, Direction::Request, _) => {
+                self.remember(found);
+                Identity::Request
+            }
+        }
+    }
+
+    fn remember(&mut self, found: &Identified<'_>) {
+        let request = PendingRequest::<()>::of(&found.heading, self.number, None);
+        let Some(request) = request.filter(|_| found.heading.answered) else { return };
+        let mut info = RequestInfo::default();
+        (info.client_id, info.summary) = (self.client_id.clone(), Some(Arc::new(self.summary.clone())));
+        self.requests.insert(self.number, request.with(info));
+        if self.requests.len() > self.max_requests {
+            self.requests.pop_first();
+        }
+    }
+}
+
+#[doc(hidden)]
+impl<'d> Reader<'d> {
+    /// Reads inputs with frames as one conversation. If the sink fails, the outcome is that of the part before.
+    pub fn read_frames(
+        self,
+        inputs: Vec<FrameInput>,
+        sink: &mut (dyn Sink + Send),
+    ) -> (Outcome, io::Result<()>) {
+        let mut reader = self.frame_reader();
+        reader.frames = reader.frames.with_parts();
+        let Reader { settings, mut filter, first, .. } = self;
+        let budget = settings.budget;
+        filter.query = filter.query.map(|query| query.with_budget(&budget));
+        let mut selection = Selection::new(filter, first, budget.clone());
+        let (mut selected, mut messages, mut failed_inputs) = (selection.before(sink), 0, 0);
+        for input in inputs {
+            if selected.is_done() {
+                break;
+            }
+            let (name, stream) = input.open(&budget);
+            let read = reader.read(stream, |message, names, reason, _| {
+                if *reason == Reason::Part {
+                    return Err(io::Error::other(
+                        "a part of a message, not a frame; `kdissect FILE` shows it",
+                    ));
+                }
+                messages += 1;
+                // The selection keeps the first error.
+                _ = selected.message(message, names);
+                Ok(!selected.is_done())
+            });
+            let text = match read {
+                Ok(false) => continue,
+                Ok(true) => LOST.to_owned(),
+                Err(error) => error.to_string(),
+            };
+            failed_inputs += 1;
+            selected.tell(&Note::failure(&name, text));
+        }
+        let result = selected.finish();
+        reread(sink, Reread::CaughtUp);
+        (Outcome { failed_inputs, ..selection.outcome(messages) }, result)
+    }
+
+    /// Begins a conversation whose inputs the caller passes one by one. The filter is not applied.
+    pub fn frame_reader(&self) -> FrameReader<'d> {
+        let (mut decoder, budget) = (Decoder::new(self.catalogue), &self.settings.budget);
+        decoder.limits = self.settings.limits;
+        let frames = Frames::new(Wanted::Any).within(budget);
+        FrameReader { decoder, frames, messages: FrameMessages::new(budget), tree: Tree::new() }
+    }
+}
+
+/// Reads the frames of one conversation as messages. A response can be in another input than its request.
+pub struct FrameReader<'d> {
+    decoder: Decoder<'d>,
+    frames: Frames,
+    messages: FrameMessages,
+    tree: Tree,
+}
+
+impl FrameReader<'_> {
+    /// The names of topic ids, to add those that other inputs have.
+    pub fn topic_names(&mut self) -> &mut TopicNames {
+        &mut self.messages.names
+    }
+
+    /// Passes on each message of an input with how it was identified and its offset, while `receive` returns true.
+    /// Returns whether the rest of the input is [lost](LOST).
+    ///
+    /// # Errors
+    /// If the input cannot be read, or `receive` fails.
+    pub fn read(
+        &mut self,
+        mut stream: FrameStream<impl Read>,
+        mut receive: impl FnMut(&mut Message<'_>, &TopicNames, &Reason, u64) -> io::Result<bool>,
+    ) -> io::Result<bool> {
+        let FrameReader { decoder, frames, messages, tree } = self;
+        while let Some((found, place)) = frames.read(&mut stream, decoder, tree)? {
+            let (mut message, names) = messages.message(decoder.catalogue(), &found, tree);
+            let wants_more = receive(&mut message, names, &found.reason, place.offset)?;
+            if place.is_lost || !wants_more {
+                return Ok(place.is_lost);
+            }
+        }
+        Ok(false)
+    }
+}

@@ -1,0 +1,104 @@
+//! Captures to read.
+
+use std::fs::File;
+use std::io::{self, Cursor, Read};
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::capture::file::{Merge, MergeSource};
+use crate::support::escape;
+
+type Bytes = Box<dyn Read + Send>;
+
+/// A packet capture to read: pcap or pcapng, optionally compressed.
+pub struct CaptureInput {
+    /// The name in notes.
+    #[doc(hidden)]
+    pub name: String,
+    /// The size in bytes; `None` for a stream.
+    #[doc(hidden)]
+    pub size: Option<u64>,
+    source: Source,
+}
+
+enum Source {
+    Once(Bytes),
+    Repeatable(Arc<dyn Fn() -> io::Result<Bytes> + Send + Sync>),
+}
+
+/// A capture in memory that several cursors can read.
+struct Shared(Arc<Vec<u8>>);
+
+impl AsRef<[u8]> for Shared {
+    fn as_ref(&self) -> &[u8] {
+        &self.0
+    }
+}
+
+impl CaptureInput {
+    /// A file or a named pipe. A file is only open while its packets are read, so there can be thousands.
+    ///
+    /// # Errors
+    /// Returns an error if it cannot be opened.
+    pub fn open(path: impl AsRef<Path>) -> io::Result<CaptureInput> {
+        let file = File::open(&path)?;
+        let metadata = file.metadata()?;
+        Ok(match metadata.is_file() {
+            true => CaptureInput::file(path.as_ref(), metadata.len()),
+            false => CaptureInput::stream(&escape::file_name(path.as_ref()), file),
+        })
+    }
+
+    /// A capture in memory. `name` is its name in notes.
+    pub fn from_bytes(name: &str, bytes: Vec<u8>) -> CaptureInput {
+        let (size, bytes) = (Some(bytes.len() as u64), Arc::new(bytes));
+        let open = move || Ok(Box::new(Cursor::new(Shared(Arc::clone(&bytes)))) as Bytes);
+        CaptureInput { name: name.to_owned(), size, source: Source::Repeatable(Arc::new(open)) }
+    }
+
+    /// A capture that may still be growing. Its messages are passed on as soon as they are complete.
+    pub fn stream(name: &str, bytes: impl Read + Send + 'static) -> CaptureInput {
+        CaptureInput { name: name.to_owned(), size: None, source: Source::Once(Box::new(bytes)) }
+    }
+
+    /// The same capture, unless it can be read only once.
+    pub(super) fn again(&self) -> Option<CaptureInput> {
+        let Source::Repeatable(open) = &self.source else { return None };
+        Some(CaptureInput {
+            name: self.name.clone(),
+            size: self.size,
+            source: Source::Repeatable(Arc::clone(open)),
+        })
+    }
+}
+
+#[doc(hidden)]
+impl CaptureInput {
+    /// A regular file of this size.
+    pub fn file(path: &Path, size: u64) -> CaptureInput {
+        let (name, path) = (escape::file_name(path), path.to_owned());
+        let open = move || File::open(&path).map(|file| Box::new(file) as Bytes);
+        CaptureInput { name, size: Some(size), source: Source::Repeatable(Arc::new(open)) }
+    }
+
+    /// Reads the bytes through an adapter.
+    pub fn wrap(self, adapter: fn(Bytes) -> Bytes) -> CaptureInput {
+        let source = match self.source {
+            Source::Once(bytes) => Source::Once(adapter(bytes)),
+            Source::Repeatable(open) => Source::Repeatable(Arc::new(move || open().map(adapter))),
+        };
+        CaptureInput { source, ..self }
+    }
+
+    /// The packets of captures in the order of time. Streams are read through `stream`.
+    pub(super) fn merge<'r>(
+        inputs: Vec<CaptureInput>,
+        stream: &dyn Fn(Bytes) -> Box<dyn Read + 'r>,
+    ) -> Merge<Box<dyn Read + 'r>> {
+        let source = |input: CaptureInput| match input.source {
+            Source::Once(bytes) => MergeSource::Open(stream(bytes)),
+            Source::Repeatable(open) => MergeSource::Closed(Box::new(move || open().map(|file| file as _))),
+        };
+        Merge::from_sources(inputs.into_iter().map(source).collect())
+    }
+}

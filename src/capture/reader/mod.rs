@@ -1,0 +1,294 @@
+//! The one way from bytes to messages, for all commands, the tours, the browser and other programs.
+//!
+//! A [`Reader`] passes the messages and notes of captures to a [`Sink`]. Large files take up to three threads: one
+//! reads packets up to their TCP segments (`read_ahead`), one decodes messages, and one runs the sink (`relay`).
+//! Streams take one, so that their messages are not delayed. Frames outside of captures have no connections and no
+//! times; [`Frames`] identifies them one by one.
+
+mod connection;
+mod frame_messages;
+mod frames;
+mod input;
+mod items;
+mod live;
+mod packets;
+mod read_ahead;
+mod reading;
+mod relay;
+mod selected;
+mod sieve;
+pub mod workers;
+
+use std::io::{self, Read};
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+
+pub use crate::capture::{Note, Sink};
+pub use connection::Connection;
+#[doc(hidden)]
+pub use frame_messages::{FrameInput, FrameMessages, FrameReader};
+pub use frames::{Frames, Identified, LOST};
+pub use input::CaptureInput;
+pub(crate) use items::{Item, Items, Other};
+#[doc(hidden)]
+pub use packets::PacketItem;
+pub(crate) use reading::Reading;
+#[doc(hidden)]
+pub use sieve::{Sieve, Surplus};
+
+use self::selected::reread;
+use crate::capture::tls::KeyLog;
+use crate::capture::{Filter, KeptSummaries, Reread, Settings};
+use crate::protocol::layout::Catalogue;
+use crate::protocol::tree::Limits;
+use crate::support::budget::{Budget, Incomplete};
+
+/// The number of tree nodes in memory, at 16 bytes each, if records are not decoded. Larger messages are decoded
+/// section by section.
+pub const NODES: usize = 512 << 10;
+
+/// Reads packet captures or the bytes of a connection, and passes their messages and notes to a [`Sink`].
+///
+/// ```
+/// use kdissect::{CaptureInput, Collector, Definitions, Reader};
+///
+/// let definitions = Definitions::embedded();
+/// let mut found = Collector::new(definitions);
+/// let outcome = Reader::new(definitions)
+///     .expression(&definitions.expression("api == Fetch && error")?)
+///     .read(vec![CaptureInput::open("samples/captures/java_errors.pcap")?], &mut found)?;
+/// assert_eq!((outcome.messages, outcome.matched), (142, 1));
+/// assert_eq!(found.messages[0].number, 52);
+/// # Ok::<(), kdissect::Error>(())
+/// ```
+#[must_use]
+pub struct Reader<'d> {
+    pub(crate) catalogue: &'d Catalogue,
+    pub(crate) settings: Settings,
+    pub(crate) filter: Filter,
+    first: Option<u64>,
+    keys: Option<KeyLog>,
+    /// Key logs are read when the budget is known.
+    key_logs: Vec<(String, Box<dyn Read + Send>)>,
+    threads: Option<bool>,
+    is_undivided: bool,
+    stop: Option<Arc<AtomicBool>>,
+}
+
+/// The result of reading.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Outcome {
+    /// The number of messages that were read.
+    pub messages: u64,
+    /// The number of messages that were passed to [`Sink::message`].
+    pub matched: u64,
+    /// Whether one of those is malformed, or a capture is damaged.
+    pub is_malformed: bool,
+    /// The number of inputs that could not be read to their end.
+    pub failed_inputs: usize,
+    /// Whether a capture contains secrets of TLS sessions.
+    pub has_secrets: bool,
+    /// What was left out because a limit was reached. Empty if the result is complete.
+    pub incomplete: Vec<Incomplete>,
+    /// Whether the captures have any TCP segment.
+    #[doc(hidden)]
+    pub has_segments: bool,
+    /// Whether there is a filter, and no message has matched it.
+    #[doc(hidden)]
+    pub is_filtered_out: bool,
+    /// The result of [`Sieve::notes`].
+    #[doc(hidden)]
+    pub filter_notes: Vec<String>,
+    /// The result of [`Sieve::looseness`].
+    #[doc(hidden)]
+    pub looseness: Option<String>,
+    /// The result of [`Sieve::surplus`].
+    #[doc(hidden)]
+    pub surplus: Surplus,
+}
+
+impl<'d> Reader<'d> {
+    /// Decrypts TLS with the secrets of a key log in the format of NSS. `name` is its name in notes. Secrets in a
+    /// capture itself are always used.
+    pub fn key_log(mut self, name: &str, log: impl Read + Send + 'static) -> Self {
+        self.key_logs.push((name.to_owned(), Box::new(log)));
+        self
+    }
+
+    /// Treats connections to these ports as Kafka, whatever their content.
+    pub fn ports(mut self, ports: &[u16]) -> Self {
+        self.settings.ports.extend(ports);
+        self
+    }
+
+    /// Stops after this number of matching messages; `None` for all.
+    pub fn first(self, messages: Option<u64>) -> Self {
+        Reader { first: messages, ..self }
+    }
+
+    /// Uses at most this many bytes of memory. [`Outcome::incomplete`] says what did not fit.
+    pub fn max_memory(self, bytes: usize) -> Self {
+        self.budget(&Budget::new(bytes))
+    }
+
+    /// Decompresses at most this many bytes of a batch.
+    pub fn max_decompressed(mut self, bytes: usize) -> Self {
+        self.settings.limits.decompressed = bytes;
+        self
+    }
+
+    /// Decodes the headers of record batches but not their records, which is much faster.
+    pub fn without_records(mut self) -> Self {
+        self.settings.limits = Limits { records: false, nodes: NODES, ..self.settings.limits };
+        self
+    }
+
+    /// Whether messages are checked against the rules that Kafka applies beyond their layout. Violations are
+    /// diagnostics. They are checked by default.
+    pub fn rules(mut self, rules: bool) -> Self {
+        self.settings.limits.rules = rules;
+        self
+    }
+
+    /// Whether files are read by several threads. By default they are where it saves time.
+    pub fn threads(self, threads: bool) -> Self {
+        Reader { threads: Some(threads), ..self }
+    }
+
+    /// Ends streams once the flag is set, as if they had been closed: the sink gets the result so far.
+    pub fn stop_on(self, flag: Arc<AtomicBool>) -> Self {
+        Reader { stop: Some(flag), ..self }
+    }
+
+    /// Reads captures as one, in the order of time. Damage in them is passed to the sink as a [`Note`].
+    ///
+    /// # Errors
+    /// Returns the first error of the sink.
+    pub fn read(self, inputs: Vec<CaptureInput>, sink: &mut (dyn Sink + Send)) -> io::Result<Outcome> {
+        let (outcome, result) = self.read_until_error(inputs, sink);
+        result.map(|()| outcome)
+    }
+
+    /// Reads captures as [`Reader::read`] does. If the sink fails, the outcome is that of the part before.
+    #[doc(hidden)]
+    pub fn read_until_error(
+        self,
+        mut inputs: Vec<CaptureInput>,
+        sink: &mut (dyn Sink + Send),
+    ) -> (Outcome, io::Result<()>) {
+        let again =
+            |inputs: &[CaptureInput]| inputs.iter().map(CaptureInput::again).collect::<Option<Vec<_>>>();
+        let (mut reader, mut repeated, mut is_malformed) = (self, Some(0), false);
+        loop {
+            let (next, next_inputs) = (reader.without_keys(), repeated.and_then(|_| again(&inputs)));
+            let mut reading = reader.read_once(inputs, next_inputs.as_ref().and(repeated), sink);
+            // A key log is only read once.
+            reading.selection.is_malformed |= is_malformed;
+            let result = reading.finish(sink).map(drop);
+            let (messages, is_interrupted) = (reading.selection.seen, reading.selection.is_interrupted);
+            let is_wanted = |_: &Vec<_>| {
+                result.is_ok() && (is_interrupted || reread(sink, Reread::Offer { messages, is_end: true }))
+            };
+            let Some(next_inputs) = next_inputs.filter(is_wanted) else {
+                reread(sink, Reread::CaughtUp);
+                return (reading.outcome(), result);
+            };
+            reread(sink, Reread::Rewound);
+            (repeated, is_malformed) = (is_interrupted.then_some(messages), reading.selection.is_malformed);
+            (reader, inputs) = (Reader { keys: reading.into_keys(), ..next }, next_inputs);
+            // The sink has had the violations of all messages. Only an expression can still depend on the notes.
+            reader.settings.limits.rules &= is_interrupted || reader.filter.query.is_some();
+        }
+    }
+
+    /// A copy of all that can be copied.
+    fn without_keys(&self) -> Reader<'d> {
+        let (settings, filter, stop) = (self.settings.clone(), self.filter.clone(), self.stop.clone());
+        Reader { settings, filter, stop, keys: None, key_logs: Vec::new(), ..*self }
+    }
+
+    fn read_once(
+        self,
+        inputs: Vec<CaptureInput>,
+        repeated: Option<u64>,
+        sink: &mut (dyn Sink + Send),
+    ) -> Reading<'d> {
+        // Streams have no size. Their messages must not wait until a batch for another thread is full.
+        let size: Option<u64> = inputs.iter().map(|input| input.size).sum();
+        let has_threads = size.is_some_and(|size| self.threads.unwrap_or_else(|| workers::are_useful(size)));
+        // The relay runs ahead of the sink, and decoded records cost more to copy than the thread saves.
+        let has_relay = has_threads && self.first.is_none() && !self.settings.limits.records;
+        let (stop, topics) = (self.stop.clone(), self.settings.topic_names());
+        let names = inputs.iter().map(|input| input.name.clone()).collect();
+        let mut reading = Reading::new(self, names, size.is_none(), sink);
+        reading.selection.repeated = repeated;
+        match size {
+            None => reading.streams(inputs, stop.as_deref(), sink),
+            Some(_) if has_relay => reading.relayed_files(inputs, topics, sink),
+            Some(_) => reading.files(inputs, has_threads, sink),
+        }
+        reading
+    }
+
+    /// Reads a capture that is in memory, in the calling thread. `name` is its name in notes.
+    ///
+    /// # Errors
+    /// Returns the first error of the sink.
+    pub fn read_bytes(self, name: &str, capture: &[u8], sink: &mut (dyn Sink + Send)) -> io::Result<Outcome> {
+        let mut reading = Reading::new(self, vec![name.to_owned()], false, sink);
+        Items::of(Box::new(capture) as Box<dyn Read>).for_each(|item| reading.item(item, sink));
+        reading.finish(sink)
+    }
+
+    /// Starts a connection whose bytes the caller provides. The addresses are only used to describe its messages.
+    pub fn connection<S: Sink + Send>(
+        self,
+        client: SocketAddr,
+        broker: SocketAddr,
+        sink: S,
+    ) -> Connection<'d, S> {
+        Connection::new(self.ports(&[broker.port()]), [client, broker], sink)
+    }
+}
+
+/// The settings that take internal types.
+#[doc(hidden)]
+impl<'d> Reader<'d> {
+    pub fn with_catalogue(catalogue: &'d Catalogue) -> Self {
+        let (settings, filter, first, keys, key_logs, threads, is_undivided, stop) = Default::default();
+        Reader { catalogue, settings, filter, first, keys, key_logs, threads, is_undivided, stop }
+    }
+
+    pub fn budget(self, budget: &Budget) -> Self {
+        let settings = Settings { budget: budget.clone(), ..self.settings };
+        Reader { settings, ..self }
+    }
+
+    pub fn filter(self, filter: &Filter) -> Self {
+        Reader { filter: filter.clone(), ..self }
+    }
+
+    /// Whether the sink uses only the first section of a message with its records. That section is then as large as
+    /// the budget allows, and further ones are reported.
+    pub fn undivided(self, is_undivided: bool) -> Self {
+        Reader { is_undivided, ..self }
+    }
+
+    pub fn keys(self, keys: KeyLog) -> Self {
+        Reader { keys: Some(keys), ..self }
+    }
+
+    pub fn limits(mut self, limits: Limits) -> Self {
+        self.settings.short_cuts = limits.fast_paths;
+        self.settings.limits = limits;
+        self
+    }
+
+    /// Keeps the summaries of these requests for their responses, besides those that the filter needs.
+    pub fn keep_summaries(mut self, kept: KeptSummaries) -> Self {
+        self.settings.kept_summaries = kept;
+        self
+    }
+}

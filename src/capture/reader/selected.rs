@@ -1,0 +1,284 @@
+//! Applies the filter, and turns the notes of a session into text.
+
+use std::io;
+
+use super::{Note, Outcome, Sieve, Sink};
+use crate::capture::tcp::Opening;
+use crate::capture::{
+    CaptureNote, CaptureNoteKind, ClosedConnection, Filter, Gap, Identity, Message, Reread, Segment,
+    SessionSink, TopicNames,
+};
+use crate::support::budget::Budget;
+
+/// The number of notes of one kind that are passed on as text. A capture may cause one for each packet. The others
+/// are counted in a last note, and [`SessionSink::see_note`] gets all of them.
+const MAX_NOTES_PER_KIND: u64 = 10;
+
+/// The numbers of messages after which a sink may start again.
+const OFFERS: [u64; 3] = [1 << 11, 1 << 14, 1 << 17];
+
+/// The filter, and what has passed it so far.
+#[derive(Default)]
+pub(super) struct Selection {
+    /// `None` if it has no conditions.
+    pub sieve: Option<Sieve>,
+    /// The number of messages after which reading ends.
+    first: Option<u64>,
+    pub budget: Budget,
+    /// Whether the sink uses only the first section of each message.
+    pub is_undivided: bool,
+    pub matched: u64,
+    pub seen: u64,
+    /// The number of messages that the sink has had in an earlier reading; `None` if there will be no further one.
+    pub repeated: Option<u64>,
+    /// Whether the sink has asked to start again.
+    pub is_interrupted: bool,
+    pub is_malformed: bool,
+    /// The first error of the sink.
+    error: Option<io::Error>,
+    /// Whether anything was passed on since the last flush.
+    has_news: bool,
+    given_advice: Vec<&'static str>,
+    counts: Vec<NoteCount>,
+    /// The number of notes that the session dropped.
+    omitted: u64,
+}
+
+/// The notes of one kind.
+struct NoteCount {
+    kind: CaptureNoteKind,
+    count: u64,
+    /// The first that was not passed on.
+    example: Option<Note>,
+}
+
+impl Selection {
+    pub fn new(filter: Filter, first: Option<u64>, budget: Budget) -> Selection {
+        Selection {
+            sieve: (filter != Filter::default()).then(|| Sieve::new(filter)),
+            first,
+            budget,
+            ..Selection::default()
+        }
+    }
+
+    /// Whether the filter has rejected all messages.
+    pub fn is_empty(&self) -> bool {
+        self.sieve.is_some() && self.matched == 0 && self.first != Some(0)
+    }
+
+    /// Whether as many messages have matched as are wanted.
+    pub fn has_enough(&self) -> bool {
+        self.first == Some(self.matched)
+    }
+
+    /// The result after this number of messages, without what depends on the kind of input.
+    pub fn outcome(&self, messages: u64) -> Outcome {
+        let sieve = self.sieve.as_ref();
+        let beyond = sieve.filter(|_| !self.has_enough()).and_then(|sieve| sieve.beyond(messages));
+        Outcome {
+            messages,
+            matched: self.matched,
+            is_malformed: self.is_malformed,
+            failed_inputs: 0,
+            has_secrets: false,
+            incomplete: self.budget.incomplete(),
+            has_segments: false,
+            is_filtered_out: self.is_empty(),
+            filter_notes: sieve.into_iter().flat_map(Sieve::notes).chain(beyond).collect(),
+            looseness: sieve.and_then(Sieve::looseness),
+            surplus: sieve.map(Sieve::surplus).unwrap_or_default(),
+        }
+    }
+
+    fn filter(&self) -> Option<&Filter> {
+        self.sieve.as_ref().map(Sieve::filter)
+    }
+
+    /// Puts the selection in front of a sink.
+    pub fn before<'s>(&'s mut self, sink: &'s mut (dyn Sink + Send)) -> Selected<'s> {
+        Selected { state: self, sink }
+    }
+
+    /// Whether a note is one of the first of its kind. If not, it is counted.
+    fn is_shown(&mut self, note: &CaptureNote) -> bool {
+        let kind = note.kind();
+        let index = self.counts.iter().position(|notes| notes.kind == kind).unwrap_or_else(|| {
+            self.counts.push(NoteCount { kind, count: 0, example: None });
+            self.counts.len() - 1
+        });
+        let notes = &mut self.counts[index];
+        notes.count += 1;
+        if notes.count > MAX_NOTES_PER_KIND {
+            notes.example.get_or_insert_with(|| describe(note));
+        }
+        notes.count <= MAX_NOTES_PER_KIND
+    }
+
+    fn keep(&mut self, result: io::Result<()>) {
+        if let Err(error) = result {
+            self.error.get_or_insert(error);
+        }
+    }
+}
+
+/// Takes a step of reading files again. Returns whether the sink wants them from the start.
+pub(super) fn reread(sink: &mut dyn Sink, step: Reread) -> bool {
+    sink.session_sink().is_some_and(|sink| sink.reread(step))
+}
+
+fn describe(note: &CaptureNote) -> Note {
+    Note { is_error: note.is_error(), connection: note.connection(), ..Note::new(note.to_string()) }
+}
+
+/// Passes what matches the filter to a sink.
+pub(super) struct Selected<'s> {
+    state: &'s mut Selection,
+    sink: &'s mut (dyn Sink + Send),
+}
+
+impl Selected<'_> {
+    /// Whether the sink looks at TCP segments.
+    pub fn passes_segments(&mut self) -> bool {
+        self.sink.session_sink().is_some_and(|sink| sink.needs_segments())
+    }
+
+    /// Whether the sink or the filter looks at the bytes of records.
+    pub fn uses_records(&mut self) -> bool {
+        self.sink.session_sink().is_none_or(|sink| sink.needs_records())
+            || self.state.filter().is_some_and(|filter| filter.query.is_some())
+    }
+
+    #[inline]
+    fn observe(&mut self, event: impl FnOnce(&mut dyn SessionSink)) {
+        if let Some(sink) = self.sink.session_sink() {
+            event(sink);
+        }
+    }
+
+    /// Flushes the sink if it has received anything since the last time.
+    pub fn flush_news(&mut self) {
+        if std::mem::take(&mut self.state.has_news) {
+            self.state.keep(self.sink.flush());
+        }
+    }
+
+    /// Takes the first error of the sink.
+    pub fn check(&mut self) -> io::Result<()> {
+        self.state.error.take().map_or(Ok(()), Err)
+    }
+
+    /// Reports the number of notes that were not passed on, and flushes the sink.
+    pub fn finish(&mut self) -> io::Result<()> {
+        self.check()?;
+        for NoteCount { count, example, .. } in std::mem::take(&mut self.state.counts) {
+            let Some(mut note) = example else { continue };
+            if let more @ 2.. = count - MAX_NOTES_PER_KIND {
+                note.text = format!("{more} more notes like this one, {count} in all: {note}");
+            }
+            self.sink.note(&note)?;
+        }
+        if self.state.omitted > 0 {
+            self.sink.note(&Note::new(format!("{} more notes were left out", self.state.omitted)))?;
+        }
+        self.sink.flush()
+    }
+
+    /// Counts a message that the sink has had.
+    fn count(&mut self) {
+        let Some(repeated) = self.state.repeated.filter(|_| !self.state.is_interrupted) else { return };
+        self.state.seen += 1;
+        let messages = self.state.seen;
+        if messages == repeated {
+            reread(self.sink, Reread::CaughtUp);
+        } else if messages > repeated && OFFERS.contains(&messages) {
+            self.state.is_interrupted = reread(self.sink, Reread::Offer { messages, is_end: false });
+        }
+    }
+
+    /// Passes on a note.
+    pub fn tell(&mut self, note: &Note) {
+        self.state.is_malformed |= note.is_error;
+        self.state.has_news = true;
+        self.state.keep(self.sink.note(note));
+    }
+}
+
+impl Sink for Selected<'_> {
+    fn note(&mut self, note: &Note) -> io::Result<()> {
+        self.tell(note);
+        Ok(())
+    }
+
+    fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
+        let request = match message.identity {
+            Identity::Response(request) => request.info.summary.as_deref(),
+            _ => None,
+        };
+        self.sink.see(message, names);
+        if self.is_done() || self.state.sieve.as_mut().is_some_and(|sieve| !sieve.wants(message, request)) {
+            self.observe(|sink| sink.skip(message, names));
+            self.count();
+            return Ok(());
+        }
+        message.tree.report_limits(&self.state.budget);
+        if self.state.is_undivided {
+            message.tree.report_sections(&self.state.budget);
+        }
+        self.state.matched += 1;
+        self.state.has_news = true;
+        self.state.is_malformed |= message.is_malformed();
+        self.state.keep(self.sink.message(message, names));
+        self.count();
+        Ok(())
+    }
+}
+
+impl SessionSink for Selected<'_> {
+    fn see_note(&mut self, note: &CaptureNote) -> bool {
+        let state = &mut *self.state;
+        if state.filter().is_some_and(|filter| !filter.wants_note(note)) {
+            return true;
+        }
+        state.is_malformed |= note.is_error();
+        if self.sink.session_sink().is_some_and(|sink| !sink.see_note(note)) {
+            return true;
+        }
+        if let Some(more) = note.omitted() {
+            state.omitted += more;
+        } else if state.is_shown(note) {
+            let mut described = describe(note);
+            if let Some(advice) = note.advice().filter(|advice| !state.given_advice.contains(advice)) {
+                state.given_advice.push(advice);
+                described.text = format!("{described}: {advice}");
+            }
+            self.tell(&described);
+        }
+        true
+    }
+
+    fn connection(&mut self, number: u64, opening: &Opening) {
+        self.observe(|sink| sink.connection(number, opening));
+    }
+
+    fn see_gap(&mut self, gap: &Gap) {
+        self.observe(|sink| sink.see_gap(gap));
+    }
+
+    fn see_closed(&mut self, connection: &ClosedConnection) {
+        if self.state.filter().is_none_or(|filter| filter.wants_connection(connection)) {
+            self.observe(|sink| sink.see_closed(connection));
+        } else {
+            self.observe(|sink| sink.skip_closed(connection));
+        }
+    }
+
+    #[inline]
+    fn see_segment(&mut self, segment: &Segment<'_>) {
+        self.observe(|sink| sink.see_segment(segment));
+    }
+
+    fn is_done(&self) -> bool {
+        self.state.has_enough() || self.state.error.is_some() || self.state.is_interrupted
+    }
+}

@@ -1,0 +1,355 @@
+//! A filter that can say why no message has passed it, or why its result may not be the expected one.
+//!
+//! Until a message matches, the conditions are applied one after the other. The last condition that any message
+//! reaches is the one to explain.
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+
+use crate::capture::{Filter, Message, Summary, duration};
+use crate::inspect::query::Query;
+use crate::protocol::codec::dates::nanoseconds;
+use crate::protocol::schema::Direction;
+use crate::support::escape;
+
+/// The number of names that a note gives as examples, and the maximum length of one in bytes.
+const EXAMPLES: usize = 8;
+const MAX_NAME: usize = 249;
+
+const SEPARATE: &str = "a request and its response are separate messages, so their fields cannot be combined; the \
+                        tables of kdissect export can be joined by request_number";
+
+/// What the matching messages have besides the topics and partitions that a filter asks for.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub struct Surplus {
+    /// Whether they have topics that `--topic` does not name.
+    pub has_topics: bool,
+    /// Whether they have topics or partitions for which a condition of the expression is false.
+    pub has_rows: bool,
+}
+
+/// Applies a filter to messages.
+pub struct Sieve {
+    filter: Filter,
+    stages: Vec<Stage>,
+    /// The last stage that any message has reached, and the messages that it has rejected.
+    reached: usize,
+    rejected: Rejected,
+    /// Whether several conditions can each be true for another topic of a message.
+    has_loose_conditions: bool,
+    /// The same for the partitions of one topic.
+    has_loose_partitions: bool,
+    /// The number of matching messages for which that can matter.
+    mixed: u64,
+    surplus: Surplus,
+    /// The direction of the first matching message.
+    direction: Option<Direction>,
+    /// The stages that all matching messages have passed only for lack of a field, if these have one direction.
+    vacuous: Vec<usize>,
+}
+
+/// One condition.
+struct Stage {
+    name: String,
+    filter: Filter,
+    subject: Subject,
+}
+
+/// The property of messages whose actual values help to correct a condition.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Subject {
+    Number,
+    Connection,
+    Time,
+    Latency,
+    Version,
+    ClientId,
+    Group,
+    Topic,
+    Error,
+    Other,
+}
+
+#[derive(Default)]
+struct Rejected {
+    requests: u64,
+    responses: u64,
+    /// The lowest and the highest value of the subject.
+    range: Option<(i64, i64)>,
+    names: Vec<String>,
+    has_more_names: bool,
+}
+
+impl Sieve {
+    /// Prepares a filter.
+    pub fn new(filter: Filter) -> Sieve {
+        let stages = stages(filter.clone());
+        let is_loose = |stage: &&Stage| match &stage.filter.query {
+            Some(query) => query.depends_on_row(),
+            None => matches!(stage.subject, Subject::Topic | Subject::Error),
+        };
+        let has_loose_conditions = stages.iter().filter(is_loose).count() > 1;
+        let has_loose_partitions =
+            stages.iter().filter(is_loose).filter(|stage| stage.subject != Subject::Topic).count() > 1;
+        let vacuous = Vec::from_iter(0..stages.len());
+        Sieve {
+            filter,
+            stages,
+            reached: 0,
+            rejected: Rejected::default(),
+            has_loose_conditions,
+            has_loose_partitions,
+            mixed: 0,
+            surplus: Surplus::default(),
+            direction: None,
+            vacuous,
+        }
+    }
+
+    /// The conditions.
+    pub fn filter(&self) -> &Filter {
+        &self.filter
+    }
+
+    /// Whether a message matches. `request` is the summary of a response's request.
+    pub fn wants(&mut self, message: &Message<'_>, request: Option<&Summary>) -> bool {
+        let has_matched = self.reached == self.stages.len();
+        let is_wanted =
+            if has_matched { self.filter.wants(message, request) } else { self.sift(message, request) };
+        if is_wanted {
+            self.add_match(message);
+        }
+        is_wanted
+    }
+
+    /// The reasons why no message has matched, and why matches may be missing or unintended.
+    pub fn notes(&self) -> Vec<String> {
+        let mut notes = self.reasons();
+        notes.extend(self.filter.query.as_ref().and_then(Query::unsearched));
+        if self.direction.is_some() {
+            let queries = self.vacuous.iter().filter_map(|stage| self.stages[*stage].filter.query.as_ref());
+            notes.extend(queries.map(|query| {
+                format!(
+                    "no matching message has a value for {}, so its negation is true for all; {SEPARATE}",
+                    query.subject()
+                )
+            }));
+        }
+        notes
+    }
+
+    /// A note if some messages have matched, but a number is beyond the `last` one.
+    pub fn beyond(&self, last: u64) -> Option<String> {
+        let first = self.filter.numbers.iter().map(|range| *range.start()).find(|first| *first > last)?;
+        self.direction.map(|_| format!("no message {first}: the last one read is {last}"))
+    }
+
+    /// What else the matching messages have.
+    pub fn surplus(&self) -> Surplus {
+        self.surplus
+    }
+
+    /// A note on messages that may match although none of their partitions does.
+    pub fn looseness(&self) -> Option<String> {
+        (self.mixed > 0).then(|| {
+            format!(
+                "some matching messages ({}) name several topics or partitions, and each condition can be true \
+                 for a different one; list --records and export --matching-rows apply all conditions to the same row",
+                self.mixed
+            )
+        })
+    }
+
+    fn add_match(&mut self, message: &Message<'_>) {
+        let (topics, wanted) = (&message.summary.topics, &self.filter.topics);
+        let tree = &*message.tree;
+        let data = tree.data(message.frame.bytes);
+        let is_divided = (self.has_loose_partitions || !self.surplus.has_rows)
+            && self.filter.query.as_ref().is_some_and(|query| query.divides(topics, tree, data));
+        self.surplus.has_rows |= is_divided;
+        self.surplus.has_topics |= !wanted.is_empty() && topics.iter().any(|topic| !wanted.contains(topic));
+        self.mixed += u64::from(
+            self.has_loose_conditions && topics.len() > 1 || self.has_loose_partitions && is_divided,
+        );
+        let has_one_direction = *self.direction.get_or_insert(message.direction) == message.direction;
+        self.vacuous.retain(|stage| {
+            has_one_direction
+                && self.stages[*stage].filter.query.as_ref().is_some_and(|query| query.is_vacuous(tree, data))
+        });
+    }
+
+    fn sift(&mut self, message: &Message<'_>, request: Option<&Summary>) -> bool {
+        let passed = self.stages.iter().take_while(|stage| stage.filter.wants(message, request)).count();
+        if passed > self.reached {
+            (self.reached, self.rejected) = (passed, Rejected::default());
+        }
+        let Some(stage) = self.stages.get(passed) else { return true };
+        if passed == self.reached {
+            self.rejected.add(stage.subject, message);
+        }
+        false
+    }
+
+    fn reasons(&self) -> Vec<String> {
+        let Rejected { requests, responses, .. } = self.rejected;
+        let (before, [stage, ..]) = self.stages.split_at(self.reached) else { return Vec::new() };
+        let noun = match (requests, responses) {
+            (0, 0) => return Vec::new(),
+            (_, 0) => "request",
+            (0, _) => "response",
+            _ => "message",
+        };
+        let mut text = match requests + responses {
+            1 => format!("{} rejects the only {noun}", stage.name),
+            count => format!("{} rejects all {count} {noun}s", stage.name),
+        };
+        if !before.is_empty() {
+            let names = Vec::from_iter(before.iter().map(|stage| stage.name.as_str()));
+            text += &format!(" selected by {}", names.join(" and "));
+        }
+        text.extend(self.rejected.values(stage.subject).map(|values| format!("; {values}")));
+        let mut notes = vec![text];
+        if stage.subject == Subject::Topic && self.rejected.names.iter().any(|name| is_topic_id(name)) {
+            notes.push("a topic has only its id until a Metadata response in the capture names it; the id works as a name".to_owned());
+        }
+        notes.extend(stage.filter.query.iter().flat_map(Query::absences));
+        let lacks_subject = match &stage.filter.query {
+            Some(query) => query.found_nothing(),
+            None => responses == 0 && matches!(stage.subject, Subject::Error | Subject::Latency),
+        };
+        if lacks_subject && !before.is_empty() && (requests == 0 || responses == 0) {
+            notes.push(SEPARATE.to_owned());
+        }
+        notes
+    }
+}
+
+impl Rejected {
+    fn add(&mut self, subject: Subject, message: &Message<'_>) {
+        match message.direction {
+            Direction::Request => self.requests += 1,
+            Direction::Response => self.responses += 1,
+        }
+        match subject {
+            Subject::Number => self.add_number(message.number.try_into().ok()),
+            Subject::Connection => self.add_number(message.connection.try_into().ok()),
+            Subject::Time => self.add_number(message.first.time.map(|time| time.0)),
+            Subject::Latency => self.add_number(message.latency.map(|latency| latency.last)),
+            Subject::Version => self.add_number(message.heading.api_version.map(i64::from)),
+            Subject::ClientId => message.client_id.into_iter().for_each(|id| self.add_name(id)),
+            Subject::Group => message.summary.groups.iter().for_each(|name| self.add_name(name)),
+            Subject::Topic => message.summary.topics.iter().for_each(|name| self.add_name(name)),
+            Subject::Error | Subject::Other => {}
+        }
+    }
+
+    fn add_number(&mut self, number: Option<i64>) {
+        let Some(number) = number else { return };
+        let (low, high) = self.range.unwrap_or((number, number));
+        self.range = Some((low.min(number), high.max(number)));
+    }
+
+    fn add_name(&mut self, name: &str) {
+        if self.names.iter().any(|known| known == name) {
+            return;
+        }
+        if self.names.len() < EXAMPLES && name.len() <= MAX_NAME {
+            self.names.push(name.to_owned());
+        } else {
+            self.has_more_names = true;
+        }
+    }
+
+    /// The values of the subject in these messages.
+    fn values(&self, subject: Subject) -> Option<String> {
+        let range = |label: &str, text: fn(i64) -> String| {
+            self.range.map(|(low, high)| match low == high {
+                true => format!("{label}: {}", text(low)),
+                false => format!("{label}: {} to {}", text(low), text(high)),
+            })
+        };
+        let names = |label: &str| {
+            let mut names = Vec::from_iter(self.names.iter().map(|name| escape::quoted(name)));
+            names.extend(self.has_more_names.then(|| "...".to_owned()));
+            Some(format!("{label}: {}", if names.is_empty() { "none".to_owned() } else { names.join(", ") }))
+        };
+        match subject {
+            Subject::Number => range("numbers", |number| number.to_string()),
+            Subject::Connection => range("connections", |number| number.to_string()),
+            Subject::Version => range("versions", |number| number.to_string()),
+            Subject::Time => range("times", |time| nanoseconds(time).unwrap_or_default()),
+            Subject::Latency => range("latencies", duration),
+            Subject::ClientId => names("client ids"),
+            Subject::Group => names("groups"),
+            Subject::Topic => names("topics"),
+            Subject::Error | Subject::Other => None,
+        }
+    }
+}
+
+/// Whether a name has the form of a topic id.
+fn is_topic_id(name: &str) -> bool {
+    URL_SAFE_NO_PAD.decode(name).is_ok_and(|id| id.len() == 16)
+}
+
+/// Splits a filter into its conditions, from the general to the specific.
+fn stages(filter: Filter) -> Vec<Stage> {
+    // Without `..`, so that a new condition cannot be forgotten.
+    let Filter {
+        apis,
+        api_versions,
+        topics,
+        client_ids,
+        groups,
+        correlation_ids,
+        numbers,
+        connections,
+        hosts,
+        errors,
+        slower_than,
+        direction,
+        from,
+        to,
+        query,
+        origin,
+    } = filter;
+    let any = || Filter { origin: origin.clone(), ..Filter::default() };
+    let side = if direction == Some(Direction::Request) { "--requests" } else { "--responses" };
+    let options = [
+        ("--message", Subject::Number, Filter { numbers, ..any() }),
+        ("--from", Subject::Time, Filter { from, ..any() }),
+        ("--to", Subject::Time, Filter { to, ..any() }),
+        ("--connection", Subject::Connection, Filter { connections, ..any() }),
+        ("--host", Subject::Other, Filter { hosts, ..any() }),
+        ("--client-id", Subject::ClientId, Filter { client_ids, ..any() }),
+        ("--api", Subject::Other, Filter { apis, ..any() }),
+        ("--api-version", Subject::Version, Filter { api_versions, ..any() }),
+        ("--group", Subject::Group, Filter { groups, ..any() }),
+        ("--topic", Subject::Topic, Filter { topics, ..any() }),
+        ("--correlation-id", Subject::Other, Filter { correlation_ids, ..any() }),
+        (side, Subject::Other, Filter { direction, ..any() }),
+        ("--errors", Subject::Error, Filter { errors, ..any() }),
+        ("--slower-than", Subject::Latency, Filter { slower_than, ..any() }),
+    ];
+    let options = options.map(|(name, subject, filter)| Stage { name: name.to_owned(), filter, subject });
+    let parts = query.iter().flat_map(Query::parts).map(|part| {
+        let names = part.subject();
+        let subject = match names.as_str() {
+            "number" => Subject::Number,
+            "connection" => Subject::Connection,
+            "time" => Subject::Time,
+            "latency" => Subject::Latency,
+            "version" => Subject::Version,
+            "client_id" => Subject::ClientId,
+            "group" => Subject::Group,
+            "topic" | "topics.name" => Subject::Topic,
+            _ => Subject::Other,
+        };
+        Stage {
+            name: format!("the condition on {names}"),
+            filter: Filter { query: Some(part), ..any() },
+            subject,
+        }
+    });
+    options.into_iter().filter(|stage| stage.filter != any()).chain(parts).collect()
+}

@@ -1,0 +1,48 @@
+//! Detects segments by their content. A false positive is worse than a miss, so several properties must
+//! match.
+
+use super::facts::EntryFacts;
+use super::segment::MAX_BATCH_LENGTH;
+use crate::protocol::codec::primitive::uint32;
+use crate::protocol::codec::record_batch::*;
+use crate::protocol::decode::frame::MIN_REQUEST_SIZE;
+
+/// The number of bytes at the start of an input that [`is_segment`] examines.
+pub const HEAD: usize = 1 << 16;
+
+/// Whether bytes begin with a batch or message and cannot be the start of a frame. The first [`HEAD`] bytes
+/// are sufficient.
+pub fn is_segment(head: &[u8]) -> bool {
+    let Some((facts, _)) = plausible_entry(head) else { return is_of_redpanda(head) };
+    // The upper half of the base offset is at the position of a frame's size field. A value of zero is not a
+    // valid size.
+    let is_no_frame = facts.base_offset >> 32 < i64::from(MIN_REQUEST_SIZE);
+    is_no_frame && facts.magic == 2 || has_valid_checksum(head) == Some(true)
+}
+
+/// The fixed fields and the size of the entry at the start of `head`, if Kafka could have written these fields.
+pub(super) fn plausible_entry(head: &[u8]) -> Option<(EntryFacts, usize)> {
+    let (_, (offset, length)) = entry_start(head).ok()?;
+    let least = *SMALLEST_SIZES.get(usize::from(*head.get(MAGIC_OFFSET)?))?;
+    if offset < 0 || !(least..=MAX_BATCH_LENGTH).contains(&length.cast_unsigned()) {
+        return None;
+    }
+    let facts = EntryFacts::of(head)?;
+    let is_likely = match batch_header(head) {
+        // A batch has no epoch below -1, no attributes that Kafka never sets, and no more records than offsets.
+        Ok((_, batch)) => {
+            batch.partition_leader_epoch >= -1
+                && batch.attributes & !0x7f == 0
+                && batch.last_offset_delta >= 0
+                && (0..=batch.last_offset_delta.saturating_add(1)).contains(&batch.record_count)
+        }
+        Err(_) => facts.attributes & !0x0f == 0,
+    };
+    (is_likely && facts.codec() <= 4).then_some((facts, LOG_OVERHEAD + length as usize))
+}
+
+/// Whether bytes begin with a batch as Redpanda stores it: a little-endian header that starts with its own checksum.
+pub(super) fn is_of_redpanda(head: &[u8]) -> bool {
+    let header = head.get(..RECORD_BATCH_OVERHEAD).and_then(|header| uint32(header).ok());
+    header.is_some_and(|(covered, crc)| crc.swap_bytes() == crc32c::crc32c(covered))
+}

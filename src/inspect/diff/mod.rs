@@ -1,0 +1,136 @@
+//! Compares two messages of the same API field by field.
+//!
+//! Fields are compared by name and value. The messages may therefore have different versions, and a different
+//! encoding of a length is not a difference. Array elements are paired by their map keys if the definition
+//! has any, otherwise by equality. Lengths, counts and the size of the frame follow from the other values and
+//! are not compared.
+//!
+//! Records are compared as bytes, unless a key or value was decoded with a user's schema.
+
+mod align;
+mod compare;
+mod content;
+mod fields;
+mod records;
+mod shared;
+
+use thiserror::Error;
+
+pub use compare::compare;
+pub use content::content;
+
+use crate::protocol::decode::Heading;
+use crate::protocol::schema::Direction;
+use crate::protocol::tree::{Data, Tree};
+
+/// One of the two messages.
+#[derive(Clone, Copy)]
+pub struct Side<'s> {
+    /// Its nodes.
+    pub tree: &'s Tree,
+    /// Its bytes, and those that were decompressed.
+    pub data: Data<'s>,
+    /// Its type.
+    pub heading: &'s Heading,
+}
+
+/// The result of a comparison.
+#[derive(Default, Debug)]
+pub struct Comparison {
+    /// The differences in the order of the first message, with those that only the second message has in
+    /// between.
+    pub differences: Vec<Difference>,
+    /// The number of equal fields. For a structure or array, this is the number of fields in it; an empty
+    /// array or null counts as one.
+    pub equal: usize,
+    /// The number of fields that were skipped because they are ignored.
+    pub ignored: usize,
+}
+
+/// One difference.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Difference {
+    /// The path of the field. The index of an element is the one in both arrays, or `0/2` if the two differ.
+    pub path: String,
+    /// The kind of difference.
+    pub change: Change,
+    /// Additional information.
+    pub note: Option<Note>,
+}
+
+/// The kind of difference. Nodes are identified by their indices in the trees of the first and the second
+/// message.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Change {
+    /// The value of a field.
+    Value(usize, usize),
+    /// The order of an array's elements. The elements themselves are compared separately.
+    Order(usize, usize),
+    /// A field or element that only the first message has.
+    OnlyA(usize),
+    /// A field or element that only the second message has.
+    OnlyB(usize),
+}
+
+/// Additional information about a difference.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Note {
+    /// The difference is expected, because each request has its own correlation id.
+    Expected,
+    /// The version of the message without the field does not have it.
+    NotInVersion(i16),
+    /// The field is tagged, and one message omits it.
+    TagLeftOut,
+    /// The position of the first differing byte in strings or bytes. This may be the end of the shorter one.
+    FirstByte(usize),
+}
+
+/// The reason why two messages cannot be compared.
+#[derive(Clone, PartialEq, Eq, Debug, Error)]
+pub enum NotComparable {
+    /// One is a request and the other a response.
+    #[error("a {} cannot be compared with a {}", a.word(), b.word())]
+    Directions {
+        /// The direction of the first message.
+        a: Direction,
+        /// The direction of the second message.
+        b: Direction,
+    },
+    /// They belong to different APIs.
+    #[error("the messages are of different APIs, with the keys {a} and {b}")]
+    Apis {
+        /// The API key of the first message.
+        a: i16,
+        /// The API key of the second message.
+        b: i16,
+    },
+    /// The type of one of the messages could not be determined.
+    #[error("the type of a message must be known to compare it")]
+    Unknown,
+    /// One of the messages has more nodes than fit into memory.
+    #[error("a message is too large to compare: it has more than {0} nodes")]
+    TooLarge(
+        /// The maximum number of nodes.
+        usize,
+    ),
+}
+
+impl Comparison {
+    /// Whether there are no differences.
+    pub fn is_equal(&self) -> bool {
+        self.differences.is_empty()
+    }
+
+    /// The number of changed fields, of fields that only the first message has, and of fields that only the
+    /// second message has.
+    pub fn counts(&self) -> (usize, usize, usize) {
+        let count = |wanted: fn(&Change) -> bool| {
+            self.differences.iter().filter(|difference| wanted(&difference.change)).count()
+        };
+        (
+            count(|change| matches!(change, Change::Value(..) | Change::Order(..))),
+            count(|change| matches!(change, Change::OnlyA(_))),
+            count(|change| matches!(change, Change::OnlyB(_))),
+        )
+    }
+}

@@ -1,0 +1,485 @@
+//! Measures how well bytes match a layout, with a receiver that weighs values and keeps no nodes.
+//!
+//! The weight of a value is the number of bits that it saves compared with random bytes. An int32 of 0 is
+//! strong evidence for the layout, one with nine digits is none, and an unknown error code is evidence
+//! against it. The sum is the logarithm of a likelihood ratio. It can therefore be added up over several
+//! messages, and compared between layouts for the same bytes.
+
+use std::ops::Range;
+
+use crate::protocol::codec::record_batch::{MAGIC_OFFSET, SMALLEST_SIZES, entry_start};
+use crate::protocol::decode::cursor::{Cursor, Scope};
+use crate::protocol::decode::fields::{FieldDecoder, Route};
+use crate::protocol::decode::frame::Frame;
+use crate::protocol::decode::receiver::Receiver;
+use crate::protocol::layout::{Field, Flags, Kind, Layout, LayoutId, Node, NodeType, builtin};
+use crate::protocol::schema::{Meaning, MeaningKind, Role, Secrecy};
+use crate::protocol::tree::{Diagnostic, DiagnosticKind, Limit, Severity, Tree};
+
+/// How completely bytes can be decoded with a layout. Higher is better.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Grade {
+    /// Decoding stopped at an error.
+    Partial,
+    /// Everything matches up to the end of the input, but the frame is truncated according to its size field.
+    Cut,
+    /// The last field ends with the last byte, but there is an error inside, such as a checksum mismatch.
+    Flawed,
+    /// The last field ends with the last byte, and there are no errors.
+    Sound,
+}
+
+/// How well bytes match a layout.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Fit {
+    /// How completely they can be decoded.
+    pub grade: Grade,
+    /// The evidence from the values, in quarters of a bit. A negative value means that random bytes are more
+    /// likely.
+    pub evidence: i32,
+    /// The part of the evidence that does not come from zeros, since other data contains many zeros too.
+    pub structure: i32,
+    /// The offset at which decoding stopped.
+    pub stop: usize,
+    /// Whether a checksum was found to be valid.
+    pub is_verified: bool,
+    /// Whether an integer consists of letters, as if a name had been misread.
+    pub has_misread_text: bool,
+    /// Whether there is any string that is not empty. Numbers alone match much other data.
+    pub has_strings: bool,
+}
+
+/// The evidence at which a match is considered significant: 36 bits in total, and 20 bits without zeros. Of a
+/// million random byte strings, hardly any reaches this for any layout.
+const SIGNIFICANT: (i32, i32) = (36 * BIT, 20 * BIT);
+
+impl Fit {
+    /// The key for comparing fits. Higher is better.
+    pub fn rank(&self) -> (Grade, i32) {
+        (self.grade, self.evidence)
+    }
+
+    /// Whether this fit, which reaches the end after a correction, is more plausible than another one.
+    pub(crate) fn outweighs(&self, other: Fit) -> bool {
+        let end = if other.grade == Grade::Partial { 32 * BIT } else { -16 * BIT };
+        self.evidence.saturating_add(end) > other.evidence
+    }
+
+    /// Whether the evidence is too little to rely on, for a message of this length.
+    pub fn is_weak(&self, len: usize) -> bool {
+        let is_little = !self.is_significant() && i64::from(self.evidence) < 3 * i64::from(BIT) * len as i64;
+        is_little || self.has_misread_text && !self.is_verified
+    }
+
+    /// Whether the evidence is strong enough to rule out a match by chance.
+    pub fn is_significant(&self) -> bool {
+        self.evidence >= SIGNIFICANT.0 && self.structure >= SIGNIFICANT.1
+    }
+}
+
+/// Decodes a frame as a message with a header and a body, or as a header followed by an unknown body.
+pub fn fit(frame: Frame<'_>, header: &Layout, body: Option<&Layout>) -> Fit {
+    let fit = fit_of(frame, header, body);
+    if body.is_none() { Fit { grade: Grade::Partial, ..fit } } else { fit }
+}
+
+/// Decodes bytes as a body without a header.
+pub(super) fn body_fit(bytes: &[u8], body: &Layout) -> Fit {
+    fit_of(Frame::unsized_bytes(bytes), body, None)
+}
+
+/// Weighs the values of a well-formed tree. Returns `None` if it has no layout.
+pub(super) fn tree_fit(tree: &Tree, bytes: &[u8]) -> Option<Fit> {
+    let mut scorer = Scorer::new(Frame::unsized_bytes(bytes), tree.layout(tree.nodes.first()?.layout())?);
+    let first = tree.length_of_payload().map_or(0, |length| length + 1);
+    for (index, node) in tree.nodes.iter().enumerate().skip(first).filter(|(_, node)| node.is_in_frame()) {
+        scorer.layout = tree.layout(node.layout()).unwrap_or(scorer.layout);
+        let node_type = NodeType::new(node.kind(), node.flags(), node.field()).in_layout(node.layout());
+        match tree.is_leaf(index) {
+            true => scorer.leaf(node_type, node.start() as usize, node.len() as usize),
+            false => _ = scorer.open(node_type, node.start() as usize),
+        }
+    }
+    Some(scorer.finish(bytes.len(), 0, false))
+}
+
+fn fit_of(frame: Frame<'_>, first: &Layout, second: Option<&Layout>) -> Fit {
+    let mut scorer = Scorer::new(frame, first);
+    let cursor = Cursor::new(frame.content(), frame.header_at(), &Scope::FIELDS, &mut scorer);
+    let mut fields = FieldDecoder::new(cursor);
+    let size = frame.size().map_or(0, |size| u32::try_from(size).unwrap_or(0));
+    if frame.sized {
+        let is_cut = size as usize > fields.cursor.left();
+        fields.cursor.limit = if is_cut { Limit::Cut { size } } else { Limit::Frame { size } };
+    }
+    let mut stopped = false;
+    for layout in [Some(first), second].into_iter().flatten() {
+        fields.cursor.receiver.layout = layout;
+        let route = Route { layout, id: LayoutId::FIRST, flags: Flags::empty() };
+        stopped = stopped || fields.message(&route).is_err();
+    }
+    let (end, left) = (fields.cursor.pos(), fields.cursor.left());
+    scorer.finish(end, left, stopped)
+}
+
+/// One bit, in the unit of weights (quarters of a bit).
+pub(super) const BIT: i32 = 4;
+
+/// Weighs the values of a message.
+pub(super) struct Scorer<'s> {
+    /// The layout that is being decoded.
+    pub(super) layout: &'s Layout,
+    data: &'s [u8],
+    /// The number of bytes missing at the end according to the size field; 0 if the frame is complete.
+    missing: u64,
+    evidence: i64,
+    /// The part of the evidence from zeros and nulls.
+    zeros: i64,
+    /// The offset of the first error.
+    wrong_at: Option<usize>,
+    /// Whether decoding stopped only because the input ends.
+    is_cut: bool,
+    /// The value of the previous field, if it is an error code.
+    error_code: Option<i64>,
+    /// The field whose length prefix comes next.
+    container: NodeType,
+    /// The number of characters that may still be counted as evidence.
+    letters: usize,
+    /// The number of valid checksums.
+    checksums: i32,
+    has_misread_text: bool,
+    has_strings: bool,
+}
+
+/// The maximum number of bytes of a value that are counted as evidence. Records are full of text, and long
+/// text is no more significant.
+const COUNTED: usize = 64;
+/// The maximum number of bytes that are counted in all texts of a message, since any text can be decoded as
+/// many short ones.
+const COUNTED_IN_ALL: usize = 1024;
+
+/// 2000-01-01 to 2100-01-01 in milliseconds. Timestamps outside this range are unlikely.
+const LIKELY_TIMES: std::ops::Range<i64> = 946_684_800_000..4_102_444_800_000;
+
+/// Arrays that are never empty in the messages of a working client or broker.
+const NEVER_EMPTY: [(&str, &str); 5] = [
+    ("ProduceRequest", "TopicData"),
+    ("MetadataResponse", "Brokers"),
+    ("ApiVersionsResponse", "ApiKeys"),
+    ("ProduceRequest", "PartitionData"),
+    ("ProduceRequest", "Records"),
+];
+
+impl<'s> Scorer<'s> {
+    pub(super) fn new(frame: Frame<'s>, header: &'s Layout) -> Scorer<'s> {
+        let missing = frame.size().map_or(0, |size| i64::from(size) - frame.content().len() as i64);
+        Scorer {
+            layout: header,
+            data: frame.bytes,
+            missing: u64::try_from(missing).unwrap_or(0),
+            evidence: 0,
+            zeros: 0,
+            wrong_at: None,
+            is_cut: false,
+            error_code: None,
+            container: NodeType::new(Kind::Message, Flags::empty(), 0),
+            letters: COUNTED_IN_ALL,
+            checksums: 0,
+            has_misread_text: false,
+            has_strings: false,
+        }
+    }
+
+    /// For a complete frame. The size field is ignored.
+    pub(super) fn of_whole(frame: Frame<'s>, header: &'s Layout) -> Scorer<'s> {
+        Scorer { missing: 0, ..Scorer::new(frame, header) }
+    }
+
+    /// Whether there have been no errors so far.
+    pub(super) fn is_sound(&self) -> bool {
+        self.wrong_at.is_none()
+    }
+
+    pub(super) fn finish(self, end: usize, left: usize, stopped: bool) -> Fit {
+        let stop = if stopped { self.wrong_at.unwrap_or(end) } else { end };
+        let is_complete = !stopped && left == 0;
+        let grade = match (stopped, left > 0, self.missing) {
+            // The difference of a size that includes the size field itself.
+            (false, false, 4) => Grade::Flawed,
+            (false, false, 0) if self.wrong_at.is_none() => Grade::Sound,
+            (false, false, 0) => Grade::Flawed,
+            (true, _, 1..) if self.is_cut && self.wrong_at.is_none() => Grade::Cut,
+            _ => Grade::Partial,
+        };
+        let limited = |sum: i64| sum.clamp(i32::MIN.into(), i32::MAX.into()) as i32;
+        let (evidence, structure) = (limited(self.evidence), limited(self.evidence - self.zeros));
+        let fit = Fit {
+            grade,
+            evidence,
+            structure,
+            stop,
+            is_verified: self.checksums > 0,
+            has_misread_text: self.has_misread_text,
+            has_strings: self.has_strings,
+        };
+        // If a long message ends exactly with the input, that is no coincidence, so the size field must be
+        // wrong.
+        let is_flawed = is_complete && grade == Grade::Partial && fit.is_significant();
+        if is_flawed { Fit { grade: Grade::Flawed, ..fit } } else { fit }
+    }
+
+    fn weigh(&mut self, bits: i32) {
+        self.evidence += i64::from(bits * BIT);
+    }
+
+    /// Weighs a zero or null value.
+    fn weigh_zero(&mut self, bits: i32) {
+        self.weigh(bits);
+        self.zeros += i64::from(bits * BIT);
+    }
+
+    fn number(&mut self, field: Option<&Field>, number: i64, size: i32) {
+        let width = size * 8;
+        let cost = match field.and_then(|field| field.meaning) {
+            Some(meaning) if meaning.kind == MeaningKind::Timestamp => match number {
+                _ if LIKELY_TIMES.contains(&number) => 30,
+                _ if meaning.name(number).is_some() || meaning.is_unnamed(number) => 3,
+                _ => width + 20,
+            },
+            Some(meaning) if !meaning.accepts(number) => width + 30,
+            Some(meaning) if meaning.strict => match number {
+                0 => 1,
+                _ => 7,
+            },
+            _ => magnitude(number).min(width + 8),
+        };
+        match number {
+            0 => self.weigh_zero(width - cost),
+            _ => self.weigh(width - cost),
+        }
+        let Some(field) = field else { return };
+        self.has_misread_text |=
+            size == 4 && (number as i32).to_be_bytes().iter().all(u8::is_ascii_lowercase);
+        if field.role == Some(Role::ThrottleTime) && !(0..60_000).contains(&number) {
+            self.weigh(-20);
+        }
+        if field.meaning.is_some_and(Meaning::is_error_code) {
+            self.error_code = Some(number);
+        }
+    }
+
+    fn text(&mut self, field: &Field, bytes: &[u8], prefix: usize, is_no_error: bool) {
+        self.has_strings |= !bytes.is_empty();
+        self.length(bytes.len() as i64, prefix as i32);
+        if bytes.is_empty() {
+            // Names are never empty.
+            return self.weigh(if field.entity.is_some() || field.map_key { -12 } else { -6 });
+        }
+        // A client id can be any text.
+        let least = if field.role == Some(Role::ClientId) { i64::from(-10 * BIT) } else { i64::MIN };
+        self.evidence += match str::from_utf8(bytes) {
+            Ok(text) => {
+                let (first, rest) = text.as_bytes().split_at(text.len().min(COUNTED).min(self.letters));
+                self.letters -= first.len();
+                // Control characters are evidence against text at any position.
+                let controls = rest.iter().map(|byte| letter(*byte).min(0)).sum::<i64>();
+                (first.iter().map(|byte| letter(*byte)).sum::<i64>() + controls).max(least)
+            }
+            Err(_) => least.max(i64::from(-60 * BIT)),
+        };
+        if is_no_error && field.role == Some(Role::ErrorMessage) {
+            self.weigh(-25);
+        }
+    }
+
+    /// Weighs a value whose length is not encoded according to the layout, given the length (`None` for null)
+    /// and the total size in bytes.
+    pub(super) fn value(
+        &mut self,
+        node_type: NodeType,
+        start: usize,
+        len: usize,
+        length: Option<usize>,
+        prefix: usize,
+    ) {
+        let node = Node::new(start, len, 1, node_type);
+        let number = length.map_or(-1, |length| length as i64);
+        match node.kind() {
+            kind @ (Kind::String | Kind::Bytes) if node.layout() != LayoutId::BUILTIN => {
+                let layout = self.layout;
+                let field = &layout.fields[usize::from(node.field())];
+                self.content(kind, field, start + prefix..start + len, prefix, false);
+            }
+            Kind::Length => self.count(number, prefix as i32),
+            _ => self.length(number, prefix as i32),
+        }
+    }
+
+    /// Weighs bytes that should start with a batch, by its length and magic byte.
+    pub(super) fn batch(&mut self, bytes: &[u8]) {
+        let fits = entry_start(bytes).ok().is_none_or(|(_, (_, length))| length >= SMALLEST_SIZES[0] as i32);
+        let is_known = bytes.get(MAGIC_OFFSET).is_none_or(|magic| *magic <= 2);
+        self.weigh(if fits && is_known { 8 } else { -40 });
+    }
+
+    /// Weighs a string or bytes.
+    fn content(
+        &mut self,
+        kind: Kind,
+        field: &Field,
+        content: Range<usize>,
+        prefix: usize,
+        is_no_error: bool,
+    ) {
+        let bytes = &self.data[content];
+        if kind == Kind::String {
+            return self.text(field, bytes, prefix, is_no_error);
+        }
+        self.length(bytes.len() as i64, prefix as i32);
+        self.bytes(bytes, field.secrecy != Secrecy::None);
+    }
+
+    /// Weighs the count of an array or the length of records.
+    fn count(&mut self, count: i64, prefix: i32) {
+        self.length(count, prefix);
+        if count == 0 && self.is_never_empty() {
+            self.weigh(-40);
+        }
+    }
+
+    /// Weighs bytes that are not decoded further. Tokens are text; most other data contains integers that
+    /// start with zeros.
+    fn bytes(&mut self, bytes: &[u8], is_token: bool) {
+        let weight = |byte: &u8| match byte {
+            b' '..=b'~' if is_token => letter(*byte),
+            b' '..=b'~' => 3,
+            0 if !is_token => 20,
+            _ => -2,
+        };
+        self.evidence += bytes.iter().take(COUNTED).map(weight).sum::<i64>();
+    }
+
+    /// Whether the innermost open array has elements in every meaningful message.
+    fn is_never_empty(&self) -> bool {
+        let array = Node::new(0, 0, 1, self.container);
+        matches!(array.kind(), Kind::Array | Kind::Records) && array.layout() != LayoutId::BUILTIN && {
+            let name = &*self.layout.fields[usize::from(array.field())].name;
+            NEVER_EMPTY.contains(&(&self.layout.name, name))
+        }
+    }
+
+    fn length(&mut self, length: i64, prefix: i32) {
+        match length {
+            0 => self.weigh_zero(prefix * 8 - magnitude(length)),
+            _ => self.weigh(prefix * 8 - magnitude(length)),
+        }
+    }
+}
+
+/// Returns the number of bits that a number takes in a distribution that favors small ones.
+fn magnitude(number: i64) -> i32 {
+    match number {
+        0 => 2,
+        -1 => 3,
+        _ => {
+            let bits = 64 - number.unsigned_abs().leading_zeros() as i32;
+            let sign = if number < 0 { 12 } else { 0 };
+            sign + bits + 2 * (32 - bits.leading_zeros() as i32) + 1
+        }
+    }
+}
+
+/// Returns the weight of a byte of text, in quarters of a bit.
+fn letter(byte: u8) -> i64 {
+    match byte {
+        b'a'..=b'z' | b'0'..=b'9' | b'-' | b'.' | b'_' => 11,
+        b'A'..=b'Z' | b' ' | b'/' | b':' => 8,
+        0x21..=0x7e => 4,
+        0x80.. => 2,
+        _ => -60,
+    }
+}
+
+impl Receiver for Scorer<'_> {
+    fn open(&mut self, node_type: NodeType, start: usize) -> usize {
+        let node = Node::new(start, 0, 1, node_type);
+        if node.kind() == Kind::UnknownTag {
+            self.weigh(-8);
+        }
+        self.container = node_type;
+        self.error_code = None;
+        0
+    }
+
+    fn close(&mut self, _: usize, _: usize) {}
+
+    fn leaf(&mut self, node_type: NodeType, start: usize, len: usize) {
+        let node = Node::new(start, len, 1, node_type);
+        let layout = self.layout;
+        let field = (node.layout() != LayoutId::BUILTIN).then(|| &layout.fields[usize::from(node.field())]);
+        let last_code = self.error_code.take();
+        match (node.kind(), field) {
+            (Kind::Int, _) => self.number(field, node.int(self.data), len as i32),
+            (Kind::Bool, _) => self.weigh_zero(7),
+            (Kind::TaggedFields, _) => self.weigh_zero(len as i32 * 8 - 1),
+            (Kind::NullString | Kind::NullBytes | Kind::NullStruct, _) => {
+                self.weigh_zero(len as i32 * 8 - 3);
+            }
+            (Kind::String | Kind::Bytes, Some(field)) => {
+                let content = node.content(self.data);
+                let (prefix, is_no_error) = (content.start - start, last_code == Some(0));
+                self.content(node.kind(), field, content, prefix, is_no_error);
+            }
+            (Kind::Uuid, _) => {
+                let bytes = &self.data[start..start + len];
+                let (is_zero, is_random) = (bytes.iter().all(|byte| *byte == 0), bytes[6] >> 4 == 4);
+                match is_zero {
+                    true => self.weigh_zero(118),
+                    false => self.weigh(if is_random { 4 } else { -2 }),
+                }
+            }
+            (Kind::Length, _) => {
+                let length = node.raw_length(self.data) - i64::from(node.flags().contains(Flags::COMPACT));
+                self.count(length, len as i32);
+            }
+            // The checksum has been verified before these fields, and is much stronger evidence.
+            _ => {}
+        }
+        if node.is_builtin(builtin::CRC_32C) {
+            self.weigh(32);
+        }
+        self.checksums += i32::from(node.is_builtin(builtin::CRC_32C) || node.is_builtin(builtin::CRC_32));
+    }
+
+    fn diagnostic(&mut self, diagnostic: Diagnostic) {
+        if matches!(diagnostic.kind, DiagnosticKind::Checksum { .. } | DiagnosticKind::Unchecked) {
+            self.checksums -= 1;
+        }
+        match diagnostic.severity() {
+            Severity::Malformed if self.is_because_of_cut(&diagnostic) => self.is_cut = true,
+            Severity::Malformed => {
+                self.wrong_at.get_or_insert(diagnostic.offset as usize);
+                self.weigh(match diagnostic.kind {
+                    // The checksum was counted as correct.
+                    DiagnosticKind::Checksum { .. } => -40,
+                    _ => -12,
+                });
+            }
+            // These are common.
+            Severity::Note if diagnostic.kind.is_about_records() => {}
+            Severity::Note => self.weigh(-10),
+        }
+    }
+}
+
+impl Scorer<'_> {
+    /// Whether an error is only due to the truncation of the frame.
+    fn is_because_of_cut(&self, diagnostic: &Diagnostic) -> bool {
+        let (stated, found, limit) = match &diagnostic.kind {
+            DiagnosticKind::Short { wanted, found, limit } => (*wanted, *found, limit),
+            DiagnosticKind::Length { stated, found, limit } => (*stated, *found, limit),
+            _ => return false,
+        };
+        matches!(limit, Limit::Cut { .. }) && stated <= found + self.missing
+    }
+}

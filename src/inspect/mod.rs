@@ -1,0 +1,13 @@
+//! Questions about one message.
+//!
+//! - [`matching`]: what is it, if nothing says so, and which change would repair it?
+//! - [`query`]: does it match an expression of `--where`?
+//! - [`diff`]: how does it differ from another one ([`Comparison`](diff::Comparison))?
+//! - [`explain`]: how does a value follow from its bytes ([`Explainer`](explain::Explainer))?
+//! - [`scrub`]: what is left without names and contents?
+
+pub mod diff;
+pub mod explain;
+pub mod matching;
+pub mod query;
+pub mod scrub;

@@ -1,0 +1,157 @@
+//! Keys and values of records: their bytes, or the fields that they consist of. These follow from JSON, or from the
+//! user's schemas.
+
+use serde_json::Value as Json;
+
+use super::defined::{any_in_fields, has_definition};
+use super::matcher::{Datum, Number};
+use super::observed::{Fact, Observed};
+use super::syntax::Part;
+use super::types::bare;
+use crate::protocol::codec::scalar::Scalar;
+use crate::protocol::decode::payload::schema_registry::is_prefixed;
+use crate::protocol::decode::payload::value::{Value, Values};
+use crate::protocol::layout::Kind;
+use crate::protocol::layout::record_schemas::logical::{date_time, decimal};
+use crate::protocol::layout::record_schemas::{Detail, WellKnown};
+use crate::protocol::tree::{Data, Tree};
+
+type Accept<'a> = &'a mut dyn FnMut(Datum<'_>) -> bool;
+
+/// Calls `accept` for each value that a path leads to in the key or value at `index`, until it returns `true`.
+/// Without a path, this is the content itself. Secrets are skipped.
+pub(super) fn any_in_content(
+    tree: &Tree,
+    data: Data<'_>,
+    index: usize,
+    path: &[Part],
+    observed: &Observed,
+    accept: Accept<'_>,
+) -> bool {
+    if tree.holds_secret(index) {
+        observed.add(Fact::WasSecret);
+        return false;
+    }
+    if path.is_empty() {
+        return accept(tree.content(index, data).map_or(Datum::Null, Datum::Bytes));
+    }
+    if let Some(root) = tree.schema_value(index) {
+        let values = Values { tree, data };
+        return values.at(root).is_some_and(|value| any_in_value(values, &value, path, accept));
+    }
+    if has_definition(tree, index) {
+        return any_in_fields(tree, data, index, path, accept);
+    }
+    let value = tree.json_text(index, data).and_then(|text| serde_json::from_str(text).ok());
+    if value.is_none()
+        && let Some(content @ [_, ..]) = tree.content(index, data)
+    {
+        // Other payloads, such as control records, have fields that no schema would add to.
+        let is_raw = |part: usize| matches!(tree.nodes[part].kind(), Kind::Raw | Kind::Text);
+        if tree.parts(index).last().is_none_or(is_raw) {
+            let has_id = tree.nodes[index].kind() == Kind::Payload && is_prefixed(content);
+            observed.add(if has_id { Fact::LackedSchema } else { Fact::WasOpaque });
+        }
+    }
+    value.is_some_and(|value| any_in_json(&value, path, accept))
+}
+
+/// The depth of the recursion is limited by that of the JSON text.
+fn any_in_json(value: &Json, path: &[Part], accept: Accept<'_>) -> bool {
+    match (value, path.split_first()) {
+        (Json::Array(elements), _) => elements.iter().any(|element| any_in_json(element, path, accept)),
+        (Json::Object(members), Some((part, rest))) => {
+            let wanted = bare(&part.name);
+            let mut found = members.iter().filter(|(name, _)| bare(name) == wanted);
+            found.any(|(_, member)| match (part.index, member) {
+                (None, member) => any_in_json(member, rest, accept),
+                (Some(index), Json::Array(elements)) => {
+                    elements.get(index).is_some_and(|element| any_in_json(element, rest, accept))
+                }
+                (Some(_), _) => false,
+            })
+        }
+        (_, Some(_)) => false,
+        (Json::Null, None) => accept(Datum::Null),
+        (Json::Bool(value), None) => accept(Datum::Integer((*value).into())),
+        (Json::Number(value), None) => accept(match value.as_i64() {
+            Some(value) => Datum::Integer(value),
+            None => Datum::Float(value.as_f64().unwrap_or(f64::NAN)),
+        }),
+        (Json::String(value), None) => accept(Datum::Bytes(value.as_bytes())),
+        // Its content is not compared.
+        (Json::Object(_), None) => accept(Datum::Bytes(&[])),
+    }
+}
+
+/// The depth of the recursion is limited by that of the value.
+fn any_in_value<'t>(values: Values<'t>, value: &Value<'t>, path: &[Part], accept: Accept<'_>) -> bool {
+    if let Value::Array(elements) = value {
+        let mut elements = elements.iter().filter_map(|element| values.at(*element));
+        return elements.any(|element| any_in_value(values, &element, path, accept));
+    }
+    let Some((part, rest)) = path.split_first() else {
+        return match value {
+            Value::Scalar(scalar, detail) => accept_scalar(*scalar, detail, accept),
+            // The content of other containers is not compared.
+            _ => accept_well_known(values, value, accept).unwrap_or_else(|| accept(Datum::Bytes(&[]))),
+        };
+    };
+    let wanted = bare(&part.name);
+    // The sign of a number in a map matters.
+    let is_key = |key: &str| bare(key) == wanted && key.starts_with('-') == part.name.starts_with('-');
+    let found = match value {
+        Value::Map(entries) => {
+            values.entries(entries).filter_map(|(key, value)| value.filter(|_| is_key(&key))).collect()
+        }
+        _ => values.named(value, |name| bare(name) == wanted),
+    };
+    let element = |value| match (part.index, value) {
+        (Some(place), Value::Array(elements)) => values.at(*elements.get(place)?),
+        (None | Some(0), value) => Some(value),
+        _ => None,
+    };
+    found.into_iter().filter_map(element).any(|value| any_in_value(values, &value, rest, accept))
+}
+
+/// Accepts the single value that a message stands for, if there is one.
+fn accept_well_known<'t>(values: Values<'t>, value: &Value<'t>, accept: Accept<'_>) -> Option<bool> {
+    let Value::Struct(_, detail, _) = value else { return None };
+    let scalar = |name| match values.member(value, name)? {
+        Value::Scalar(scalar, _) => Some(scalar),
+        _ => None,
+    };
+    let int = |name| if let Scalar::Int(number) = scalar(name)? { Some(number) } else { None };
+    Some(match detail.well_known? {
+        WellKnown::Wrapper => accept_scalar(scalar("value")?, detail, accept),
+        WellKnown::Timestamp => {
+            let time = date_time(i128::from(int("seconds")?) * 1_000_000_000 + i128::from(int("nanos")?))?;
+            accept(Datum::Logical(Number::Integer(int("seconds")?), &format!("{time}Z")))
+        }
+        WellKnown::Date => accept(Datum::Bytes(
+            format!("{:04}-{:02}-{:02}", int("year")?, int("month")?, int("day")?).as_bytes(),
+        )),
+        WellKnown::Decimal => {
+            let Scalar::Bytes(unscaled) = scalar("value")? else { return None };
+            let text = decimal(unscaled, int("scale")?)?;
+            accept(Datum::Logical(Number::Float(text.parse().ok()?), &text))
+        }
+    })
+}
+
+/// Accepts a scalar. Enums and logical types are both numbers and text.
+fn accept_scalar(value: Scalar<'_>, detail: &Detail, accept: Accept<'_>) -> bool {
+    let meaning = detail.meaning(value);
+    accept(match (value, meaning.as_deref()) {
+        (Scalar::Null, _) => Datum::Null,
+        (Scalar::Bool(value), _) => Datum::Integer(value.into()),
+        (Scalar::Int(number), Some(text)) => Datum::Logical(Number::Integer(number), text),
+        (Scalar::Int(number), None) => Datum::Integer(number),
+        (Scalar::Uint(value), _) => i64::try_from(value).map_or(Datum::Float(value as f64), Datum::Integer),
+        (Scalar::Float(value), _) => Datum::Float(value),
+        (Scalar::Bytes(_), Some(text)) => text
+            .parse()
+            .map_or(Datum::Bytes(text.as_bytes()), |number| Datum::Logical(Number::Float(number), text)),
+        (Scalar::Text(bytes) | Scalar::Bytes(bytes), _) => Datum::Bytes(bytes),
+    })
+}

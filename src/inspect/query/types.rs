@@ -1,0 +1,304 @@
+//! The types of fields and properties, and which values they can be compared with.
+
+use jiff::{SignedDuration, Timestamp};
+use regex::bytes::RegexBuilder;
+
+use super::matcher::{Matcher, Network, Number, in_utc};
+use super::moment::{Moment, TypedTime};
+use super::syntax::{Comparison, Literal, Operator, Value};
+use super::{QueryError, is_null};
+use crate::protocol::layout::Catalogue;
+use crate::protocol::layout::compiled::{Field, Op};
+pub(super) use crate::protocol::schema::spelling::bare;
+use crate::protocol::schema::{ErrorCode, Meaning, MeaningKind, spelling};
+
+/// The type of a field or a property.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Type {
+    /// An integer, whose values can have names.
+    Integer(Unit, Option<&'static Meaning>),
+    Float,
+    Bool,
+    String,
+    Bytes,
+    Uuid,
+    /// An IP address with a port.
+    Address,
+    /// `request` or `response`.
+    Direction,
+    /// A structure, or an array of them. It can only be null.
+    Container,
+    /// A field in a key or value of a record. Its type is not known before.
+    Any,
+}
+
+/// The unit of an integer.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Unit {
+    /// None, or bytes.
+    Plain,
+    /// A bit, which can also be true or false.
+    Bit,
+    /// A duration, given the length of the field's unit in nanoseconds.
+    Duration(i64),
+    /// Nanoseconds, as a duration. A value without a unit is ambiguous.
+    Nanoseconds,
+    /// A number of nanoseconds since 1970, given the length of the field's unit in nanoseconds.
+    Date(i64),
+    /// Nanoseconds since 1970. A number has the unit that its size implies.
+    CaptureTime,
+}
+
+const MILLISECOND: i64 = 1_000_000;
+
+/// The maximum size of all compiled regular expressions together, in bytes.
+const MAX_REGEXES: usize = 16 << 20;
+
+impl Type {
+    /// The type of a field that is read by `op`.
+    pub fn of(field: &Field, op: Op) -> Type {
+        let unit = match field.meaning.map(|meaning| meaning.kind) {
+            Some(MeaningKind::Timestamp) => Unit::Date(MILLISECOND),
+            Some(MeaningKind::Nanoseconds) => Unit::Date(1),
+            _ if field.name.ends_with("Ms") => Unit::Duration(MILLISECOND),
+            _ => Unit::Plain,
+        };
+        match op {
+            Op::Bool => Type::Bool,
+            Op::Int8 | Op::Int16 | Op::Uint16 | Op::Int32 | Op::Uint32 | Op::Int64 => {
+                Type::Integer(unit, field.meaning)
+            }
+            Op::Float64 => Type::Float,
+            Op::Uuid => Type::Uuid,
+            Op::String => Type::String,
+            Op::Bytes => Type::Bytes,
+            Op::Records | Op::Struct | Op::Array => Type::Container,
+        }
+    }
+
+    /// The type in an error message.
+    fn description(self) -> &'static str {
+        match self {
+            Type::Integer(Unit::Plain | Unit::Bit | Unit::Duration(_), _) => "a number",
+            Type::Integer(Unit::Nanoseconds, _) => "a duration such as 100ms",
+            Type::Integer(Unit::Date(_) | Unit::CaptureTime, _) => "a time such as 2026-12-01T10:00:00Z",
+            Type::Float => "a number",
+            Type::Bool => "true or false",
+            Type::String | Type::Bytes => "a string in quotes",
+            Type::Uuid => "an id in quotes",
+            Type::Address => "an address such as 10.0.0.1, 10.0.0.1:9092, 10.0.0.0/8 or \"::1\"",
+            Type::Direction => "request or response",
+            Type::Container => "null",
+            Type::Any => "a number, a time, a string in quotes, true, false or null",
+        }
+    }
+
+    /// The comparisons with the values of an expression, one for each. `name` is the field, for errors.
+    pub fn matchers(
+        self,
+        catalogue: &Catalogue,
+        name: &str,
+        comparison: &Comparison,
+    ) -> Result<Vec<Matcher>, QueryError> {
+        let is_number = |value: &Value| match &value.literal {
+            Literal::Text(text) => in_utc(text).is_some(),
+            literal => matches!(literal, Literal::Number(_)),
+        };
+        let is_ordered = match self {
+            Type::Any => comparison.values.iter().all(is_number),
+            _ => matches!(self, Type::Integer(..) | Type::Float),
+        };
+        let is_text = matches!(self, Type::String | Type::Bytes | Type::Any);
+        let is_applicable = match comparison.operator {
+            Operator::Equal | Operator::NotEqual => true,
+            Operator::Matches | Operator::MatchesNot => is_text,
+            _ => is_ordered && !comparison.values.iter().any(is_null),
+        };
+        if !is_applicable {
+            let message = match comparison.operator {
+                Operator::Matches | Operator::MatchesNot => {
+                    format!("~ is for strings, and {name} is not a string")
+                }
+                _ if is_text => format!("{name} can only be compared with ==, != and ~"),
+                _ => format!("{name} can only be compared with == and !="),
+            };
+            return Err(QueryError::new(message, comparison.place.clone()));
+        }
+        let matcher = |value: &Value| match is_null(value) {
+            true if comparison.operator.takes_regex() => Err(self.mismatch(name, value)),
+            true => Ok(Matcher::Null(comparison.operator == Operator::Equal)),
+            false => self.matcher(catalogue, name, comparison.operator, value),
+        };
+        let matchers = comparison.values.iter().map(matcher).collect::<Result<Vec<_>, _>>()?;
+        let is_not_in = comparison.operator == Operator::NotEqual && matchers.len() > 1;
+        Ok(if is_not_in { vec![Matcher::All(matchers)] } else { matchers })
+    }
+
+    fn mismatch(self, name: &str, value: &Value) -> QueryError {
+        let message = match self {
+            Type::Container => format!("{name} has fields; name one of them, or compare it with null"),
+            Type::Integer(Unit::CaptureTime, _) => {
+                let other = "for the time since the first message, use elapsed";
+                format!("{name} must be compared with {}; {other}", self.description())
+            }
+            _ => format!("{name} must be compared with {}", self.description()),
+        };
+        QueryError::new(message, value.place.clone())
+    }
+
+    fn matcher(
+        self,
+        catalogue: &Catalogue,
+        name: &str,
+        operator: Operator,
+        value: &Value,
+    ) -> Result<Matcher, QueryError> {
+        let mismatch = || self.mismatch(name, value);
+        let is_equal = operator == Operator::Equal;
+        match (self, &value.literal) {
+            (Type::Integer(unit, _), Literal::Number(text)) => {
+                unit.number(text).map(|number| Matcher::Number(operator, number)).ok_or_else(mismatch)
+            }
+            (Type::Integer(unit @ (Unit::Date(_) | Unit::CaptureTime), _), Literal::Text(text))
+                if unit.number(text).is_some() =>
+            {
+                unit.number(text).map(|number| Matcher::Number(operator, number)).ok_or_else(mismatch)
+            }
+            (Type::Address, Literal::Number(text) | Literal::Text(text)) => {
+                Network::parse(text).map(|network| Matcher::Network(is_equal, network)).ok_or_else(mismatch)
+            }
+            (Type::Direction, Literal::Word(text) | Literal::Text(text))
+                if matches!(&*bare(text), "request" | "response") =>
+            {
+                Ok(Matcher::Bytes(is_equal, bare(text).into_bytes()))
+            }
+            (Type::Integer(Unit::Bit, _), Literal::Word(word)) if word == "true" || word == "false" => {
+                Type::Bool.matcher(catalogue, name, operator, value)
+            }
+            (Type::Integer(_, Some(meaning)), Literal::Word(text) | Literal::Text(text)) => {
+                let number = named(catalogue, meaning, text).ok_or_else(|| QueryError {
+                    unknown: Some((text.clone(), names(catalogue, meaning))),
+                    ..QueryError::new(format!("{name} has no value {text}"), value.place.clone())
+                })?;
+                Ok(Matcher::Number(operator, Number::Integer(number)))
+            }
+            (Type::Float, Literal::Number(text)) => text
+                .parse()
+                .map(|number| Matcher::Number(operator, Number::Float(number)))
+                .map_err(|_| mismatch()),
+            (Type::Bool, Literal::Word(word)) => {
+                let wanted = bare(word).parse::<bool>().map_err(|_| mismatch())?;
+                Ok(Matcher::Number(operator, Number::Integer(wanted.into())))
+            }
+            (Type::Any, Literal::Number(text)) => match (Unit::Plain.number(text), in_utc(text)) {
+                (Some(number), _) => Ok(Matcher::Number(operator, number)),
+                (None, Some(time)) => Ok(Matcher::Time(operator, time)),
+                (None, None) => Err(mismatch()),
+            },
+            (Type::Any, Literal::Text(text)) if !is_equal && operator != Operator::NotEqual => {
+                in_utc(text).map(|time| Matcher::Time(operator, time)).ok_or_else(mismatch)
+            }
+            (Type::Any, Literal::Word(word)) => match word.parse::<bool>() {
+                Ok(wanted) => Ok(Matcher::Number(operator, Number::Integer(wanted.into()))),
+                // The name of an enum's number.
+                Err(_) => Ok(Matcher::Bytes(is_equal, word.clone().into_bytes())),
+            },
+            (Type::String | Type::Bytes | Type::Any, Literal::Regex(regex)) => {
+                Ok(Matcher::Regex(operator == Operator::Matches, regex.clone()))
+            }
+            (Type::String | Type::Bytes | Type::Any, Literal::Text(text)) => {
+                Ok(Matcher::Bytes(is_equal, text.clone().into_bytes()))
+            }
+            (Type::Uuid, Literal::Text(text)) => {
+                spelling::uuid(text).map(|id| Matcher::Bytes(is_equal, id.into())).ok_or_else(mismatch)
+            }
+            _ => Err(mismatch()),
+        }
+    }
+}
+
+impl Unit {
+    /// Parses a number with its unit.
+    fn number(self, text: &str) -> Option<Number> {
+        let plain = match text.strip_prefix("0x") {
+            Some(digits) => i64::from_str_radix(digits, 16).ok(),
+            None => text.parse().ok(),
+        };
+        match self {
+            Unit::Nanoseconds if plain.is_some() => None,
+            Unit::CaptureTime if plain != Some(0) => in_units(instant(text)?, 1),
+            _ if plain.is_some() => plain.map(Number::Integer),
+            Unit::Bit | Unit::CaptureTime => None,
+            Unit::Plain => match text.parse() {
+                Ok(number) => Some(Number::Float(number)),
+                Err(_) => {
+                    let size = parse_size::Config::new().with_binary().parse_size(text).ok()?;
+                    i64::try_from(size).ok().map(Number::Integer)
+                }
+            },
+            Unit::Nanoseconds => Unit::Duration(1).number(text),
+            Unit::Duration(unit) => in_units(text.parse::<SignedDuration>().ok()?.as_nanos(), unit),
+            Unit::Date(unit) => in_units(instant(text)?, unit),
+        }
+    }
+}
+
+/// Parses a time that does not depend on the capture. Returns nanoseconds since 1970.
+fn instant(text: &str) -> Option<i128> {
+    match TypedTime::parse(text).map(|time| time.first) {
+        Some(Moment::At(time)) => Some(time.into()),
+        // Fields can have later times than captures.
+        _ => text.parse().ok().map(Timestamp::as_nanosecond),
+    }
+}
+
+/// Compiles the regular expression after `~`, which is one of `count`.
+pub(super) fn regex(value: Value, count: usize) -> Result<Value, QueryError> {
+    let Literal::Text(text) = &value.literal else { return Ok(value) };
+    let limit = MAX_REGEXES / count;
+    // Strings of a message can be invalid UTF-8.
+    let built = RegexBuilder::new(text).unicode(false).size_limit(limit).dfa_size_limit(limit / 8).build();
+    let regex = built.map_err(|error| {
+        if matches!(error, regex::Error::CompiledTooBig(_)) {
+            let most = MAX_REGEXES >> 20;
+            let message = format!("regular expression too large: all of them share a limit of {most} MiB");
+            return QueryError::new(message, value.place.clone());
+        }
+        let text = error.to_string();
+        let reason = text.lines().last().unwrap_or_default().trim_start_matches("error: ");
+        QueryError::new(format!("invalid regular expression: {reason}"), value.place.clone())
+    })?;
+    Ok(Value { literal: Literal::Regex(regex), ..value })
+}
+
+/// Converts nanoseconds to a number of longer units.
+fn in_units(nanoseconds: i128, unit: i64) -> Option<Number> {
+    match nanoseconds % i128::from(unit) {
+        0 => i64::try_from(nanoseconds / i128::from(unit)).ok().map(Number::Integer),
+        _ => Some(Number::Float(nanoseconds as f64 / unit as f64)),
+    }
+}
+
+/// The number that a name stands for. Case, hyphens, underscores and spaces do not matter.
+fn named(catalogue: &Catalogue, meaning: &Meaning, text: &str) -> Option<i64> {
+    if meaning.kind == MeaningKind::ApiKeys {
+        return catalogue.find_api(text).map(|api| api.key.into());
+    }
+    let wanted = bare(text);
+    if meaning.is_error_code() && wanted == "none" {
+        return Some(0);
+    }
+    if meaning.is_error_code() {
+        return ErrorCode::find(text).map(|error| error.code.into());
+    }
+    // Producers are configured with `acks=all`.
+    let is_it = |name: &str| bare(name) == wanted || (wanted == "all" && name.starts_with("all "));
+    meaning.names().find(|(_, name)| is_it(name)).map(|(number, _)| number)
+}
+
+fn names(catalogue: &Catalogue, meaning: &Meaning) -> Vec<String> {
+    match meaning.kind {
+        MeaningKind::ApiKeys => catalogue.apis().map(|api| api.name.clone()).collect(),
+        _ => meaning.names().map(|(_, name)| name.to_owned()).collect(),
+    }
+}

@@ -1,0 +1,217 @@
+//! Messages for passing on: names are replaced consistently, and contents by filler of the same length.
+//!
+//! The result is built from zeros. Only numbers, lengths and names that are part of Kafka are copied to it,
+//! and everything else is replaced. What cannot be decoded stays zero.
+
+mod keywords;
+mod names;
+mod records;
+mod token;
+
+use std::net::IpAddr;
+
+use names::Names;
+
+use crate::protocol::codec::protobuf::{Head, Wire};
+use crate::protocol::decode::payload::sasl_part;
+use crate::protocol::layout::{Field, Flags, Kind, Node, builtin};
+use crate::protocol::schema::{Role, Secrecy};
+use crate::protocol::tree::{Data, Tree};
+use crate::support::budget::Budget;
+
+/// What contents become.
+const FILLER: u8 = b'x';
+
+/// Replaces names and contents in messages.
+pub struct Scrubber {
+    names: Names,
+    losses: Losses,
+    budget: Budget,
+}
+
+/// The numbers of parts that became zeros.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub struct Losses {
+    /// Batches and compressed messages whose records could not be replaced in the same length, or not be
+    /// decoded.
+    pub batches: u64,
+    /// Malformed messages, of which little more than the header was copied.
+    pub malformed: u64,
+    /// Other parts that could not be decoded.
+    pub parts: u64,
+}
+
+impl Scrubber {
+    /// Creates a scrubber. The key determines the replacements; whoever has it can restore names. The budget is told
+    /// about messages and batches that exceed it.
+    pub fn new(key: &[u8], budget: &Budget) -> Scrubber {
+        Scrubber { names: Names::new(key, budget), losses: Losses::default(), budget: budget.clone() }
+    }
+
+    /// Keeps `localhost` and the loopback network, which a broker can advertise by mistake.
+    pub fn keep_loopback(&mut self) {
+        self.names.keeps_loopback = true;
+    }
+
+    /// The parts of all messages that became zeros.
+    pub fn losses(&self) -> Losses {
+        self.losses
+    }
+
+    /// Replaces an address. Addresses of the same network stay in the same network.
+    pub fn address(&mut self, address: IpAddr) -> IpAddr {
+        self.names.address(address)
+    }
+
+    /// Replaces the names and contents of a message. `tree` is the decoded `frame`; its records are not used.
+    /// The API and version must be certain. Returns `false` if it is too long or a malformed token, and `out`
+    /// is not to be used.
+    pub fn message(&mut self, frame: &[u8], tree: &Tree, out: &mut Vec<u8>) -> bool {
+        out.clear();
+        let is_doubted = tree.is_doubted();
+        let is_token = tree.nodes.first().is_some_and(|root| root.is_builtin(builtin::SASL_TOKEN));
+        if tree.section() != (0..tree.nodes.len()) {
+            self.budget.report("messages with too many fields were left out");
+            return false;
+        }
+        if is_doubted && is_token {
+            return false;
+        }
+        self.losses.malformed += u64::from(is_doubted);
+        out.resize(frame.len(), 0);
+        let data = tree.data(frame);
+        let mut index = 0;
+        while index < tree.nodes.len() {
+            let node = &tree.nodes[index];
+            let (start, stop) = (node.start() as usize, node.stop() as usize);
+            // Decompressed bytes are not written.
+            let Some(target) = out.get_mut(start..stop).filter(|_| node.is_in_frame()) else {
+                index += 1;
+                continue;
+            };
+            if is_doubted && !node.flags().contains(Flags::HEADER) && !node.is_builtin(builtin::SIZE) {
+                doubted_leaf(node, data, target);
+                index += 1;
+                continue;
+            }
+            if node.kind() == Kind::Batch {
+                self.losses.batches += u64::from(!records::entry(&frame[start..stop], target, &self.budget));
+                index = tree.end(index);
+                continue;
+            }
+            if !node.kind().is_container() || tree.is_leaf(index) {
+                self.leaf(tree, node, data, target);
+            }
+            index += 1;
+        }
+        true
+    }
+
+    /// Replaces a response of an unknown API by its size, its correlation id and zeros. Returns `false` if the id could
+    /// be text.
+    pub fn unidentified_response(&mut self, frame: &[u8], out: &mut Vec<u8>) -> bool {
+        let is_number =
+            |head: &&[u8; 8]| head[4..].iter().filter(|byte| matches!(byte, 0 | 0xff)).count() >= 2;
+        let Some(head) = frame.first_chunk().filter(is_number) else { return false };
+        out.clear();
+        out.extend(head);
+        out.resize(frame.len(), 0);
+        self.losses.malformed += 1;
+        true
+    }
+
+    /// Writes a leaf to `out`, which has its length and consists of zeros.
+    fn leaf(&mut self, tree: &Tree, node: &Node, data: Data<'_>, out: &mut [u8]) {
+        let bytes = node.bytes(data);
+        let field = tree.field_of(node);
+        if out.len() != bytes.len() {
+            return;
+        }
+        if let Some(part) = tree.layout(node.layout()).and_then(|layout| sasl_part(layout, node.field())) {
+            return token::part(part, bytes, out, &mut self.names);
+        }
+        match node.kind() {
+            Kind::Bool
+            | Kind::Int
+            | Kind::Uint
+            | Kind::Uvarint
+            | Kind::Varint
+            | Kind::Float
+            | Kind::Length
+            | Kind::LittleInt
+            | Kind::LittleUint
+            | Kind::LittleFloat
+            | Kind::NullString
+            | Kind::NullBytes
+            | Kind::NullVarintBytes
+            | Kind::NullStruct
+            | Kind::TaggedFields
+            | Kind::ProtobufTag
+                if !node.is_secret() =>
+            {
+                out.copy_from_slice(bytes);
+            }
+            Kind::Uuid if !node.is_secret() => {
+                out.copy_from_slice(bytes);
+                self.names.uuid(out);
+            }
+            Kind::String | Kind::Bytes | Kind::VarintBytes => {
+                let prefix = node.content(data).start - node.start() as usize;
+                let (prefix, content) = bytes.split_at(prefix.min(bytes.len()));
+                let (length, out) = out.split_at_mut(prefix.len());
+                length.copy_from_slice(prefix);
+                if node.kind() != Kind::String || node.is_secret() || is_text(field) {
+                    out.fill(FILLER);
+                } else {
+                    out.copy_from_slice(content);
+                    let message = tree.layout(node.layout()).map_or("", |layout| &layout.name);
+                    let is_local =
+                        self.names.keeps_loopback && content == b"localhost" && field.name.ends_with("Host");
+                    if !is_local && !keywords::is_public(message, field, content) {
+                        self.names.name(out);
+                    }
+                }
+            }
+            Kind::Protobuf => {
+                let Ok(head) = Head::read(bytes) else { return };
+                let copied = if head.wire == Wire::Bytes { head.len.min(bytes.len()) } else { bytes.len() };
+                out[..copied].copy_from_slice(&bytes[..copied]);
+                out[copied..].fill(FILLER);
+            }
+            // The offset, the length, and the number before the format.
+            Kind::Raw if node.is_builtin(builtin::PARTIAL) => {
+                let head = bytes.len().min(16);
+                out[..head].copy_from_slice(&bytes[..head]);
+            }
+            Kind::Diagnostic | Kind::Bits => {}
+            _ => self.losses.parts += u64::from(!bytes.is_empty()),
+        }
+    }
+}
+
+/// Writes a leaf of a malformed message to `out`. Numbers in it can be parts of names, so only small ones are
+/// copied, in which at most one byte can be a character.
+fn doubted_leaf(node: &Node, data: Data<'_>, out: &mut [u8]) {
+    let bytes = node.bytes(data);
+    let number = match node.kind() {
+        Kind::Bool | Kind::Int | Kind::Uint | Kind::Uvarint | Kind::Varint | Kind::Length => bytes.len(),
+        Kind::NullString | Kind::NullBytes => bytes.len(),
+        Kind::String | Kind::Bytes => node.content(data).start - node.start() as usize,
+        _ => return,
+    };
+    let is_small = |number: &&[u8]| {
+        let is_character = |byte: &&u8| !matches!(byte, 0..0x20 | 0xff);
+        let characters = number.iter().filter(is_character).count();
+        characters == 0 || characters == 1 && matches!(number, [0, ..])
+    };
+    let Some(number) = bytes.get(..number).filter(is_small) else { return };
+    if let Some((prefix, content)) = out.split_at_mut_checked(number.len()) {
+        prefix.copy_from_slice(number);
+        content.fill(FILLER);
+    }
+}
+
+/// Whether a field has other text than a name.
+fn is_text(field: &Field) -> bool {
+    field.secrecy != Secrecy::None || field.role == Some(Role::ErrorMessage)
+}

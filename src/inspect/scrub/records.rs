@@ -1,0 +1,204 @@
+//! Replacing the keys, values and headers of records. All lengths, offsets and timestamps stay.
+
+use super::FILLER;
+use crate::protocol::codec::primitive::parsed;
+use crate::protocol::codec::{legacy_message, record, record_batch as batch};
+use crate::protocol::compression::{Codec, Compression, DecompressError};
+use crate::support::budget::{Budget, Share};
+
+/// The number of attempts to compress records to the same length.
+const ATTEMPTS: usize = 12;
+
+/// Writes a record batch or a message (magic 0 and 1) to `out`, which has the same length and consists of
+/// zeros. Returns `false` if its records stay zero.
+pub(super) fn entry(bytes: &[u8], out: &mut [u8], budget: &Budget) -> bool {
+    any_entry(bytes, out, &mut 0, Some(budget))
+}
+
+/// The first `noise` bytes of contents differ from each other. Without a budget, the entry must not be compressed.
+fn any_entry(bytes: &[u8], out: &mut [u8], noise: &mut usize, budget: Option<&Budget>) -> bool {
+    let (crc_at, head) = match bytes.get(batch::MAGIC_OFFSET) {
+        Some(0) => (batch::MESSAGE_CRC_OFFSET, batch::MESSAGE_KEY_OFFSET_V0),
+        Some(1) => (batch::MESSAGE_CRC_OFFSET, batch::MESSAGE_KEY_OFFSET_V1),
+        Some(2) => (batch::CRC_OFFSET, batch::RECORD_BATCH_OVERHEAD),
+        _ => return false,
+    };
+    let copied = head.min(bytes.len());
+    out[..copied].copy_from_slice(&bytes[..copied]);
+    let Some(is_valid) = batch::has_valid_checksum(bytes) else {
+        // The last batch of a response can be truncated, and clients ignore it.
+        return true;
+    };
+    let header = parsed(batch::batch_header(bytes));
+    let replaced = match header {
+        _ if !is_valid => None,
+        Some(header) => {
+            let is_control = header.attributes & batch::CONTROL_FLAG_MASK != 0;
+            let replace =
+                |from: &[u8], to: &mut [u8], noise: &mut usize| records(from, to, noise, is_control);
+            match (Compression::of(header.attributes), budget) {
+                (Compression::None, _) => replace(&bytes[head..], &mut out[head..], noise),
+                (Compression::With(codec), Some(budget)) => {
+                    compressed(codec, &bytes[head..], &mut out[head..], budget, replace)
+                }
+                _ => None,
+            }
+        }
+        None => message(bytes, out, noise, budget),
+    };
+    if replaced.is_none() {
+        out[head..].fill(0);
+    }
+    let covered = &out[crc_at + 4..];
+    let checksum = if header.is_some() { crc32c::crc32c(covered) } else { crc32fast::hash(covered) };
+    // A wrong checksum stays wrong.
+    out[crc_at..crc_at + 4].copy_from_slice(&if is_valid { checksum } else { !checksum }.to_be_bytes());
+    replaced.is_some()
+}
+
+/// Replaces the content of compressed bytes, if the result can be compressed to the same length.
+fn compressed(
+    codec: Codec,
+    from: &[u8],
+    to: &mut [u8],
+    budget: &Budget,
+    replace: impl Fn(&[u8], &mut [u8], &mut usize) -> Option<()>,
+) -> Option<()> {
+    if from.is_empty() {
+        return Some(());
+    }
+    let mut plain = Vec::new();
+    if let Some(error) = codec.decompress(from, budget.limit(Share::Tables) / 3, &mut plain).error {
+        if error == DecompressError::TooLarge {
+            budget.report("the records of very large batches became zeros");
+        }
+        return None;
+    }
+    let mut replaced = vec![0; plain.len()];
+    for attempt in 0..ATTEMPTS {
+        replace(&plain, &mut replaced, &mut { attempt })?;
+        if let Some(compressed) = codec.compress_to(&replaced, to.len(), from) {
+            to.copy_from_slice(&compressed);
+            return Some(());
+        }
+    }
+    None
+}
+
+/// Replaces the key and value of a message of magic 0 or 1, or the messages in its value.
+fn message(from: &[u8], to: &mut [u8], noise: &mut usize, budget: Option<&Budget>) -> Option<()> {
+    let Ok(([], message)) = legacy_message::message(from) else { return None };
+    to.copy_from_slice(from);
+    for content in [message.key, message.value].into_iter().flatten() {
+        fill(same_place(content, from, to), noise);
+    }
+    match Compression::of(message.header.attributes.into()) {
+        Compression::None => Some(()),
+        Compression::With(codec) => {
+            compressed(codec, message.value?, same_place(message.value?, from, to), budget?, message_set)
+        }
+        Compression::Unknown(_) => None,
+    }
+}
+
+fn message_set(from: &[u8], to: &mut [u8], noise: &mut usize) -> Option<()> {
+    let mut rest = from;
+    while !rest.is_empty() {
+        let (after, entry) = batch::entry(rest).ok()?;
+        any_entry(entry, same_place(entry, from, to), noise, None).then_some(())?;
+        rest = after;
+    }
+    Some(())
+}
+
+/// Replaces the keys, values and headers of the records of a batch. The parser accounts for every other byte.
+fn records(from: &[u8], to: &mut [u8], noise: &mut usize, is_control: bool) -> Option<()> {
+    to.copy_from_slice(from);
+    let mut rest = from;
+    while !rest.is_empty() {
+        let (after, record) = record::record(rest).ok()?;
+        let contents = match (record.key, record.value) {
+            (key, value) if !is_control => [key, value],
+            // The end marker of a transaction stays, and the type of other control records.
+            (Some([0, 0, 0, 0 | 1]), Some([_, _, _, _, _, _])) => [None, None],
+            (Some([_, _, _, _]), value) => [None, value],
+            _ => return None,
+        };
+        let headers = record.headers().flat_map(|(key, value)| [Some(key), value]);
+        for content in contents.into_iter().chain(headers).flatten() {
+            fill(same_place(content, from, to), noise);
+        }
+        rest = after;
+    }
+    Some(())
+}
+
+/// The bytes of `to` that are where `part` is in `from`.
+fn same_place<'t>(part: &[u8], from: &[u8], to: &'t mut [u8]) -> &'t mut [u8] {
+    &mut to[nom::Offset::offset(from, part)..][..part.len()]
+}
+
+fn fill(content: &mut [u8], noise: &mut usize) {
+    content.fill(FILLER);
+    for byte in content.iter_mut().take(*noise) {
+        *byte = b'a' + (*noise % 23) as u8;
+        *noise -= 1;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A message of magic 1.
+    fn message(codec: Option<Codec>, key: &[u8], value: &[u8]) -> Vec<u8> {
+        let mut covered = vec![1, codec.map_or(0, Codec::number)];
+        covered.extend(1_700_000_000_000_i64.to_be_bytes());
+        for bytes in [key, value] {
+            covered.extend((bytes.len() as i32).to_be_bytes());
+            covered.extend(bytes);
+        }
+        let mut message = 7_i64.to_be_bytes().to_vec();
+        message.extend((covered.len() as u32 + 4).to_be_bytes());
+        message.extend(crc32fast::hash(&covered).to_be_bytes());
+        message.extend(covered);
+        message
+    }
+
+    fn scrubbed(bytes: &[u8]) -> (Vec<u8>, u64) {
+        let mut out = vec![0; bytes.len()];
+        let lost = u64::from(!entry(bytes, &mut out, &Budget::default()));
+        (out, lost)
+    }
+
+    #[test]
+    fn messages_are_replaced_in_compressed_sets_too() {
+        let set =
+            [message(None, b"secret", b"secret value 1"), message(None, b"", b"secret value 22")].concat();
+        let expected =
+            [message(None, b"xxxxxx", b"xxxxxxxxxxxxxx"), message(None, b"", b"xxxxxxxxxxxxxxx")].concat();
+        assert_eq!(scrubbed(&message(None, b"secret", b"secret value 1")).0, expected[..54]);
+        for codec in Codec::ALL {
+            let (out, lost) = scrubbed(&message(Some(codec), b"", &codec.compress(&set)));
+            assert_eq!(lost, 0, "{codec:?}");
+            let mut plain = Vec::new();
+            assert!(codec.decompress(&out[34..], 1000, &mut plain).error.is_none(), "{codec:?}");
+            assert_eq!(plain.len(), expected.len());
+            let has_secret = |bytes: &[u8]| bytes.windows(6).any(|window| window == b"secret");
+            assert!(!has_secret(&plain) && !has_secret(&out), "{codec:?}");
+            assert_eq!(out[12..16], crc32fast::hash(&out[16..]).to_be_bytes(), "{codec:?}");
+        }
+    }
+
+    #[test]
+    fn damaged_records_become_zeros_and_their_checksum_stays_wrong() {
+        let mut bytes = message(None, b"secret", b"secret value");
+        bytes[40] ^= 1;
+        let (out, lost) = scrubbed(&bytes);
+        assert_eq!((lost, &out[..12]), (1, &bytes[..12]));
+        assert!(out[26..].iter().all(|byte| *byte == 0));
+        assert_ne!(out[12..16], crc32fast::hash(&out[16..]).to_be_bytes());
+        let (out, lost) = scrubbed(&bytes[..bytes.len() - 1]);
+        assert!(lost == 0 && out[26..].iter().all(|byte| *byte == 0));
+    }
+}

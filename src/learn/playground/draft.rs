@@ -1,0 +1,262 @@
+//! A frame that is being changed.
+
+use std::collections::HashMap;
+use std::ops::Range;
+
+use serde::{Deserialize, Serialize};
+
+use super::catalogue;
+use crate::inspect::explain::Explainer;
+use crate::protocol::decode::{Decoder, Frame, Heading};
+use crate::protocol::layout::{Kind, builtin};
+use crate::protocol::schema::Direction;
+use crate::protocol::tree::{Data, Limits, ReadAs, Tree};
+
+/// The maximum size of a frame in bytes. Each keystroke decodes and draws all of it.
+pub const MAX_FRAME: usize = 256 << 10;
+/// The maximum number of decompressed bytes of a frame.
+const MAX_DECOMPRESSED: usize = 2 << 20;
+/// The maximum number of nodes of a frame.
+const MAX_NODES: usize = 100_000;
+
+/// A frame, well-formed or not, with what must be known to decode it.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Draft {
+    /// Its bytes, including the size field.
+    pub bytes: Vec<u8>,
+    /// What it is decoded as.
+    pub reading: Reading,
+    /// The bytes that were secret in this draft or an earlier one. They stay secret when an edit makes them look
+    /// like something else.
+    secrets: Vec<Range<usize>>,
+}
+
+/// What a frame is decoded as.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "lowercase")]
+pub enum Reading {
+    /// A request, which has its API and version in its header.
+    Request,
+    /// The response to a request.
+    Response {
+        /// The API key of the request.
+        api: i16,
+        /// The version of the request.
+        version: i16,
+        /// The API key and version of the request in it, if it was an envelope.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        enveloped: Option<(i16, i16)>,
+    },
+    /// A SASL token without a header.
+    Token {
+        /// Whether it takes the place of a request or of a response.
+        sender: Direction,
+    },
+}
+
+/// A byte of a draft. Its secrecy moves with it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Byte {
+    pub value: u8,
+    pub is_secret: bool,
+}
+
+impl Byte {
+    pub fn all(values: &[u8], is_secret: bool) -> Vec<Byte> {
+        values.iter().map(|value| Byte { value: *value, is_secret }).collect()
+    }
+
+    pub fn values(bytes: &[Byte]) -> Vec<u8> {
+        bytes.iter().map(|byte| byte.value).collect()
+    }
+
+    pub fn any_secret(bytes: &[Byte]) -> bool {
+        bytes.iter().any(|byte| byte.is_secret)
+    }
+}
+
+/// A draft with its tree.
+pub struct Decoded<'d> {
+    /// The draft.
+    pub draft: &'d Draft,
+    /// Its nodes. All secrets of the draft are concealed.
+    pub tree: Tree,
+    /// Its API and version.
+    pub heading: Heading,
+    /// The path of each node.
+    pub paths: Vec<String>,
+}
+
+impl Draft {
+    /// The draft of a frame that was decoded into `tree`.
+    pub fn of(bytes: &[u8], heading: &Heading, tree: &Tree) -> Draft {
+        let reading = match tree.read_as {
+            ReadAs::Response { asked: (api, version), enveloped } => {
+                Reading::Response { api, version, enveloped }
+            }
+            _ if tree.nodes.first().is_some_and(|root| root.is_builtin(builtin::SASL_TOKEN)) => {
+                Reading::Token { sender: heading.direction }
+            }
+            _ => Reading::Request,
+        };
+        Draft { bytes: bytes.to_vec(), reading, secrets: tree.secret_ranges(bytes) }
+    }
+
+    /// The draft of some bytes.
+    ///
+    /// # Errors
+    /// If they exceed the limits of the playground. This applies to all functions that decode a draft.
+    pub fn new(bytes: Vec<u8>, reading: Reading) -> Result<Draft, String> {
+        let (tree, _) = decode(&bytes, reading)?;
+        Ok(Draft { secrets: tree.secret_ranges(&bytes), bytes, reading })
+    }
+
+    /// The draft that an edit has made.
+    pub(super) fn edited(mut marked: Vec<Byte>, reading: Reading) -> Result<Draft, String> {
+        let bytes = Byte::values(&marked);
+        let (tree, _) = decode(&bytes, reading)?;
+        // A malformed frame conceals all that is in doubt. That must end when it is repaired.
+        if tree.is_sound() {
+            mark(&mut marked, &tree.secret_ranges(&bytes));
+        }
+        let (mut secrets, mut at) = (Vec::new(), 0);
+        for run in marked.chunk_by(|a, b| a.is_secret == b.is_secret) {
+            secrets.extend(run[0].is_secret.then_some(at..at + run.len()));
+            at += run.len();
+        }
+        Ok(Draft { bytes, reading, secrets })
+    }
+
+    /// The draft with a size field before its bytes.
+    pub(super) fn with_size(&self) -> Result<Draft, String> {
+        let size = Byte::all(&(self.bytes.len() as u32).to_be_bytes(), false);
+        Draft::edited([size, self.marked()].concat(), self.reading)
+    }
+
+    pub(super) fn marked(&self) -> Vec<Byte> {
+        let mut marked = Byte::all(&self.bytes, false);
+        mark(&mut marked, &self.secrets);
+        marked
+    }
+
+    /// Decodes it.
+    pub fn decode(&self) -> Result<Decoded<'_>, String> {
+        let (mut tree, heading) = decode(&self.bytes, self.reading)?;
+        let is_valid = |range: &Range<usize>| range.start < range.end && range.end <= self.bytes.len();
+        if !self.secrets.iter().all(is_valid) || !self.secrets.is_sorted_by(|a, b| a.end <= b.start) {
+            return Err("The secrets of the draft are not ranges of its bytes.".to_owned());
+        }
+        tree.conceal_ranges(&self.secrets);
+        conceal_decompressed(&mut tree, &self.secrets);
+        let mut explainer = Explainer::new(&tree, tree.data(&self.bytes), &heading, catalogue());
+        let paths = (0..tree.nodes.len()).map(|index| explainer.path(index)).collect();
+        Ok(Decoded { draft: self, tree, heading, paths })
+    }
+}
+
+/// Conceals all that was decompressed from secret bytes. After an edit, the secret in it may look like any value.
+fn conceal_decompressed(tree: &mut Tree, secrets: &[Range<usize>]) {
+    for index in 0..tree.nodes.len() {
+        let (start, stop) = (tree.nodes[index].start() as usize, tree.nodes[index].stop() as usize);
+        let overlaps = |range: &Range<usize>| range.start < stop && start < range.end;
+        if tree.buffer_of(index).is_none() || !secrets.iter().any(overlaps) {
+            continue;
+        }
+        for inner in index + 1..tree.end(index) {
+            let node = tree.nodes[inner];
+            if node.kind() != Kind::Diagnostic && (tree.is_leaf(inner) || !node.kind().covers_bytes()) {
+                tree.nodes[inner] = node.hidden();
+            }
+        }
+    }
+}
+
+/// Marks ranges as secret.
+pub(super) fn mark(bytes: &mut [Byte], ranges: &[Range<usize>]) {
+    for range in ranges {
+        bytes.iter_mut().take(range.end).skip(range.start).for_each(|byte| byte.is_secret = true);
+    }
+}
+
+/// A decoder with the limits of the playground.
+pub(super) fn decoder() -> Decoder<'static> {
+    let mut decoder = Decoder::new(catalogue());
+    decoder.limits = Limits {
+        nodes: MAX_NODES,
+        decompressed: MAX_DECOMPRESSED,
+        held: MAX_DECOMPRESSED,
+        rules: true,
+        ..Limits::default()
+    };
+    decoder
+}
+
+fn decode(bytes: &[u8], reading: Reading) -> Result<(Tree, Heading), String> {
+    if bytes.len() > MAX_FRAME {
+        return Err(format!("The frame has {} bytes; the playground takes up to {MAX_FRAME}.", bytes.len()));
+    }
+    let (frame, mut tree, mut decoder) = (Frame { bytes, sized: true }, Tree::new(), decoder());
+    let heading = match reading {
+        Reading::Request => decoder.request(frame, &mut tree),
+        Reading::Response { api, version, enveloped } => {
+            decoder.response_with(frame, (api, version), enveloped, &mut tree)
+        }
+        Reading::Token { sender } => decoder.token(frame, sender, &mut tree),
+    };
+    if tree.is_limited() || tree.has_next_section() {
+        return Err(format!(
+            "The frame has more than {MAX_NODES} fields or {MAX_DECOMPRESSED} decompressed bytes, which is too \
+             much for the playground."
+        ));
+    }
+    Ok((tree, heading))
+}
+
+impl Decoded<'_> {
+    /// Its frame.
+    pub fn frame(&self) -> Frame<'_> {
+        Frame { bytes: &self.draft.bytes, sized: true }
+    }
+
+    pub(super) fn data(&self) -> Data<'_> {
+        self.tree.data(&self.draft.bytes)
+    }
+
+    /// The node with a path.
+    ///
+    /// # Errors
+    /// If there is none.
+    pub fn find(&self, path: &str) -> Result<usize, String> {
+        // A diagnostic has the path of its container, which comes before it.
+        self.paths
+            .iter()
+            .position(|known| known == path)
+            .ok_or_else(|| "The frame has no such field.".to_owned())
+    }
+
+    /// The versions that it can be converted to.
+    pub fn versions(&self) -> Vec<i16> {
+        let Some(api) = self.heading.api_key.and_then(|key| catalogue().api(key)) else { return Vec::new() };
+        api.versions
+            .iter()
+            .filter(|version| catalogue().message(api, self.heading.direction, *version).is_some())
+            .collect()
+    }
+
+    /// The nodes that have a value of their own, each with its bytes. A bit field has its number instead.
+    pub(super) fn leaves(&self) -> impl Iterator<Item = (usize, Vec<u8>)> {
+        self.tree.nodes.iter().enumerate().filter_map(|(index, node)| match node.kind() {
+            Kind::Bits => Some((index, node.int(self.data()).to_be_bytes().to_vec())),
+            _ => self.tree.is_leaf(index).then(|| (index, node.bytes(self.data()).to_vec())),
+        })
+    }
+
+    /// The leaves that an earlier draft lacks, or has with other bytes.
+    pub fn changed_since(&self, before: &Decoded<'_>) -> Vec<usize> {
+        let old: HashMap<&str, Vec<u8>> =
+            before.leaves().map(|(index, bytes)| (before.paths[index].as_str(), bytes)).collect();
+        let changed =
+            self.leaves().filter(|(index, bytes)| old.get(self.paths[*index].as_str()) != Some(bytes));
+        changed.map(|(index, _)| index).collect()
+    }
+}

@@ -1,0 +1,168 @@
+//! Edits. An edit of bytes does just what it says. All others keep a well-formed frame well-formed.
+
+mod form;
+mod patch;
+mod structure;
+mod value;
+mod version;
+
+use serde::{Deserialize, Serialize};
+
+pub use form::Form;
+pub(super) use patch::{length_of, reseal};
+
+use super::draft::Byte;
+use super::{Decoded, Draft, Reading};
+use crate::protocol::codec::hex;
+use patch::Patch;
+
+/// A change of a draft. Fields are named by their paths.
+#[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
+#[serde(tag = "kind", rename_all = "lowercase", deny_unknown_fields)]
+pub enum Edit {
+    /// Replaces, inserts or deletes bytes.
+    Bytes {
+        /// The offset of the first.
+        at: usize,
+        /// The number of bytes to delete.
+        delete: usize,
+        /// The bytes to insert.
+        hex: String,
+    },
+    /// Sets a number, a bool, a uuid, or the text of a string or bytes.
+    Value {
+        /// The field.
+        path: String,
+        /// The value. A number can be given by its name.
+        text: String,
+    },
+    /// Sets the content of a string or bytes.
+    Content {
+        /// The field.
+        path: String,
+        /// The content.
+        hex: String,
+    },
+    /// Makes a field null, or gives a null field an empty value.
+    Null {
+        /// The field.
+        path: String,
+        /// Whether it is null afterwards.
+        null: bool,
+    },
+    /// Appends an element to an array, or a record to a batch.
+    Add {
+        /// The array or batch.
+        path: String,
+    },
+    /// Removes an element or a record.
+    Remove {
+        /// The element or record.
+        path: String,
+    },
+    /// Encodes the same values in another version.
+    Version {
+        /// The version.
+        version: i16,
+    },
+    /// Decodes the same bytes as something else.
+    Reading {
+        /// What they are.
+        reading: Reading,
+    },
+}
+
+/// The result of an edit.
+#[derive(Serialize, Debug)]
+pub struct Edited {
+    /// The new draft.
+    pub draft: Draft,
+    /// What the edit did besides, such as the fields that another version lacks.
+    pub notes: Vec<String>,
+}
+
+impl Edit {
+    /// Applies it to a draft.
+    ///
+    /// # Errors
+    /// If there is no such field, the value does not fit it, or the edit would make the frame malformed.
+    pub fn apply(&self, draft: &Draft) -> Result<Edited, String> {
+        let draft = match self {
+            Edit::Bytes { at, delete, hex } => splice(draft, *at, *delete, &from_hex(hex)?)?,
+            Edit::Reading { reading } => Draft::edited(draft.marked(), *reading)?,
+            Edit::Version { version } => return version::convert(&draft.decode()?, *version),
+            Edit::Value { path, text } => {
+                let old = draft.decode()?;
+                let index = old.find(path)?;
+                // A malformed frame cannot be converted, and its version may be what is wrong with it.
+                if form::is_version(&old, index) && old.tree.is_sound() {
+                    let version = text.trim().parse().map_err(|_| "Expected the number of a version.")?;
+                    return version::convert(&old, version);
+                }
+                patched(&old, index, |patch| value::set_text(patch, index, text))?
+            }
+            Edit::Content { path, hex } => {
+                at_field(draft, path, |patch, index| value::set_content(patch, index, &from_hex(hex)?))?
+            }
+            Edit::Null { path, null } => {
+                at_field(draft, path, |patch, index| structure::set_null(patch, index, *null))?
+            }
+            Edit::Add { path } => at_field(draft, path, structure::add)?,
+            Edit::Remove { path } => {
+                let old = draft.decode()?;
+                let index = old.find(path)?;
+                patched(&old, 0, |patch| structure::remove(patch, index))?
+            }
+        };
+        Ok(Edited { draft, notes: Vec::new() })
+    }
+}
+
+fn from_hex(text: &str) -> Result<Vec<u8>, String> {
+    let digits: Vec<u8> = text.bytes().filter(|byte| !byte.is_ascii_whitespace()).collect();
+    hex::parse(&digits).ok_or_else(|| "Expected pairs of hex digits, such as 00 ff.".to_owned())
+}
+
+fn splice(draft: &Draft, at: usize, delete: usize, new: &[u8]) -> Result<Draft, String> {
+    let mut bytes = draft.marked();
+    let end = at.checked_add(delete).filter(|end| *end <= bytes.len());
+    let end = end.ok_or_else(|| format!("The frame ends after {} bytes.", bytes.len()))?;
+    // What is inserted next to a secret may continue it.
+    let around = if delete > 0 { at..end } else { at.saturating_sub(1)..bytes.len().min(at + 1) };
+    let is_secret = Byte::any_secret(&bytes[around]);
+    bytes.splice(at..end, Byte::all(new, is_secret));
+    Draft::edited(bytes, draft.reading)
+}
+
+fn at_field(
+    draft: &Draft,
+    path: &str,
+    change: impl FnOnce(&mut Patch<'_>, usize) -> Result<(), String>,
+) -> Result<Draft, String> {
+    let old = draft.decode()?;
+    let index = old.find(path)?;
+    patched(&old, index, |patch| change(patch, index))
+}
+
+/// Makes a change, and checks by decoding that the node at `target` has become what it should.
+fn patched(
+    old: &Decoded<'_>,
+    target: usize,
+    change: impl FnOnce(&mut Patch<'_>) -> Result<(), String>,
+) -> Result<Draft, String> {
+    let mut patch = Patch::new(old);
+    change(&mut patch)?;
+    let draft = Draft::edited(patch.rebuilt(0)?, old.draft.reading)?;
+    if old.tree.is_sound() {
+        let new = draft.decode()?;
+        if !new.tree.is_sound() {
+            return Err("This would make the frame malformed. To see how, change its bytes.".to_owned());
+        }
+        let (found, wanted) = (new.find(&old.paths[target]), Byte::values(&patch.rebuilt(target)?));
+        let is_bits = !old.tree.nodes[target].kind().covers_bytes();
+        if !is_bits && !found.is_ok_and(|found| new.tree.nodes[found].bytes(new.data()) == wanted) {
+            return Err("The result would be read as other fields. To see how, change the bytes.".to_owned());
+        }
+    }
+    Ok(draft)
+}

@@ -1,0 +1,91 @@
+//! Drafts from files and pasted text.
+
+use serde::Serialize;
+
+use super::draft::decoder;
+use super::{Draft, Exercise, MAX_FRAME, Reading, catalogue};
+use crate::capture::file::is_capture;
+use crate::capture::reader::Frames;
+use crate::input::conversation::Wanted;
+use crate::input::text::{self, Content, join};
+use crate::protocol::tree::Tree;
+
+/// The maximum size of an input in bytes. A hex dump takes about five times as many as its frame.
+const MAX_INPUT: usize = 8 * MAX_FRAME;
+/// The maximum number of frames of an input.
+const MAX_FRAMES: usize = 200;
+const CAPTURE: &str =
+    "This is a packet capture. The playground takes frames; the page \"Dissect\" takes captures.";
+
+/// A frame as it was opened.
+#[derive(Serialize, Debug)]
+pub struct Opened {
+    /// The frame.
+    pub draft: Draft,
+    /// Its API, direction and version, if it is one of several.
+    pub title: String,
+    /// What the reader should know about it.
+    pub notes: Vec<String>,
+    /// The exercise that begins with it.
+    pub exercise: Option<&'static Exercise>,
+}
+
+impl Opened {
+    pub(super) fn new(draft: Draft) -> Opened {
+        Opened { draft, title: String::new(), notes: Vec::new(), exercise: None }
+    }
+}
+
+/// Opens the frames of a file or a text. A response without its request is identified by its bytes, unless the
+/// `name` of the file begins like `heartbeat_response_v4`.
+///
+/// # Errors
+/// If the input is empty, too large, a packet capture, or text that does not represent bytes.
+pub fn frames(input: &[u8], name: &str) -> Result<Vec<Opened>, String> {
+    if input.len() > MAX_INPUT {
+        return Err(format!("The input has {} bytes; the playground takes up to {MAX_INPUT}.", input.len()));
+    }
+    let streams = match text::read(input).map_err(|error| error.to_string())?.map(|text| text.content) {
+        None if is_capture(input) => return Err(CAPTURE.to_owned()),
+        None => vec![input.to_vec()],
+        Some(Content::Capture(_)) => return Err(CAPTURE.to_owned()),
+        Some(Content::Dumps(dumps)) => join(dumps).into_iter().map(|dump| dump.bytes).collect(),
+    };
+    let (mut frames, mut decoder, mut tree) = (Frames::new(Wanted::Any), decoder(), Tree::new());
+    let mut all = Vec::new();
+    for stream in &streams {
+        let mut rest = stream.as_slice();
+        while let Some(found) = frames.split(&mut rest, &mut decoder, &mut tree) {
+            if all.len() == MAX_FRAMES {
+                return Err(format!("The input has more than {MAX_FRAMES} frames."));
+            }
+            let mut opened = Opened::new(Draft::of(found.frame.bytes, &found.heading, &tree));
+            if !found.frame.sized {
+                opened.draft = opened.draft.with_size()?;
+                opened.notes.push("The input had no size field, so the playground has added one.".to_owned());
+            }
+            if let Some(reading) = named(name).filter(|_| all.is_empty() && rest.is_empty()) {
+                opened.draft = Draft::edited(opened.draft.marked(), reading)?;
+            } else if !found.reason.candidates().is_empty() {
+                let note = "A response does not name its API and version, so they are a guess. \"Read as\" has the others.";
+                opened.notes.push(note.to_owned());
+            }
+            let heading = opened.draft.decode()?.heading;
+            opened.title = match heading.api_key.zip(heading.api_version) {
+                Some((key, version)) => {
+                    format!("{} {} v{version}", catalogue().api_name(key), heading.direction.word())
+                }
+                None => format!("{} bytes", opened.draft.bytes.len()),
+            };
+            all.push(opened);
+        }
+    }
+    if all.is_empty() { Err("The input has no bytes.".to_owned()) } else { Ok(all) }
+}
+
+/// The response that the name of a file stands for.
+fn named(name: &str) -> Option<Reading> {
+    let (api, rest) = name.split_once("_response_v")?;
+    let version = rest.split(['_', '.']).next()?.parse().ok()?;
+    Some(Reading::Response { api: catalogue().find_api(api)?.key, version, enveloped: None })
+}

@@ -1,0 +1,6 @@
+//! Tours, the playground and the site, as text and HTML.
+
+pub mod playground;
+mod printer;
+pub mod site;
+pub mod tour;

@@ -1,0 +1,113 @@
+//! The answers to the page of the playground, and its files.
+//!
+//! The page draws a frame with the viewer of the HTML output, from the same data. Its own script only passes on
+//! what the student does.
+
+mod page;
+
+use serde::Serialize;
+use serde_json::{Value as Json, json};
+
+pub use page::{page, script};
+
+use crate::learn::playground::{
+    Decoded, Draft, Exercise, Reading, Request, Samples, catalogue, frames, link,
+};
+use crate::protocol::schema::Direction;
+use crate::render::message::diagnostics::malformed_texts;
+use crate::render::message::html::{Words, write_data};
+use crate::render::message::page::title;
+use crate::render::message::repair::Hints;
+use crate::render::{Options, View};
+
+/// The maximum number of bytes of explanations for a frame. Only very large frames lack some.
+const EXPLAINED: usize = 1 << 20;
+
+/// Answers a [`Request`] in JSON.
+///
+/// # Errors
+/// If the request cannot be met. The text is for the student.
+pub fn answer(request: &[u8], samples: Samples<'_>) -> Result<String, String> {
+    match Request::read(request)? {
+        Request::Menus => text(&menus(samples)),
+        Request::Link { fragment } => text(&[link::open(&fragment)?]),
+        Request::Sample { name } => {
+            let (_, bytes) =
+                samples.iter().find(|(known, _)| *known == name).ok_or("There is no such sample.")?;
+            text(&frames(bytes, &name)?)
+        }
+        Request::Input { bytes, name } => text(&frames(&bytes, &name)?),
+        Request::Edit { draft, edit } => text(&edit.apply(&draft)?),
+        Request::View { draft, before, exercise, secrets } => {
+            let exercise =
+                exercise.map(|id| Exercise::find(&id).ok_or("There is no such exercise.")).transpose()?;
+            text(&view(&draft.decode()?, before.as_ref(), exercise, secrets)?)
+        }
+        Request::Field { draft, path, secrets } => {
+            let decoded = draft.decode()?;
+            text(&decoded.form(decoded.find(&path)?, secrets))
+        }
+        Request::Share { draft } => text(&link::to_draft(&draft, &draft.decode()?.tree)),
+    }
+}
+
+fn text(answer: &impl Serialize) -> Result<String, String> {
+    serde_json::to_string(answer).map_err(|error| error.to_string())
+}
+
+fn menus(samples: Samples<'_>) -> Json {
+    let responses = catalogue().apis().flat_map(|api| {
+        let versions = api
+            .versions
+            .iter()
+            .filter(|version| catalogue().message(api, Direction::Response, *version).is_some());
+        versions.map(|version| {
+            (
+                format!("{} response v{version}", api.name),
+                Reading::Response { api: api.key, version, enveloped: None },
+            )
+        })
+    });
+    let others = [
+        ("request", Reading::Request),
+        ("SASL token of a client", Reading::Token { sender: Direction::Request }),
+        ("SASL token of a broker", Reading::Token { sender: Direction::Response }),
+    ];
+    let mut responses = Vec::from_iter(responses);
+    responses.sort_by_key(|(name, _)| name.split(' ').next().map(str::to_owned));
+    json!({
+        "samples": Vec::from_iter(samples.iter().map(|(name, _)| name)),
+        "exercises": Exercise::all(),
+        "readings": Vec::from_iter(others.map(|(name, reading)| (name.to_owned(), reading)).into_iter().chain(responses)),
+    })
+}
+
+fn view(
+    decoded: &Decoded<'_>,
+    before: Option<&Draft>,
+    exercise: Option<&Exercise>,
+    secrets: bool,
+) -> Result<Json, String> {
+    let (tree, frame) = (&decoded.tree, decoded.frame());
+    let view = View::new(tree, frame, &decoded.heading, catalogue()).with_secrets(secrets);
+    let (mut data, mut words, mut explanations) = (Vec::new(), Words::default(), Vec::new());
+    write_data(&mut data, view, &Options::default(), None, &mut words, &mut explanations, EXPLAINED)
+        .map_err(|error| error.to_string())?;
+    let has_secrets = !tree.secret_ranges(frame.bytes).is_empty();
+    // A hint would solve an exercise, and could quote what only an earlier draft showed to be secret.
+    let may_hint = exercise.is_none() && (secrets || !has_secrets);
+    let hint = may_hint.then(|| Hints::default().of(catalogue(), frame.bytes, frame, &decoded.heading, tree));
+    Ok(json!({
+        "title": title(view),
+        "data": String::from_utf8_lossy(&data),
+        "explanations": String::from_utf8_lossy(&explanations),
+        "words": format!("[{}]", String::from_utf8_lossy(&words.take_new())),
+        "changed": before.map(Draft::decode).transpose()?.map_or_else(Vec::new, |before| decoded.changed_since(&before)),
+        "problems": malformed_texts(tree),
+        "hint": hint.flatten(),
+        "hasSecrets": has_secrets,
+        "version": decoded.heading.api_version,
+        "versions": decoded.versions(),
+        "verdict": exercise.map(|exercise| exercise.check(decoded)).transpose()?,
+    }))
+}

@@ -1,0 +1,41 @@
+//! The playground in the site, and the links to it from other pages.
+
+use maud::html;
+
+use super::Site;
+use super::frame::Frame;
+use crate::learn::playground::{Draft, Exercise, link};
+use crate::render::View;
+
+/// The file of the playground.
+pub const FILE: &str = "playground.html";
+
+/// The address that opens a message in the playground, with its secrets hidden. `root` is the way from the page
+/// to the first directory. It leads nowhere useful unless the site has the module.
+pub fn href(root: &str, view: View<'_>) -> String {
+    let draft = Draft::of(view.frame.bytes, view.heading, view.tree);
+    format!("{root}{FILE}#{}", link::to_draft(&draft, view.tree).fragment)
+}
+
+/// The address that opens an exercise.
+pub(super) fn exercise_href(root: &str, exercise: &Exercise) -> String {
+    format!("{root}{FILE}#{}", link::to_exercise(exercise))
+}
+
+/// The page. A site without the module says how to get it.
+pub(super) fn page(site: &Site<'_>) -> String {
+    if site.module.is_some() {
+        return crate::learn::render::playground::page();
+    }
+    let about = "In the playground, you change the bytes and values of a message and see what follows.";
+    let html = html! {
+        h1 { "Playground" }
+        p.prose { (about) }
+        p.prose {
+            "It needs kdissect as a WebAssembly module, and this site was written without one. The archive of a release has it as "
+            code { "kdissect.wasm" } ", and " code { "web/build.sh" } " in the repository builds it. Then run:"
+        }
+        pre { "kdissect site -o kafka-protocol --wasm kdissect.wasm" }
+    };
+    Frame { title: "Playground", about, root: "" }.around(&html)
+}

@@ -1,0 +1,170 @@
+//! The rows of an excerpt: the bytes of a field, and its line in the object tree.
+
+use super::TourView;
+use crate::inspect::explain::{Explainer, Explanation};
+use crate::learn::tour::{Excerpt, Message};
+use crate::protocol::layout::{Flags, Kind};
+use crate::render::View;
+use crate::render::message::region::Region;
+use crate::render::message::tree::annotated::offset;
+use crate::render::message::value::{note, value};
+use crate::render::quoted::quoted;
+use crate::render::text::count;
+use crate::support::escape;
+
+/// The maximum number of bytes to show of a field.
+const MOST_BYTES: usize = 16;
+/// The maximum length of a string, with its first quote. Ids of members are longer, and do not differ at the
+/// end only.
+const MOST_LETTERS: usize = 40;
+
+/// A field with its bytes.
+pub struct Row {
+    /// The structure that it is in, if it is another than that of the previous row: `Topics[0]`.
+    pub parent: Option<String>,
+    /// Whether it is in a structure, and not in the message itself.
+    pub is_nested: bool,
+    /// The index of its node.
+    pub node: usize,
+    /// The region of its bytes.
+    pub region: Region,
+    /// The offset of its first byte: `0004`, or `lz4+0004` in decompressed bytes.
+    pub offset: String,
+    /// Its first bytes; `None` for those that are secret.
+    pub bytes: Vec<Option<u8>>,
+    /// Whether it has more bytes.
+    pub has_more: bool,
+    /// The name: `size`.
+    pub name: String,
+    /// The type: `int32`.
+    pub type_name: String,
+    /// The doc of the field.
+    pub doc: String,
+    /// The value, with its meaning and encoding.
+    pub value: String,
+    /// How the value follows from the bytes.
+    pub explanation: Explanation,
+}
+
+/// Returns the rows of an excerpt.
+pub fn rows(view: TourView<'_>, excerpt: &Excerpt) -> Vec<Row> {
+    let message = view.message(excerpt.message);
+    let of_message = view.view(message);
+    let secrets = match view.show_secrets {
+        true => Vec::new(),
+        false => message.tree.secret_ranges(&message.bytes),
+    };
+    let mut explainer = Explainer::new(&message.tree, of_message.data(), &message.heading, view.catalogue)
+        .with_secrets(view.show_secrets);
+    let mut parent = "";
+    let fields = excerpt.fields.iter();
+    fields
+        .map(|field| {
+            let node = message.tree.nodes[field.node];
+            let is_secret = |at: usize| {
+                // Decompressed bytes have no ranges of their own.
+                node.is_secret() && !view.show_secrets && !node.is_in_frame()
+                    || secrets.iter().any(|secret| secret.contains(&at))
+            };
+            let bytes = node.bytes(of_message.data());
+            let shown = if bytes.len() > MOST_BYTES { MOST_BYTES - 1 } else { bytes.len() };
+            let first = node.start() as usize;
+            let is_new = field.parent != parent;
+            parent = &field.parent;
+            Row {
+                parent: Some(&field.parent).filter(|parent| is_new && !parent.is_empty()).cloned(),
+                is_nested: !field.parent.is_empty(),
+                node: field.node,
+                region: region(message, field.node),
+                offset: offset(of_message, node.start()),
+                bytes: (0..shown).map(|at| (!is_secret(first + at)).then(|| bytes[at])).collect(),
+                has_more: shown < bytes.len(),
+                name: field.name.clone(),
+                type_name: message.tree.field_of(&node).type_name.to_string(),
+                doc: message.tree.field_of(&node).doc.to_string(),
+                value: value_text(of_message, field.node),
+                explanation: explainer.explain(field.node),
+            }
+        })
+        .collect()
+}
+
+/// The region of a node, which depends on its ancestors.
+pub fn region(message: &Message, node: usize) -> Region {
+    let tree = &message.tree;
+    let (mut region, mut parent) = (Region::body(message.heading.direction), 0);
+    while parent != node {
+        let Some(child) = tree.children(parent).find(|child| tree.end(*child) > node) else { break };
+        region = Region::of(&tree.nodes[child], region);
+        parent = child;
+    }
+    region
+}
+
+fn value_text(view: View<'_>, index: usize) -> String {
+    let (tree, data) = (view.tree, view.data());
+    let node = &tree.nodes[index];
+    let field = tree.field_of(node);
+    let mut text = Vec::new();
+    let is_open = view.show_secrets || !node.is_secret();
+    match node.kind() {
+        Kind::Array if is_open => {
+            let number = tree.count(index, data).unwrap_or(0);
+            count(&mut text, number, "element");
+            let empty = field.absence.filter(|_| number == 0);
+            note(&mut text, empty.and_then(|absence| absence.empty.as_deref()));
+            let is_element = |child: &usize| tree.nodes[*child].flags().contains(Flags::ELEMENT);
+            let elements = tree.children(index).filter(is_element);
+            for (place, element) in
+                elements.filter(|child| tree.nodes[*child].kind() == Kind::Int).enumerate()
+            {
+                text.extend_from_slice(if place == 0 { b": " } else { b", " });
+                let element = &tree.nodes[element];
+                value(&mut text, &view, data, element, tree.field_of(element), false);
+            }
+        }
+        Kind::Records | Kind::Payload if is_open => {
+            count(&mut text, tree.count(index, data).unwrap_or(0), "byte");
+        }
+        // The bytes are beside it, so text is enough.
+        Kind::VarintBytes if is_open && std::str::from_utf8(data.slice(node.content(data))).is_ok() => {
+            let content = data.slice(node.content(data));
+            // Text with quotes, such as JSON, is easier to read without others around it.
+            match std::str::from_utf8(content).ok().filter(|content| content.contains('"')) {
+                Some(json) => text.extend(escape::line(&beginning(json)).bytes()),
+                None => quoted(&mut text, content, false),
+            }
+            note(&mut text, Some(&format!("varint len={}", content.len())));
+        }
+        _ => value(&mut text, &view, data, node, field, false),
+    }
+    let text = String::from_utf8_lossy(&text).into_owned();
+    if node.kind() == Kind::String { shortened(text) } else { text }
+}
+
+/// The beginning of a long text.
+fn beginning(text: &str) -> String {
+    match text.char_indices().nth(MOST_LETTERS) {
+        Some((end, _)) => format!("{}\u{2026}", &text[..end]),
+        None => text.to_owned(),
+    }
+}
+
+/// Shortens a string, which is in quotes and has its encoding behind it.
+fn shortened(text: String) -> String {
+    let Some((string, encoding)) = text.rsplit_once("\" (") else { return text };
+    format!("{}\" ({encoding}", beginning(string))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn long_strings_are_shortened() {
+        let text = |letters: usize| format!("\"{}\" (int16 len={letters})", "a".repeat(letters));
+        assert_eq!(shortened(text(39)), text(39));
+        assert_eq!(shortened(text(40)), format!("\"{}\u{2026}\" (int16 len=40)", "a".repeat(39)));
+        assert_eq!(shortened("null (int16 len=-1)".to_owned()), "null (int16 len=-1)");
+    }
+}

@@ -1,0 +1,139 @@
+//! Tours as HTML, in a site or as one file that needs nothing else. All of it can be read without JavaScript.
+
+mod diagram;
+mod steps;
+
+use std::io::{self, Write};
+
+use maud::{Markup, PreEscaped, html};
+
+use super::TourView;
+use crate::learn::playground::Exercise;
+use crate::learn::tour::Message;
+use crate::protocol::schema::History;
+use crate::render::View;
+use crate::render::message::html::{Head, VIEWER_STYLE, embedded, legend};
+use steps::Steps;
+
+pub(crate) const STYLE: &str = include_str!("tour.css");
+
+/// The pages around a tour, to which it links. Each method returns an address, if there is such a page.
+pub(crate) trait Surroundings {
+    /// The page of a message's API.
+    fn api(&self, _: &Message) -> Option<String> {
+        None
+    }
+
+    /// The page of a message's version.
+    fn version(&self, _: &Message) -> Option<String> {
+        None
+    }
+
+    /// The playground with a message in it.
+    fn playground(&self, _: View<'_>) -> Option<String> {
+        None
+    }
+
+    /// The playground with an exercise in it.
+    fn exercise(&self, _: &Exercise) -> Option<String> {
+        None
+    }
+}
+
+/// A file of its own has no pages around it.
+struct Alone;
+
+impl Surroundings for Alone {}
+
+/// Writes a tour as HTML.
+///
+/// # Errors
+/// If `out` cannot be written to.
+pub fn write_html(out: &mut dyn Write, view: TourView<'_>) -> io::Result<()> {
+    let tour = view.tour;
+    let title = format!("{} - Kafka protocol", tour.title);
+    let body =
+        html! { body { main { (article(view, &Alone)?) } script { "\n" (PreEscaped(embedded::script())) } } };
+    let page = Head { title: &title, description: &tour.about }.page(&[VIEWER_STYLE, STYLE].concat(), &body);
+    out.write_all(page.0.as_bytes())
+}
+
+/// A tour as a part of a page.
+pub(crate) fn article(view: TourView<'_>, around: &dyn Surroundings) -> io::Result<Markup> {
+    let tour = view.tour;
+    let mut steps = Steps::new(view, around);
+    Ok(html! {
+        article.tour {
+            h1 { (tour.title) }
+            p.prose { (tour.about) }
+            (diagram::diagram(view))
+            p.prose {
+                "Each step shows the fields that matter. Open one to see how its value follows from its bytes, or "
+                "open the whole message below them. Colors show the part of the message:"
+            }
+            (legend())
+            @for (number, step) in (1..).zip(&tour.steps) { (steps.step(number, step)?) "\n" }
+            (apis(view, around))
+            (exercises(view, around))
+        }
+    })
+}
+
+/// The APIs of the tour with their purposes.
+fn apis(view: TourView<'_>, around: &dyn Surroundings) -> Markup {
+    let mut messages: Vec<&Message> = Vec::new();
+    for message in view.excerpts().map(|(_, excerpt)| view.message(excerpt.message)) {
+        if messages.iter().all(|known| api_id(known) != api_id(message)) {
+            messages.push(message);
+        }
+    }
+    html! {
+        section #apis aria-labelledby="heading-apis" {
+            h2 #heading-apis { "APIs in this tour" }
+            dl.prose { @for message in messages {
+                @let version = message.heading.api_version.unwrap_or_default();
+                dt id=(api_id(message)) {
+                    @if let Some(page) = around.api(message) { a href=(page) { (message.api) } } @else { (message.api) }
+                    " "
+                    @if let Some(page) = around.version(message) { a href=(page) { "v" (version) } } @else { "v" (version) }
+                }
+                dd {
+                    @if let Some(history) = History::get().api(&message.api) { (history.about) }
+                    @if around.version(message).is_none() {
+                        " Its page: " code { "kdissect page " (message.api) " --api-version " (version) }
+                    }
+                }
+            } }
+        }
+    }
+}
+
+fn exercises(view: TourView<'_>, around: &dyn Surroundings) -> Markup {
+    let exercises = Exercise::all().iter().filter(|exercise| exercise.tour == view.tour.name);
+    let exercises = Vec::from_iter(exercises.map(|exercise| (exercise, around.exercise(exercise))));
+    html! {
+        section #exercises aria-labelledby="heading-exercises" {
+            h2 #heading-exercises { "Exercises" }
+            p.prose { "Each exercise gives you a message to change in the playground, which checks your solution." }
+            @for (exercise, address) in &exercises {
+                div.exercise.prose {
+                    h3 { (exercise.title) }
+                    p { (exercise.task) }
+                    @if let Some(address) = address { p { a href=(address) { "Solve it in the playground" } } }
+                }
+            }
+            @if exercises.iter().any(|(_, address)| address.is_none()) {
+                p.prose {
+                    "The playground is part of the site that "
+                    code { "kdissect site -o kafka-protocol --wasm kdissect.wasm" } " writes. The archive of "
+                    "a release has " code { "kdissect.wasm" } "."
+                }
+            }
+        }
+    }
+}
+
+/// The id of a message's API and version in the list of them.
+fn api_id(message: &Message) -> String {
+    format!("{}-v{}", message.api, message.heading.api_version.unwrap_or_default())
+}

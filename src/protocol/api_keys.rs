@@ -1,0 +1,74 @@
+//! The API keys that findings, stories and the proxy refer to.
+
+pub(crate) const PRODUCE: i16 = 0;
+pub(crate) const FETCH: i16 = 1;
+pub(crate) const LIST_OFFSETS: i16 = 2;
+pub(crate) const METADATA: i16 = 3;
+pub(crate) const OFFSET_COMMIT: i16 = 8;
+pub(crate) const OFFSET_FETCH: i16 = 9;
+pub(crate) const FIND_COORDINATOR: i16 = 10;
+pub(crate) const JOIN_GROUP: i16 = 11;
+pub(crate) const HEARTBEAT: i16 = 12;
+pub(crate) const LEAVE_GROUP: i16 = 13;
+pub(crate) const SYNC_GROUP: i16 = 14;
+pub(crate) const SASL_HANDSHAKE: i16 = 17;
+pub(crate) const API_VERSIONS: i16 = 18;
+pub(crate) const INIT_PRODUCER_ID: i16 = 22;
+pub(crate) const ADD_PARTITIONS_TO_TXN: i16 = 24;
+pub(crate) const ADD_OFFSETS_TO_TXN: i16 = 25;
+pub(crate) const END_TXN: i16 = 26;
+pub(crate) const WRITE_TXN_MARKERS: i16 = 27;
+pub(crate) const TXN_OFFSET_COMMIT: i16 = 28;
+pub(crate) const SASL_AUTHENTICATE: i16 = 36;
+pub(crate) const DESCRIBE_CLUSTER: i16 = 60;
+pub(crate) const BROKER_REGISTRATION: i16 = 62;
+pub(crate) const CONSUMER_GROUP_HEARTBEAT: i16 = 68;
+pub(crate) const GET_TELEMETRY_SUBSCRIPTIONS: i16 = 71;
+pub(crate) const PUSH_TELEMETRY: i16 = 72;
+pub(crate) const SHARE_GROUP_HEARTBEAT: i16 = 76;
+pub(crate) const SHARE_FETCH: i16 = 78;
+pub(crate) const SHARE_ACKNOWLEDGE: i16 = 79;
+pub(crate) const STREAMS_GROUP_HEARTBEAT: i16 = 88;
+
+#[cfg(test)]
+mod tests {
+    use crate::protocol::layout::Catalogue;
+
+    #[test]
+    fn keys_have_the_names_of_their_apis() {
+        let catalogue = Catalogue::embedded();
+        for (key, name) in [
+            (super::PRODUCE, "Produce"),
+            (super::FETCH, "Fetch"),
+            (super::LIST_OFFSETS, "ListOffsets"),
+            (super::METADATA, "Metadata"),
+            (super::OFFSET_COMMIT, "OffsetCommit"),
+            (super::OFFSET_FETCH, "OffsetFetch"),
+            (super::FIND_COORDINATOR, "FindCoordinator"),
+            (super::JOIN_GROUP, "JoinGroup"),
+            (super::HEARTBEAT, "Heartbeat"),
+            (super::LEAVE_GROUP, "LeaveGroup"),
+            (super::SYNC_GROUP, "SyncGroup"),
+            (super::SASL_HANDSHAKE, "SaslHandshake"),
+            (super::API_VERSIONS, "ApiVersions"),
+            (super::INIT_PRODUCER_ID, "InitProducerId"),
+            (super::ADD_PARTITIONS_TO_TXN, "AddPartitionsToTxn"),
+            (super::ADD_OFFSETS_TO_TXN, "AddOffsetsToTxn"),
+            (super::END_TXN, "EndTxn"),
+            (super::WRITE_TXN_MARKERS, "WriteTxnMarkers"),
+            (super::TXN_OFFSET_COMMIT, "TxnOffsetCommit"),
+            (super::SASL_AUTHENTICATE, "SaslAuthenticate"),
+            (super::DESCRIBE_CLUSTER, "DescribeCluster"),
+            (super::BROKER_REGISTRATION, "BrokerRegistration"),
+            (super::CONSUMER_GROUP_HEARTBEAT, "ConsumerGroupHeartbeat"),
+            (super::GET_TELEMETRY_SUBSCRIPTIONS, "GetTelemetrySubscriptions"),
+            (super::PUSH_TELEMETRY, "PushTelemetry"),
+            (super::SHARE_GROUP_HEARTBEAT, "ShareGroupHeartbeat"),
+            (super::SHARE_FETCH, "ShareFetch"),
+            (super::SHARE_ACKNOWLEDGE, "ShareAcknowledge"),
+            (super::STREAMS_GROUP_HEARTBEAT, "StreamsGroupHeartbeat"),
+        ] {
+            assert_eq!(catalogue.api_name(key), name);
+        }
+    }
+}

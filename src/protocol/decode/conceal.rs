@@ -1,0 +1,320 @@
+//! Secrets in frames that were misidentified. For example, a damaged header can make a request with a
+//! password look like a different message.
+
+use super::cursor::{Cursor, Scope};
+use super::decoder::{Decoder, Heading};
+use super::fields::{FieldDecoder, Route};
+use super::frame::Frame;
+use super::interpretation::Interpretation;
+use super::message::layout_ids;
+use crate::protocol::layout::{Flags, Node, builtin};
+use crate::protocol::schema::{Bindings, Direction, Rules, Secrecy, Versions};
+use crate::protocol::tree::{DiagnosticKind, Limit, Limits, ReadAs, Severity, Tree};
+
+/// Longer frames are not checked against all sensitive messages, since these are short.
+const MAX_DISGUISED: usize = 1 << 20;
+/// No API with secrets comes near this version.
+const MAX_VERSION: u8 = 20;
+/// The bytes of a header, or of a header and a length, that come before any secret.
+const MIN_BEFORE_SECRET: usize = 8;
+
+/// Whether unrecognized bytes of a connection may be part of a secret.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub(crate) enum Suspicion {
+    #[default]
+    None,
+    /// SASL tokens are being exchanged.
+    Tokens,
+    /// A message that can carry a secret was malformed. The following bytes may be the rest of it.
+    Rest,
+    /// Such a message did not end with its frame. The next frame may be the rest of it even if it is well-formed.
+    Overrun,
+}
+
+/// Whether a text has a password, a token or a key, to judge by its shape.
+pub fn text_has_secret(text: &str) -> bool {
+    Bindings::get().shapes().has_secret(text.as_bytes())
+}
+
+impl Suspicion {
+    /// Updates the suspicion after a frame was decoded into `tree`. Returns whether the whole frame must be
+    /// concealed.
+    ///
+    /// `is_guess` is whether the message was identified by its bytes alone. `awaited` are the APIs with
+    /// outstanding responses.
+    pub fn update(
+        &mut self,
+        decoder: &Decoder<'_>,
+        heading: &Heading,
+        tree: &mut Tree,
+        is_guess: bool,
+        awaited: impl IntoIterator<Item = i16>,
+    ) -> bool {
+        let is_token = tree.nodes.first().is_some_and(|root| root.is_builtin(builtin::SASL_TOKEN));
+        let is_sensitive =
+            is_token || *self != Suspicion::None && decoder.catalogue().is_sensitive_api(heading.api_key);
+        if *self == Suspicion::Overrun {
+            if !is_guess || !tree.is_doubted() {
+                *self = Suspicion::Rest;
+            }
+            if is_guess {
+                return true;
+            }
+        }
+        if tree.is_sound() {
+            let is_handshake = heading.api_key.is_some_and(|key| Rules::get().is_handshake(key));
+            *self = if is_handshake || is_sensitive { Suspicion::Tokens } else { Suspicion::None };
+            return false;
+        }
+        let awaits_secret = awaited.into_iter().any(|key| decoder.catalogue().is_sensitive_api(Some(key)));
+        // Bytes that are left after another fault show a misread body, and say nothing about the size.
+        let faults = tree.diagnostics.iter().filter(|found| found.severity() == Severity::Malformed);
+        let may_take_secret = awaits_secret && (trailing(tree).is_none() || faults.count() < 2);
+        if may_take_secret || *self != Suspicion::None {
+            // A size that is too large takes in the next frame.
+            conceal_after(trailing(tree), tree);
+        }
+        let falls = match self {
+            Suspicion::None => {
+                let is_unknown = is_guess || heading.api_key.is_none();
+                is_unknown && awaits_secret
+            }
+            Suspicion::Tokens => !is_token && (is_guess || heading.header_version.is_none()),
+            // At a real start of a message, the API is known and the client id is valid.
+            Suspicion::Rest | Suspicion::Overrun => {
+                !is_token && (heading.client_id.is_none() || heading.header_version.is_none())
+            }
+        };
+        let may_shift_secret =
+            may_take_secret && heading.direction == Direction::Response && tree.is_doubted();
+        if falls
+            || may_shift_secret
+            || is_sensitive
+            || decoder.catalogue().is_sensitive_api(heading.api_key)
+            || tree.nodes.iter().any(Node::is_secret)
+        {
+            // If only the input ended, the next frame begins where the size says.
+            *self = if tree.is_doubted() { Suspicion::Overrun } else { Suspicion::Rest };
+        }
+        falls
+    }
+}
+
+impl Decoder<'_> {
+    /// Whether the bytes of a frame that was decoded into `tree` must not be repeated. Its records are searched
+    /// too, even if they were skipped.
+    pub fn may_have_secret(&self, frame: Frame<'_>, heading: &Heading, tree: &Tree) -> bool {
+        let (mut decoder, mut whole) = (Decoder::new(self.catalogue()), Tree::new());
+        decoder.limits = Limits { records: true, ..self.limits };
+        decoder.interpreted(frame, &Interpretation::of(frame, heading, tree), &mut whole);
+        whole.has_next_section() || whole.is_limited() || !whole.secret_ranges(frame.bytes).is_empty()
+    }
+
+    /// Whether bytes begin with the API key and version of a request that can carry secrets.
+    pub(crate) fn has_sensitive_key(&self, bytes: &[u8]) -> bool {
+        matches!(bytes, [0, key, 0, 0..=MAX_VERSION, ..] if self.is_sensitive_key(*key))
+    }
+
+    /// Whether a frame begins with the header of a request that can carry secrets, with a readable client id.
+    pub(crate) fn has_sensitive_header(&self, frame: Frame<'_>) -> bool {
+        self.is_sensitive_header_at(frame.bytes, frame.header_at() + 1)
+    }
+
+    /// `at` is the offset of the second byte of the API key, since the previous frame may have the first.
+    fn is_sensitive_header_at(&self, bytes: &[u8], at: usize) -> bool {
+        let Some([key, 0, 0..=MAX_VERSION, _, _, _, _, 0, len @ 1..=255, rest @ ..]) = bytes.get(at..) else {
+            return false;
+        };
+        self.is_sensitive_key(*key)
+            && bytes[..at].last().is_none_or(|high| *high == 0)
+            && rest.iter().take(usize::from(*len)).all(|byte| matches!(byte, b' '..=b'~'))
+    }
+
+    fn is_sensitive_key(&self, key: u8) -> bool {
+        self.catalogue().is_sensitive_api(Some(key.into()))
+    }
+
+    /// Finds a request that can carry secrets inside a frame, where a wrong size has put it.
+    fn misplaced_request_at(&self, frame: Frame<'_>, tree: &Tree) -> Option<usize> {
+        // Directly after a message, a size and an API key suffice.
+        let next = trailing(tree).filter(|at| {
+            matches!(frame.bytes.get(*at..), Some([0, _, _, _, 0, key, ..]) if self.is_sensitive_key(*key))
+        });
+        let is_header = |at: &usize| self.is_sensitive_header_at(frame.bytes, *at);
+        let is_undecoded = |at: &usize| *at != frame.header_at() + 1 || tree.read_as != ReadAs::Request;
+        next.or_else(|| (0..frame.bytes.len().min(MAX_DISGUISED)).filter(is_header).find(is_undecoded))
+    }
+
+    /// Like [`Decoder::unrecognized`], but conceals the whole frame.
+    pub(crate) fn unrecognized_secret(&mut self, frame: Frame<'_>, tree: &mut Tree) -> Heading {
+        let heading = self.unrecognized(frame, tree);
+        tree.conceal_all();
+        heading
+    }
+
+    /// Conceals secrets that can only be detected in the complete message. `is_sensitive` is whether messages
+    /// of its API can carry secrets.
+    #[cold]
+    pub(super) fn conceal(
+        &mut self,
+        frame: Frame<'_>,
+        heading: &mut Heading,
+        is_sensitive: bool,
+        tree: &mut Tree,
+    ) {
+        if is_sensitive {
+            tree.conceal_from(0, frame.bytes, 0);
+            tree.conceal_overflow(frame.bytes);
+        }
+        let is_known = heading.header_version.is_some();
+        // The header of a request has moved into the size field, which makes the frame look truncated.
+        let is_shifted = || {
+            !tree.is_sound()
+                && frame.content().len() > MIN_BEFORE_SECRET
+                && (0..frame.header_at()).any(|at| self.is_sensitive_header_at(frame.bytes, at))
+        };
+        if is_known && !tree.is_doubted() && !is_shifted() {
+            return;
+        }
+        if !is_known && self.catalogue().is_sensitive_api(heading.api_key) {
+            // Nothing was decoded, as after an invalid size.
+            conceal_after(Some(frame.header_at() + MIN_BEFORE_SECRET), tree);
+        }
+        self.conceal_disguised(frame, &[heading.direction], Form::Whole, tree);
+        forget_hidden(frame, heading, tree);
+    }
+
+    /// Conceals what looks like a SASL token, and what would be secret if the frame were another message
+    /// whose format it matches.
+    pub(super) fn conceal_disguised(
+        &mut self,
+        frame: Frame<'_>,
+        directions: &[Direction],
+        form: Form,
+        tree: &mut Tree,
+    ) {
+        let shapes = Bindings::get().shapes();
+        conceal_after(shapes.token_at(frame.bytes), tree);
+        conceal_after(self.misplaced_request_at(frame, tree), tree);
+        if frame.bytes.len() > MAX_DISGUISED {
+            return;
+        }
+        for key in self.catalogue().sensitive_apis().iter().copied() {
+            let versions = self.catalogue().api(key).map_or(Versions::NONE, |api| api.versions);
+            for version in versions.iter() {
+                for direction in directions {
+                    self.conceal_as(frame, (*direction, key, version), form, tree);
+                }
+            }
+        }
+    }
+
+    /// Conceals what would be secret if an unrecognized frame were a message that can be decoded at least up
+    /// to offset `reach`.
+    pub(crate) fn conceal_broken(&mut self, frame: Frame<'_>, reach: usize, tree: &mut Tree) {
+        self.conceal_disguised(
+            frame,
+            &[Direction::Request, Direction::Response],
+            Form::Beginning { reach },
+            tree,
+        );
+    }
+
+    /// Conceals what would be secret if a frame that was decoded as a response were a request.
+    pub(crate) fn conceal_as_request(&mut self, frame: Frame<'_>, tree: &mut Tree) {
+        let mut other = Tree::new();
+        let records = std::mem::replace(&mut self.limits.records, false);
+        let heading = self.request(frame, &mut other);
+        self.limits.records = records;
+        if self.catalogue().is_sensitive_api(heading.api_key) {
+            tree.conceal_ranges(&other.secret_ranges(frame.bytes));
+        }
+        self.conceal_disguised(frame, &[Direction::Request], Form::Whole, tree);
+    }
+
+    /// Conceals what is certainly part of a SASL token in a frame that can be interpreted in several ways.
+    pub(crate) fn conceal_marked(&mut self, frame: Frame<'_>, tree: &mut Tree) {
+        conceal_after(Bindings::get().shapes().marked_token_at(frame.bytes), tree);
+    }
+
+    /// Conceals what would be secret if the frame were a particular message, provided that it matches that
+    /// message's format.
+    pub(crate) fn conceal_as(
+        &mut self,
+        frame: Frame<'_>,
+        (direction, key, version): (Direction, i16, i16),
+        form: Form,
+        tree: &mut Tree,
+    ) {
+        let (scope, limits) = (Scope { records: false, ..self.scope() }, self.limits);
+        let Some(message_layout) = self.layout(direction, key, version) else { return };
+        if message_layout.body.fields.iter().all(|field| field.secrecy == Secrecy::None) {
+            return;
+        }
+        let mut other = Tree::new();
+        other.start(&limits);
+        let ids = layout_ids(&mut other, message_layout);
+        let mut fields =
+            FieldDecoder::new(Cursor::new(frame.content(), frame.header_at(), &scope, &mut other));
+        if let Some(size) = frame.size().filter(|size| *size as usize > frame.content().len()) {
+            fields.cursor.limit = Limit::Cut { size: size as u32 };
+        }
+        let parts =
+            [(message_layout.header, ids.0, Flags::HEADER), (message_layout.body, ids.1, Flags::empty())];
+        let parts = if tree.is_body() { &parts[1..] } else { &parts };
+        let fits = parts
+            .iter()
+            .all(|(layout, id, flags)| fields.message(&Route { layout, id: *id, flags: *flags }).is_ok());
+        if fits && fields.cursor.left() == 0 && other.is_sound() {
+            other.conceal_from(0, frame.bytes, 0);
+            tree.conceal_ranges(&other.secret_ranges(frame.bytes));
+        } else if let Form::Beginning { reach } = form
+            && let Some(first) = other.first_secret(frame.bytes)
+            // A message that is only truncated is well-formed up to its end.
+            && other.diagnostics.iter().find(|diagnostic| diagnostic.kind.is_misfit()).is_none_or(|misfit| {
+                misfit.kind.is_end() || misfit.offset as usize >= reach
+            })
+        {
+            tree.conceal_ranges(std::slice::from_ref(&(first..frame.bytes.len())));
+        }
+    }
+}
+
+/// The extent to which a frame must match a message's format for its secrets to be concealed.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Form {
+    /// The whole frame.
+    Whole,
+    /// The part before the first secret, and at least everything up to offset `reach`.
+    Beginning { reach: usize },
+}
+
+/// The offset of the bytes that a frame has after its message.
+fn trailing(tree: &Tree) -> Option<usize> {
+    let found =
+        tree.diagnostics.iter().find(|found| matches!(found.kind, DiagnosticKind::Trailing { .. }))?;
+    Some(found.offset as usize)
+}
+
+/// Conceals a frame from offset `start` on, if there is one.
+fn conceal_after(start: Option<usize>, tree: &mut Tree) {
+    if let Some(start) = start {
+        tree.conceal_ranges(std::slice::from_ref(&(start..usize::MAX)));
+    }
+}
+
+/// Removes the values that are concealed in the tree from a heading.
+pub(crate) fn forget_hidden(frame: Frame<'_>, heading: &mut Heading, tree: &Tree) {
+    let is_hidden =
+        |stop: usize| tree.nodes.iter().any(|node| node.is_secret() && node.stop() as usize == stop);
+    if heading.client_id.as_ref().is_some_and(|client_id| is_hidden(client_id.end)) {
+        heading.client_id = None;
+    }
+    let (header, is_request) = (frame.header_at(), heading.direction == Direction::Request);
+    if is_hidden(header + if is_request { 8 } else { 4 }) {
+        heading.correlation_id = None;
+    }
+    if is_request && (is_hidden(header + 2) || is_hidden(header + 4)) {
+        (heading.api_key, heading.api_version) = (None, None);
+    }
+}

@@ -1,0 +1,137 @@
+//! How a frame was interpreted, so that it can be decoded again later without the frames around it.
+
+use std::ops::Range;
+
+use serde::{Deserialize, Serialize};
+
+use super::conceal::forget_hidden;
+use super::{Decoder, Frame, Heading};
+use crate::protocol::layout::builtin;
+use crate::protocol::schema::Direction;
+use crate::protocol::tree::{DiagnosticKind, ReadAs, Tree};
+
+/// How a frame was interpreted, and which of its bytes are secret.
+///
+/// Both can depend on other frames: a response does not contain its API, and bytes after a SASL handshake may
+/// be a token.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Interpretation {
+    kind: Kind,
+    /// The ranges of the frame that are secret, in ascending order.
+    secrets: Vec<Range<usize>>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+enum Kind {
+    Request,
+    /// API key and version of the request, and those of the request that it carried.
+    Response((i16, i16), Option<(i16, i16)>),
+    /// A body alone: its direction, API key and version.
+    Body(Direction, i16, i16),
+    Token {
+        sender: Direction,
+        /// Whether tokens without a header were negotiated.
+        is_agreed: bool,
+    },
+    Unrecognized,
+}
+
+impl Interpretation {
+    /// The interpretation of a frame that was decoded into `tree`.
+    pub fn of(frame: Frame<'_>, heading: &Heading, tree: &Tree) -> Interpretation {
+        let is_token = tree.nodes.first().is_some_and(|root| root.is_builtin(builtin::SASL_TOKEN));
+        let kind = match tree.read_as {
+            ReadAs::Request => Kind::Request,
+            ReadAs::Response { asked, enveloped } => Kind::Response(asked, enveloped),
+            ReadAs::Body(direction, key, version) => Kind::Body(direction, key, version),
+            _ if is_token => {
+                let is_stray = |kind: &DiagnosticKind| *kind == DiagnosticKind::StrayToken;
+                let is_agreed = !tree.diagnostics.iter().any(|diagnostic| is_stray(&diagnostic.kind));
+                Kind::Token { sender: heading.direction, is_agreed }
+            }
+            _ => Kind::Unrecognized,
+        };
+        Interpretation { kind, secrets: secrets(frame, tree) }
+    }
+}
+
+/// The ranges of the frame whose nodes are secret. In contrast to [`Tree::secret_ranges`], records that were not
+/// decoded do not count: their secrets are found when they are.
+fn secrets(frame: Frame<'_>, tree: &Tree) -> Vec<Range<usize>> {
+    let (data, mut ranges) = (tree.data(frame.bytes), Vec::<Range<usize>>::new());
+    for node in tree.nodes.iter().filter(|node| node.is_secret()) {
+        let mut range = node.secret_content(data);
+        while let Some(buffer) = tree.buffer_at(range.start as u32) {
+            let compressed = &tree.nodes[buffer.node as usize];
+            range = compressed.start() as usize..compressed.stop() as usize;
+        }
+        match ranges.last_mut() {
+            Some(last) if range.start <= last.end => last.end = last.end.max(range.end),
+            _ if range.is_empty() => {}
+            _ => ranges.push(range),
+        }
+    }
+    ranges
+}
+
+impl Decoder<'_> {
+    /// Decodes a frame into `tree` as it was interpreted before. Everything that was secret then stays secret.
+    pub fn interpreted(
+        &mut self,
+        frame: Frame<'_>,
+        interpretation: &Interpretation,
+        tree: &mut Tree,
+    ) -> Heading {
+        let mut heading = match interpretation.kind {
+            Kind::Request => self.request(frame, tree),
+            Kind::Response(asked, enveloped) => self.response_with(frame, asked, enveloped, tree),
+            Kind::Body(direction, key, version) => self.body(frame.bytes, direction, (key, version), tree),
+            Kind::Token { sender, is_agreed } => self.token_after(frame, sender, is_agreed, tree),
+            Kind::Unrecognized => self.unrecognized(frame, tree),
+        };
+        if !interpretation.secrets.is_empty() {
+            tree.conceal_ranges(&interpretation.secrets);
+            forget_hidden(frame, &mut heading, tree);
+        }
+        heading
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::protocol::layout::Catalogue;
+
+    #[test]
+    fn a_frame_is_decoded_again_without_those_before_it() {
+        let catalogue = Catalogue::embedded();
+        let mut decoder = Decoder::new(&catalogue);
+        // A Heartbeat response v0, and a SASL token of PLAIN.
+        let response = Frame { bytes: b"\0\0\0\x06\0\0\0\x01\0\x1b", sized: true };
+        let token = Frame { bytes: b"\0\0\0\x0d\0alice\0secret", sized: true };
+        let (mut first, mut again) = (Tree::new(), Tree::new());
+        for frame in [response, token] {
+            let heading = match frame.bytes.len() {
+                10 => decoder.response(frame, 12, 0, &mut first),
+                _ => decoder.token(frame, Direction::Request, &mut first),
+            };
+            let interpretation = Interpretation::of(frame, &heading, &first);
+            assert_eq!(decoder.interpreted(frame, &interpretation, &mut again), heading);
+            assert!(first.nodes == again.nodes && first.is_sound());
+        }
+    }
+
+    #[test]
+    fn what_only_the_frames_around_it_show_to_be_secret_stays_secret() {
+        let catalogue = Catalogue::embedded();
+        let mut decoder = Decoder::new(&catalogue);
+        let frame = Frame { bytes: b"\0\0\0\x06secret", sized: true };
+        let mut tree = Tree::new();
+        let heading = decoder.unrecognized_secret(frame, &mut tree);
+        let interpretation = Interpretation::of(frame, &heading, &tree);
+        decoder.unrecognized(frame, &mut tree);
+        assert!(!tree.secret_ranges(frame.bytes).contains(&(0..10)));
+        decoder.interpreted(frame, &interpretation, &mut tree);
+        assert_eq!(tree.secret_ranges(frame.bytes).first(), Some(&(0..10)));
+    }
+}

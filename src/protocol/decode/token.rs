@@ -1,0 +1,75 @@
+//! SASL tokens without a Kafka header, each after its size. They are sent like this after SaslHandshake v0,
+//! and by even older clients.
+
+use super::cursor::Cursor;
+use super::decoder::{Decoder, Heading};
+use super::fields::FieldDecoder;
+use super::frame::{Frame, bad_size};
+use super::message::size_field_with_min_size;
+use super::payload;
+use super::receiver::Receiver;
+use crate::protocol::layout::{Flags, Kind, NodeType, builtin};
+use crate::protocol::schema::Direction;
+use crate::protocol::tree::{Diagnostic, DiagnosticKind, ReadAs, Tree};
+
+/// The maximum size of a token in bytes. A larger value is not a valid size.
+const LONGEST: i32 = 1 << 24;
+
+impl Decoder<'_> {
+    /// Decodes a token into `tree`, replacing its content.
+    pub fn token(&mut self, frame: Frame<'_>, direction: Direction, tree: &mut Tree) -> Heading {
+        self.token_after(frame, direction, true, tree)
+    }
+
+    /// Like [`Decoder::token`], for connections on which tokens without a header may not have been
+    /// negotiated.
+    pub(crate) fn token_after(
+        &mut self,
+        frame: Frame<'_>,
+        direction: Direction,
+        is_agreed: bool,
+        tree: &mut Tree,
+    ) -> Heading {
+        if frame.sized && bad_size(frame.bytes, 0).flatten().is_some() {
+            return self.unrecognized(frame, tree);
+        }
+        tree.start(&self.limits);
+        tree.read_as = ReadAs::Other;
+        let root = tree.open(NodeType::new(Kind::Message, Flags::empty(), builtin::SASL_TOKEN), 0);
+        let scope = self.scope();
+        let mut fields = FieldDecoder::new(Cursor::new(frame.bytes, 0, &scope, tree));
+        fields.cursor.is_sensitive = true;
+        let result = size_field_with_min_size(&mut fields, frame, 0);
+        if result.is_ok() && fields.cursor.left() > 0 {
+            let cursor = &mut fields.cursor;
+            if !payload::sasl_token(cursor) {
+                cursor.leaf(NodeType::new(Kind::Raw, Flags::SECRET, builtin::TOKEN_BYTES), cursor.left());
+            }
+        }
+        let stop = fields.cursor.pos();
+        if let Some(size) =
+            frame.size().filter(|size| *size as usize > frame.content().len() && result.is_ok())
+        {
+            let found = frame.content().len() as u64;
+            tree.diagnostic(Diagnostic::new(
+                builtin::SIZE,
+                0,
+                DiagnosticKind::Cut { size: size as u32, found },
+            ));
+        }
+        if !is_agreed {
+            tree.diagnostic(Diagnostic::new(
+                builtin::SASL_TOKEN,
+                frame.header_at(),
+                DiagnosticKind::StrayToken,
+            ));
+        }
+        tree.close(root, stop);
+        let is_size = |size: i32| (0..LONGEST).contains(&size);
+        if result.is_err() || !frame.size().is_none_or(is_size) {
+            // Even the size field may be part of a secret.
+            tree.conceal_all();
+        }
+        Heading { answered: false, ..Heading::new(direction) }
+    }
+}

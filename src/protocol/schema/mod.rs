@@ -1,0 +1,44 @@
+//! Message definitions as data: the fields of each message in each version.
+
+pub(crate) mod definition;
+pub mod definitions;
+pub(crate) mod error_codes;
+pub(crate) mod exchanges;
+pub mod history;
+pub(crate) mod meanings;
+pub(crate) mod overview;
+pub mod read;
+pub mod registry;
+pub(crate) mod rules;
+pub mod source;
+pub mod types;
+pub mod versions;
+
+pub(crate) mod avro_names;
+mod bindings;
+pub mod conformance;
+pub(crate) mod default;
+mod payload_names;
+mod secret_text;
+pub(crate) mod spelling;
+pub(crate) mod topic;
+
+pub use bindings::Role;
+pub(crate) use bindings::{Bindings, Format, Secrecy, Slot};
+pub use definition::{CommonStruct, FieldDefault, FieldDefinition, FieldType, Message, MessageKind};
+pub use definitions::{Api, Definition, Definitions, Direction};
+pub use error_codes::ErrorCode;
+pub(crate) use exchanges::Exchange;
+pub(crate) use history::History;
+pub use meanings::Meanings;
+pub(crate) use meanings::{Absence, Meaning, MeaningKind, NameRule, Named};
+pub use overview::Overview;
+pub(crate) use overview::VersionOverview;
+pub(crate) use payload_names::Form;
+pub use payload_names::{Payload, payload_names};
+pub use read::{SchemaError, read_message};
+pub(crate) use rules::HeaderVersion;
+pub use rules::{Rules, Unanswered};
+pub use topic::Topic;
+pub use types::{Example, WireType};
+pub use versions::Versions;

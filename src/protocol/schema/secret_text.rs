@@ -1,0 +1,143 @@
+//! Detects secrets in bytes by pattern: tokens, passwords and keys for which no layout is available.
+//!
+//! The patterns are case-insensitive regular expressions over bytes in `bindings.json`. The search takes
+//! linear time. It is limited to bytes that could not be decoded and to the values of configs.
+
+use std::sync::OnceLock;
+
+use regex::bytes::{Regex, RegexBuilder};
+use serde::Deserialize;
+
+/// The patterns for secrets, in groups.
+#[derive(Deserialize, Debug)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ShapeTexts {
+    /// SASL tokens that consist only of text between zero bytes.
+    tokens: Vec<String>,
+    /// Parts of SASL tokens with a distinctive prefix.
+    marked: Vec<String>,
+    /// Text that introduces a password or similar, and URLs that contain one.
+    values: Vec<String>,
+    /// Signs of a secret that is stored separately from its name, as in the bytes of a message.
+    words: Vec<String>,
+}
+
+/// The compiled patterns. Each set is compiled on first use, because that takes longer than decoding many
+/// messages.
+#[derive(Debug)]
+pub(crate) struct Shapes {
+    texts: &'static ShapeTexts,
+    tokens: OnceLock<Regex>,
+    marked: OnceLock<Regex>,
+    values: OnceLock<Regex>,
+    undecoded: OnceLock<Regex>,
+    records: OnceLock<Regex>,
+}
+
+impl Shapes {
+    pub fn new(texts: &'static ShapeTexts) -> Shapes {
+        let [tokens, marked, values, undecoded, records] = [const { OnceLock::new() }; 5];
+        Shapes { texts, tokens, marked, values, undecoded, records }
+    }
+
+    /// Returns the position of the first part of a SASL token that has a distinctive prefix.
+    pub fn marked_token_at(&self, bytes: &[u8]) -> Option<usize> {
+        let marked = self.marked.get_or_init(|| any_of(&[&self.texts.marked]));
+        marked.find(bytes).map(|found| found.start())
+    }
+
+    /// Returns the position of the first SASL token or part of one.
+    pub fn token_at(&self, bytes: &[u8]) -> Option<usize> {
+        let tokens = self.tokens.get_or_init(|| any_of(&[&self.texts.tokens, &self.texts.marked]));
+        tokens.find(bytes).map(|found| found.start())
+    }
+
+    /// Whether a text contains a password or similar.
+    pub fn has_secret(&self, text: &[u8]) -> bool {
+        let ShapeTexts { tokens, marked, values, .. } = self.texts;
+        self.values.get_or_init(|| any_of(&[tokens, marked, values])).is_match(text)
+    }
+
+    /// Whether bytes of unknown type may contain a secret.
+    pub fn may_have_secret(&self, bytes: &[u8]) -> bool {
+        let ShapeTexts { tokens, marked, values, words } = self.texts;
+        self.undecoded.get_or_init(|| any_of(&[tokens, marked, values, words])).is_match(bytes)
+    }
+
+    /// Like [`Shapes::may_have_secret`], for the bytes of records. SASL tokens are not searched for: records
+    /// do not contain any, but compressed bytes often look like one.
+    pub fn may_have_secret_in_records(&self, bytes: &[u8]) -> bool {
+        self.records.get_or_init(|| any_of(&[&self.texts.values, &self.texts.words])).is_match(bytes)
+    }
+}
+
+/// Compiles all patterns of several groups to a single expression.
+fn any_of(groups: &[&Vec<String>]) -> Regex {
+    let patterns: Vec<&str> = groups.iter().flat_map(|group| group.iter()).map(String::as_str).collect();
+    let mut builder = RegexBuilder::new(&format!("(?:{})", patterns.join(")|(?:")));
+    builder.unicode(false).case_insensitive(true).dot_matches_new_line(true);
+    builder.build().expect("the patterns of bindings.json are valid; a test reads them")
+}
+
+/// Whether a name matches a lowercase pattern, in which `*` at either end matches any text.
+pub(super) fn matches(pattern: &str, name: &str) -> bool {
+    match (pattern.strip_prefix('*'), pattern.strip_suffix('*')) {
+        (Some(_), Some(_)) => name.contains(pattern.trim_matches('*')),
+        (Some(end), None) => name.ends_with(end),
+        (None, Some(start)) => name.starts_with(start),
+        (None, None) => name == pattern,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::protocol::schema::Bindings;
+
+    #[test]
+    fn secrets_are_detected_by_pattern() {
+        let shapes = Bindings::get().shapes();
+        for text in [
+            "\0user\0pw",
+            "x\0\0\0\x09\0user\0pw",
+            "\0ü\0pässwörd",
+            "user\0pw",
+            "c=biws,r=abc,p=v0X8v3Bz",
+            "n,,\u{1}auth=Bearer abc",
+            "org.x required username=\"u\" password=\"pw\";",
+            "jdbc:x://u:pw@host/db",
+            "ssl.Keystore.Password\0\u{2}pw",
+            "-----BEGIN RSA PRIVATE KEY-----",
+        ] {
+            assert!(shapes.may_have_secret(text.as_bytes()), "{text:?}");
+        }
+        for text in [
+            "\0\0\0\x05hello\0\x05world",
+            "\0A\0B\0C",
+            "http://host:9092/path?a=b",
+            "retention.ms\0\u{6}604800",
+            "a1=b2, p=5",
+            "",
+        ] {
+            assert!(!shapes.may_have_secret(text.as_bytes()), "{text:?}");
+        }
+        // This call compiles the remaining patterns, so that the test covers all of them.
+        assert_eq!(shapes.token_at(b"\x01\0user\0pw"), Some(1));
+        assert_eq!(shapes.marked_token_at(b"\0user\0pw"), None);
+        assert!(shapes.has_secret(b"password=x") && !shapes.has_secret(b"the password is wrong"));
+        assert!(!shapes.may_have_secret_in_records(b"\0user\0pw"));
+    }
+
+    #[test]
+    fn wildcards_match_at_either_end() {
+        for (pattern, name, expected) in [
+            ("*token", "github.token", true),
+            ("*token", "token.url", false),
+            ("*secret*", "a.secret.b", true),
+            ("api*", "api.key", true),
+            ("api", "api.key", false),
+        ] {
+            assert_eq!(matches(pattern, name), expected, "{pattern} {name}");
+        }
+    }
+}

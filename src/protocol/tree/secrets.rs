@@ -1,0 +1,365 @@
+//! The positions of secrets, such as passwords and tokens.
+
+use std::ops::Range;
+
+use super::{BUFFERS_FROM, Data, DiagnosticKind, Tree};
+use crate::protocol::compression::Codec;
+use crate::protocol::layout::{Flags, Kind, LayoutId, Node, builtin};
+use crate::protocol::schema::{Bindings, Secrecy};
+
+impl Node {
+    /// Whether its value is secret.
+    pub fn is_secret(&self) -> bool {
+        self.flags().contains(Flags::SECRET)
+    }
+
+    /// The range of a secret's bytes without the length prefix.
+    pub fn secret_content<'d>(&self, data: impl Into<Data<'d>>) -> Range<usize> {
+        match self.kind() {
+            Kind::String | Kind::Bytes | Kind::VarintBytes => self.content(data),
+            _ => self.start() as usize..self.stop() as usize,
+        }
+    }
+}
+
+impl Tree {
+    /// Whether the value of the frame's size field is concealed.
+    pub fn hides_size(&self) -> bool {
+        let mut beginning = self.nodes.iter().take(3);
+        beginning.any(|node| node.is_builtin(builtin::SIZE) && node.is_secret())
+    }
+
+    /// Whether the subtree at `index` contains a secret.
+    pub fn holds_secret(&self, index: usize) -> bool {
+        self.nodes[index..self.end(index)].iter().any(Node::is_secret)
+    }
+
+    /// Returns the ranges of the frame that are secret, in ascending order.
+    ///
+    /// Compressed bytes are secret as a whole if anything decompressed from them is. Records that were not
+    /// decoded are secret if they appear to contain a secret.
+    pub fn secret_ranges(&self, frame: &[u8]) -> Vec<Range<usize>> {
+        let mut ranges = self.all_secret_ranges(frame);
+        ranges.truncate(ranges.partition_point(|range| range.start < BUFFERS_FROM as usize));
+        ranges
+    }
+
+    /// Returns the ranges that are secret in the frame and in everything decompressed from it, in ascending
+    /// order.
+    pub fn all_secret_ranges(&self, frame: &[u8]) -> Vec<Range<usize>> {
+        let data = self.data(frame);
+        let mut ranges: Vec<Range<usize>> = Vec::new();
+        let mut add = |range: Range<usize>| match ranges.last_mut() {
+            _ if range.is_empty() => {}
+            Some(last) if last.start <= range.start && range.start <= last.end => {
+                last.end = last.end.max(range.end);
+            }
+            _ => ranges.push(range),
+        };
+        for (index, node) in self.nodes.iter().enumerate() {
+            if !node.is_secret() && !self.may_hide_secret(index, data, usize::MAX) {
+                continue;
+            }
+            let mut range = node.secret_content(data);
+            add(range.clone());
+            while let Some(buffer) = self.buffer_at(range.start as u32) {
+                let compressed = &self.nodes[buffer.node as usize];
+                range = compressed.start() as usize..compressed.stop() as usize;
+                add(range.clone());
+            }
+        }
+        ranges.sort_unstable_by_key(|range| range.start);
+        ranges.dedup_by(|next, last| {
+            let is_one = next.start <= last.end;
+            if is_one {
+                last.end = last.end.max(next.end);
+            }
+            is_one
+        });
+        ranges
+    }
+
+    /// Whether a node represents records that were not decoded, and their first `max_len` bytes show signs of
+    /// a secret.
+    pub fn may_hide_secret(&self, index: usize, data: Data<'_>, max_len: usize) -> bool {
+        let node = &self.nodes[index];
+        let is_unread = node.kind() == Kind::Raw
+            && (node.is_builtin(builtin::SKIPPED_RECORDS)
+                || Codec::ALL.iter().any(|codec| node.is_builtin(builtin::compressed_by(*codec)))
+                    && self.buffer_of(index).is_none());
+        let has_sign = |bytes: &[u8]| {
+            Bindings::get().shapes().may_have_secret_in_records(&bytes[..bytes.len().min(max_len)])
+        };
+        is_unread && has_sign(node.bytes(data))
+    }
+
+    /// Conceals secrets in the nodes from `first` on. They were decoded from `bytes` at an offset, and can
+    /// carry secrets.
+    ///
+    /// This applies to values that a later field marks as secret, and to everything after the first byte
+    /// whose interpretation is in doubt.
+    pub(crate) fn conceal_from(&mut self, first: usize, bytes: &[u8], start: usize) {
+        // Nodes may have been folded in the meantime.
+        let first = first.min(self.nodes.len());
+        let data = Data::of_part(bytes, start);
+        self.conceal_flagged(first, data);
+        let diagnostics = self.diagnostics.partition_point(|diagnostic| (diagnostic.node as usize) < first);
+        let misfits =
+            || self.diagnostics[diagnostics..].iter().filter(|diagnostic| diagnostic.kind.is_misfit());
+        if misfits().next().is_none() {
+            return;
+        }
+        let is_cut = misfits().all(|diagnostic| diagnostic.kind.is_end());
+        let doubt = misfits().map(|diagnostic| diagnostic.offset).min();
+        let odd = self.nodes[first..].iter().filter(|node| !is_cut && self.is_odd(node, data));
+        let Some(doubt) = doubt.into_iter().chain(odd.map(Node::start)).min() else { return };
+        for node in &mut self.nodes[first..] {
+            // A bytes field accepts any content, so it may have swallowed other fields.
+            if node.start() >= doubt || !is_cut && node.kind() == Kind::Bytes {
+                *node = node.hidden();
+            }
+        }
+        if !is_cut {
+            self.conceal_unflagged(first);
+        }
+        self.conceal_diagnostics(first, doubt);
+    }
+
+    /// Conceals numbers that directly follow a secret and begin with text. They have the end of the secret if its
+    /// length is too small.
+    pub(crate) fn conceal_overflow(&mut self, frame: &[u8]) {
+        let mut secret_end = None;
+        for node in &mut self.nodes[..] {
+            if node.kind() == Kind::Int
+                && node.len() >= 4
+                && secret_end == Some(node.start())
+                && let Some(text) = frame.get(node.start() as usize..).and_then(|rest| rest.get(..4))
+                && text.iter().all(|byte| matches!(byte, b' '..=b'~'))
+            {
+                *node = node.hidden();
+            }
+            if node.is_secret() {
+                secret_end = Some(node.stop());
+            }
+        }
+    }
+
+    /// Conceals the values of a guessed message that may be configs of another: a text that has a secret, and the
+    /// value after the name of a secret config.
+    pub(crate) fn conceal_named(&mut self, frame: &[u8]) {
+        let (bindings, mut ranges, mut follows_name) = (Bindings::get(), Vec::new(), false);
+        let is_value = |node: &&Node| node.is_in_frame() && matches!(node.kind(), Kind::String | Kind::Bytes);
+        for node in self.nodes.iter().filter(is_value) {
+            // Messages with configs have concealed theirs.
+            let fields = self.layout(node.layout()).map(|layout| &layout.fields);
+            let is_open =
+                fields.is_some_and(|all| all.iter().all(|field| field.secrecy != Secrecy::IfConfigIs));
+            let range = node.content(self.data(frame));
+            if !is_open || node.layout() == LayoutId::BUILTIN || range.is_empty() {
+                continue;
+            }
+            let bytes = self.data(frame).slice(range.clone());
+            let is_text = bytes.iter().all(|byte| *byte >= b' ');
+            let has_secret = match is_text {
+                true => bindings.shapes().has_secret(bytes),
+                false => bindings.shapes().may_have_secret_in_records(bytes),
+            };
+            if has_secret || follows_name && !node.flags().contains(Flags::ELEMENT) {
+                ranges.push(range);
+            }
+            follows_name = is_text && bytes.contains(&b'.') && bindings.is_secret_config(bytes);
+        }
+        if !ranges.is_empty() {
+            self.conceal_ranges(&ranges);
+        }
+    }
+
+    /// Conceals all config values that have a field to mark them as secret. The field that was read may
+    /// belong to a different config.
+    fn conceal_unflagged(&mut self, first: usize) {
+        for index in first..self.nodes.len() {
+            let node = self.nodes[index];
+            if node.kind() == Kind::String
+                && self.field_of(&node).secrecy == Secrecy::IfConfigIs
+                && self.layout(node.layout()).is_some_and(|layout| layout.flags_secrets)
+            {
+                self.nodes[index] = node.hidden();
+            }
+        }
+    }
+
+    /// Returns the offset of the first secret in a frame that was decoded with a layout. Returns `None` if
+    /// decoding did not get that far, or if no plausible text comes before the secret.
+    pub(crate) fn first_secret(&self, frame: &[u8]) -> Option<usize> {
+        /// Shorter text can occur by chance.
+        const MIN_TEXT: usize = 4;
+        let data = self.data(frame);
+        let mut text = 0;
+        for (index, node) in self.nodes.iter().enumerate() {
+            let (field, start) = match self.diagnostic(index) {
+                Some(diagnostic) => (self.field(diagnostic.layout, diagnostic.field), diagnostic.offset),
+                None => (self.field_of(node), node.start()),
+            };
+            if matches!(field.secrecy, Secrecy::Always | Secrecy::IfConfigIs) {
+                return (text >= MIN_TEXT).then_some(start as usize);
+            }
+            if node.kind() == Kind::Diagnostic || self.is_odd(node, data) {
+                return None;
+            }
+            if node.kind() == Kind::String {
+                text += node.content(data).len();
+            }
+        }
+        None
+    }
+
+    /// Conceals the parts of the compressed bytes at the node `mark` if anything decompressed from them is
+    /// secret.
+    pub(crate) fn conceal_parts_of(&mut self, mark: usize) {
+        let mark = mark.min(self.nodes.len());
+        if !self.nodes[mark..].iter().any(Node::is_secret) {
+            return;
+        }
+        let is_part =
+            |node: &&mut Node| node.is_builtin(builtin::XERIAL_CHUNK) || node.is_builtin(builtin::BATCH_REST);
+        for node in self.nodes[mark..].iter_mut().filter(is_part) {
+            *node = node.hidden();
+        }
+    }
+
+    /// Conceals all nodes.
+    pub(crate) fn conceal_all(&mut self) {
+        self.conceal_nodes(0);
+    }
+
+    /// Conceals the nodes from `first` on if a length or count in them does not fit.
+    pub(crate) fn conceal_misfit_from(&mut self, first: usize) {
+        let diagnostics =
+            self.diagnostics.iter().rev().take_while(|diagnostic| diagnostic.node as usize >= first);
+        if diagnostics.into_iter().any(|diagnostic| diagnostic.kind.is_misfit()) {
+            self.conceal_nodes(first);
+        }
+    }
+
+    fn conceal_nodes(&mut self, first: usize) {
+        let first = first.min(self.nodes.len());
+        for node in &mut self.nodes[first..] {
+            *node = node.hidden();
+        }
+        self.conceal_diagnostics(first, 0);
+    }
+
+    /// Conceals all leaves that overlap one of the given ranges of the frame. The ranges must be in ascending
+    /// order.
+    pub fn conceal_ranges(&mut self, ranges: &[Range<usize>]) {
+        for index in 0..self.nodes.len() {
+            let node = self.nodes[index];
+            let (start, stop) = (node.start() as usize, node.stop() as usize);
+            let next = ranges.partition_point(|range| range.end <= start);
+            let is_hit = ranges.get(next).is_some_and(|range| range.start < stop);
+            if is_hit && node.is_in_frame() && (!node.kind().covers_bytes() || self.is_leaf(index)) {
+                self.nodes[index] = node.hidden();
+            }
+        }
+        // The length prefix of an array gives only the number of elements.
+        for index in 1..self.nodes.len() {
+            if self.nodes[index].is_secret() && self.nodes[index].kind() == Kind::Length {
+                self.nodes[index - 1] = self.nodes[index - 1].hidden();
+            }
+        }
+        if let Some(first) = ranges.first() {
+            // A length prefix may extend into the range.
+            self.conceal_diagnostics(0, first.start.saturating_sub(8) as u32);
+        }
+    }
+
+    /// Conceals the diagnostics from an offset on, because their numbers may be bytes of a secret.
+    fn conceal_diagnostics(&mut self, first: usize, doubt: u32) {
+        for diagnostic in self.diagnostics.iter_mut().filter(|diagnostic| diagnostic.node as usize >= first) {
+            if diagnostic.offset >= doubt && diagnostic.kind.reveals_bytes() {
+                diagnostic.kind = DiagnosticKind::Concealed { severity: diagnostic.kind.severity() };
+            }
+        }
+    }
+
+    /// Whether a value is implausible, and is probably the result of misinterpreted bytes.
+    fn is_odd(&self, node: &Node, data: Data<'_>) -> bool {
+        let is_text = |bytes: &[u8]| bytes.iter().all(|byte| matches!(byte, b' '..=b'~'));
+        match node.kind() {
+            Kind::String => {
+                let bytes = data.slice(node.content(data));
+                let text = std::str::from_utf8(bytes);
+                let is_name = text.is_ok_and(|text| !text.chars().any(char::is_control));
+                !is_name || !node.is_secret() && Bindings::get().shapes().has_secret(bytes)
+            }
+            Kind::Bool => node.bytes(data) > &[1][..],
+            Kind::Int | Kind::Uint | Kind::Float | Kind::Uuid if node.len() >= 4 => is_text(node.bytes(data)),
+            Kind::Int => {
+                let meaning = self.field_of(node).meaning.filter(|meaning| meaning.strict);
+                meaning.is_some_and(|meaning| !meaning.accepts(node.int(data)))
+            }
+            _ => false,
+        }
+    }
+
+    /// Conceals config values that a later field marks as secret, and those that are truncated before such a
+    /// field.
+    fn conceal_flagged(&mut self, first: usize, data: Data<'_>) {
+        let flags_secrets =
+            |node: &Node| self.layout(node.layout()).is_some_and(|layout| layout.flags_secrets);
+        if !self.nodes[first..].iter().any(flags_secrets) {
+            return;
+        }
+        /// A structure, its parent, and whether it marks its values as secret.
+        struct Structure {
+            end: usize,
+            outer: Option<usize>,
+            is_secret: Option<bool>,
+        }
+        let (mut structures, mut values): (Vec<Structure>, Vec<(usize, usize)>) = (Vec::new(), Vec::new());
+        let mut current = None;
+        for (index, node) in self.nodes.iter().enumerate().skip(first) {
+            while let Some(left) = current.filter(|current: &usize| structures[*current].end <= index) {
+                current = structures[left].outer;
+            }
+            match (node.kind(), current) {
+                (Kind::Struct, outer) => {
+                    structures.push(Structure { end: self.end(index), outer, is_secret: None });
+                    current = Some(structures.len() - 1);
+                }
+                (Kind::Bool, Some(current)) if self.field_of(node).flags_secrets => {
+                    structures[current].is_secret = Some(node.int(data) != 0);
+                }
+                (Kind::String, Some(current)) if self.field_of(node).secrecy == Secrecy::IfConfigIs => {
+                    values.push((index, current));
+                }
+                _ => {}
+            }
+        }
+        for (index, structure) in values {
+            // A synonym has no such field of its own; that of its config applies.
+            let mut around = std::iter::successors(Some(structure), |inner| structures[*inner].outer);
+            if around.find_map(|around| structures[around].is_secret) != Some(false) {
+                self.nodes[index] = self.nodes[index].hidden();
+            }
+        }
+    }
+}
+
+impl DiagnosticKind {
+    /// Whether it contains numbers that consist of four or more bytes of the message.
+    fn reveals_bytes(&self) -> bool {
+        /// Valid lengths and counts are much smaller.
+        const LARGE: u64 = 1 << 24;
+        use DiagnosticKind::*;
+        match self {
+            Length { stated, .. } | Count { stated, .. } => *stated >= LARGE,
+            Short { wanted, .. } => *wanted >= LARGE,
+            NegativeLength { .. } | BadSize { .. } => true,
+            Cut { size, .. } => u64::from(*size) >= LARGE,
+            TagOrder { tag, before } => u64::from(*tag.max(before)) >= LARGE,
+            TagRest { tag, .. } | ForeignTag { tag, .. } => u64::from(*tag) >= LARGE,
+            _ => false,
+        }
+    }
+}

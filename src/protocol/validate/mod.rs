@@ -1,0 +1,66 @@
+//! Checks decoded messages against the rules that Kafka applies beyond their layout, as far as they do not depend
+//! on the state of a broker. The rules are listed in `schema/conformance.json`.
+
+mod batches;
+mod fields;
+mod pattern;
+mod values;
+
+use crate::protocol::layout::{Kind, Layout, Node};
+use crate::protocol::tree::{Diagnostic, DiagnosticKind, Tree, Violation};
+
+/// The rules for one version of a message.
+pub(crate) struct Validator {
+    checks: fields::Checks,
+    batches: Option<batches::Context>,
+}
+
+impl Validator {
+    /// Finds the rules for the layout of a body.
+    pub fn new(body: &Layout) -> Validator {
+        Validator { checks: fields::Checks::new(body), batches: batches::Context::of(body) }
+    }
+
+    /// Adds a note for each violation and each aborted batch in the section of a message.
+    pub fn annotate(&self, tree: &mut Tree, frame: &[u8]) {
+        // After a wrong length, values may not be what the sender meant.
+        if tree.is_doubted() {
+            return;
+        }
+        let Some(body) = tree.children(0).find(|child| tree.nodes[*child].kind() == Kind::Body) else {
+            return;
+        };
+        let mut notes = Vec::new();
+        self.checks.apply(tree, body, frame, &mut notes);
+        if let Some(context) = self.batches {
+            batches::check(context, tree, body, frame, &mut notes);
+        }
+        if tree.limits().records && tree.root_layout().is_some_and(|layout| layout.has_records) {
+            tree.find_aborted(body, tree.data(frame), &mut notes);
+        }
+        if notes.is_empty() {
+            return;
+        }
+        if tree
+            .diagnostics
+            .iter()
+            .any(|diagnostic| matches!(diagnostic.kind, DiagnosticKind::Unanswered { .. }))
+        {
+            notes.iter_mut().for_each(without_response);
+        }
+        tree.insert(notes);
+    }
+}
+
+/// Corrects the outcome for a request that gets no response.
+fn without_response(note: &mut Diagnostic) {
+    if let DiagnosticKind::Violation(Violation { outcome, .. }) = &mut note.kind {
+        *outcome = outcome.replace(" answers ", " closes the connection (acks=0) because of ").into();
+    }
+}
+
+/// The node of a structure's field.
+fn member(tree: &Tree, structure: usize, name: &str) -> Option<usize> {
+    let is_it = |node: &Node| &*tree.field_of(node).name == name && node.kind().covers_bytes();
+    tree.children(structure).find(|child| is_it(&tree.nodes[*child]))
+}

@@ -1,0 +1,34 @@
+//! Ids of messages that are the same in each export.
+
+use sha2::{Digest, Sha256};
+
+use crate::capture::{Endpoint, Message};
+use crate::input::log::LogFile;
+use crate::protocol::codec::hex::digits;
+
+/// The maximum number of bytes of a message that its id depends on.
+const PREFIX: usize = 4 << 10;
+
+/// An id for a message: 16 hexadecimal digits. It depends on what the message is, not on its place in the capture,
+/// and on `options`, which determine the messages that are exported.
+pub(super) fn id_of(message: &Message<'_>, options: &str) -> String {
+    let mut hash = Sha256::new();
+    hash.update(message.first.time.map_or(i64::MIN, |time| time.0).to_be_bytes());
+    for Endpoint { address, port } in [message.from, message.to] {
+        hash.update(address.to_string());
+        hash.update([0]);
+        hash.update(port.to_be_bytes());
+    }
+    hash.update(message.size.to_be_bytes());
+    let bytes = message.frame.bytes;
+    hash.update(&bytes[..bytes.len().min(PREFIX)]);
+    hash.update(options);
+    digits(&hash.finalize()[..8])
+}
+
+/// The same for a log segment with its first batch.
+pub(super) fn id_of_segment(file: &LogFile, batch: &[u8], options: &str) -> String {
+    let place =
+        format!("{}-{} {options}", file.topic.as_deref().unwrap_or_default(), file.partition.unwrap_or(-1));
+    digits(&Sha256::new().chain_update(place).chain_update(&batch[..batch.len().min(PREFIX)]).finalize()[..8])
+}

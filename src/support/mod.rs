@@ -1,0 +1,12 @@
+//! Helpers that know nothing of Kafka.
+//!
+//! - [`budget`]: the memory of a run ([`Budget`](budget::Budget)), and what was left out to stay within it.
+//! - [`escape`]: text from the input, made safe to print.
+//! - [`text_file`]: text files in any encoding.
+//! - `output_file`: files that are written completely or not at all.
+
+pub mod budget;
+pub mod escape;
+#[cfg(feature = "export")]
+pub mod output_file;
+pub mod text_file;
