@@ -10,9 +10,7 @@ use super::pipeline::Events;
 use super::timeline::{OverTime, Timeline};
 use super::{Table, TableKind, Tables};
 use crate::capture::reader::{Note, Sink};
-use crate::capture::{
-    CaptureNote, ClosedConnection, Filter, Gap, Message, Reread, Segment, SessionSink, TopicNames,
-};
+use crate::capture::{CaptureNote, ClosedConnection, Filter, Gap, Message, Reread, Segment, TopicNames};
 use crate::protocol::layout::Catalogue;
 use crate::support::budget::Budget;
 
@@ -128,12 +126,6 @@ impl Sink for Statistics<'_> {
         Ok(())
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl SessionSink for Statistics<'_> {
     fn skip(&mut self, message: &Message<'_>, names: &TopicNames) {
         self.messages += 1;
         // Members and lag are those at the end of the selected time.

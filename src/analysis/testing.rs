@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use foldhash::{HashMap, HashMapExt};
 
 use super::{Statistics, Table, TableKind};
-use crate::capture::{Filter, KeptSummaries, Packet, Reread, Session, SessionSink, Settings, Time};
+use crate::capture::{Filter, KeptSummaries, Packet, Reread, Session, Settings, Sink, Time};
 use crate::protocol::decode::{Decoder, Frame};
 use crate::protocol::encode::frame::{HeaderValues, assemble};
 use crate::protocol::encode::record_values::{Batch, Entry, Record, Records};
@@ -86,7 +86,7 @@ impl Conversation<Statistics<'_>> {
     }
 }
 
-impl<O: SessionSink> Conversation<O> {
+impl<O: Sink> Conversation<O> {
     pub fn new(output: O) -> Conversation<O> {
         Conversation::in_sections(output, Limits::default().nodes)
     }

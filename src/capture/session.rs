@@ -21,7 +21,7 @@ use self::connections::Connections;
 use self::event_queue::{Event, EventQueue, Queued, Wait};
 use self::frames::FrameHandler;
 use self::recognition::Reason;
-use super::SessionSink;
+use super::Sink;
 use super::brokers::Brokers;
 use super::connection::{Connection, SuspendedConnection};
 use super::dropped::Dropped;
@@ -208,7 +208,7 @@ impl<'c> Session<'c> {
     }
 
     /// Processes the next packet.
-    pub fn packet(&mut self, packet: &Packet<'_>, output: &mut dyn SessionSink) {
+    pub fn packet(&mut self, packet: &Packet<'_>, output: &mut dyn Sink) {
         self.advance_to(packet.number.max(self.messages.read + 1));
         let mut handler = StreamHandler { messages: &mut self.messages, output };
         match self.layers.segment(packet) {
@@ -229,14 +229,14 @@ impl<'c> Session<'c> {
     /// Processes the next TCP segment. With [`Session::layer_note`] and [`Session::advance_to`], this is an
     /// alternative to [`Session::packet`] for callers that have their own [`Layers`], for example in another
     /// thread.
-    pub fn segment(&mut self, segment: &Segment<'_>, output: &mut dyn SessionSink) {
+    pub fn segment(&mut self, segment: &Segment<'_>, output: &mut dyn Sink) {
         self.advance_to(segment.packet);
         StreamHandler { messages: &mut self.messages, output }.segment(segment, &mut self.tcp);
         self.after_segment(output);
     }
 
     /// Processes a note of [`Layers`]. `packet` is the number of the packet that was read last.
-    pub(crate) fn layer_note(&mut self, packet: u64, note: LayerNote, output: &mut dyn SessionSink) {
+    pub(crate) fn layer_note(&mut self, packet: u64, note: LayerNote, output: &mut dyn Sink) {
         self.advance_to(packet);
         StreamHandler { messages: &mut self.messages, output }.report(CaptureNote::Layer(note));
     }
@@ -251,7 +251,7 @@ impl<'c> Session<'c> {
     }
 
     #[inline]
-    fn after_segment(&mut self, output: &mut dyn SessionSink) {
+    fn after_segment(&mut self, output: &mut dyn Sink) {
         if !self.messages.response_waits.is_empty() && self.messages.events.is_empty() {
             self.messages.release_overdue(output);
         }
@@ -260,7 +260,7 @@ impl<'c> Session<'c> {
 
     /// Processes all events that wait for missing data, or for other connections to be recognized. To be called
     /// when a live capture pauses.
-    pub fn pause(&mut self, output: &mut dyn SessionSink) {
+    pub fn pause(&mut self, output: &mut dyn Sink) {
         let mut handler = StreamHandler { messages: &mut self.messages, output };
         self.tcp.skip_missed(&mut handler);
         handler.process_events(Wait::No);
@@ -272,7 +272,7 @@ impl<'c> Session<'c> {
     }
 
     /// Processes the end of the capture.
-    pub fn finish(&mut self, output: &mut dyn SessionSink) {
+    pub fn finish(&mut self, output: &mut dyn Sink) {
         self.layers.finish();
         let mut handler = StreamHandler { messages: &mut self.messages, output };
         for note in self.layers.take_notes() {
@@ -304,7 +304,7 @@ impl<'c> Session<'c> {
 /// Receives the streams of all connections.
 struct StreamHandler<'f, 'c> {
     messages: &'f mut Messages<'c>,
-    output: &'f mut dyn SessionSink,
+    output: &'f mut dyn Sink,
 }
 
 impl Receiver for StreamHandler<'_, '_> {

@@ -10,7 +10,7 @@ use super::filter::FilterArgs;
 use super::inputs::captures;
 use super::packet_files::Failure;
 use kdissect::capture::tcp::Opening;
-use kdissect::capture::{Filter, Message, SelectedConnections, Selection, SessionSink, TopicNames};
+use kdissect::capture::{Filter, Message, SelectedConnections, Selection, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::support::budget::{Account, Share};
 use kdissect::{Note, Outcome, Sink};
@@ -135,12 +135,6 @@ impl Sink for Search {
         if note.failed_input.is_some() { tell(note) } else { Ok(()) }
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl SessionSink for Search {
     fn connection(&mut self, _: u64, opening: &Opening) {
         if self.for_connections.take(CONNECTION) {
             self.connections.open(opening);

@@ -15,7 +15,7 @@ use common::packets::{GRE_CHECKSUM, GRE_KEY, GRE_SEQUENCE, Layer, TcpSegment, fr
 use fastrand::Rng;
 use kdissect::capture::tcp::TcpNote;
 use kdissect::capture::{
-    CaptureNote, Identity, Layers, Message, PacketReader, Session, SessionSink, Settings, Sink, TopicNames,
+    CaptureNote, Identity, Layers, Message, PacketReader, Session, Settings, Sink, TopicNames,
 };
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::tree::Limits;
@@ -87,9 +87,7 @@ impl Sink for Collected {
         });
         Ok(())
     }
-}
 
-impl SessionSink for Collected {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         self.notes.push(note.clone());
         true

@@ -8,9 +8,7 @@ use std::fs;
 use std::io::{Cursor, Read};
 use std::path::Path;
 
-use kdissect::capture::{
-    CaptureNote, Identity, Message, PacketReader, Session, SessionSink, Settings, Sink, TopicNames,
-};
+use kdissect::capture::{CaptureNote, Identity, Message, PacketReader, Session, Settings, Sink, TopicNames};
 use kdissect::protocol::layout::{Catalogue, Kind, Node};
 use kdissect::protocol::schema::Direction;
 use serde_json::Value as Json;
@@ -67,9 +65,7 @@ impl Sink for Collected {
         });
         Ok(())
     }
-}
 
-impl SessionSink for Collected {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         self.notes.push(note.clone());
         true

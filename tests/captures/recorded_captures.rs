@@ -12,7 +12,7 @@ use kdissect::capture::batch::{Recorder, Replay};
 use kdissect::capture::tcp::Opening;
 use kdissect::capture::{
     CaptureNote, ClosedConnection, Identity, KeptSummaries, Message, PacketReader, PendingRequest, Segment,
-    Session, SessionSink, Settings, Sink, TopicNames,
+    Session, Settings, Sink, TopicNames,
 };
 use kdissect::protocol::decode::Frame;
 use kdissect::protocol::encode::record_values::{Entry, Record};
@@ -59,9 +59,7 @@ impl Sink for Received {
         self.texts.extend(nodes.map(|node| format!("{} {node:?}", tree.field_of(node).name)));
         Ok(())
     }
-}
 
-impl SessionSink for Received {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         self.texts.push(format!("{note:?}"));
         true
@@ -111,9 +109,7 @@ impl Sink for Replayed {
         }
         Ok(())
     }
-}
 
-impl SessionSink for Replayed {
     fn needs_summary(&mut self, frame: Frame<'_>, tree: &Tree) -> bool {
         !self.recorder.can_record(frame, tree)
     }
@@ -136,7 +132,7 @@ impl SessionSink for Replayed {
     }
 }
 
-fn read(catalogue: &Catalogue, settings: &Settings, capture: &[u8], output: &mut impl SessionSink) {
+fn read(catalogue: &Catalogue, settings: &Settings, capture: &[u8], output: &mut impl Sink) {
     let mut session = Session::new(catalogue, settings.clone());
     let mut packets = PacketReader::new(Cursor::new(capture));
     while let Some(packet) = packets.next_packet() {

@@ -4,9 +4,7 @@ use std::fs;
 use std::io::{Read, Write};
 use std::process::{Command, Stdio};
 
-use kdissect::capture::{
-    CaptureNote, Message, PacketReader, Session, SessionSink, Settings, Sink, TopicNames,
-};
+use kdissect::capture::{CaptureNote, Message, PacketReader, Session, Settings, Sink, TopicNames};
 
 use crate::common;
 use crate::common::capture_files::{Block, Captured, Interface, Order, Section, block, pcapng};
@@ -43,9 +41,7 @@ impl Sink for Count {
         self.messages += 1;
         Ok(())
     }
-}
 
-impl SessionSink for Count {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         self.notes.push(note.to_string());
         true

@@ -1,8 +1,8 @@
 //! Writes conversations packet by packet, and collects what a session makes of them.
 
 use kdissect::capture::{
-    CaptureNote, ClosedConnection, Endpoint, Message, Segment, Session, SessionSink, Settings, Side, Sink,
-    Summary, Time, TopicNames,
+    CaptureNote, ClosedConnection, Endpoint, Message, Segment, Session, Settings, Side, Sink, Summary, Time,
+    TopicNames,
 };
 use kdissect::input::json_frame::frame_from_json;
 use kdissect::protocol::decode::Decoder;
@@ -176,9 +176,7 @@ impl Sink for Found {
         self.summaries.push(message.summary.clone());
         Ok(())
     }
-}
 
-impl SessionSink for Found {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         self.notes.push(note.clone());
         true

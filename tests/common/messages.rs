@@ -5,7 +5,7 @@ use std::fs;
 use std::io::Cursor;
 use std::path::PathBuf;
 
-use kdissect::capture::{Identity, Message, PacketReader, Session, SessionSink, Settings, Sink, TopicNames};
+use kdissect::capture::{Identity, Message, PacketReader, Session, Settings, Sink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 
 /// A response from a capture, with the API key and version of its request.
@@ -58,8 +58,6 @@ impl Sink for Collected {
         Ok(())
     }
 }
-
-impl SessionSink for Collected {}
 
 /// Returns requests and responses from the sample captures, and optionally from those of the corpus.
 pub fn real_messages(catalogue: &Catalogue, corpus: bool) -> (Vec<Vec<u8>>, Vec<Response>) {

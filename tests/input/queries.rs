@@ -4,7 +4,7 @@ use std::fs::File;
 use std::path::PathBuf;
 
 use kdissect::capture::{
-    Filter, Identity, KeptSummaries, Message, PacketReader, Session, SessionSink, Settings, Sink, TopicNames,
+    Filter, Identity, KeptSummaries, Message, PacketReader, Session, Settings, Sink, TopicNames,
 };
 use kdissect::inspect::query::Query;
 use kdissect::protocol::tree::Limits;
@@ -54,8 +54,6 @@ impl Sink for Selected<'_> {
         Ok(())
     }
 }
-
-impl SessionSink for Selected<'_> {}
 
 fn selected(name: &str, filters: &[Filter], nodes: usize) -> Vec<Vec<u64>> {
     let limits = Limits { records: false, nodes, ..Limits::default() };

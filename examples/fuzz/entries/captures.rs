@@ -3,8 +3,8 @@
 
 use kdissect::capture::file::is_capture;
 use kdissect::capture::{
-    CaptureNote, Endpoint, Layers, Message, Packet, PacketReader, Segment, Session, SessionSink, Settings,
-    Sink, Time, TopicNames,
+    CaptureNote, Endpoint, Layers, Message, Packet, PacketReader, Segment, Session, Settings, Sink, Time,
+    TopicNames,
 };
 use kdissect::render::Theme;
 use kdissect::render::capture::clock::{Clock, TimeForm};
@@ -25,9 +25,7 @@ impl Sink for Checked {
         output::check(&self.line);
         Ok(())
     }
-}
 
-impl SessionSink for Checked {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         output::check(note.to_string().as_bytes());
         true

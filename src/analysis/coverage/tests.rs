@@ -3,7 +3,7 @@ use std::net::IpAddr;
 
 use super::*;
 use crate::analysis::testing::{Conversation, START};
-use crate::capture::{Message, SessionSink, Sink, TopicNames};
+use crate::capture::{Message, Sink, TopicNames};
 
 const SECOND: i64 = 1_000_000_000;
 
@@ -12,9 +12,7 @@ impl Sink for Coverage {
         self.advance(message.last.time);
         Ok(())
     }
-}
 
-impl SessionSink for Coverage {
     fn see_gap(&mut self, gap: &Gap) {
         self.add_gap(gap, None);
     }

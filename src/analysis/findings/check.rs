@@ -17,9 +17,7 @@ use crate::analysis::ledger::{Ledger, summary};
 use crate::analysis::pipeline::Events;
 use crate::analysis::profiles::{Profiles, Purpose};
 use crate::capture::reader::{Note, Sink};
-use crate::capture::{
-    CaptureNote, ClosedConnection, Filter, Gap, Message, Reread, Segment, SessionSink, TopicNames,
-};
+use crate::capture::{CaptureNote, ClosedConnection, Filter, Gap, Message, Reread, Segment, TopicNames};
 use crate::protocol::layout::Catalogue;
 use crate::support::budget::Budget;
 
@@ -145,12 +143,6 @@ impl<L: Listener> Sink for Check<'_, L> {
         if self.events.is_repeating() { Ok(()) } else { self.listener.note(note) }
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl<L: Listener> SessionSink for Check<'_, L> {
     fn skip(&mut self, message: &Message<'_>, names: &TopicNames) {
         self.events.message(message, names, false, &mut self.judge.with(&mut self.listener));
     }

@@ -213,7 +213,7 @@ mod tests {
     use crate::analysis::events::Event;
     use crate::analysis::pipeline::Events;
     use crate::analysis::testing::{CATALOGUE, Conversation};
-    use crate::capture::{ClosedConnection, Message, SessionSink, Sink, TopicNames};
+    use crate::capture::{ClosedConnection, Message, Sink, TopicNames};
     use crate::protocol::layout::value::Value;
 
     struct Drawn(Events<'static>, Groups);
@@ -238,9 +238,7 @@ mod tests {
             });
             Ok(())
         }
-    }
 
-    impl SessionSink for Drawn {
         fn see_closed(&mut self, _: &ClosedConnection) {}
     }
 

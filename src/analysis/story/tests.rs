@@ -3,7 +3,7 @@
 use super::{Selection, Story};
 use crate::analysis::testing::{CATALOGUE, Conversation, records};
 use crate::capture::tcp::Opening;
-use crate::capture::{CaptureNote, ClosedConnection, Message, SessionSink, Sink, TopicNames};
+use crate::capture::{CaptureNote, ClosedConnection, Message, Sink, TopicNames};
 use crate::protocol::layout::value::Value;
 
 impl Sink for Story<'_> {
@@ -11,9 +11,7 @@ impl Sink for Story<'_> {
         self.add(message, names, true);
         Ok(())
     }
-}
 
-impl SessionSink for Story<'_> {
     fn connection(&mut self, number: u64, opening: &Opening) {
         self.add_connection(number, opening);
     }

@@ -9,9 +9,7 @@ use std::sync::Arc;
 use super::selected::{Selection, reread};
 use super::{Frames, Identified, LOST, Note, Outcome, Reader, Sink};
 use crate::capture::tcp::PacketRef;
-use crate::capture::{
-    Endpoint, Identity, Message, PendingRequest, RequestInfo, Reread, SessionSink, Summary, TopicNames,
-};
+use crate::capture::{Endpoint, Identity, Message, PendingRequest, RequestInfo, Reread, Summary, TopicNames};
 use crate::input::conversation::{Reason, Wanted};
 use crate::input::frame_stream::FrameStream;
 use crate::input::titles::Title;

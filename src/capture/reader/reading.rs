@@ -12,7 +12,7 @@ use super::selected::Selection;
 use super::{CaptureInput, Note, Outcome, Reader, Sink};
 use crate::capture::file::Merged;
 use crate::capture::tls::KeyLog;
-use crate::capture::{CaptureNote, KeptSummaries, Session, SessionSink, TopicNames};
+use crate::capture::{CaptureNote, KeptSummaries, Session, TopicNames};
 
 /// The state of reading. The sink is passed to each step, so that its owner can use it in between.
 pub(crate) struct Reading<'d> {
@@ -162,7 +162,7 @@ impl<'d> Reading<'d> {
 }
 
 impl Decoding<'_> {
-    fn files(&mut self, inputs: Vec<CaptureInput>, has_thread: bool, output: &mut dyn SessionSink) {
+    fn files(&mut self, inputs: Vec<CaptureInput>, has_thread: bool, output: &mut dyn Sink) {
         let receive = |item: Item<'_>| self.item(item, output);
         match if has_thread { ReadAhead::start(inputs) } else { Err(inputs) } {
             Ok(items) => items.for_each(receive),
@@ -171,7 +171,7 @@ impl Decoding<'_> {
     }
 
     #[inline]
-    fn item(&mut self, item: Item<'_>, output: &mut dyn SessionSink) -> bool {
+    fn item(&mut self, item: Item<'_>, output: &mut dyn Sink) -> bool {
         let Decoding { session, names, failed_inputs, has_secrets, has_segments } = self;
         match item {
             Item::Segment(segment) => {

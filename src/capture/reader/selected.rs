@@ -6,12 +6,12 @@ use super::{Note, Outcome, Sieve, Sink};
 use crate::capture::tcp::Opening;
 use crate::capture::{
     CaptureNote, CaptureNoteKind, ClosedConnection, Filter, Gap, Identity, Message, Reread, Segment,
-    SessionSink, TopicNames,
+    TopicNames,
 };
 use crate::support::budget::Budget;
 
 /// The number of notes of one kind that are passed on as text. A capture may cause one for each packet. The others
-/// are counted in a last note, and [`SessionSink::see_note`] gets all of them.
+/// are counted in a last note, and [`Sink::see_note`] gets all of them.
 const MAX_NOTES_PER_KIND: u64 = 10;
 
 /// The numbers of messages after which a sink may start again.
@@ -124,7 +124,7 @@ impl Selection {
 
 /// Takes a step of reading files again. Returns whether the sink wants them from the start.
 pub(super) fn reread(sink: &mut dyn Sink, step: Reread) -> bool {
-    sink.session_sink().is_some_and(|sink| sink.reread(step))
+    sink.reread(step)
 }
 
 fn describe(note: &CaptureNote) -> Note {
@@ -140,20 +140,12 @@ pub(super) struct Selected<'s> {
 impl Selected<'_> {
     /// Whether the sink looks at TCP segments.
     pub fn passes_segments(&mut self) -> bool {
-        self.sink.session_sink().is_some_and(|sink| sink.needs_segments())
+        self.sink.needs_segments()
     }
 
     /// Whether the sink or the filter looks at the bytes of records.
     pub fn uses_records(&mut self) -> bool {
-        self.sink.session_sink().is_none_or(|sink| sink.needs_records())
-            || self.state.filter().is_some_and(|filter| filter.query.is_some())
-    }
-
-    #[inline]
-    fn observe(&mut self, event: impl FnOnce(&mut dyn SessionSink)) {
-        if let Some(sink) = self.sink.session_sink() {
-            event(sink);
-        }
+        self.sink.needs_records() || self.state.filter().is_some_and(|filter| filter.query.is_some())
     }
 
     /// Flushes the sink if it has received anything since the last time.
@@ -217,7 +209,7 @@ impl Sink for Selected<'_> {
         };
         self.sink.see(message, names);
         if self.is_done() || self.state.sieve.as_mut().is_some_and(|sieve| !sieve.wants(message, request)) {
-            self.observe(|sink| sink.skip(message, names));
+            self.sink.skip(message, names);
             self.count();
             return Ok(());
         }
@@ -232,16 +224,14 @@ impl Sink for Selected<'_> {
         self.count();
         Ok(())
     }
-}
 
-impl SessionSink for Selected<'_> {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         let state = &mut *self.state;
         if state.filter().is_some_and(|filter| !filter.wants_note(note)) {
             return true;
         }
         state.is_malformed |= note.is_error();
-        if self.sink.session_sink().is_some_and(|sink| !sink.see_note(note)) {
+        if !self.sink.see_note(note) {
             return true;
         }
         if let Some(more) = note.omitted() {
@@ -258,24 +248,24 @@ impl SessionSink for Selected<'_> {
     }
 
     fn connection(&mut self, number: u64, opening: &Opening) {
-        self.observe(|sink| sink.connection(number, opening));
+        self.sink.connection(number, opening);
     }
 
     fn see_gap(&mut self, gap: &Gap) {
-        self.observe(|sink| sink.see_gap(gap));
+        self.sink.see_gap(gap);
     }
 
     fn see_closed(&mut self, connection: &ClosedConnection) {
         if self.state.filter().is_none_or(|filter| filter.wants_connection(connection)) {
-            self.observe(|sink| sink.see_closed(connection));
+            self.sink.see_closed(connection);
         } else {
-            self.observe(|sink| sink.skip_closed(connection));
+            self.sink.skip_closed(connection);
         }
     }
 
     #[inline]
     fn see_segment(&mut self, segment: &Segment<'_>) {
-        self.observe(|sink| sink.see_segment(segment));
+        self.sink.see_segment(segment);
     }
 
     fn is_done(&self) -> bool {

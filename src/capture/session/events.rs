@@ -3,7 +3,7 @@
 use super::event_queue::{Event, Queued, Wait};
 use super::messages::unanswered_note;
 use super::tls::tls_end;
-use super::{Messages, SessionSink, StreamHandler};
+use super::{Messages, Sink, StreamHandler};
 use crate::capture::connection::{Connection, FinOrRst, ReleaseCondition, Side};
 use crate::capture::dropped::Loss;
 use crate::capture::note::CaptureNote;
@@ -24,7 +24,7 @@ impl Messages<'_> {
     }
 
     /// Advances the current packet, and releases the responses that are due.
-    fn advance_to(&mut self, packet: u64, output: &mut dyn SessionSink) {
+    fn advance_to(&mut self, packet: u64, output: &mut dyn Sink) {
         while let Some((due, _)) = self.response_waits.front().copied()
             && due < packet
         {

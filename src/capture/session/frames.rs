@@ -1,6 +1,6 @@
 //! From the frames of a direction to messages.
 
-use super::{Messages, SessionSink};
+use super::{Messages, Sink};
 use crate::capture::connection::{
     Connection, FrameData, MAX_RESPONSE_WAIT, RESPONSE_WAIT, ReleaseCondition, Side,
 };
@@ -20,7 +20,7 @@ use crate::protocol::schema::Rules;
 /// Receives the frames of a direction.
 pub(super) struct FrameHandler<'f, 'c> {
     pub messages: &'f mut Messages<'c>,
-    pub output: &'f mut dyn SessionSink,
+    pub output: &'f mut dyn Sink,
     pub conn: &'f mut Connection,
     pub flow: Flow,
 }

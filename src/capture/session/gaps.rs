@@ -2,7 +2,7 @@
 
 use super::event_queue::{Event, Queued};
 use super::recognition::Reason;
-use super::{Messages, SessionSink, StreamHandler};
+use super::{Messages, Sink, StreamHandler};
 use crate::capture::connection::Connection;
 use crate::capture::tcp::{ConnectionId, Flow, GapReason, StreamPosition};
 use crate::capture::{Gap, GapKind, Side, Stretch, Time};
@@ -18,7 +18,7 @@ impl Messages<'_> {
         flow: Flow,
         kind: GapKind,
         stretch: Stretch,
-        output: &mut dyn SessionSink,
+        output: &mut dyn Sink,
     ) {
         if conn.is_foreign() && kind != GapKind::Blackout {
             return;

@@ -6,9 +6,7 @@
 use std::collections::BTreeSet;
 
 use super::messages::unanswered_note;
-use super::{
-    Connection, Flow, Messages, Reason, Session, SessionSink, StreamHandler, SuspendedConnection, Wait,
-};
+use super::{Connection, Flow, Messages, Reason, Session, Sink, StreamHandler, SuspendedConnection, Wait};
 use crate::capture::connection::{ReleaseCondition, Side};
 use crate::capture::dropped::Loss;
 use crate::capture::tcp::{CloseReason, ConnectionId, Key};
@@ -40,12 +38,7 @@ impl Messages<'_> {
     /// Reports the oldest request of a connection as unanswered if there are very many, as in a capture of one
     /// direction. It is only a loss if a response still comes.
     #[inline]
-    pub(super) fn limit_requests(
-        &mut self,
-        conn: &mut Connection,
-        client: Flow,
-        output: &mut dyn SessionSink,
-    ) {
+    pub(super) fn limit_requests(&mut self, conn: &mut Connection, client: Flow, output: &mut dyn Sink) {
         let bytes_each = if conn.has_begun(client.other()) { 4 << 10 } else { 64 << 10 };
         if conn.exchange.waiting() > (self.settings.budget.bytes() / bytes_each).max(16)
             && let Some(request) = conn.exchange.pop_overtaken().or_else(|| conn.exchange.pop())
@@ -89,7 +82,7 @@ impl Session<'_> {
 
     /// Suspends connections and drops data as necessary.
     #[inline]
-    pub(super) fn limit_memory(&mut self, output: &mut dyn SessionSink) {
+    pub(super) fn limit_memory(&mut self, output: &mut dyn Sink) {
         // Large messages can keep the memory high. It then has to grow by a quarter before the next attempt.
         let next_attempt = |active: usize| UNSUSPENDED.max(active + active / 4);
         self.suspend_at = self.suspend_at.clamp(UNSUSPENDED, next_attempt(self.active_memory()));
@@ -140,7 +133,7 @@ impl Session<'_> {
     /// connections themselves. An eighth of the limit is freed at a time, so that the cost per packet does not
     /// depend on the number of connections.
     #[cold]
-    fn free_memory(&mut self, output: &mut dyn SessionSink) {
+    fn free_memory(&mut self, output: &mut dyn Sink) {
         self.pause(output);
         self.suspend_while(|session| session.exceeds(7));
         if self.exceeds(7) {

@@ -1,8 +1,7 @@
 //! From frames to messages: responses wait for their requests, and each frame is decoded and passed on.
 
 use super::{
-    CaptureNote, Catalogue, CloseReason, Connection, Flow, Frame, KeptSummaries, Message, Messages,
-    SessionSink,
+    CaptureNote, Catalogue, CloseReason, Connection, Flow, Frame, KeptSummaries, Message, Messages, Sink,
 };
 use crate::capture::connection::{
     DeferredResponse, FrameData, KeptSummary, MAX_RESPONSE_WAIT, RESPONSE_WAIT, ReleaseCondition, Side,
@@ -28,7 +27,7 @@ impl Messages<'_> {
 
     /// Processes responses whose requests have not arrived in time.
     #[cold]
-    pub(super) fn release_overdue(&mut self, output: &mut dyn SessionSink) {
+    pub(super) fn release_overdue(&mut self, output: &mut dyn Sink) {
         while let Some((due, id)) = self.response_waits.front().copied()
             && due <= self.packets
         {
@@ -51,7 +50,7 @@ impl Messages<'_> {
         conn: &mut Connection,
         flow: Flow,
         condition: ReleaseCondition,
-        output: &mut dyn SessionSink,
+        output: &mut dyn Sink,
     ) {
         while let Some(deferred) = conn.next_deferred(condition) {
             let DeferredResponse { bytes, size, missing, not_kept, is_cut, first, last, .. } = deferred;
@@ -83,12 +82,7 @@ impl Messages<'_> {
     }
 
     /// Reports the requests that have no response although later ones have. `client` is their direction.
-    pub(super) fn report_overtaken(
-        &mut self,
-        conn: &mut Connection,
-        client: Flow,
-        output: &mut dyn SessionSink,
-    ) {
+    pub(super) fn report_overtaken(&mut self, conn: &mut Connection, client: Flow, output: &mut dyn Sink) {
         while let Some(request) = conn.exchange.pop_overtaken() {
             conn.forget(&request.info);
             if conn.lacks_response && !conn.has_gap[client.other().index()] {
@@ -112,7 +106,7 @@ impl Messages<'_> {
         captured: &FrameData<'_>,
         conn: &mut Connection,
         flow: Flow,
-        output: &mut dyn SessionSink,
+        output: &mut dyn Sink,
     ) {
         self.number += 1;
         let (number, frame) = (self.number, Frame { bytes: captured.bytes, sized: true });

@@ -23,9 +23,7 @@ impl Sink for Collected {
         ));
         Ok(())
     }
-}
 
-impl SessionSink for Collected {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         self.0.push(format!("{note:?}"));
         true
@@ -96,9 +94,7 @@ fn idle_connections_are_dropped_if_they_do_not_fit() {
             self.0 += 1;
             Ok(())
         }
-    }
 
-    impl SessionSink for Count {
         fn see_note(&mut self, note: &CaptureNote) -> bool {
             if let CaptureNote::Dropped(dropped) = note {
                 self.1.push(*dropped);

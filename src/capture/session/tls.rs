@@ -1,7 +1,7 @@
 //! TLS between reassembly and framing: decrypted data is processed like that of other connections.
 
 use super::{
-    Connection, ConnectionId, Flow, Messages, PacketRef, Session, SessionSink, StreamHandler, StreamPosition,
+    Connection, ConnectionId, Flow, Messages, PacketRef, Session, Sink, StreamHandler, StreamPosition,
 };
 use crate::capture::handshake::expiry;
 use crate::capture::note::{CaptureNote, TlsNote};
@@ -35,7 +35,7 @@ pub(super) fn tls_end(conn: &Connection) -> Option<CaptureNote> {
 
 impl Session<'_> {
     /// Decrypts TLS with the secrets of key logs.
-    pub(crate) fn set_key_log(&mut self, log: KeyLog, output: &mut dyn SessionSink) {
+    pub(crate) fn set_key_log(&mut self, log: KeyLog, output: &mut dyn Sink) {
         self.messages.tls.get_or_insert_default().log = log;
         self.messages.report_key_log(output);
     }
@@ -46,7 +46,7 @@ impl Session<'_> {
     }
 
     /// Adds secrets in the format of key logs, such as those in pcapng files. `name` is the name for notes.
-    pub fn add_secrets(&mut self, name: &str, text: &[u8], output: &mut dyn SessionSink) {
+    pub fn add_secrets(&mut self, name: &str, text: &[u8], output: &mut dyn Sink) {
         if self.messages.tls.is_none() {
             self.set_key_log(KeyLog::new(&self.messages.settings.budget), output);
         }
@@ -57,7 +57,7 @@ impl Session<'_> {
 
 impl Messages<'_> {
     /// Passes on the notes about key logs.
-    pub(super) fn report_key_log(&mut self, output: &mut dyn SessionSink) {
+    pub(super) fn report_key_log(&mut self, output: &mut dyn Sink) {
         for note in self.tls.iter_mut().flat_map(|tls| tls.log.take_notes()) {
             output.see_note(&CaptureNote::KeyLog(note));
         }

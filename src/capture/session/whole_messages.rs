@@ -3,7 +3,7 @@
 //! Such segments need no buffers, and nothing else waits for them. They are processed without the steps in between,
 //! with the same result.
 
-use super::{Messages, SessionSink, StreamHandler};
+use super::{Messages, Sink, StreamHandler};
 use crate::capture::connection::{Connection, FrameData, Side};
 use crate::capture::tcp::{PacketRef, StreamPosition};
 use crate::protocol::decode::Frame;
@@ -38,7 +38,7 @@ impl Messages<'_> {
         position: StreamPosition,
         bytes: &[u8],
         packet: PacketRef,
-        output: &mut dyn SessionSink,
+        output: &mut dyn Sink,
     ) {
         let (size, first, last) = (bytes.len() as u64, packet, packet);
         let data = FrameData { bytes, size, missing: 0, not_kept: 0, is_cut: false, first, last };

@@ -15,7 +15,7 @@ use kdissect::capture::file::PacketWriter;
 use kdissect::capture::reader::PacketItem;
 use kdissect::capture::tcp::{ConnectionId, Flow, Opening, PacketRef};
 use kdissect::capture::tls::{PlainReceiver, SyntheticPackets, TlsStreams};
-use kdissect::capture::{ClosedConnection, Filter, Message, SelectedConnections, SessionSink, TopicNames};
+use kdissect::capture::{ClosedConnection, Filter, Message, SelectedConnections, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::{Note, Sink};
 
@@ -155,12 +155,6 @@ impl<W: Write> Sink for Copy<'_, W> {
         Ok(())
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl<W: Write> SessionSink for Copy<'_, W> {
     fn see_closed(&mut self, connection: &ClosedConnection) {
         self.packets.end(ConnectionId(connection.number), None, connection.first);
     }

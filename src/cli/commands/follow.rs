@@ -12,7 +12,7 @@ use crate::cli::source::{Source, definitions};
 use crate::cli::streams::{Output, say, written};
 use kdissect::analysis::story::{Event, Selection, Story};
 use kdissect::capture::tcp::Opening;
-use kdissect::capture::{CaptureNote, ClosedConnection, Filter, Gap, Message, SessionSink, Time, TopicNames};
+use kdissect::capture::{CaptureNote, ClosedConnection, Filter, Gap, Message, Time, TopicNames};
 use kdissect::render::Options;
 use kdissect::render::printer::{FORMATS, Form, Printer};
 use kdissect::{Note, Sink};
@@ -166,12 +166,6 @@ impl Sink for Told<'_> {
         self.lines.out.flush()
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl SessionSink for Told<'_> {
     fn connection(&mut self, number: u64, opening: &Opening) {
         self.story.add_connection(number, opening);
     }

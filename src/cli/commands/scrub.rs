@@ -16,7 +16,7 @@ use kdissect::capture::tcp::{ConnectionId, Opening, PacketRef};
 use kdissect::capture::tls::Replica;
 use kdissect::capture::{
     CaptureNote, ClosedConnection, Endpoint, Filter, Identity, Message, Segment, SelectedConnections,
-    SessionSink, TopicNames,
+    TopicNames,
 };
 use kdissect::inspect::scrub::{Losses, Scrubber};
 use kdissect::protocol::layout::{Catalogue, Node};
@@ -280,12 +280,6 @@ impl Sink for Scrubbed<'_> {
         if note.failed_input.is_some() && matches!(self.part, Part::Whole) { tell(note) } else { Ok(()) }
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl SessionSink for Scrubbed<'_> {
     fn connection(&mut self, number: u64, opening: &Opening) {
         if self.part.has_connection(&opening.from, &opening.to, opening.packet) {
             let ends = [opening.from, opening.to].map(|end| self.endpoint(end));

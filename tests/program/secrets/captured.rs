@@ -2,9 +2,7 @@
 
 use std::io::{self, Cursor};
 
-use kdissect::capture::{
-    CaptureNote, Message, PacketReader, Session, SessionSink, Settings, Sink, TopicNames,
-};
+use kdissect::capture::{CaptureNote, Message, PacketReader, Session, Settings, Sink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::render::capture::clock::{Clock, TimeForm};
 use kdissect::render::capture::heading::heading_line;
@@ -117,9 +115,7 @@ impl Sink for Shown<'_> {
         self.rows.message(message, names, &mut Cells(&mut self.out)).unwrap();
         Ok(())
     }
-}
 
-impl SessionSink for Shown<'_> {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         self.out.extend(note.to_string().into_bytes());
         true

@@ -95,7 +95,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
 #[cfg(test)]
 mod tests {
     use crate::analysis::findings::testing::*;
-    use crate::capture::SessionSink;
+    use crate::capture::Sink;
     use crate::capture::{CaptureNote, Endpoint, ForeignResponse};
 
     #[test]
