@@ -11,8 +11,8 @@ use crate::common::program::{Ran, Run, kdissect};
 use crate::common::{commands, files, files_below, samples};
 
 /// The listing of the newest release, which has only what the earlier ones lack.
-const LISTING: &str = "tests/compatibility/4b15caf/interface.txt";
-const EARLIER: &str = include_str!("interface.txt");
+const LISTING: &str = "tests/compatibility/b49c3fcb/interface.txt";
+const EARLIER: &str = concat!(include_str!("interface.txt"), include_str!("4b15caf/interface.txt"));
 
 /// Runs the program, or the released one whose listing is being written.
 fn run(arguments: &str) -> Ran {
@@ -62,7 +62,8 @@ fn json(facts: &mut BTreeSet<String>) {
     let frames = files(&samples(), "bin")
         .into_iter()
         .map(|file| format!("samples/{} ", file.file_name().unwrap().display()));
-    let tables = "api,client,broker,topic,partition,group,transactional-id,producer-id,connection";
+    let tables = "api,client,broker,topic,partition,group,transactional-id,producer-id,connection,\
+                  profile,ledger,flow";
     for (name, arguments) in [
         ("frames", format!("--format json {}", frames.collect::<String>())),
         ("captures", "--format json --api Heartbeat samples/captures/java_classic_group.pcap".to_owned()),
@@ -165,7 +166,12 @@ fn options_statuses_keys_and_columns_are_still_there() {
 fn finding_ids_are_still_there() {
     // Another test compares this page with the rules.
     let page = fs::read_to_string("docs/findings.md").unwrap();
-    for id in concat!(include_str!("finding_ids.txt"), include_str!("4b15caf/finding_ids.txt")).lines() {
+    let released = concat!(
+        include_str!("finding_ids.txt"),
+        include_str!("4b15caf/finding_ids.txt"),
+        include_str!("b49c3fcb/finding_ids.txt")
+    );
+    for id in released.lines() {
         assert!(page.contains(&format!("`{id}`")), "{id}");
     }
 }

@@ -83,11 +83,6 @@ fn results(findings: &Findings, evidence: &Evidence, address: IpAddr) {
         Software { name: String::new(), version: String::new() },
     );
 
-    macro_rules! fields {
-        ($($name:ident { $($field:ident: $type:ty),* })*) => {
-            $(let _ = |value: &$name| { $(let _: &$type = &value.$field;)* };)*
-        };
-    }
     fields! {
         Outcome { messages: u64, matched: u64, is_malformed: bool, failed_inputs: usize, has_secrets: bool,
             incomplete: Vec<Incomplete> }

@@ -1,6 +1,14 @@
 //! Programs and files that were made for a release keep working. `README.md` says how the files here were made.
 
+/// Compiles only if the structs have these fields, of these types.
+macro_rules! fields {
+    ($($name:ident { $($field:ident: $type:ty),* })*) => {
+        $(let _ = |value: &$name| { $(let _: &$type = &value.$field;)* };)*
+    };
+}
+
 mod interface;
 mod library;
 mod library_4b15caf;
+mod library_b49c3fcb;
 mod stored_files;

@@ -3,6 +3,7 @@
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
+use kdissect::learn::playground::link;
 use parquet::file::reader::{FileReader, SerializedFileReader};
 
 use crate::common::program::{Run, kdissect};
@@ -13,8 +14,8 @@ fn stored(name: &str) -> PathBuf {
 }
 
 /// The files of this name that each release wrote.
-fn of_each_release(name: &str) -> [PathBuf; 2] {
-    [stored(name), stored("../4b15caf").join(name)]
+fn of_each_release(name: &str) -> [PathBuf; 3] {
+    [stored(name), stored("../4b15caf").join(name), stored("../b49c3fcb").join(name)]
 }
 
 #[test]
@@ -102,4 +103,54 @@ fn a_capture_with_secrets_is_decrypted() {
     for file in of_each_release("secrets.pcapng") {
         assert_eq!(kdissect(["list"]).arg(file).run().ok(), with_log);
     }
+}
+
+#[test]
+fn links_to_the_playground_open() {
+    let mut frames = Vec::new();
+    for fragment in include_str!("b49c3fcb/links.txt").lines() {
+        let opened = link::open(fragment).unwrap();
+        if let Some(id) = fragment.strip_prefix("exercise=") {
+            assert_eq!(opened.exercise.unwrap().id, id);
+            continue;
+        }
+        let decoded = opened.draft.decode().unwrap();
+        assert!(decoded.tree.is_sound(), "{fragment}");
+        let heading = decoded.heading;
+        let has_hidden_secrets = !opened.notes.is_empty();
+        frames.push((
+            heading.direction.word(),
+            heading.api_key.unwrap(),
+            heading.api_version.unwrap(),
+            opened.draft.bytes.len(),
+            has_hidden_secrets,
+        ));
+    }
+    let expected = [
+        ("request", 56, 0, 50, false),
+        ("response", 0, 9, 57, false),
+        ("request", 39, 2, 57, true),
+        ("response", 36, 2, 68, true),
+    ];
+    assert_eq!(frames, expected);
+}
+
+#[test]
+fn a_recording_of_the_proxy_is_read_completely() {
+    let mut messages = Vec::new();
+    for found in kdissect::Capture::open(stored("../b49c3fcb/recording.pcapng")).unwrap() {
+        let found = found.unwrap();
+        assert!(!found.message.is_malformed());
+        assert_eq!(found.latency.is_some(), found.from.port() == 19192);
+        messages.push(format!("{} v{}", found.message.name(), found.message.api_version().unwrap()));
+    }
+    let expected = [
+        "ApiVersionsRequest v3",
+        "ApiVersionsResponse v3",
+        "ProduceRequest v9",
+        "ProduceResponse v9",
+        "HeartbeatRequest v4",
+        "HeartbeatResponse v4",
+    ];
+    assert_eq!(messages, expected);
 }

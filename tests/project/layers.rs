@@ -11,11 +11,11 @@ const PARTS: &[&str] = &[
 
 /// The modules of `protocol` in order.
 const PROTOCOL: &[&str] = &[
-    "api_keys",
     "codec",
     "compression",
     "schema",
     "layout",
+    "api_keys",
     "tree",
     "validate",
     "decode",
