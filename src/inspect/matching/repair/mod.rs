@@ -277,3 +277,14 @@ fn at_site(site: &Site, [header, body]: [&Layout; 2], only_at: Option<usize>, ch
         _ => {}
     }
 }
+
+/// Whether a frame has the body of another version, or a field of one.
+pub(crate) fn is_of_other_version(catalogue: &Catalogue, frame: Frame<'_>, message: Message) -> bool {
+    repairs(catalogue, frame.bytes, frame, message).iter().any(|repair| {
+        matches!(
+            repair,
+            Repair::Version(_)
+                | Repair::Layout { change: Change { kind: ChangeKind::ExtraField { .. }, .. }, .. }
+        )
+    })
+}
