@@ -153,7 +153,7 @@ pub(super) struct Scorer<'s> {
 
 /// The maximum number of bytes of a value that are counted as evidence. Records are full of text, and long
 /// text is no more significant.
-const COUNTED: usize = 64;
+pub(super) const COUNTED: usize = 64;
 /// The maximum number of bytes that are counted in all texts of a message, since any text can be decoded as
 /// many short ones.
 const COUNTED_IN_ALL: usize = 1024;
@@ -239,30 +239,14 @@ impl<'s> Scorer<'s> {
     }
 
     fn number(&mut self, field: Option<&Field>, number: i64, size: i32) {
-        let width = size * 8;
-        let cost = match field.and_then(|field| field.meaning) {
-            Some(meaning) if meaning.kind == MeaningKind::Timestamp => match number {
-                _ if LIKELY_TIMES.contains(&number) => 30,
-                _ if meaning.name(number).is_some() || meaning.is_unnamed(number) => 3,
-                _ => width + 20,
-            },
-            Some(meaning) if !meaning.accepts(number) => width + 30,
-            Some(meaning) if meaning.strict => match number {
-                0 => 1,
-                _ => 7,
-            },
-            _ => magnitude(number).min(width + 8),
-        };
+        let bits = number_bits(field, number, size);
         match number {
-            0 => self.weigh_zero(width - cost),
-            _ => self.weigh(width - cost),
+            0 => self.weigh_zero(bits),
+            _ => self.weigh(bits),
         }
         let Some(field) = field else { return };
         self.has_misread_text |=
             size == 4 && (number as i32).to_be_bytes().iter().all(u8::is_ascii_lowercase);
-        if field.role == Some(Role::ThrottleTime) && !(0..60_000).contains(&number) {
-            self.weigh(-20);
-        }
         if field.meaning.is_some_and(Meaning::is_error_code) {
             self.error_code = Some(number);
         }
@@ -271,23 +255,10 @@ impl<'s> Scorer<'s> {
     fn text(&mut self, field: &Field, bytes: &[u8], prefix: usize, is_no_error: bool) {
         self.has_strings |= !bytes.is_empty();
         self.length(bytes.len() as i64, prefix as i32);
-        if bytes.is_empty() {
-            // Names are never empty.
-            return self.weigh(if field.entity.is_some() || field.map_key { -12 } else { -6 });
-        }
-        // A client id can be any text.
-        let least = if field.role == Some(Role::ClientId) { i64::from(-10 * BIT) } else { i64::MIN };
-        self.evidence += match str::from_utf8(bytes) {
-            Ok(text) => {
-                let (first, rest) = text.as_bytes().split_at(text.len().min(COUNTED).min(self.letters));
-                self.letters -= first.len();
-                // Control characters are evidence against text at any position.
-                let controls = rest.iter().map(|byte| letter(*byte).min(0)).sum::<i64>();
-                (first.iter().map(|byte| letter(*byte)).sum::<i64>() + controls).max(least)
-            }
-            Err(_) => least.max(i64::from(-60 * BIT)),
-        };
-        if is_no_error && field.role == Some(Role::ErrorMessage) {
+        let counted = bytes.len().min(COUNTED).min(self.letters);
+        self.letters -= counted;
+        self.evidence += text_weight(field, bytes, counted);
+        if is_no_error && !bytes.is_empty() && field.role == Some(Role::ErrorMessage) {
             self.weigh(-25);
         }
     }
@@ -336,7 +307,7 @@ impl<'s> Scorer<'s> {
             return self.text(field, bytes, prefix, is_no_error);
         }
         self.length(bytes.len() as i64, prefix as i32);
-        self.bytes(bytes, field.secrecy != Secrecy::None);
+        self.evidence += bytes_weight(field, bytes);
     }
 
     /// Weighs the count of an array or the length of records.
@@ -345,18 +316,6 @@ impl<'s> Scorer<'s> {
         if count == 0 && self.is_never_empty() {
             self.weigh(-40);
         }
-    }
-
-    /// Weighs bytes that are not decoded further. Tokens are text; most other data contains integers that
-    /// start with zeros.
-    fn bytes(&mut self, bytes: &[u8], is_token: bool) {
-        let weight = |byte: &u8| match byte {
-            b' '..=b'~' if is_token => letter(*byte),
-            b' '..=b'~' => 3,
-            0 if !is_token => 20,
-            _ => -2,
-        };
-        self.evidence += bytes.iter().take(COUNTED).map(weight).sum::<i64>();
     }
 
     /// Whether the innermost open array has elements in every meaningful message.
@@ -370,10 +329,75 @@ impl<'s> Scorer<'s> {
 
     fn length(&mut self, length: i64, prefix: i32) {
         match length {
-            0 => self.weigh_zero(prefix * 8 - magnitude(length)),
-            _ => self.weigh(prefix * 8 - magnitude(length)),
+            0 => self.weigh_zero(length_bits(length, prefix)),
+            _ => self.weigh(length_bits(length, prefix)),
         }
     }
+}
+
+/// Returns the weight in bits of an integer of `size` bytes.
+pub(super) fn number_bits(field: Option<&Field>, number: i64, size: i32) -> i32 {
+    let width = size * 8;
+    let cost = match field.and_then(|field| field.meaning) {
+        Some(meaning) if meaning.kind == MeaningKind::Timestamp => match number {
+            _ if LIKELY_TIMES.contains(&number) => 30,
+            _ if meaning.name(number).is_some() || meaning.is_unnamed(number) => 3,
+            _ => width + 20,
+        },
+        Some(meaning) if !meaning.accepts(number) => width + 30,
+        Some(meaning) if meaning.strict => match number {
+            0 => 1,
+            _ => 7,
+        },
+        _ => magnitude(number).min(width + 8),
+    };
+    let is_throttle_time = field.is_some_and(|field| field.role == Some(Role::ThrottleTime));
+    if is_throttle_time && !(0..60_000).contains(&number) { width - cost - 20 } else { width - cost }
+}
+
+/// Returns the weight in bits of a length or count of `prefix` bytes. Null is -1.
+pub(super) fn length_bits(length: i64, prefix: i32) -> i32 {
+    prefix * 8 - magnitude(length)
+}
+
+/// Returns the weight in bits of the 16 bytes of a uuid.
+pub(super) fn uuid_bits(bytes: &[u8]) -> i32 {
+    if bytes.iter().all(|byte| *byte == 0) {
+        return 118;
+    }
+    let is_random = bytes[6] >> 4 == 4;
+    if is_random { 4 } else { -2 }
+}
+
+/// Returns the weight of the content of a string, in quarters of a bit. Only its first `counted` bytes can be
+/// evidence for it.
+pub(super) fn text_weight(field: &Field, bytes: &[u8], counted: usize) -> i64 {
+    if bytes.is_empty() {
+        // Names are never empty.
+        return i64::from(BIT * if field.entity.is_some() || field.map_key { -12 } else { -6 });
+    }
+    // A client id can be any text.
+    let least = if field.role == Some(Role::ClientId) { i64::from(-10 * BIT) } else { i64::MIN };
+    if str::from_utf8(bytes).is_err() {
+        return least.max(i64::from(-60 * BIT));
+    }
+    let (first, rest) = bytes.split_at(counted.min(bytes.len()));
+    // Control characters are evidence against text at any position.
+    let controls = rest.iter().map(|byte| letter(*byte).min(0)).sum::<i64>();
+    (first.iter().map(|byte| letter(*byte)).sum::<i64>() + controls).max(least)
+}
+
+/// Returns the weight of bytes that are not decoded further, in quarters of a bit. Tokens are text; most other
+/// data contains integers that start with zeros.
+pub(super) fn bytes_weight(field: &Field, bytes: &[u8]) -> i64 {
+    let is_token = field.secrecy != Secrecy::None;
+    let weight = |byte: &u8| match byte {
+        b' '..=b'~' if is_token => letter(*byte),
+        b' '..=b'~' => 3,
+        0 if !is_token => 20,
+        _ => -2,
+    };
+    bytes.iter().take(COUNTED).map(weight).sum()
 }
 
 /// Returns the number of bits that a number takes in a distribution that favors small ones.
@@ -432,10 +456,10 @@ impl Receiver for Scorer<'_> {
             }
             (Kind::Uuid, _) => {
                 let bytes = &self.data[start..start + len];
-                let (is_zero, is_random) = (bytes.iter().all(|byte| *byte == 0), bytes[6] >> 4 == 4);
-                match is_zero {
-                    true => self.weigh_zero(118),
-                    false => self.weigh(if is_random { 4 } else { -2 }),
+                if bytes.iter().all(|byte| *byte == 0) {
+                    self.weigh_zero(uuid_bits(bytes));
+                } else {
+                    self.weigh(uuid_bits(bytes));
                 }
             }
             (Kind::Length, _) => {
