@@ -138,7 +138,7 @@ fn capture(path: &Path, is_needed: bool) -> Result<Recognized, Error> {
         let mut text = Vec::new();
         bytes.by_ref().take(TEXT_HEAD).read_to_end(&mut text).map_err(unreadable)?;
         if shows_packets(&text) {
-            bytes.read_to_end(&mut text).map_err(unreadable)?;
+            read_whole(path, &mut bytes, &mut text)?;
             if let Some(input) = packets_of_text(&name, &text, is_needed) {
                 return Ok(Recognized::Capture(input));
             }
@@ -232,20 +232,22 @@ fn read_up_to(read: &mut dyn Read, most: usize, bytes: &mut Vec<u8>) -> io::Resu
     Ok(read.take(wanted as u64).read_to_end(bytes)? < wanted)
 }
 
-/// Reads an input to its end.
+/// Reads an input to its end. All inputs that are kept in memory as a whole are read here, so that the limit holds
+/// for every command.
 fn read_whole(path: &Path, read: &mut dyn Read, bytes: &mut Vec<u8>) -> Result<(), Error> {
     // Parsing and decoding need the rest of the budget.
     let limit = super::budget::get().bytes() / 4;
     let is_whole = read_up_to(read, limit + 1, bytes);
-    match is_whole.map_err(|error| Error(format!("{}: {error}", name(path))))? {
-        true => Ok(()),
-        false => Err(Error(format!(
-            "{}: exceeds {} MiB, the maximum for text, JSON and frames without a size field (raise --max-memory); a \
-             packet capture can have any size",
-            name(path),
-            limit >> 20
-        ))),
+    if is_whole.map_err(|error| Error(format!("{}: {error}", name(path))))? {
+        return Ok(());
     }
+    let limit =
+        if limit >= 1 << 20 { format!("{} MiB", limit >> 20) } else { format!("{} KiB", limit >> 10) };
+    Err(Error(format!(
+        "{}: exceeds {limit}, the maximum for text, logs of clients, JSON and frames without a size field (a quarter \
+         of --max-memory); a packet capture can have any size",
+        name(path)
+    )))
 }
 
 /// The name of a file for messages.

@@ -11,6 +11,7 @@ use std::io::{self, Write};
 
 use common::batches;
 use common::limited::{LIST, TREES, piped};
+use common::program::{Run, kdissect};
 use kdissect::protocol::encode::frame::{HeaderValues, assemble};
 use kdissect::protocol::encode::record_values::{Batch, Entry, Record};
 use kdissect::protocol::encode::records::encode;
@@ -115,5 +116,47 @@ fn inputs_without_an_end() {
         let ran = piped(&format!("{args} --max-memory 256M"), (TREES, SECONDS), endless(piece));
         assert!(ran.errors.contains("exceeds 64 MiB"), "{args}: {}", ran.errors);
         assert_eq!(ran.status, Some(2), "{args}");
+    }
+}
+
+#[test]
+fn every_command_refuses_a_log_beyond_its_limit() {
+    let call = r#"sendto(3<TCP:[127.0.0.1:50000->127.0.0.1:9092]>, "\0\0\0\16\0\22\0\0\0\0\0\1\0\4test", 18, 0, NULL, 0) = 18"#;
+    let folder = tempfile::tempdir().unwrap();
+    let [path, out] = ["strace.log", "out"].map(|name| folder.path().join(name));
+    let commands = [
+        "--view tree",
+        "list",
+        "check",
+        "stats",
+        "follow --connection 1",
+        "export --format csv",
+        "cut",
+        "scrub",
+        "decrypt",
+        "diff --message 1,2",
+        "diff --frame 1,2",
+    ];
+    // The limit is 256 KiB.
+    for (lines, is_refused) in [(3, false), (3000, true)] {
+        let log = format!("{call}\n").repeat(lines);
+        fs::write(&path, &log).unwrap();
+        for command in commands {
+            let program = || {
+                let mut program = kdissect(command.split(' '));
+                program.args(["--max-memory", "1M"]);
+                if matches!(command, "cut" | "scrub" | "decrypt") {
+                    _ = fs::remove_file(&out);
+                    program.arg("-o").arg(&out);
+                }
+                program
+            };
+            for ran in [program().arg(&path).run(), program().arg("-").run_with(log.as_bytes())] {
+                let names_limit =
+                    ran.errors.contains("exceeds 256 KiB") && ran.errors.contains("--max-memory");
+                assert_eq!(names_limit, is_refused, "{command}: {}", ran.errors);
+                assert!(!is_refused || ran.status == 2, "{command}: {}", ran.status);
+            }
+        }
     }
 }
