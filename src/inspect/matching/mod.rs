@@ -6,6 +6,7 @@
 
 pub mod evidence;
 pub(crate) mod guess;
+pub(crate) mod instead;
 pub(crate) mod judge;
 mod layouts;
 pub mod names;

@@ -80,7 +80,7 @@ pub fn bad_size(input: &[u8], least: u32) -> Option<Option<&'static str>> {
 /// Returns the protocol or file format that the first bytes identify, for those that are often mistaken for
 /// Kafka. Interpreted as a size, these bytes would mean hundreds of megabytes.
 fn other_protocol(input: &[u8]) -> Option<&'static str> {
-    const BEGINNINGS: [(&[u8], &str); 18] = [
+    const BEGINNINGS: [(&[u8], &str); 19] = [
         (b"GET ", "an HTTP request"),
         (b"POST", "an HTTP request"),
         (b"PUT ", "an HTTP request"),
@@ -99,6 +99,7 @@ fn other_protocol(input: &[u8]) -> Option<&'static str> {
         (b"\x1f\x8b\x08", "gzip data"),
         (b"\x28\xb5\x2f\xfd", "zstd data"),
         (b"\x04\x22\x4d\x18", "an lz4 frame"),
+        (b"\x82SNAPPY\0", "snappy data in the framing of snappy-java (Xerial)"),
     ];
     const CAPTURES: [&[u8]; 5] = [
         b"\xd4\xc3\xb2\xa1",
