@@ -51,8 +51,6 @@ pub struct Tables {
     /// One for each kind, and possibly one for failed connections.
     counters: Vec<Box<dyn Counter>>,
     top: usize,
-    filter: Filter,
-    budget: Budget,
 }
 
 impl Tables {
@@ -81,18 +79,7 @@ impl Tables {
         let has = |kind| kinds.contains(&kind);
         let is_implied = has(TableKind::Client) || has(TableKind::Broker) || has(TableKind::Connection);
         let implied = Some(TableKind::FailedConnection).filter(|kind| is_implied && !has(*kind));
-        Tables {
-            kinds: kinds.to_vec(),
-            counters: kinds.iter().chain(&implied).map(counter).collect(),
-            top,
-            filter: filter.clone(),
-            budget: budget.clone(),
-        }
-    }
-
-    /// Forgets all events.
-    pub fn restart(&mut self) {
-        *self = Tables::new(&self.filter, &self.kinds, self.top, &self.budget);
+        Tables { kinds: kinds.to_vec(), counters: kinds.iter().chain(&implied).map(counter).collect(), top }
     }
 
     /// Whether a table has things that belong to a cluster.
@@ -111,6 +98,7 @@ impl Tables {
         match event {
             Event::Sent(sent) if !sent.stamp.is_selected => {}
             Event::Sent(sent) => self.counters.iter_mut().for_each(|counter| counter.sent(sent)),
+            Event::Skipped(_) | Event::Noted(_) | Event::FullWindow(_) => {}
             _ => self.counters.iter_mut().for_each(|counter| counter.event(event, cluster)),
         }
     }

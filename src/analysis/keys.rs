@@ -36,6 +36,11 @@ keys! {
     TransactionKey,
 }
 
+impl ClusterKey {
+    /// The first cluster that is described, and the only one of a capture without Metadata.
+    pub(super) const FIRST: ClusterKey = ClusterKey(0);
+}
+
 /// A partition of a topic.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
 pub struct PartitionKey {
@@ -53,3 +58,17 @@ pub struct NodeKey {
 }
 
 impl HeapSize for NodeKey {}
+
+/// The cluster of a message, as far as it was known when the message was sent.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Placement {
+    /// That of the endpoint with this index, which had not stated its own yet.
+    Endpoint(u32),
+    Cluster(ClusterKey),
+}
+
+impl Default for Placement {
+    fn default() -> Placement {
+        Placement::Cluster(ClusterKey::FIRST)
+    }
+}

@@ -19,10 +19,6 @@ impl Omissions {
         Omissions { unnamed: Table::new(account(budget)), has_uncounted: false, budget: budget.clone() }
     }
 
-    pub fn restart(&mut self) {
-        self.unnamed.take();
-    }
-
     pub fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
         match event {
             Event::Requested(exchange, _) => {

@@ -3,16 +3,16 @@
 use std::io;
 
 use super::cluster::Cluster;
-use super::coverage::View;
 use super::events::Event;
 use super::omissions::Omissions;
-use super::pipeline::Events;
+use super::pipeline::{Events, Patience};
 use super::timeline::{OverTime, Timeline};
 use super::{Table, TableKind, Tables};
 use crate::capture::reader::{Note, Sink};
-use crate::capture::{CaptureNote, ClosedConnection, Filter, Gap, Message, Reread, Segment, TopicNames};
+use crate::capture::{CaptureNote, ClosedConnection, Filter, Gap, Message, Segment, TopicNames};
 use crate::protocol::layout::Catalogue;
 use crate::support::budget::Budget;
+use crate::support::escape;
 
 /// Collects the tables of `kdissect stats`. Pass it to a reader as its [`Sink`], and call
 /// [`finish`](Statistics::finish).
@@ -22,13 +22,10 @@ pub struct Statistics<'d> {
     /// The filter without its earliest time.
     filter: Filter,
     top: usize,
-    messages: u64,
     on_note: Box<dyn FnMut(&Note) + Send + 'd>,
 }
 
 struct Collected {
-    /// Whether the captures are being read again. Notes and the timeline need each message only once.
-    is_repeating: bool,
     tables: Tables,
     timeline: Option<Timeline>,
     omissions: Option<Omissions>,
@@ -37,7 +34,7 @@ struct Collected {
 impl Collected {
     fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
         self.tables.event(event, cluster);
-        if let Some(timeline) = self.timeline.as_mut().filter(|_| !self.is_repeating) {
+        if let Some(timeline) = &mut self.timeline {
             timeline.event(event);
         }
         if let Some(omissions) = &mut self.omissions {
@@ -58,19 +55,17 @@ impl<'d> Statistics<'d> {
     ) -> Self {
         let has_topics = kinds.contains(&TableKind::Topic) || kinds.contains(&TableKind::Partition);
         let omissions = (has_topics || !filter.topics.is_empty()).then(|| Omissions::new(budget));
-        let mut events = Events::new(catalogue, budget);
-        if !filter.topics.is_empty() {
-            events.keep_topic_ids();
-        }
+        let tables = Tables::new(filter, kinds, top, budget);
+        let patience = if !tables.are_scoped() {
+            Patience::None
+        } else if filter.topics.is_empty() {
+            Patience::All
+        } else {
+            Patience::Clusters
+        };
         Statistics {
-            events,
-            messages: 0,
-            collected: Collected {
-                is_repeating: false,
-                tables: Tables::new(filter, kinds, top, budget),
-                timeline: None,
-                omissions,
-            },
+            events: Events::new(catalogue, patience, budget),
+            collected: Collected { tables, timeline: None, omissions },
             filter: Filter { from: None, ..filter.clone() },
             top,
             on_note: Box::new(|_| {}),
@@ -88,9 +83,15 @@ impl<'d> Statistics<'d> {
         self
     }
 
+    /// Sets the memory for events that wait for an identity, in bytes.
+    #[cfg(test)]
+    pub(super) fn limit_backlog(&mut self, bytes: usize) {
+        self.events.limit_backlog(bytes);
+    }
+
     /// Whether the counts are lower bounds, since messages were missed, truncated or not decrypted.
     pub fn is_lower_bound(&self) -> bool {
-        !self.events.cluster().coverage().is_whole(View::CAPTURE)
+        !self.events.is_whole()
     }
 
     /// Returns the tables in the order of their kinds. If connections failed and there is a table of clients,
@@ -107,27 +108,31 @@ impl<'d> Statistics<'d> {
         for text in omissions.iter().flat_map(|omissions| omissions.notes(&self.filter.topics, cluster)) {
             (self.on_note)(&Note::new(text));
         }
-        cluster.doubts().iter().filter(|_| tables.are_scoped()).for_each(&mut self.on_note);
+        if tables.are_scoped() {
+            cluster.inference_note().iter().for_each(&mut self.on_note);
+            // With a filter by topic, the omissions say what was left out.
+            for mix_up in cluster.mix_ups(self.filter.topics.is_empty()) {
+                let text =
+                    format!("the tables can be wrong about {}; raise --max-memory", escape::line(&mix_up));
+                (self.on_note)(&Note::new(text));
+            }
+        }
         (tables.finish(cluster), timeline.map(|timeline| timeline.finish(self.top)))
     }
 }
 
 impl Sink for Statistics<'_> {
     fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
-        self.messages += 1;
         self.events.message(message, names, true, &mut |event, cluster| self.collected.event(event, cluster));
         Ok(())
     }
 
     fn note(&mut self, note: &Note) -> io::Result<()> {
-        if !self.collected.is_repeating {
-            (self.on_note)(note);
-        }
+        (self.on_note)(note);
         Ok(())
     }
 
     fn skip(&mut self, message: &Message<'_>, names: &TopicNames) {
-        self.messages += 1;
         // Members and lag are those at the end of the selected time.
         if self.filter.wants_time(message.first.time) {
             self.events
@@ -135,36 +140,13 @@ impl Sink for Statistics<'_> {
         }
     }
 
-    fn reread(&mut self, step: Reread) -> bool {
-        let Collected { is_repeating, tables, omissions, .. } = &mut self.collected;
-        match step {
-            // The messages of an earlier reader would not come again.
-            Reread::Offer { messages, .. } if messages != self.messages || !tables.are_scoped() => {
-                return false;
-            }
-            Reread::Rewound => {
-                self.messages = 0;
-                tables.restart();
-                omissions.iter_mut().for_each(Omissions::restart);
-            }
-            _ => {}
-        }
-        *is_repeating = self.events.reread(step);
-        *is_repeating
-    }
-
     fn see_note(&mut self, note: &CaptureNote) -> bool {
-        let mut is_normal = note.is_regular_tls();
-        self.events.note(note, &mut |event, cluster| {
-            is_normal |=
-                matches!(event, Event::Completed(exchange, _) if exchange.is_waiting(cluster.times()));
-            self.collected.event(event, cluster);
-        });
-        !is_normal
+        let is_waiting = self.events.note(note, &mut |event, cluster| self.collected.event(event, cluster));
+        !is_waiting && !note.is_regular_tls()
     }
 
     fn see_gap(&mut self, gap: &Gap) {
-        self.events.gap(gap);
+        self.events.gap(gap, &mut |event, cluster| self.collected.event(event, cluster));
     }
 
     fn see_closed(&mut self, connection: &ClosedConnection) {
@@ -172,7 +154,7 @@ impl Sink for Statistics<'_> {
     }
 
     fn skip_closed(&mut self, connection: &ClosedConnection) {
-        self.events.closed(connection, &mut |_, _| {});
+        self.events.skip_closed(connection, &mut |event, cluster| self.collected.event(event, cluster));
     }
 
     fn needs_segments(&self) -> bool {

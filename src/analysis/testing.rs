@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use foldhash::{HashMap, HashMapExt};
 
 use super::{Statistics, Table, TableKind};
-use crate::capture::{Filter, KeptSummaries, Packet, Reread, Session, Settings, Sink, Time};
+use crate::capture::{Filter, KeptSummaries, Packet, Session, Settings, Sink, Time};
 use crate::protocol::decode::{Decoder, Frame};
 use crate::protocol::encode::frame::{HeaderValues, assemble};
 use crate::protocol::encode::record_values::{Batch, Entry, Record, Records};
@@ -34,9 +34,8 @@ const MILLISECOND: i64 = 1_000_000;
 /// A capture of a client and a broker. A connection is given by the port of the client.
 pub struct Conversation<O> {
     session: Session<'static>,
-    settings: Settings,
-    /// The packets so far with their times and captured lengths, for a second reading.
-    captured: Vec<(i64, usize, Vec<u8>)>,
+    /// The number of packets so far.
+    packets: u64,
     pub output: O,
     /// The time since the start, in nanoseconds.
     now: i64,
@@ -101,9 +100,8 @@ impl<O: Sink> Conversation<O> {
             ..Settings::default()
         };
         Conversation {
-            session: Session::new(&CATALOGUE, settings.clone()),
-            settings,
-            captured: Vec::new(),
+            session: Session::new(&CATALOGUE, settings),
+            packets: 0,
             output,
             now: 0,
             sequences: HashMap::new(),
@@ -154,12 +152,6 @@ impl<O: Sink> Conversation<O> {
     /// Ends the capture.
     pub fn finish(mut self) -> O {
         self.session.finish(&mut self.output);
-        if self.output.reread(Reread::Offer { messages: self.session.messages(), is_end: true }) {
-            self.output.reread(Reread::Rewound);
-            self.session = Session::new(&CATALOGUE, self.settings.clone());
-            (0..self.captured.len()).for_each(|index| self.read(index));
-            self.session.finish(&mut self.output);
-        }
         self.output
     }
 
@@ -306,18 +298,13 @@ impl<O: Sink> Conversation<O> {
         packet.extend(data);
         // Packets of a capture have different times.
         self.now += 1000;
-        self.captured.push((self.now, packet.len().min(self.snap_length), packet));
-        self.read(self.captured.len() - 1);
-    }
-
-    fn read(&mut self, index: usize) {
-        let (time, length, packet) = &self.captured[index];
+        self.packets += 1;
         let packet = Packet {
-            number: index as u64 + 1,
-            time: Some(Time(START + time)),
+            number: self.packets,
+            time: Some(Time(START + self.now)),
             link_type: 101,
             original_length: packet.len() as u32,
-            data: &packet[..*length],
+            data: &packet[..packet.len().min(self.snap_length)],
         };
         self.session.packet(&packet, &mut self.output);
     }

@@ -166,11 +166,6 @@ struct Collected {
 }
 
 impl Listener for Collected {
-    fn restart(&mut self) {
-        self.tables.restart();
-        self.charts.restart(budget::get());
-    }
-
     fn note(&mut self, note: &Note) -> io::Result<()> {
         tell(note)
     }

@@ -8,14 +8,14 @@ use std::net::IpAddr;
 
 use foldhash::{HashMap, HashSet};
 
-use super::{ClientKey, Cluster, ClusterKey, table};
+use super::{ClientKey, Cluster, ClusterKey, Placement, table};
 use crate::analysis::events::{Exchange, Metadata, Node};
 use crate::analysis::names::short;
 use crate::capture::Endpoint;
 use crate::support::budget::{Budget, Table};
 
-/// The key of the first cluster that is described, and of everything before it.
-const FIRST: ClusterKey = ClusterKey(0);
+/// The cluster of the endpoints that belong to none of those that are described.
+const STRANGERS: ClusterKey = ClusterKey(u32::MAX - 1);
 
 pub(in crate::analysis) struct Clusters {
     /// The clusters that Metadata has described, each with the index of its id in `ids`.
@@ -27,8 +27,9 @@ pub(in crate::analysis) struct Clusters {
     visits: Table<(ClientKey, u32), ()>,
     /// The cluster that was last described to a client, if there are several.
     told: Table<ClientKey, ClusterKey>,
-    /// Whether an endpoint was taken for one of another cluster.
-    pub(super) is_mixed: bool,
+    has_strangers: bool,
+    /// The clusters that have got messages of another one, or lost some to it.
+    mixed: Table<ClusterKey, ()>,
 }
 
 /// What is known about the cluster at an endpoint.
@@ -38,9 +39,11 @@ struct Place {
     first_stated: Option<ClusterKey>,
     stated: Option<ClusterKey>,
     advertised: Option<ClusterKey>,
-    /// By its first client. `None` if it has no client.
+    /// By its clients. `None` if it has none.
     assumed: Option<ClusterKey>,
-    /// The cluster of its first message after the bootstrap, if it had stated none by then.
+    /// Whether a message has got its cluster without a statement, so that no other waits for one.
+    is_decided: bool,
+    /// The cluster of the first such message after the bootstrap.
     served: Option<ClusterKey>,
 }
 
@@ -48,19 +51,10 @@ impl Place {
     fn cluster(&self) -> Option<ClusterKey> {
         self.stated.or(self.advertised).or(self.assumed)
     }
-}
 
-/// The cluster of a connection.
-#[derive(Clone, Copy)]
-pub(in crate::analysis) enum Placement {
-    /// That of the endpoint with this index.
-    Endpoint(u32),
-    Cluster(ClusterKey),
-}
-
-impl Default for Placement {
-    fn default() -> Placement {
-        Placement::Cluster(FIRST)
+    /// The cluster of the messages before its first Metadata response.
+    fn first_cluster(&self) -> ClusterKey {
+        self.first_stated.or(self.advertised).or(self.assumed).unwrap_or(ClusterKey::FIRST)
     }
 }
 
@@ -73,7 +67,8 @@ impl Clusters {
             places: table(budget),
             visits: table(budget),
             told: table(budget),
-            is_mixed: false,
+            has_strangers: false,
+            mixed: table(budget),
         }
     }
 
@@ -83,34 +78,68 @@ impl Clusters {
             return Placement::default();
         };
         self.visits.insert((client, index as u32), ());
-        self.places.at_mut(index).assumed.get_or_insert(self.told.get(&client).copied().unwrap_or(FIRST));
+        self.places
+            .at_mut(index)
+            .assumed
+            .get_or_insert(self.told.get(&client).copied().unwrap_or(ClusterKey::FIRST));
         Placement::Endpoint(index as u32)
     }
 
-    /// The cluster of a message. Those of the bootstrap name nothing that belongs to one.
+    /// The placement of a message that is sent now on a connection.
+    pub fn current(&self, connection: Placement) -> Placement {
+        let Placement::Endpoint(index) = connection else { return connection };
+        self.places.at(index as usize).1.stated.map_or(connection, Placement::Cluster)
+    }
+
+    /// Whether the cluster of a message is worth waiting for. Even an advertised address can lead to another one.
+    pub fn is_in_doubt(&self, placement: Placement) -> bool {
+        let Placement::Endpoint(index) = placement else { return false };
+        let (_, place) = self.places.at(index as usize);
+        place.first_stated.is_none() && !place.is_decided
+    }
+
+    /// The cluster of a message by what is known so far.
+    pub fn presumed(&self, placement: Placement) -> ClusterKey {
+        match placement {
+            Placement::Endpoint(index) => self.places.at(index as usize).1.first_cluster(),
+            Placement::Cluster(key) => key,
+        }
+    }
+
+    /// Decides the cluster of a message. Those of the bootstrap name nothing that belongs to one.
     pub fn serve(&mut self, placement: Placement, is_bootstrap: bool) -> ClusterKey {
-        let place = match placement {
-            Placement::Cluster(key) => return key,
-            Placement::Endpoint(index) => self.places.at_mut(index as usize),
-        };
-        let key = place.cluster().unwrap_or(FIRST);
-        if !is_bootstrap && place.stated.is_none() {
-            place.served.get_or_insert(key);
+        let key = self.presumed(placement);
+        if let Placement::Endpoint(index) = placement {
+            let place = self.places.at_mut(index as usize);
+            place.is_decided = true;
+            if !is_bootstrap {
+                let served = *place.served.get_or_insert(key);
+                self.compare(served, key);
+            }
         }
         key
     }
 
-    /// Keeps a connection in the cluster that its endpoint has just stated.
-    pub fn pin(&self, placement: &mut Placement) {
-        if let Placement::Endpoint(index) = *placement
-            && let Some(key) = self.places.at(index as usize).1.stated
-        {
-            *placement = Placement::Cluster(key);
+    /// Notes if the messages of one endpoint belong to another cluster than some have got.
+    fn compare(&mut self, served: ClusterKey, actual: ClusterKey) {
+        if served != actual {
+            self.mixed.insert(served, ());
+            self.mixed.insert(actual, ());
         }
     }
 
-    pub(super) fn describe(&mut self, exchange: &Exchange, metadata: &Metadata) -> ClusterKey {
-        let Some(key) = self.identify(exchange.broker, metadata) else { return exchange.cluster };
+    /// Whether a cluster has got messages of another one, or lost some to it.
+    pub fn is_mixed(&self, key: ClusterKey) -> bool {
+        self.mixed.get(&key).is_some()
+    }
+
+    pub(super) fn is_any_mixed(&self) -> bool {
+        !self.mixed.is_empty()
+    }
+
+    /// Adds a Metadata response. Returns its cluster, unless it has nothing to tell that by.
+    pub fn describe(&mut self, exchange: &Exchange, metadata: &Metadata) -> Option<ClusterKey> {
+        let key = self.identify(exchange.broker, metadata)?;
         if let Some(place) = self.places.get_mut(&exchange.broker) {
             place.first_stated.get_or_insert(key);
             place.stated = Some(key);
@@ -126,7 +155,7 @@ impl Clusters {
                 place.advertised.get_or_insert(key);
             }
         }
-        key
+        Some(key)
     }
 
     fn identify(&mut self, sender: Endpoint, metadata: &Metadata) -> Option<ClusterKey> {
@@ -148,7 +177,7 @@ impl Clusters {
     }
 
     /// Places the endpoints of which no Metadata speaks. `host` gives the address of a client.
-    pub(super) fn settle(&mut self, host: impl Fn(ClientKey) -> Option<IpAddr>) {
+    fn guess(&mut self, host: impl Fn(ClientKey) -> Option<IpAddr>) {
         if self.described.is_empty() {
             return;
         }
@@ -159,40 +188,27 @@ impl Clusters {
         spread(&mut found, visits.clone());
         spread(&mut found, self.places.iter().map(|(endpoint, _)| endpoint.address).zip(0..));
         spread(&mut found, visits.map(|(client, place)| (host(client), place)));
-        let rest = if found.contains(&None) { self.cluster_of_strangers() } else { FIRST };
-        for ((_, place), found) in self.places.iter_mut().zip(found) {
-            let (key, used) =
-                (found.unwrap_or(rest), place.served.or(place.first_stated).or(place.cluster()));
-            self.is_mixed |= used != Some(key);
-            place.assumed = Some(key);
+        let rest = self.cluster_of_strangers();
+        self.has_strangers = rest == STRANGERS && found.contains(&None);
+        for (index, found) in found.into_iter().enumerate() {
+            let key = found.unwrap_or(rest);
+            let place = self.places.at_mut(index);
+            // One that is only advertised still has no client.
+            place.assumed = place.assumed.and(Some(key));
+            if let Some(served) = place.served {
+                self.compare(served, key);
+            }
         }
     }
 
     /// The cluster of endpoints without any tie. A cluster that is reached at the addresses that it advertises would
     /// have advertised them too.
-    fn cluster_of_strangers(&mut self) -> ClusterKey {
+    fn cluster_of_strangers(&self) -> ClusterKey {
         let addressed: HashSet<_> =
             self.places.iter().filter_map(|(_, place)| place.assumed.and(place.advertised)).collect();
         let others =
             Vec::from_iter(self.described.iter().map(|(key, _)| *key).filter(|key| !addressed.contains(key)));
-        let key = if let [only] = others[..] { only } else { ClusterKey(self.described.len() as u32) };
-        self.described.get_or_default(&key);
-        key
-    }
-
-    /// Whether an endpoint has stated another cluster than it was taken for.
-    pub(super) fn has_misplaced(&self) -> bool {
-        self.places.iter().any(|(_, place)| {
-            place.served.zip(place.first_stated).is_some_and(|(served, stated)| served != stated)
-        })
-    }
-
-    /// Goes back to the start of the capture, with what is known.
-    pub(super) fn rewind(&mut self) {
-        self.places
-            .iter_mut()
-            .for_each(|(_, place)| (place.stated, place.served) = (place.first_stated, None));
-        self.is_mixed = false;
+        if let [only] = others[..] { only } else { STRANGERS }
     }
 }
 
@@ -217,6 +233,11 @@ fn spread<Common: Eq + Hash>(
 }
 
 impl Cluster {
+    /// Places the endpoints of which no Metadata has spoken so far.
+    pub(in crate::analysis) fn guess_clusters(&mut self) {
+        self.clusters.guess(|client| self.clients.name(client.0).map(|client| client.address));
+    }
+
     /// The cluster at an endpoint. `None` if it had no Kafka message and is not advertised by its address.
     pub fn cluster_at(&self, endpoint: Endpoint) -> Option<ClusterKey> {
         self.clusters.places.get(&endpoint)?.cluster()
@@ -234,7 +255,7 @@ impl Cluster {
 
     /// What tells a cluster from the others: its id, or else the address of a broker. `None` if it is the only one.
     pub fn cluster_label(&self, key: ClusterKey) -> Option<String> {
-        if self.clusters.described.len() < 2 {
+        if self.clusters.described.len() < 2 && !self.clusters.has_strangers {
             return None;
         }
         let mut own = self.clusters.places.iter().filter(|(_, place)| place.cluster() == Some(key));

@@ -242,7 +242,7 @@ impl Cluster {
         Some(Lag { records, age, is_old: age > Some(OLD) || offset > end.value, partitions: 1, uncovered: 0 })
     }
 
-    pub(super) fn group_named(&mut self, cluster: ClusterKey, name: &str) -> GroupKey {
+    pub(in crate::analysis) fn group_named(&mut self, cluster: ClusterKey, name: &str) -> GroupKey {
         let new = || Group {
             protocol: None,
             protocol_type: String::new(),
@@ -283,9 +283,6 @@ impl Cluster {
             }
             Details::Coordinators(all) => {
                 for found in all.iter().filter(|one| one.key_type == 0 && one.status == Status::Succeeded) {
-                    if let Some(endpoint) = found.node.endpoint() {
-                        self.clusters.enter(exchange.client, endpoint);
-                    }
                     let key = self.group_named(exchange.cluster, &found.key);
                     if let Some(group) = self.groups.get_mut(key.0) {
                         group.coordinator = Some(found.node.id);

@@ -5,7 +5,6 @@
 mod brokers;
 mod clusters;
 mod groups;
-mod inference;
 mod naming;
 mod positions;
 #[cfg(test)]
@@ -18,10 +17,12 @@ use std::net::Ipv4Addr;
 
 use hashbrown::Equivalent;
 
-pub use super::keys::*;
+pub(super) use super::keys::Placement;
+pub use super::keys::{ClientKey, ClusterKey, GroupKey, NodeKey, PartitionKey, TopicKey, TransactionKey};
 pub use brokers::{AddressSource, Advertised};
-pub(super) use clusters::Placement;
+pub(super) use clusters::Clusters;
 pub use groups::{Group, Lag};
+pub(super) use naming::NameOfId;
 use naming::Scoped;
 pub use topics::Topic;
 pub(crate) use transactions::{Fate, Transaction};
@@ -63,11 +64,8 @@ pub struct Cluster {
     now: Option<Time>,
     clients: Named<Client, Option<Box<Identity>>>,
     brokers: brokers::Brokers,
-    pub(super) clusters: clusters::Clusters,
+    pub(super) clusters: Clusters,
     topics: topics::Topics,
-    clues: inference::Clues,
-    /// Whether it is decided which things are the same; see [`Cluster::settle`].
-    is_settled: bool,
     positions: positions::Positions,
     groups: Named<Scoped, Group>,
     transactions: Named<Scoped, Transaction>,
@@ -93,10 +91,8 @@ impl Cluster {
             now: None,
             clients: Named::new(budget, "some clients are not told apart"),
             brokers: brokers::Brokers::new(budget),
-            clusters: clusters::Clusters::new(budget),
+            clusters: Clusters::new(budget),
             topics: topics::Topics::new(budget),
-            clues: inference::Clues::new(budget),
-            is_settled: false,
             positions: positions::Positions::new(budget),
             groups: Named::new(budget, "some groups are not told apart"),
             transactions: Named::new(budget, "some transactional ids are not told apart"),
@@ -141,14 +137,18 @@ impl Cluster {
         self.clients.get(key.0)?.as_ref()?.principal.as_deref()
     }
 
+    /// Sets the times of the first and of the last packet so far.
     #[inline]
-    pub(super) fn advance(&mut self, time: Option<Time>) {
-        self.coverage.advance(time);
+    pub(super) fn advance(&mut self, times: Option<[Time; 2]>) {
+        if let Some([first, last]) = times {
+            self.coverage.advance(Some(first));
+            self.coverage.advance(Some(last));
+        }
     }
 
     pub(super) fn add_message(&mut self, first: Option<Time>, last: Option<Time>) {
-        (self.start, self.now) = (self.start.or(first), self.now.max(last));
-        self.advance(last);
+        self.start = self.start.or(first);
+        self.now = self.now.max(last);
     }
 
     /// The key of a client, which probably is `guess`.
@@ -201,7 +201,6 @@ impl Cluster {
     /// Adds a completed exchange, and fills in what follows from earlier ones. `frame` is the response.
     pub(super) fn add_outcome(&mut self, exchange: &mut Exchange, frame: &[u8]) {
         self.add_positions(exchange, frame);
-        self.add_clues(exchange, frame);
         self.add_to_topics(exchange);
         self.add_to_groups(exchange);
         self.add_to_brokers(exchange);

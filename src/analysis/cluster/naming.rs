@@ -1,15 +1,10 @@
-//! From names and topic ids to keys.
-//!
-//! A capture that begins midstream can use a broker, a topic id and a name long before it shows how they belong
-//! together. Keys that were handed out by then cannot be taken back, so such a capture is read again.
+//! From names and topic ids to keys, and what was mixed up since an identity came too late.
 
 use hashbrown::Equivalent;
 
-use super::{Cluster, ClusterKey, GroupKey, Named, PartitionKey, Topic, TopicKey, TransactionKey};
-use crate::analysis::events::reading::Naming;
-use crate::analysis::events::{Details, Exchange, Metadata};
-use crate::analysis::names::short;
-use crate::capture::{Note, TopicNames};
+use super::{Cluster, ClusterKey, GroupKey, Named, Topic, TopicKey, TransactionKey};
+use crate::analysis::names::{listed, short};
+use crate::capture::{Note, Time, TopicNames};
 use crate::support::budget::HeapSize;
 use crate::support::escape;
 
@@ -32,9 +27,10 @@ impl Equivalent<Scoped> for Scoped<&str> {
     }
 }
 
-#[derive(Clone)]
-pub(super) struct LateName {
-    pub name: String,
+/// The name of a topic id.
+#[derive(Clone, Copy)]
+pub(in crate::analysis) struct NameOfId<'n> {
+    pub name: &'n str,
     pub is_inferred: bool,
 }
 
@@ -45,44 +41,6 @@ impl<V> Named<Scoped, V> {
 
     fn cluster(&self, key: u32) -> ClusterKey {
         self.name(key).map_or(ClusterKey::OTHERS, |scoped| scoped.cluster)
-    }
-}
-
-impl Naming for Cluster {
-    fn cluster_described(&mut self, exchange: &Exchange, metadata: &Metadata) -> ClusterKey {
-        self.clusters.describe(exchange, metadata)
-    }
-
-    fn topic_named(&mut self, cluster: ClusterKey, name: &str) -> TopicKey {
-        TopicKey(self.topics.named.scoped_key(cluster, name, || Topic { is_named: true, ..Topic::default() }))
-    }
-
-    fn topic_with_id(&mut self, cluster: ClusterKey, id: [u8; 16], names: &TopicNames) -> TopicKey {
-        if let Some(key) = self.topics.ids.get(&(cluster, id)) {
-            return *key;
-        }
-        let late = self.topics.late_names.get(&id).cloned();
-        let key = match &late {
-            Some(late) => self.topic_named(cluster, &late.name),
-            None => self.topic_named(cluster, &names.name_or_id(&id)),
-        };
-        if let Some(topic) = self.topics.named.get_mut(key.0)
-            && self.topics.ids.insert((cluster, id), key)
-        {
-            topic.incarnation += u32::from(topic.id.replace(id).is_some());
-            topic.is_named = late.is_some() || names.name(&id).is_some();
-            topic.is_inferred = late.is_some_and(|late| late.is_inferred);
-            self.topics.unnamed += usize::from(!topic.is_named);
-        }
-        key
-    }
-
-    fn group_named(&mut self, cluster: ClusterKey, name: &str) -> GroupKey {
-        Cluster::group_named(self, cluster, name)
-    }
-
-    fn transaction_named(&mut self, cluster: ClusterKey, id: &str) -> TransactionKey {
-        Cluster::transaction_named(self, cluster, id)
     }
 }
 
@@ -99,102 +57,98 @@ impl Cluster {
         self.transactions.cluster(key.0)
     }
 
-    /// Notes about the identities that are not certain.
-    pub(in crate::analysis) fn doubts(&self) -> Vec<Note> {
-        let mut notes = Vec::new();
-        let mut inferred = self.topics.named.iter().filter(|(_, topic)| topic.is_inferred);
-        if let Some((key, Topic { id: Some(id), .. })) = inferred.next() {
-            let more = match inferred.count() {
-                0 => String::new(),
-                count => format!(", as are {count} more"),
-            };
-            notes.push(Note::new(format!(
-                "no message names topic id {}; the name {} is inferred from its records or offsets{more}",
-                TopicNames::default().name_or_id(id),
-                escape::line(&short(self.topic_name(TopicKey(key))))
-            )));
-        }
-        if self.clusters.is_mixed {
-            let text = "the capture has several clusters, and some messages were counted for the wrong one before \
-                        that was known; save it to a file, which can be read twice";
-            notes.push(Note::new(text.to_owned()));
-        }
-        notes
+    pub(in crate::analysis) fn topic_named(&mut self, cluster: ClusterKey, name: &str) -> TopicKey {
+        TopicKey(self.topics.named.scoped_key(cluster, name, || Topic { is_named: true, ..Topic::default() }))
     }
 
-    pub(in crate::analysis) fn has_unnamed_topics(&self) -> bool {
-        self.topics.unnamed > 0
-    }
-
-    /// Gives a topic id its name, if that has become known.
-    pub(in crate::analysis) fn learn_name(&mut self, cluster: ClusterKey, id: [u8; 16], names: &TopicNames) {
-        if let Some(&key) = self.topics.ids.get(&(cluster, id))
-            && self.topic(key).is_some_and(|topic| !topic.is_named)
-            && let Some(name) = names.name(&id)
-        {
-            self.name_topic(key, LateName { name: name.to_owned(), is_inferred: false });
-        }
-    }
-
-    /// Names a topic that was known by its id. It keeps its key unless the name has one already.
-    pub(super) fn name_topic(&mut self, key: TopicKey, late: LateName) {
-        let Some(id) = self.topic(key).and_then(|topic| topic.id) else { return };
-        let (cluster, topics) = (self.cluster_of_topic(key), &mut self.topics);
-        let scoped = Scoped { cluster, name: late.name.clone() };
-        topics.unnamed = topics.unnamed.saturating_sub(1);
-        let Some(index) = topics.named.0.index(&scoped) else {
-            topics.named.0.at_mut(key.0 as usize).is_named = topics.named.0.rename(key.0 as usize, scoped);
-            return;
+    /// The key of a topic id. If the id had no name so far or another one, it can get another key.
+    pub(in crate::analysis) fn topic_with_id(
+        &mut self,
+        cluster: ClusterKey,
+        id: [u8; 16],
+        name: Option<NameOfId<'_>>,
+    ) -> TopicKey {
+        let earlier = self.topics.ids.get(&(cluster, id)).copied();
+        let key = match (earlier, name) {
+            (Some(key), None) => return key,
+            (Some(key), Some(name)) => self.rename(key, name.name),
+            (None, Some(name)) => self.topic_named(cluster, name.name),
+            (None, None) => self.topic_named(cluster, &TopicNames::default().name_or_id(&id)),
         };
-        let (named, topic) = (TopicKey(index as u32), topics.named.0.at_mut(index));
-        topic.incarnation += u32::from(topic.id.replace(id).is_some());
-        (topic.former, topic.is_inferred) = (Some(key), late.is_inferred);
-        topics.named.0.at_mut(key.0 as usize).renamed = Some(named);
-        topics.ids.insert((cluster, id), named);
-        if self.clues.are_wanted && topics.late_names.account().take(late.name.heap_size()) {
-            topics.late_names.insert(id, late);
+        if let Some(topic) = self.topics.named.get_mut(key.0)
+            && self.topics.ids.insert((cluster, id), key)
+        {
+            if earlier != Some(key) {
+                topic.incarnation += u32::from(topic.id.replace(id).is_some());
+            }
+            topic.is_named = name.is_some();
+            topic.is_inferred = name.is_some_and(|name| name.is_inferred);
         }
+        key
     }
 
-    /// Updates the partitions of a request, whose topic ids can have been tied to other keys since.
-    pub(in crate::analysis) fn rename(&self, details: &mut Details) {
-        let rename = |partition: &mut PartitionKey| partition.topic = self.canonical(partition.topic);
-        match details {
-            Details::Produce(sent) => sent.partitions.iter_mut().for_each(|row| rename(&mut row.partition)),
-            Details::Fetch(sent) => sent.partitions.iter_mut().for_each(|row| rename(&mut row.partition)),
-            Details::Commit(sent) => sent.partitions.iter_mut().for_each(|row| rename(&mut row.partition)),
-            _ => {}
+    /// Names the topic of an id that has been in use. It keeps its key if nothing else has had that or the name.
+    fn rename(&mut self, key: TopicKey, name: &str) -> TopicKey {
+        if self.topic_name(key) == name {
+            return key;
         }
-    }
-
-    pub(in crate::analysis) fn keep_topic_ids(&mut self) {
-        self.clues.are_wanted = false;
-    }
-
-    /// Decides which things are the same, once. Returns whether another reading would give other keys.
-    pub(in crate::analysis) fn settle(&mut self) -> bool {
-        if std::mem::replace(&mut self.is_settled, true) {
-            return false;
+        let cluster = self.cluster_of_topic(key);
+        let had_name = self.topic(key).is_some_and(|topic| topic.is_named);
+        let topics = &mut self.topics.named.0;
+        let scoped = Scoped { cluster, name: name.to_owned() };
+        if !had_name && topics.index(&scoped).is_none() && topics.rename(key.0 as usize, scoped) {
+            return key;
         }
-        self.infer_names();
-        self.clusters.settle(|client| self.clients.name(client.0).map(|client| client.address));
-        self.clusters.is_mixed || self.has_wrong_keys()
+        let named = self.topic_named(cluster, name);
+        let now = self.times().map_or(Time(i64::MAX), |[_, now]| now);
+        if let Some(topic) = self.topics.named.get_mut(named.0) {
+            topic.mixed_until = Some(now);
+            topic.former = if had_name { topic.former } else { Some(key) };
+        }
+        if let Some(topic) = self.topics.named.get_mut(key.0) {
+            if had_name {
+                // The name was inferred, and wrongly.
+                *topic = Topic { id: None, is_inferred: false, mixed_until: Some(now), ..*topic };
+            } else {
+                topic.renamed = Some(named);
+            }
+        }
+        named
     }
 
-    /// Whether a message has shown that earlier ones got the wrong keys.
-    pub(in crate::analysis) fn has_wrong_keys(&self) -> bool {
-        let is_split =
-            self.clues.are_wanted && self.topics.named.iter().any(|(_, topic)| topic.renamed.is_some());
-        !self.topics.late_names.is_empty() && is_split || self.clusters.has_misplaced()
+    /// Whether messages of a topic up to a time, or at an unknown one, can be under another key or be another's.
+    pub(in crate::analysis) fn is_topic_mixed(&self, key: TopicKey, time: Option<Time>) -> bool {
+        let until = self.topic(key).and_then(|topic| topic.mixed_until);
+        self.canonical(key) != key || until.is_some() && time <= until
     }
 
-    /// Takes over what an earlier reading has learned. Clients keep their keys.
-    pub(in crate::analysis) fn foresee(&mut self, earlier: Cluster) {
-        (self.clients, self.clusters) = (earlier.clients, earlier.clusters);
-        self.clients.0.iter_mut().for_each(|(_, identity)| *identity = None);
-        self.clusters.rewind();
-        self.topics.late_names = earlier.topics.late_names;
-        (self.is_settled, self.clues.are_wanted) =
-            (earlier.is_settled, earlier.clues.are_wanted && !earlier.is_settled);
+    /// What is mixed up since its identity came too late, each as a phrase. The flag includes topics.
+    pub(in crate::analysis) fn mix_ups(&self, with_topics: bool) -> Vec<String> {
+        let mut phrases = Vec::new();
+        let topics = self.topics.named.iter().filter(|(_, topic)| topic.mixed_until.is_some());
+        let names = listed(topics.map(|(key, _)| short(self.topic_name(TopicKey(key)))));
+        if with_topics && !names.is_empty() {
+            phrases.push(format!("the traffic of {names} before the topic id got its name"));
+        }
+        if self.clusters.is_any_mixed() {
+            phrases
+                .push("the topics, groups and transactions of brokers whose cluster showed late".to_owned());
+        }
+        phrases
+    }
+
+    /// A note about the names that are inferred, if any.
+    pub(in crate::analysis) fn inference_note(&self) -> Option<Note> {
+        let mut inferred = self.topics.named.iter().filter(|(_, topic)| topic.is_inferred);
+        let (key, topic) = inferred.next()?;
+        let more = match inferred.count() {
+            0 => String::new(),
+            count => format!(", as are {count} more"),
+        };
+        Some(Note::new(format!(
+            "no message names topic id {}; the name {} is inferred from its records or offsets{more}",
+            TopicNames::default().name_or_id(&topic.id?),
+            escape::line(&short(self.topic_name(TopicKey(key))))
+        )))
     }
 }

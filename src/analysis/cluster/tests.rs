@@ -1,8 +1,10 @@
 //! Identities do not depend on the order in which a capture reveals them.
 
-use crate::analysis::testing::{Conversation, counted, records};
+use crate::analysis::testing::{CATALOGUE, Conversation, counted, records};
 use crate::analysis::{Statistics, Table, TableKind};
+use crate::capture::Filter;
 use crate::protocol::layout::value::Value;
+use crate::support::budget::Budget;
 
 /// An exchange with the broker at a host. Each cluster has ten hosts and a client of its own.
 #[derive(Clone, Copy, Debug)]
@@ -80,7 +82,26 @@ impl Step {
 
 /// The rows of topics, each with its cluster and its produced and fetched records. `?` marks an inferred name.
 fn topics(steps: &[Step]) -> Vec<String> {
-    let mut talk = counted(TableKind::Topic);
+    topics_of(counted(TableKind::Topic), steps)
+}
+
+/// The same if no event can wait, followed by the notes.
+fn impatient_topics(steps: &[Step]) -> Vec<String> {
+    let mut notes = Vec::new();
+    let mut statistics = Statistics::with_catalogue(
+        &CATALOGUE,
+        &Filter::default(),
+        &[TableKind::Topic],
+        9,
+        &Budget::default(),
+    )
+    .on_note(|note| notes.push(note.to_string()));
+    statistics.limit_backlog(0);
+    let rows = topics_of(Conversation::new(statistics), steps);
+    [rows, notes].concat()
+}
+
+fn topics_of(mut talk: Conversation<Statistics<'_>>, steps: &[Step]) -> Vec<String> {
     steps.iter().for_each(|step| step.run(&mut talk));
     let Table::Topics(rows) = talk.table() else { panic!("another table") };
     let mut rows = Vec::from_iter(rows.into_iter().map(|row| {
@@ -144,4 +165,48 @@ fn a_consumer_that_waits_in_a_session_is_at_the_end() {
     let steps = |offset| [WaitById { host: 11, end: 15 }, Commit { host: 11, offset }];
     assert_eq!(topics(&steps(15)), ["orders?@ 0 0"]);
     assert_eq!(topics(&steps(16)), ["AQEBAQEBAQEBAQEBAQEBAQ@ 0 0"]);
+}
+
+#[test]
+fn a_name_that_comes_too_late_joins_the_rows_with_a_note() {
+    let fetch = FetchById { host: 11, count: 3 };
+    let produce = ProduceByName { host: 11, topic: "orders", count: 2 };
+    let metadata = Metadata { host: 11 };
+    let note = "the tables can be wrong about the traffic of orders before the topic id got its name; raise --max-memory";
+    assert_eq!(impatient_topics(&[fetch, produce, metadata, fetch]), ["orders@ 2 6", note]);
+    // Nothing is mixed up if the name was not in use before.
+    assert_eq!(impatient_topics(&[fetch, metadata, produce, fetch]), ["orders@ 2 6"]);
+}
+
+#[test]
+fn a_stated_name_replaces_an_inferred_one() {
+    let fetch = |count| FetchById { host: 11, count };
+    let produce = |topic| ProduceByName { host: 11, topic, count: 3 };
+    let steps = |topic| [produce(topic), fetch(3), fetch(1), Metadata { host: 11 }, fetch(8)];
+    assert_eq!(topics(&steps("audit")), ["audit@ 3 0", "orders@ 0 12"]);
+    let wrong = impatient_topics(&steps("audit"));
+    assert!(
+        wrong[2].contains("wrong about the traffic of audit") && wrong[2].contains("orders"),
+        "{wrong:?}"
+    );
+    assert_eq!(impatient_topics(&steps("orders"))[0], "orders@ 3 12");
+}
+
+#[test]
+fn a_cluster_that_shows_too_late_has_a_note() {
+    let produce = |host| ProduceByName { host, topic: "orders", count: 1 };
+    let rows = impatient_topics(&[produce(11), produce(21), Metadata { host: 11 }, Metadata { host: 21 }]);
+    assert!(rows.last().unwrap().contains("whose cluster showed late"), "{rows:?}");
+    let rows = impatient_topics(&[produce(11), produce(12), Metadata { host: 11 }, Metadata { host: 12 }]);
+    assert_eq!(rows, ["orders@ 2 0"]);
+}
+
+#[test]
+fn events_that_wait_count_for_lower_bounds() {
+    for (snap_length, is_lower_bound) in [(usize::MAX, false), (100, true)] {
+        let mut talk = counted(TableKind::Topic);
+        talk.snap_length = snap_length;
+        ProduceByName { host: 11, topic: "orders", count: 9 }.run(&mut talk);
+        assert_eq!(talk.finish().is_lower_bound(), is_lower_bound);
+    }
 }

@@ -1,8 +1,9 @@
 //! Topics with their names and ids, and the replicas and offsets of their partitions.
 
-use super::naming::{LateName, Scoped};
+use super::naming::Scoped;
 use super::{Cluster, ClusterKey, Known, Named, PartitionKey, TopicKey, UNKNOWN, replace, table};
 use crate::analysis::events::{Details, Exchange, Listed, Replicas, Status, TopicMetadata};
+use crate::capture::Time;
 use crate::support::budget::{Budget, Table};
 
 #[derive(Default, Debug)]
@@ -18,8 +19,8 @@ pub struct Topic {
     pub(super) used_partitions: u32,
     /// The number of times that it got another id, with which its offsets begin again.
     pub incarnation: u32,
-    /// The number of its batches that are kept as clues.
-    pub(super) clues: u8,
+    /// The time until which an id counted for it by mistake, or its own id did not.
+    pub(super) mixed_until: Option<Time>,
     /// The key of its id, if both that and its name were in use before they were tied; and the reverse.
     pub(super) former: Option<TopicKey>,
     pub(super) renamed: Option<TopicKey>,
@@ -37,17 +38,13 @@ pub(super) struct Partition {
 pub(super) struct Topics {
     pub named: Named<Scoped, Topic>,
     pub ids: Table<(ClusterKey, [u8; 16]), TopicKey>,
-    /// The number of ids without a name.
-    pub unnamed: usize,
-    /// The names that came too late for their ids to get the same key. The next reading knows them from the start.
-    pub late_names: Table<[u8; 16], LateName>,
     pub partitions: Table<PartitionKey, Partition>,
 }
 
 impl Topics {
     pub fn new(budget: &Budget) -> Topics {
         let named = Named::new(budget, "some topics are not told apart");
-        Topics { named, ids: table(budget), unnamed: 0, late_names: table(budget), partitions: table(budget) }
+        Topics { named, ids: table(budget), partitions: table(budget) }
     }
 
     fn partition(&mut self, key: PartitionKey) -> Option<&mut Partition> {
@@ -56,8 +53,8 @@ impl Topics {
 }
 
 impl Cluster {
-    /// The one key of a topic whose id and name were both in use before they were tied. Only an input that cannot be
-    /// read again leaves such topics.
+    /// The one key of a topic whose id and name were both in use before they were tied. That only happens if
+    /// events could not wait for the name.
     pub fn canonical(&self, key: TopicKey) -> TopicKey {
         self.topics.named.get(key.0).and_then(|topic| topic.renamed).unwrap_or(key)
     }

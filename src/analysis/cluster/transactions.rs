@@ -125,7 +125,7 @@ impl Cluster {
         &self.ended
     }
 
-    pub(super) fn transaction_named(&mut self, cluster: ClusterKey, id: &str) -> TransactionKey {
+    pub(in crate::analysis) fn transaction_named(&mut self, cluster: ClusterKey, id: &str) -> TransactionKey {
         let new = || {
             let (first_offsets, offsets) = (table(&self.budget), table(&self.budget));
             Transaction {

@@ -8,7 +8,7 @@ use crate::analysis::Protocol;
 use crate::analysis::keys::{GroupKey, PartitionKey, TopicKey};
 
 /// The content of a request and its response.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub enum Details {
     /// ApiVersions.
     Versions(Box<Versions>),
@@ -35,7 +35,7 @@ pub enum Details {
     Other(Vec<TopicKey>),
 }
 
-#[derive(Default, Debug)]
+#[derive(Clone, Default, Debug)]
 pub struct Versions {
     pub software_name: String,
     pub software_version: String,
@@ -47,7 +47,7 @@ pub struct Versions {
     pub(super) offers_produce: bool,
 }
 
-#[derive(Default, Debug)]
+#[derive(Clone, Default, Debug)]
 pub struct Handshake {
     /// The SASL mechanism of the client.
     pub mechanism: String,
@@ -63,7 +63,7 @@ pub struct Node {
     pub port: u16,
 }
 
-#[derive(Default, Debug)]
+#[derive(Clone, Default, Debug)]
 pub struct Metadata {
     /// Whether the request asks for all topics.
     pub is_for_all_topics: bool,
@@ -72,7 +72,7 @@ pub struct Metadata {
     pub topics: Vec<TopicMetadata>,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct TopicMetadata {
     pub topic: TopicKey,
     pub id: Option<[u8; 16]>,
@@ -91,7 +91,7 @@ pub struct Replicas {
     pub offline: Vec<i32>,
 }
 
-#[derive(Default, Debug)]
+#[derive(Clone, Default, Debug)]
 pub struct Coordinator {
     /// The type of the key: 0 for a group, 1 for a transactional id, 2 for a share partition.
     pub key_type: i8,
@@ -101,7 +101,7 @@ pub struct Coordinator {
     pub node: Node,
 }
 
-#[derive(Default, Debug)]
+#[derive(Clone, Default, Debug)]
 pub struct Produce {
     /// `None` if the request is truncated before it.
     pub acks: Option<i16>,
@@ -109,7 +109,7 @@ pub struct Produce {
     pub partitions: Vec<Produced>,
 }
 
-#[derive(Default, Debug)]
+#[derive(Clone, Default, Debug)]
 pub struct Produced {
     pub partition: PartitionKey,
     /// The topic id as it was sent.
@@ -123,7 +123,7 @@ pub struct Produced {
     pub place: Range<usize>,
 }
 
-#[derive(Default, Debug)]
+#[derive(Clone, Default, Debug)]
 pub struct Fetch {
     /// The node id of a follower; `None` for a consumer.
     pub replica: Option<i32>,
@@ -144,7 +144,7 @@ pub struct Fetch {
     pub acknowledged: [u64; 5],
 }
 
-#[derive(Default, Debug)]
+#[derive(Clone, Default, Debug)]
 pub struct Fetched {
     pub partition: PartitionKey,
     /// Whether the request names it.
@@ -177,14 +177,14 @@ pub struct Fetched {
     pub(in crate::analysis) acquired: Vec<(Range<i64>, bool)>,
 }
 
-#[derive(Default, Debug)]
+#[derive(Clone, Default, Debug)]
 pub struct ListOffsets {
     pub is_replica: bool,
     pub is_read_committed: bool,
     pub partitions: Vec<Listed>,
 }
 
-#[derive(Default, Debug)]
+#[derive(Clone, Default, Debug)]
 pub struct Listed {
     pub partition: PartitionKey,
     /// The timestamp in the request: -1 for the latest offset, -2 for the earliest.
@@ -199,7 +199,7 @@ impl Listed {
     pub const EARLIEST: i64 = -2;
 }
 
-#[derive(Default, Debug)]
+#[derive(Clone, Default, Debug)]
 pub struct Offsets {
     /// The member that commits; empty if there is none.
     pub member_id: String,
@@ -207,7 +207,7 @@ pub struct Offsets {
     pub partitions: Vec<Committed>,
 }
 
-#[derive(Default, Debug)]
+#[derive(Clone, Default, Debug)]
 pub struct Committed {
     pub group: GroupKey,
     pub partition: PartitionKey,
@@ -229,7 +229,7 @@ pub enum MemberAction {
 }
 
 /// A request of a group member. Texts are empty, and options `None`, if the exchange does not state them.
-#[derive(Default, Debug)]
+#[derive(Clone, Default, Debug)]
 pub struct Membership {
     pub protocol: Protocol,
     pub action: MemberAction,
@@ -261,7 +261,7 @@ pub struct Membership {
 }
 
 /// What an exchange says about a member.
-#[derive(Default, Debug)]
+#[derive(Clone, Default, Debug)]
 pub struct MemberFacts {
     pub id: String,
     pub instance_id: Option<String>,
@@ -284,7 +284,7 @@ pub enum TransactionAction {
     Marks,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct TransactionStep {
     pub action: TransactionAction,
     /// The transactional id if a broker acts for a producer. Otherwise the exchange has it.

@@ -3,11 +3,13 @@
 use super::{Details, Flow, MemberAction, Node, RoundTrip};
 use crate::analysis::Api;
 use crate::analysis::keys::{ClientKey, ClusterKey, GroupKey, TopicKey, TransactionKey};
-use crate::capture::{ClosedConnection, ConnectFailure, ConnectionEnd, Endpoint, Latency, Side, Time};
+use crate::capture::{
+    CaptureNote, ClosedConnection, ConnectFailure, ConnectionEnd, Endpoint, Latency, Segment, Side, Time,
+};
 use crate::protocol::schema::{Direction, Meanings};
 
 /// Something that happened in a capture. The [`Cluster`](crate::analysis::cluster::Cluster) that comes with
-/// it already reflects it.
+/// it already reflects it. Of the bytes of a frame, only those of records are certain to be there.
 #[derive(Clone, Copy, Debug)]
 pub enum Event<'e> {
     /// A message of any kind was sent. This precedes the other events of the message.
@@ -21,6 +23,12 @@ pub enum Event<'e> {
     Unmatched(&'e Exchange, &'e [u8]),
     /// A TCP connection has ended, or the capture has. It need not be Kafka's.
     Closed(&'e Closed<'e>),
+    /// A connection that the filter leaves out has ended. The requests that it leaves unanswered have no event.
+    Skipped(&'e Closed<'e>),
+    /// A note about the capture, for those who ask for it.
+    Noted(&'e CaptureNote),
+    /// A segment without its data that announces a full receive window, for those who ask for it.
+    FullWindow(&'e Segment<'e>),
 }
 
 /// The place of a message in the capture.
@@ -47,7 +55,6 @@ pub struct Stamp {
 pub struct Sent {
     pub connection: u64,
     pub client: ClientKey,
-    pub cluster: ClusterKey,
     /// The client and the broker.
     pub ends: [Endpoint; 2],
     pub api: Api,
@@ -70,7 +77,7 @@ pub struct Sent {
 }
 
 /// A request and what came of it.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Exchange {
     pub connection: u64,
     pub client: ClientKey,

@@ -6,6 +6,7 @@ mod event;
 mod fields;
 pub(super) mod flows;
 mod handling;
+pub(super) mod labels;
 pub(super) mod reading;
 pub(super) mod refusals;
 mod retransmissions;

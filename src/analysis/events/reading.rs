@@ -5,6 +5,7 @@ use std::ops::Range;
 use foldhash::HashMap;
 
 use super::fields::Fact;
+use super::labels::Labels;
 use super::scan::{Elements, Value};
 use super::{
     Batches, Committed, Coordinator, Details, Exchange, Fetch, Fetched, Handshake, ListOffsets, Listed,
@@ -12,7 +13,7 @@ use super::{
     Replicas, Status, TopicMetadata, TransactionAction, TransactionStep, Versions, batches,
 };
 use crate::analysis::Protocol;
-use crate::analysis::keys::{ClusterKey, GroupKey, PartitionKey, TopicKey, TransactionKey};
+use crate::analysis::keys::{GroupKey, PartitionKey, Placement, TopicKey};
 use crate::capture::TopicNames;
 use crate::protocol::api_keys as api;
 use crate::protocol::batches::stated_size;
@@ -20,22 +21,10 @@ use crate::protocol::batches::stated_size;
 /// The number of partitions up to which a search needs no index.
 const FEW: usize = 16;
 
-/// Gives names their keys.
-pub(in crate::analysis) trait Naming {
-    /// The cluster that a Metadata response describes, by its id and its brokers.
-    fn cluster_described(&mut self, exchange: &Exchange, metadata: &Metadata) -> ClusterKey;
-    fn topic_named(&mut self, cluster: ClusterKey, name: &str) -> TopicKey;
-    fn topic_with_id(&mut self, cluster: ClusterKey, id: [u8; 16], names: &TopicNames) -> TopicKey;
-    fn group_named(&mut self, cluster: ClusterKey, name: &str) -> GroupKey;
-    fn transaction_named(&mut self, cluster: ClusterKey, id: &str) -> TransactionKey;
-}
-
-/// The state of reading one message.
+/// The state of reading one message. Its names get labels, which become keys later.
 pub(in crate::analysis) struct Reading<'r> {
-    naming: &'r mut dyn Naming,
-    cluster: ClusterKey,
-    /// Whether a Metadata response has stated the cluster.
-    is_located: bool,
+    labels: &'r mut Labels,
+    placement: Placement,
     names: &'r TopicNames,
     is_response: bool,
     /// The memory of what was read, and its limit, in bytes.
@@ -109,11 +98,16 @@ impl TransactionStep {
 }
 
 impl<'r> Reading<'r> {
-    pub fn new(naming: &'r mut dyn Naming, exchange: &Exchange, names: &'r TopicNames, room: usize) -> Self {
+    pub fn new(
+        labels: &'r mut Labels,
+        exchange: &Exchange,
+        placement: Placement,
+        names: &'r TopicNames,
+        room: usize,
+    ) -> Self {
         Reading {
-            naming,
-            cluster: exchange.cluster,
-            is_located: false,
+            labels,
+            placement,
             names,
             is_response: exchange.response.is_some(),
             memory: 0,
@@ -134,25 +128,15 @@ impl<'r> Reading<'r> {
     }
 
     pub fn topic_named(&mut self, name: &str) -> TopicKey {
-        self.naming.topic_named(self.cluster, name)
+        self.labels.topic_named(name)
     }
 
     pub fn topic_with_id(&mut self, id: [u8; 16]) -> TopicKey {
-        self.naming.topic_with_id(self.cluster, id, self.names)
+        self.labels.topic_with_id(id, self.placement, self.names)
     }
 
     pub fn group_named(&mut self, name: &str) -> GroupKey {
-        self.naming.group_named(self.cluster, name)
-    }
-
-    /// Moves an exchange to the cluster that its Metadata response has described so far.
-    pub fn locate(&mut self, exchange: &mut Exchange) {
-        if let Details::Metadata(metadata) = &exchange.details
-            && !std::mem::replace(&mut self.is_located, true)
-        {
-            self.cluster = self.naming.cluster_described(exchange, metadata);
-            exchange.cluster = self.cluster;
-        }
+        self.labels.group_named(name)
     }
 
     pub fn has_room(&self) -> bool {
@@ -192,7 +176,7 @@ impl<'r> Reading<'r> {
             }
             (Fact::TransactionalId, _) => {
                 let id = Some(value.text()).filter(|id| !id.is_empty());
-                exchange.transactional_id = id.map(|id| self.naming.transaction_named(self.cluster, &id));
+                exchange.transactional_id = id.map(|id| self.labels.transaction_named(&id));
             }
             (Fact::ProducerId, _) => self.producer_id = value.int(),
             (_, Details::Versions(versions)) => {
@@ -208,12 +192,7 @@ impl<'r> Reading<'r> {
                 metadata.is_for_all_topics = exchange.version == 0
             }
             (Fact::AskedTopic, Details::Metadata(metadata)) => metadata.is_for_all_topics = false,
-            (_, Details::Metadata(metadata)) => {
-                self.metadata(metadata, fact, value);
-                if fact == Fact::TopicCode || fact == Fact::ClusterId && exchange.api == api::METADATA {
-                    self.locate(exchange);
-                }
-            }
+            (_, Details::Metadata(metadata)) => self.metadata(metadata, fact, value),
             (Fact::NodeId | Fact::Host | Fact::Port, Details::Produce(_) | Details::Fetch(_)) => {
                 self.nodes(&mut exchange.node_endpoints, fact, value);
             }
@@ -563,9 +542,7 @@ impl<'r> Reading<'r> {
 
     fn transaction(&mut self, step: &mut TransactionStep, fact: Fact, value: Value<'_>) {
         match fact {
-            Fact::OnBehalfOf => {
-                step.on_behalf_of = Some(self.naming.transaction_named(self.cluster, &value.text()))
-            }
+            Fact::OnBehalfOf => step.on_behalf_of = Some(self.labels.transaction_named(&value.text())),
             Fact::ProducerEpoch => step.producer = self.producer(value).or(step.producer),
             Fact::Timeout => step.timeout_ms = value.natural(),
             Fact::VerifyOnly if value.int() != 0 => step.action = TransactionAction::Verifies,

@@ -14,10 +14,10 @@ use crate::analysis::cluster::{ClientKey, Cluster};
 use crate::analysis::coverage::View;
 use crate::analysis::events::{Details, Event, Exchange, Outcome};
 use crate::analysis::ledger::{Ledger, summary};
-use crate::analysis::pipeline::Events;
+use crate::analysis::pipeline::{Events, Patience};
 use crate::analysis::profiles::{Profiles, Purpose};
 use crate::capture::reader::{Note, Sink};
-use crate::capture::{CaptureNote, ClosedConnection, Filter, Gap, Message, Reread, Segment, TopicNames};
+use crate::capture::{CaptureNote, ClosedConnection, Filter, Gap, Message, Segment, TopicNames};
 use crate::protocol::layout::Catalogue;
 use crate::support::budget::Budget;
 
@@ -42,9 +42,6 @@ pub trait Listener {
     /// Receives the ledger after each event.
     fn booked(&mut self, _event: &Event<'_>, _ledger: &Ledger) {}
 
-    /// Forgets all events, since they will come again.
-    fn restart(&mut self) {}
-
     /// Receives the notes that are not findings.
     fn note(&mut self, _note: &Note) -> io::Result<()> {
         Ok(())
@@ -58,8 +55,6 @@ struct Judge {
     /// Whether connections without a selected message are left out.
     is_filtered: bool,
     messages: u64,
-    /// The client of the last message.
-    client: ClientKey,
     availability: Availability,
     ledger: Ledger,
     turns: Turns,
@@ -81,8 +76,13 @@ impl<'c, L: Listener> Check<'c, L> {
     ) -> Self {
         let judge = Box::new(Judge::new(filter.selects_messages(), budget));
         let (events, conformance) =
-            (Events::new(catalogue, budget), Conformance::new(catalogue, budget, wording));
+            (Events::new(catalogue, Patience::All, budget), Conformance::new(catalogue, budget, wording));
         Check { catalogue, budget: budget.clone(), events, judge, listener, conformance, ignored: Vec::new() }
+    }
+
+    /// Sets the memory for events that wait for an identity, in bytes. By default it is a part of the budget.
+    pub fn limit_backlog(&mut self, bytes: usize) {
+        self.events.limit_backlog(bytes);
     }
 
     /// Returns the findings.
@@ -96,7 +96,9 @@ impl<'c, L: Listener> Check<'c, L> {
         let Judge { messages, ledger, availability, failures, not_judged, rules, profiles, .. } = *self.judge;
         let cluster = self.events.cluster();
         // A listener that cannot take notes any more still gets its result.
-        _ = cluster.doubts().iter().try_for_each(|note| self.listener.note(note));
+        if let Some(note) = cluster.inference_note() {
+            _ = self.listener.note(&note);
+        }
         let result = finish(self.listener, cluster, &ledger);
         let mut report = Report {
             catalogue: self.catalogue,
@@ -132,38 +134,26 @@ impl<'c, L: Listener> Check<'c, L> {
 
 impl<L: Listener> Sink for Check<'_, L> {
     fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
-        self.events.message(message, names, true, &mut self.judge.with(&mut self.listener));
-        if !self.events.is_repeating() {
-            self.conformance.message(message, self.judge.client);
-        }
+        let client = self.events.message(message, names, true, &mut self.judge.with(&mut self.listener));
+        self.conformance.message(message, client);
         Ok(())
     }
 
     fn note(&mut self, note: &Note) -> io::Result<()> {
-        if self.events.is_repeating() { Ok(()) } else { self.listener.note(note) }
+        self.listener.note(note)
     }
 
     fn skip(&mut self, message: &Message<'_>, names: &TopicNames) {
         self.events.message(message, names, false, &mut self.judge.with(&mut self.listener));
     }
 
-    fn reread(&mut self, step: Reread) -> bool {
-        if step == Reread::Rewound {
-            *self.judge = Judge::new(self.judge.is_filtered, &self.budget);
-            self.listener.restart();
-        }
-        self.events.reread(step)
-    }
-
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         self.events.note(note, &mut self.judge.with(&mut self.listener));
         // Notes have no client id or other properties to filter by.
         if !self.judge.is_filtered {
-            self.judge.rules.note(note);
+            self.events.pass_note(note, &mut self.judge.with(&mut self.listener));
         }
-        if !self.events.is_repeating() {
-            self.conformance.note(note, self.judge.is_filtered);
-        }
+        self.conformance.note(note, self.judge.is_filtered);
         // These are findings, or normal at the end of a connection.
         let is_judged = matches!(
             note,
@@ -177,7 +167,7 @@ impl<L: Listener> Sink for Check<'_, L> {
     }
 
     fn see_gap(&mut self, gap: &Gap) {
-        self.events.gap(gap);
+        self.events.gap(gap, &mut self.judge.with(&mut self.listener));
     }
 
     fn see_closed(&mut self, connection: &ClosedConnection) {
@@ -185,18 +175,13 @@ impl<L: Listener> Sink for Check<'_, L> {
     }
 
     fn skip_closed(&mut self, connection: &ClosedConnection) {
-        self.events.closed(connection, &mut |event, _| {
-            if let Event::Closed(closed) = event {
-                self.judge.turns.closed(closed.connection.number);
-                self.judge.availability.closed(closed, false);
-            }
-        });
+        self.events.skip_closed(connection, &mut self.judge.with(&mut self.listener));
     }
 
     fn see_segment(&mut self, segment: &Segment<'_>) {
         self.events.segment(segment);
         if segment.window == 0 && !segment.rst && !segment.syn {
-            self.judge.rules.full_window(segment);
+            self.events.pass_full_window(segment, &mut self.judge.with(&mut self.listener));
         }
     }
 }
@@ -206,7 +191,6 @@ impl Judge {
         Judge {
             is_filtered,
             messages: 0,
-            client: ClientKey::OTHERS,
             availability: Availability::new(budget),
             ledger: Ledger::new(budget),
             turns: Turns::new(budget),
@@ -238,7 +222,6 @@ impl Judge {
         self.profiles.event(event, cluster);
         match *event {
             Event::Sent(sent) => {
-                self.client = sent.client;
                 self.turns.sent(sent, &mut self.availability);
                 if sent.stamp.is_selected {
                     self.messages += 1;
@@ -266,6 +249,12 @@ impl Judge {
                     self.rules.closed(closed, cluster);
                 }
             }
+            Event::Skipped(closed) => {
+                self.turns.closed(closed.connection.number);
+                self.availability.closed(closed, false);
+            }
+            Event::Noted(note) => self.rules.note(note),
+            Event::FullWindow(segment) => self.rules.full_window(segment),
             _ => {}
         }
     }

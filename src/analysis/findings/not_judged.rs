@@ -77,6 +77,9 @@ impl NotJudged {
         if !failed.is_empty() {
             phrases.push(format!("failed connections to {failed} (use --port if it is a broker's)"));
         }
+        for mix_up in report.cluster.mix_ups(true) {
+            phrases.push(format!("{mix_up} (raise --max-memory)"));
+        }
         phrases.extend(self.others.iter().take(SHOWN).cloned());
         if self.others.len() > SHOWN {
             phrases.push(format!("{} more", self.others.len() - SHOWN));

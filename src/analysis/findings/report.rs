@@ -75,6 +75,7 @@ impl Report<'_> {
     /// The findings, with advice for the library of their clients.
     pub fn finish(mut self) -> Vec<Finding> {
         let cluster = self.cluster;
+        self.findings.retain(|finding| !rests_on_mix_up(finding, cluster));
         for finding in &mut self.findings {
             finding.locate(cluster);
             finding.date(cluster);
@@ -88,6 +89,20 @@ impl Report<'_> {
         }
         self.findings
     }
+}
+
+/// Whether a finding is about something that events had the wrong key for. An error code is a fact under any key.
+fn rests_on_mix_up(finding: &Finding, cluster: &Cluster) -> bool {
+    let is_mixed = |key: &Key| match *key {
+        Key::Topic(topic) | Key::Partition(PartitionKey { topic, .. }) => {
+            cluster.is_topic_mixed(topic, finding.evidence.first())
+                || cluster.clusters.is_mixed(cluster.cluster_of_topic(topic))
+        }
+        Key::Group(group) => cluster.clusters.is_mixed(cluster.cluster_of_group(group)),
+        Key::Transaction(id) => cluster.clusters.is_mixed(cluster.cluster_of_transaction(id)),
+        _ => false,
+    };
+    finding.keys.iter().any(is_mixed) && finding.facts.iter().all(|(name, _)| *name != "error")
 }
 
 /// Says which of several clusters the names in a finding belong to, and which names of topics are inferred.

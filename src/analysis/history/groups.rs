@@ -211,7 +211,7 @@ impl Group {
 mod tests {
     use super::*;
     use crate::analysis::events::Event;
-    use crate::analysis::pipeline::Events;
+    use crate::analysis::pipeline::{Events, Patience};
     use crate::analysis::testing::{CATALOGUE, Conversation};
     use crate::capture::{ClosedConnection, Message, Sink, TopicNames};
     use crate::protocol::layout::value::Value;
@@ -221,7 +221,7 @@ mod tests {
     impl Drawn {
         fn new() -> Drawn {
             let budget = Budget::default();
-            Drawn(Events::new(&CATALOGUE, &budget), Groups::new(&budget))
+            Drawn(Events::new(&CATALOGUE, Patience::None, &budget), Groups::new(&budget))
         }
 
         fn finish(self, top: usize) -> Vec<Group> {

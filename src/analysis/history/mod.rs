@@ -31,7 +31,6 @@ const MAX_SERIES: usize = 8 << 20;
 
 /// Collects what the charts of a report show, in bounded memory.
 pub struct Charts {
-    interval: i64,
     timeline: Timeline,
     topics: Topics,
     offsets: Offsets,
@@ -65,7 +64,6 @@ impl Charts {
     pub fn new(interval: i64, budget: &Budget) -> Charts {
         let memory = MAX_SERIES.min(budget.limit(Share::Tables) / 8);
         Charts {
-            interval,
             timeline: Timeline::new(interval, memory),
             topics: Topics::new(interval, memory, budget),
             offsets: Offsets::new(interval, memory, budget),
@@ -73,11 +71,6 @@ impl Charts {
             connections: Connections::new(budget),
             times: None,
         }
-    }
-
-    /// Forgets all events.
-    pub fn restart(&mut self, budget: &Budget) {
-        *self = Charts::new(self.interval, budget);
     }
 
     /// Adds an event.

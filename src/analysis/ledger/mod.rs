@@ -153,7 +153,7 @@ impl Ledger {
                 self.add_to_logs(exchange, cluster);
             }
             Event::Closed(closed) => self.close(closed.connection.number),
-            Event::Sent(_) => {}
+            Event::Sent(_) | Event::Skipped(_) | Event::Noted(_) | Event::FullWindow(_) => {}
         }
     }
 

@@ -9,6 +9,7 @@ use super::sample::MAX_BATCH;
 use crate::analysis::cluster::PartitionKey;
 use crate::analysis::events::{Batch, Fetched, Stamp, batches};
 use crate::analysis::periods::{SECOND, between};
+use crate::protocol::codec::primitive;
 use crate::protocol::codec::record::record;
 use crate::protocol::compression::Codec;
 use crate::support::budget::Account;
@@ -179,11 +180,11 @@ fn format_of(value: Option<&[u8]>) -> Change {
     const START: usize = 16;
     let Some(value) = value else { return Change::Tombstone };
     // Schema ids are small. Integers of eight bytes also begin with zeros, but with more of them.
-    if let [0, 0, a, b, c, _, ..] = *value
+    if let [0, rest @ ..] = value
+        && let Ok(([_, ..], id @ 1..=0xff_ffff)) = primitive::uint32(rest)
         && value.len() != size_of::<i64>()
-        && [a, b, c] != [0; 3]
     {
-        return Change::SchemaId(u32::from_be_bytes([0, a, b, c]));
+        return Change::SchemaId(id);
     }
     let start = &value[..value.len().min(START)];
     let is_text = std::str::from_utf8(start).err().is_none_or(|error| error.error_len().is_none())

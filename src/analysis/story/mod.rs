@@ -22,7 +22,7 @@ use super::events::{self, Closed, Details, Exchange, Outcome, Stamp};
 use super::ledger::{Entry, Ledger};
 use super::names::short;
 use super::omissions::Omissions;
-use super::pipeline::Events;
+use super::pipeline::{Events, Patience};
 use crate::capture::tcp::Opening;
 use crate::capture::{CaptureNote, ClosedConnection, Endpoint, Gap, Message, Side, Time, TopicNames};
 use crate::protocol::api_keys::{JOIN_GROUP, SASL_AUTHENTICATE};
@@ -92,7 +92,7 @@ impl<'c> Story<'c> {
             subscriptions: table(budget),
             lacks_group: false,
         };
-        Story { events: Events::new(catalogue, budget), teller }
+        Story { events: Events::new(catalogue, Patience::None, budget), teller }
     }
 
     /// Adds a TCP connection. It becomes part of the story with its first message.
@@ -130,7 +130,7 @@ impl<'c> Story<'c> {
 
     /// Adds what a connection lacks.
     pub fn add_gap(&mut self, gap: &Gap) {
-        self.events.gap(gap);
+        self.events.gap(gap, &mut |event, cluster| self.teller.event(event, cluster));
     }
 
     /// Adds a note about the capture. Requests without a response are part of the story.

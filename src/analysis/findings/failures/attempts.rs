@@ -126,7 +126,7 @@ impl Attempts {
         let until = last.map(|last| after(last, due.max(BACKOFF))).min(end);
         let is_observed = self.last.is_some_and(|attempt| unclear < attempt.response.number)
             && cluster.coverage().has_all_messages(failure.client, last, until);
-        // A pipe is read once, so the success for a topic id can come under the key of its name.
+        // If a topic id got its name too late, the success can come under the key of that name.
         let is_renamed = failure.topic.is_some_and(|topic| cluster.canonical(topic) != topic);
         failure.success = None;
         failure.ending = if is_renamed || !goes_on && !is_observed {

@@ -1,0 +1,562 @@
+//! Takes messages and connections through events to the state.
+//!
+//! [`Events`] reads each message at once, and keeps each request until its outcome is known. What it has read goes
+//! through the `backlog`, then updates the [`Cluster`], and is passed to a function as an event. Statistics, findings
+//! and stories read only these two.
+
+mod backlog;
+mod inference;
+mod naming;
+mod step;
+
+use std::borrow::Cow;
+use std::collections::VecDeque;
+
+pub use backlog::Patience;
+
+use super::cluster::{ClientKey, Cluster, ClusterKey, Placement};
+use super::events::flows::Flows;
+use super::events::reading::Reading;
+use super::events::scan::{self, Scanner};
+use super::events::{
+    Details, Event, Exchange, Membership, Outcome, RoundTrip, Sent, Stamp, Status, extend, refusals,
+};
+use super::terms::ClientRef;
+use super::{Api, TlsParameters};
+use crate::capture::tcp::CloseReason;
+use crate::capture::tls::Suite;
+use crate::capture::walk::Walk;
+use crate::capture::{CaptureNote, ClosedConnection, Gap, Identity, Message, Segment, TlsNote, TopicNames};
+use crate::protocol::api_keys::{FETCH, METADATA, SASL_AUTHENTICATE, SASL_HANDSHAKE};
+use crate::protocol::layout::{Catalogue, Marks};
+use crate::protocol::schema::Direction;
+use crate::support::budget::{Account, Budget, Share, Table};
+use backlog::Backlog;
+use step::{Ended, Labeled, Stage, Step};
+
+/// A function that receives events.
+pub type Observer<'o> = &'o mut dyn FnMut(&Event<'_>, &Cluster);
+
+const FORGOTTEN: &str = "some responses were analyzed without their requests";
+/// The number of pending requests beyond which a connection probably lacks its responses in the capture.
+const PIPELINED: usize = 16;
+/// The memory in which one message is read even if the tables are full, in bytes.
+const MIN_ROOM: usize = 1 << 20;
+
+/// Turns the messages, notes, segments and connections of a capture into events.
+pub struct Events<'c> {
+    scanner: Scanner<'c>,
+    backlog: Backlog,
+    connections: Table<u64, Connection>,
+    /// What only some connections have.
+    extras: Table<u64, Extra>,
+    /// The clients of the connections that have more than one.
+    shared: Table<(u64, ClientKey), ()>,
+    flows: Flows,
+    budget: Budget,
+    pending: Account,
+    pending_memory: usize,
+    /// Whether a request was given up for lack of memory.
+    has_forgotten: bool,
+    /// An empty queue for the next request.
+    spare: Option<Box<Pending>>,
+}
+
+#[derive(Default)]
+struct Connection {
+    /// The client of the last message, and of the last selected one.
+    client: ClientKey,
+    selected: Option<ClientKey>,
+    placement: Placement,
+    /// `None` while it is empty, as it is for most of 100,000 connections.
+    pending: Option<Box<Pending>>,
+}
+
+/// The requests that wait for their responses, in order.
+#[derive(Default)]
+struct Pending(VecDeque<Labeled<'static>>);
+
+#[derive(Default)]
+struct Extra {
+    tls: Option<TlsParameters>,
+    /// The subject of the client's certificate, until a request names the client.
+    subject: Option<String>,
+    /// Its keys in [`Events::shared`].
+    clients: Vec<ClientKey>,
+}
+
+impl<'c> Events<'c> {
+    pub fn new(catalogue: &'c Catalogue, patience: Patience, budget: &Budget) -> Events<'c> {
+        let account = || budget.account(Share::Tables, "some connections were not analyzed");
+        Events {
+            scanner: Scanner::new(catalogue),
+            backlog: Backlog::new(patience, budget),
+            connections: Table::new(account()),
+            extras: Table::new(account()),
+            shared: Table::new(account()),
+            flows: Flows::new(budget),
+            budget: budget.clone(),
+            pending: budget.account(Share::Tables, FORGOTTEN),
+            pending_memory: 0,
+            has_forgotten: false,
+            spare: None,
+        }
+    }
+
+    /// What is known about the cluster by the events so far.
+    pub fn cluster(&self) -> &Cluster {
+        &self.backlog.cluster
+    }
+
+    /// Whether no message so far can be missing or cut, including those whose events still wait.
+    pub fn is_whole(&self) -> bool {
+        self.backlog.is_whole(&self.budget)
+    }
+
+    /// Sets the memory for events that wait, in bytes.
+    pub fn limit_backlog(&mut self, bytes: usize) {
+        self.backlog.limit = bytes;
+    }
+
+    /// Adds a message. Those that a filter has not selected are needed too: they explain the others. Returns its
+    /// client.
+    pub fn message(
+        &mut self,
+        message: &Message<'_>,
+        names: &TopicNames,
+        is_selected: bool,
+        emit: Observer<'_>,
+    ) -> ClientKey {
+        extend(&mut self.backlog.times, message.last.time);
+        if self.backlog.labels.has_unnamed_ids() && message.tree.names_topics() {
+            self.learn_names(message, names, emit);
+        }
+        let (sent, placement) = self.sent(message, is_selected, emit);
+        match (message.identity, sent.api) {
+            (Identity::Request, Api::Known { key, version }) => {
+                self.request(Labeled::new(&sent, key, version, placement), message, names, emit);
+            }
+            (Identity::Response(request), _) => match self.take(sent.connection, request.number) {
+                Some(labeled) => self.response(labeled, sent.stamp, message, names, emit),
+                None if self.has_forgotten => self.budget.report(FORGOTTEN),
+                // The request had acks=0, and is complete.
+                None => {}
+            },
+            (Identity::Unmatched(candidates), Api::Identified { key, version }) => {
+                let is_only = || sent.stamp.is_whole && candidates.iter().all(|other| other.api_key == key);
+                if key == FETCH && message.summary.records > 0 || key == METADATA && is_only() {
+                    let labeled =
+                        Labeled { stage: Stage::Unmatched, ..Labeled::new(&sent, key, version, placement) };
+                    self.response(labeled, sent.stamp, message, names, emit);
+                }
+            }
+            _ => {}
+        }
+        sent.client
+    }
+
+    /// Adds a note about the capture. Returns whether it is about a request that brokers hold on purpose, and that
+    /// was not overdue when the capture ended.
+    pub fn note(&mut self, note: &CaptureNote, emit: Observer<'_>) -> bool {
+        let CaptureNote::Unanswered { connection, request, reason, ended, may_be_missing, .. } = note else {
+            self.add_tls(note);
+            return false;
+        };
+        let Some(mut labeled) = self.take(*connection, request.number) else { return false };
+        labeled.exchange.outcome = match (ended, reason) {
+            _ if *may_be_missing => Outcome::Unknown,
+            (None, CloseReason::EndOfCapture) => Outcome::Pending,
+            (None, CloseReason::Dropped | CloseReason::Reused) => Outcome::Unknown,
+            _ => Outcome::Unanswered(*ended),
+        };
+        let is_waiting = labeled.exchange.is_waiting(self.backlog.times);
+        self.backlog.push(Step::Exchange(labeled), emit);
+        is_waiting
+    }
+
+    /// Makes a note an event, so that it keeps its place among the others.
+    pub fn pass_note(&mut self, note: &CaptureNote, emit: Observer<'_>) {
+        self.backlog.push(Step::Note(Box::new(note.clone())), emit);
+    }
+
+    /// Makes a segment with a full receive window an event.
+    pub fn pass_full_window(&mut self, segment: &Segment<'_>, emit: Observer<'_>) {
+        self.backlog.push(Step::FullWindow(segment.with_payload(&[])), emit);
+    }
+
+    /// Adds a TCP segment. Without segments, the [`Flow`](super::events::Flow)s of connections are empty.
+    pub fn segment(&mut self, segment: &Segment<'_>) {
+        extend(&mut self.backlog.times, segment.time);
+        self.flows.add(segment);
+    }
+
+    /// Adds what a connection lacks.
+    pub fn gap(&mut self, gap: &Gap, emit: Observer<'_>) {
+        let client = self.connections.get(&gap.connection).map(|connection| connection.client);
+        self.backlog.push(Step::Gap(*gap, client), emit);
+    }
+
+    /// Adds a connection at its end.
+    pub fn closed(&mut self, connection: &ClosedConnection, emit: Observer<'_>) {
+        self.end(connection, Stage::Completed, emit);
+    }
+
+    /// Adds the end of a connection that the filter leaves out.
+    pub fn skip_closed(&mut self, connection: &ClosedConnection, emit: Observer<'_>) {
+        self.end(connection, Stage::Skipped, emit);
+    }
+
+    /// Passes on the remaining events. Requests still wait if reading has stopped before the end of the capture.
+    pub fn finish(&mut self, emit: Observer<'_>) {
+        let open: Vec<u64> = self.connections.iter().map(|(number, _)| *number).collect();
+        for number in open {
+            while let Some(labeled) = self.take_oldest(number) {
+                self.complete(labeled, Outcome::Pending, emit);
+            }
+        }
+        self.backlog.finish(emit);
+    }
+
+    /// Ends a connection. `stage` is that for its remaining requests.
+    fn end(&mut self, connection: &ClosedConnection, stage: Stage, emit: Observer<'_>) {
+        let number = connection.number;
+        while let Some(labeled) = self.take_oldest(number) {
+            self.complete(Labeled { stage, ..labeled }, Outcome::Unknown, emit);
+        }
+        let state = self.connections.remove(&number);
+        let extra = self.extras.remove(&number).unwrap_or_default();
+        for client in extra.clients {
+            self.shared.remove(&(number, client));
+        }
+        let (flows, round_trip) = self.flows.take(connection.client, connection.broker);
+        let ended = Ended {
+            connection: *connection,
+            client: state.as_ref().map(|state| state.client),
+            is_selected: state.is_some_and(|state| state.selected.is_some()),
+            is_skipped: stage == Stage::Skipped,
+            flows,
+            round_trip,
+            tls: extra.tls,
+        };
+        self.backlog.push(Step::Ended(Box::new(ended)), emit);
+    }
+
+    fn add_tls(&mut self, note: &CaptureNote) {
+        match note {
+            CaptureNote::Tls { connection, hello, .. } => {
+                let Some(extra) = self.extras.get_or_default(connection) else { return };
+                let tls = extra.tls.get_or_insert_default();
+                if !hello.is_client {
+                    tls.version = hello.versions.first().copied().unwrap_or_default();
+                    tls.suite = Some(Suite::new(hello.suite));
+                }
+            }
+            CaptureNote::Decryption { connection, note, .. } => {
+                let TlsNote::Established(parameters, _) = &**note else { return };
+                let Some(extra) = self.extras.get_or_default(connection) else { return };
+                extra.tls = Some(TlsParameters { version: parameters.version, suite: parameters.suite });
+                let certificate = parameters.client_certificate.as_ref();
+                extra.subject = certificate.map(|certificate| super::names::short(&certificate.subject));
+            }
+            _ => {}
+        }
+    }
+
+    /// Passes on the names that a message states for topic ids that were in use before.
+    #[cold]
+    fn learn_names(&mut self, message: &Message<'_>, names: &TopicNames, emit: Observer<'_>) {
+        scan::sections(self.scanner.catalogue, message, |tree| {
+            let found = Walk::new(tree, tree.data(message.frame.bytes), Marks::TOPIC_ID);
+            for id in found.filter_map(|id| id.bytes.try_into().ok()) {
+                if let Some(tie) = self.backlog.labels.late_tie(id, names) {
+                    self.backlog.push(Step::Named(tie), emit);
+                }
+            }
+        });
+    }
+
+    /// Passes on that a message was sent. Returns that event, and the placement of the message.
+    fn sent(&mut self, message: &Message<'_>, is_selected: bool, emit: Observer<'_>) -> (Sent, Placement) {
+        let (number, api, ends) = (message.connection, Api::of(message), message.ends());
+        let cluster = &mut self.backlog.cluster;
+        let mut untracked = Connection::default();
+        let connection = self.connections.get_or_default(&number).unwrap_or(&mut untracked);
+        let sender = ClientRef::of(message);
+        let client = cluster.client_key(sender, connection.client);
+        let is_new_client = std::mem::replace(&mut connection.client, client) != client;
+        let before = if is_selected { connection.selected.replace(client) } else { Some(client) };
+        if is_new_client {
+            connection.placement = cluster.clusters.enter(client, ends[1]);
+        }
+        let placement = cluster.clusters.current(connection.placement);
+        if is_new_client
+            && let Some(name) = self.extras.get_mut(&number).and_then(|extra| extra.subject.take())
+        {
+            self.backlog.push(Step::Principal { client, name, is_user: false }, emit);
+        }
+        let is_sasl = matches!(api, Api::Token | Api::Known { key: SASL_HANDSHAKE | SASL_AUTHENTICATE, .. });
+        if is_sasl
+            && message.direction == Direction::Request
+            && let Some(name) = scan::user_name(message)
+        {
+            let name = super::names::short(&name);
+            self.backlog.push(Step::Principal { client, name, is_user: true }, emit);
+        }
+        let is_complete = message.missing == 0 && message.not_kept == 0 && message.interrupted_by.is_none();
+        let stamp = Stamp {
+            number: message.number,
+            time: message.last.time,
+            size: u32::try_from(message.size).unwrap_or(u32::MAX),
+            is_selected,
+            is_whole: is_complete && scan::is_reliable(message),
+            has_error: message.summary.error.is_some() || is_complete && message.is_malformed(),
+            // In truncated messages, everything that can be secret is hidden.
+            has_secrets: !is_sasl
+                && is_complete
+                && message.tree.root_layout().is_some_and(|layout| layout.is_sensitive)
+                && message.tree.holds_secret(0),
+        };
+        let sent = Sent {
+            connection: number,
+            client,
+            ends,
+            api,
+            direction: message.direction,
+            stamp,
+            began: message.first.time,
+            latency: message.latency,
+            error: message
+                .summary
+                .error
+                .as_ref()
+                .filter(|_| scan::is_reliable(message))
+                .map(|error| error.code as i16),
+            is_encrypted: message.is_encrypted,
+            may_be_encrypted: message.may_be_encrypted,
+            is_unnamed: sender.is_unnamed(message),
+            is_first: before.is_none(),
+            is_first_of_client: before
+                .is_none_or(|before| before != client && self.share(number, before, client)),
+        };
+        self.backlog.push(Step::Sent { sent, is_new_client }, emit);
+        (sent, placement)
+    }
+
+    /// Notes that a connection changes from one client to another. Returns whether that one is new to it.
+    #[cold]
+    fn share(&mut self, connection: u64, before: ClientKey, client: ClientKey) -> bool {
+        if self.shared.get(&(connection, before)).is_none()
+            && let Some(extra) = self.extras.get_or_default(&connection)
+            && self.shared.insert((connection, before), ())
+        {
+            extra.clients.push(before);
+        }
+        self.shared.get(&(connection, client)).is_none()
+    }
+
+    fn request(
+        &mut self,
+        mut labeled: Labeled<'static>,
+        message: &Message<'_>,
+        names: &TopicNames,
+        emit: Observer<'_>,
+    ) {
+        // A request of an unknown version has no fields.
+        if !scan::is_reliable(message) || message.tree.root_layout().is_none() {
+            labeled.exchange.details = Details::Other(Vec::new());
+        }
+        self.read(&mut labeled, message, names);
+        let exchange = &mut labeled.exchange;
+        if !exchange.request.is_whole {
+            exchange.details.drop_truncated_request();
+        }
+        let number = exchange.connection;
+        let in_flight =
+            self.connections.get(&number).and_then(|connection| Some(connection.pending.as_ref()?.0.len()));
+        exchange.in_flight = in_flight.unwrap_or(0) as u32;
+        // The original keeps its labels, by which the response is matched with it.
+        let requested = Labeled {
+            stage: Stage::Requested,
+            exchange: exchange.clone(),
+            frame: Cow::Borrowed(message.frame.bytes),
+            ..labeled
+        };
+        self.backlog.push(Step::Exchange(requested), emit);
+        if !message.heading.answered {
+            return self.complete(labeled, Outcome::NotExpected, emit);
+        }
+        // In a capture of one direction, requests would otherwise displace everything else. Giving one up is
+        // only a loss if its response arrives after all, and is reported then.
+        let share = self.budget.limit(Share::Tables);
+        if in_flight >= Some(PIPELINED)
+            && self.pending_memory > share / 16
+            && let Some(oldest) = self.take_oldest(number)
+        {
+            self.has_forgotten = true;
+            self.complete(oldest, Outcome::Unknown, emit);
+        }
+        match self.connections.get_mut(&number) {
+            Some(connection) if self.pending_memory <= share / 2 && self.pending.try_take(labeled.memory) => {
+                self.pending_memory += labeled.memory;
+                let new =
+                    || self.spare.take().unwrap_or_else(|| Box::new(Pending(VecDeque::with_capacity(1))));
+                connection.pending.get_or_insert_with(new).0.push_back(labeled);
+            }
+            _ => {
+                self.has_forgotten = true;
+                self.complete(labeled, Outcome::Unknown, emit);
+            }
+        }
+    }
+
+    fn response<'m>(
+        &mut self,
+        mut labeled: Labeled<'m>,
+        stamp: Stamp,
+        message: &Message<'m>,
+        names: &TopicNames,
+        emit: Observer<'_>,
+    ) {
+        let exchange = &mut labeled.exchange;
+        exchange.response = Some(stamp);
+        exchange.round_trip = self.flows.round_trip(exchange.from, exchange.broker);
+        exchange.outcome = if scan::is_reliable(message) { Outcome::Answered } else { Outcome::Malformed };
+        if exchange.outcome == Outcome::Answered {
+            self.read(&mut labeled, message, names);
+        }
+        if !labeled.exchange.last().is_whole {
+            labeled.exchange.drop_truncated_response();
+        }
+        self.locate(&mut labeled);
+        labeled.frame = Cow::Borrowed(message.frame.bytes);
+        self.backlog.push(Step::Exchange(labeled), emit);
+    }
+
+    /// Adds what a response says about the clusters of endpoints. This cannot wait, since other steps wait for it.
+    fn locate(&mut self, labeled: &mut Labeled<'_>) {
+        let exchange = &*labeled.exchange;
+        let clusters = &mut self.backlog.cluster.clusters;
+        match &exchange.details {
+            Details::Metadata(metadata) => {
+                // A truncated Metadata response has all of its brokers or none.
+                let has_brokers =
+                    exchange.last().is_whole || exchange.api == METADATA && !metadata.brokers.is_empty();
+                if has_brokers && let Some(key) = clusters.describe(exchange, metadata) {
+                    labeled.placement = Placement::Cluster(key);
+                }
+                // Behind a load balancer, the endpoint can lead the next connection to another cluster.
+                if let Some(connection) = self.connections.get_mut(&exchange.connection) {
+                    connection.placement = clusters.current(connection.placement);
+                }
+            }
+            Details::Coordinators(all) => {
+                for found in all.iter().filter(|one| one.key_type == 0 && one.status == Status::Succeeded) {
+                    if let Some(endpoint) = found.node.endpoint() {
+                        clusters.enter(exchange.client, endpoint);
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Adds the facts of a message to its exchange.
+    fn read(&mut self, labeled: &mut Labeled<'_>, message: &Message<'_>, names: &TopicNames) {
+        let exchange = &mut *labeled.exchange;
+        let (summary, is_response) = (message.summary, exchange.response.is_some());
+        let room = self.budget.available(Share::Tables).max(MIN_ROOM);
+        let mut reading = Reading::new(&mut self.backlog.labels, exchange, labeled.placement, names, room);
+        if exchange.groups.is_empty() {
+            exchange.names_groups = !is_response;
+            for name in summary.groups.iter() {
+                let group = reading.group_named(name);
+                reading.push(&mut exchange.groups, group);
+            }
+        }
+        if let Details::Other(topics) = &mut exchange.details
+            && !is_response
+            && exchange.request.is_whole
+        {
+            for name in summary.topics.iter() {
+                let topic = reading.topic_named(name);
+                reading.push(topics, topic);
+            }
+        }
+        // Errors come first, in case the room runs out.
+        if is_response && summary.error.is_some() {
+            exchange.errors = refusals::refusals(self.scanner.catalogue, message, names, &mut reading);
+        }
+        self.scanner.facts(message, |fact, value| reading.add(exchange, fact, value));
+        if !reading.has_room() {
+            self.budget.report("some messages were only analyzed in part");
+            exchange.response.as_mut().unwrap_or(&mut exchange.request).is_whole = false;
+        }
+        labeled.memory += reading.memory;
+    }
+
+    /// Takes a pending request by its number.
+    fn take(&mut self, connection: u64, request: u64) -> Option<Labeled<'static>> {
+        let queue = &mut self.connections.get_mut(&connection)?.pending;
+        let pending = &mut queue.as_mut()?.0;
+        let place = pending.binary_search_by_key(&request, |labeled| labeled.exchange.request.number).ok()?;
+        let labeled = pending.remove(place)?;
+        if pending.is_empty() {
+            self.spare = queue.take();
+        }
+        self.pending.release(labeled.memory);
+        self.pending_memory -= labeled.memory;
+        Some(labeled)
+    }
+
+    fn take_oldest(&mut self, connection: u64) -> Option<Labeled<'static>> {
+        let oldest = self.connections.get(&connection)?.pending.as_ref()?.0.front()?;
+        self.take(connection, oldest.exchange.request.number)
+    }
+
+    /// Completes a request without a response.
+    fn complete(&mut self, mut labeled: Labeled<'_>, outcome: Outcome, emit: Observer<'_>) {
+        labeled.exchange.outcome = outcome;
+        self.backlog.push(Step::Exchange(labeled), emit);
+    }
+}
+
+impl Labeled<'static> {
+    /// An exchange that begins with a message, as it will be passed on once it is completed.
+    fn new(sent: &Sent, api: i16, version: i16, placement: Placement) -> Labeled<'static> {
+        Labeled {
+            stage: Stage::Completed,
+            exchange: Box::new(Exchange::new(sent, api, version)),
+            placement,
+            frame: Cow::Borrowed(&[]),
+            memory: size_of::<(Exchange, Membership)>(),
+        }
+    }
+}
+
+impl Exchange {
+    fn new(sent: &Sent, api: i16, version: i16) -> Exchange {
+        Exchange {
+            connection: sent.connection,
+            client: sent.client,
+            cluster: ClusterKey::OTHERS,
+            from: sent.ends[0],
+            broker: sent.ends[1],
+            api,
+            version,
+            is_encrypted: sent.is_encrypted,
+            may_be_encrypted: sent.may_be_encrypted,
+            in_flight: 0,
+            round_trip: RoundTrip::default(),
+            request: sent.stamp,
+            response: None,
+            outcome: Outcome::Pending,
+            throttle_ms: 0,
+            errors: Vec::new(),
+            node_endpoints: Vec::new(),
+            groups: Vec::new(),
+            names_groups: false,
+            transactional_id: None,
+            details: Details::of(api),
+        }
+    }
+}
