@@ -9,20 +9,29 @@ mod values;
 use crate::protocol::layout::{Kind, Layout, Node};
 use crate::protocol::tree::{Diagnostic, DiagnosticKind, Tree, Violation};
 
+/// The length of the longest body that is kept for a comparison with the next, in bytes.
+const LONGEST_ACCEPTED: usize = 2048;
+
 /// The rules for one version of a message.
 pub(crate) struct Validator {
     checks: fields::Checks,
     batches: Option<batches::Context>,
+    /// The last body whose fields broke no rule.
+    accepted: Vec<u8>,
 }
 
 impl Validator {
     /// Finds the rules for the layout of a body.
     pub fn new(body: &Layout) -> Validator {
-        Validator { checks: fields::Checks::new(body), batches: batches::Context::of(body) }
+        Validator {
+            checks: fields::Checks::new(body),
+            batches: batches::Context::of(body),
+            accepted: Vec::new(),
+        }
     }
 
     /// Adds a note for each violation and each aborted batch in the section of a message.
-    pub fn annotate(&self, tree: &mut Tree, frame: &[u8]) {
+    pub fn annotate(&mut self, tree: &mut Tree, frame: &[u8]) {
         // After a wrong length, values may not be what the sender meant.
         if tree.is_doubted() {
             return;
@@ -31,7 +40,7 @@ impl Validator {
             return;
         };
         let mut notes = Vec::new();
-        self.checks.apply(tree, body, frame, &mut notes);
+        self.check_fields(tree, body, frame, &mut notes);
         if let Some(context) = self.batches {
             batches::check(context, tree, body, frame, &mut notes);
         }
@@ -49,6 +58,23 @@ impl Validator {
             notes.iter_mut().for_each(without_response);
         }
         tree.insert(notes);
+    }
+
+    /// Applies the rules for fields, unless the body is the last one that passed them. Brokers give each connection
+    /// the same ApiVersions response, whose 70 elements take longer to check than all other messages of a short one
+    /// (`MAKE=--mixed benches/captures.sh`).
+    fn check_fields(&mut self, tree: &Tree, body: usize, frame: &[u8], notes: &mut Vec<Diagnostic>) {
+        let node = &tree.nodes[body];
+        let bytes = frame.get(node.start() as usize..node.stop() as usize).unwrap_or_default();
+        // The tree of a section has only a part of the fields.
+        let is_comparable = tree.is_sound() && tree.folds().is_empty() && !tree.has_next_section();
+        if is_comparable && !bytes.is_empty() && bytes == self.accepted {
+            return;
+        }
+        self.checks.apply(tree, body, frame, notes);
+        if is_comparable && notes.is_empty() && bytes.len() <= LONGEST_ACCEPTED {
+            bytes.clone_into(&mut self.accepted);
+        }
     }
 }
 
