@@ -36,8 +36,6 @@ fn best(mut work: impl FnMut() -> Duration) -> f64 {
 struct Count(u64);
 
 impl Receiver for Count {
-    type Suspended = ();
-
     fn open(&mut self, _: ConnectionId, _: &Opening) {}
     fn data(&mut self, _: StreamPosition, bytes: &[u8], _: PacketRef) {
         self.0 += bytes.len() as u64;

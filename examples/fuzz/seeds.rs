@@ -171,8 +171,6 @@ fn nflog_capture(turns: &[&[u8]]) -> Vec<u8> {
 struct Segments(BTreeMap<ConnectionId, Vec<u8>>);
 
 impl Receiver for Segments {
-    type Suspended = ();
-
     fn open(&mut self, connection: ConnectionId, _: &Opening) {
         self.0.insert(connection, vec![0]);
     }

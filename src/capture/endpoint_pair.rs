@@ -36,23 +36,6 @@ impl EndpointPair {
             _ => EndpointPair::Other(Box::new(pair)),
         }
     }
-
-    pub fn endpoints(&self) -> [Endpoint; 2] {
-        match self {
-            EndpointPair::V4(addresses, ports) => {
-                [0, 1].map(|end| Endpoint { address: addresses[end].into(), port: ports[end] })
-            }
-            EndpointPair::Other(pair) => **pair,
-        }
-    }
-
-    /// The memory that it takes in addition to its own size, in bytes.
-    pub fn memory(&self) -> usize {
-        match self {
-            EndpointPair::V4(..) => 0,
-            EndpointPair::Other(_) => size_of::<[Endpoint; 2]>() + 16,
-        }
-    }
 }
 
 #[cfg(test)]
@@ -60,13 +43,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn endpoints_are_unchanged() {
+    fn pairs_are_equal_only_with_the_same_endpoints_in_the_same_order() {
         let end = |address: &str, port| Endpoint { address: address.parse().unwrap(), port };
         let ends = [end("10.0.0.1", 50_000), end("10.0.0.2", 9092), end("2001:db8::1", 9092)];
-        for pair in [[0, 1], [1, 0], [2, 0], [0, 2], [2, 2]].map(|pair| pair.map(|place: usize| ends[place]))
-        {
-            assert_eq!(EndpointPair::new(pair).endpoints(), pair);
+        let places = [[0, 1], [1, 0], [2, 0], [0, 2], [2, 2]];
+        let pair = |places: [usize; 2]| EndpointPair::new(places.map(|place| ends[place]));
+        for one in places {
+            for other in places {
+                assert_eq!(pair(one) == pair(other), one == other);
+            }
         }
-        assert_ne!(EndpointPair::new([ends[0], ends[1]]), EndpointPair::new([ends[1], ends[0]]));
     }
 }

@@ -46,8 +46,17 @@ pub struct Exchange<T> {
     suspicion: Suspicion,
     pending: PendingRequests<T, Time>,
     unexpected: Option<Box<Unexpected<T>>>,
-    /// The number of the last client token and the time of its last byte.
-    token: Option<(u64, Option<Time>)>,
+    /// The last token of the client.
+    token: Option<Question>,
+}
+
+/// A message of the client that the broker answers: a request or a SASL token.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Question {
+    /// The number of the message.
+    pub number: u64,
+    /// The time of its last byte.
+    pub end: Option<Time>,
 }
 
 /// The requests that a broker which follows the rules does not answer.
@@ -117,6 +126,12 @@ impl<T: Default> Exchange<T> {
         self.pending.find(correlation_id).is_some()
     }
 
+    /// Whether a frame of the broker answers a pending request or a token.
+    #[inline]
+    pub fn awaits(&self, response: Frame<'_>) -> bool {
+        self.has_unanswered_token() || response_id(response).is_some_and(|id| self.expects(id))
+    }
+
     /// The pending request with this correlation id.
     pub fn pending_request(&self, correlation_id: i32) -> Option<&PendingRequest<T>> {
         self.pending.find(correlation_id)
@@ -153,14 +168,13 @@ impl<T: Default> Exchange<T> {
         (heading, Identity::Request)
     }
 
-    /// Stores the number of a client token and the time of its last byte.
-    pub(super) fn remember_token(&mut self, number: u64, end: Option<Time>) {
-        self.token = Some((number, end));
+    /// Stores a token of the client.
+    pub(super) fn remember_token(&mut self, token: Question) {
+        self.token = Some(token);
     }
 
-    /// Takes the client token that the broker's last token responds to: its number and the time of its last
-    /// byte.
-    pub(super) fn take_token(&mut self) -> Option<(u64, Option<Time>)> {
+    /// Takes the client token that the broker's last token responds to.
+    pub(super) fn take_token(&mut self) -> Option<Question> {
         self.token.take()
     }
 
@@ -234,19 +248,6 @@ impl<T: Default> Exchange<T> {
         (heading, Identity::Response(request))
     }
 
-    /// Whether there is nothing to remember but the pending requests and whether there was any message.
-    pub(super) fn has_only_requests(&self) -> bool {
-        let Exchange { raw_tokens, unanswered_tokens, token, is_handshaking, suspicion, .. } = self;
-        !(*raw_tokens || *unanswered_tokens > 0 || token.is_some() || *is_handshaking)
-            && *suspicion == Suspicion::None
-            && self.unexpected.as_ref().is_none_or(|unexpected| unexpected.overtaken.is_empty())
-    }
-
-    /// An exchange without requests, which may have had messages.
-    pub(super) fn resumed(is_new: bool) -> Exchange<T> {
-        Exchange { is_new, ..Exchange::default() }
-    }
-
     /// Removes the oldest pending request that was not overtaken.
     pub fn pop(&mut self) -> Option<PendingRequest<T>> {
         self.pending.pop()
@@ -267,11 +268,6 @@ impl<T: Default> Exchange<T> {
     /// The pending requests, oldest first.
     pub(super) fn pending(&self) -> impl Iterator<Item = &PendingRequest<T>> {
         self.pending.iter()
-    }
-
-    /// The last requests with acks=0.
-    pub(super) fn unwanted(&self) -> impl Iterator<Item = PendingRequest<()>> {
-        self.unexpected.iter().flat_map(|unexpected| unexpected.unwanted.iter().copied())
     }
 
     /// The `info` of all requests.

@@ -12,14 +12,13 @@ use nom::multi::length_data;
 use nom::number::streaming::{be_u8, be_u16, be_u32, be_u128};
 use nom::sequence::{delimited, preceded};
 use nom::{IResult, Parser};
-use serde::{Deserialize, Serialize};
 
 use super::tcp::Flow;
 use super::{Endpoint, ProxyRefusal};
 use crate::support::escape;
 
 /// The beginning of a connection that passes through a proxy.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Preamble {
     /// A header of the PROXY protocol.
     Proxy {

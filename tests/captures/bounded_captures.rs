@@ -359,23 +359,25 @@ fn names_of_topics() {
     assert_eq!(ran.status, Some(0), "{}", ran.errors);
 }
 
+/// The default budget is to hold 100,000 open connections. This is a tenth of both.
 #[test]
 fn many_connections() {
     let write = |out: &mut dyn Write| {
         let mut packets = Packets::begin(out)?;
-        (0..32_768).try_for_each(|index| {
+        (0..10_000).try_for_each(|index| {
             let ends = (client(index << 16), SERVER);
             packets.segment(ends, 0, SYN, b"")?;
-            packets.data(ends, 1, &request(18, 0, index, &format!("client {index}"), b"")).map(|_| ())
+            // A request in two segments leaves a buffer for the next one. These buffers alone exceed the budget.
+            let body = [&string("group")[..], &[0; 4], &string(&"m".repeat(8000))].concat();
+            let frame = request(12, 0, index, "client", &body);
+            let next = packets.data(ends, 1, &frame[..4000])?;
+            packets.data(ends, next, &frame[4000..]).map(|_| ())
         })
     };
-    let ran = list(20, write);
-    assert_eq!((ran.status, ran.messages()), (Some(0), 32_768), "{}", ran.errors);
-    // Idle connections take little memory.
+    let ran = from_file("list --max-memory 102M", TREES, write);
+    assert_eq!((ran.status, ran.messages()), (Some(0), 10_000), "{}", ran.errors);
     assert!(!ran.has_note("dropped"), "{:?}", ran.notes());
     assert!(ran.has_note("in all: connection "), "{:?}", ran.notes());
-    // A larger budget is not used for them.
-    assert_eq!(from_file("list", LIST, write).messages(), 32_768);
 }
 
 #[test]

@@ -1,9 +1,5 @@
 //! Splitting one direction of a connection into frames.
 
-mod idle;
-
-pub(crate) use idle::IdleFramer;
-
 use super::frame_buffer::FrameBuffer;
 use super::receiver::{
     CapturedFrame, Completeness, Expected, Foreign, FrameReceiver, Plausibility, SkipReason, Skipped,
@@ -136,6 +132,13 @@ impl Framer {
         match &self.state {
             State::Searching(search) => &search.bytes,
             _ => &[],
+        }
+    }
+
+    /// Frees the buffer that is kept for the next frame, if no frame is in progress.
+    pub(crate) fn free_spare_buffer(&mut self) {
+        if self.buffer.is_empty() {
+            self.buffer = FrameBuffer::default();
         }
     }
 

@@ -17,7 +17,6 @@ mod search;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use framer::IdleFramer;
 pub use framer::{FrameLimits, Framer};
 pub use receiver::{CapturedFrame, Expected, Foreign, FrameReceiver, Plausibility, Skipped};
 pub(crate) use receiver::{Completeness, SkipReason};

@@ -122,7 +122,7 @@ impl Recognition {
     }
 
     /// Whether the receiver of each direction was a broker in another connection.
-    pub fn are_known_brokers(&self) -> [bool; 2] {
+    fn are_known_brokers(&self) -> [bool; 2] {
         self.prior.map(|weight| weight == KNOWN_BROKER)
     }
 

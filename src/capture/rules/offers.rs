@@ -2,8 +2,6 @@
 
 use std::ops::RangeInclusive;
 
-use serde::{Deserialize, Serialize};
-
 use crate::protocol::layout::Kind;
 use crate::protocol::tree::{Data, Tree};
 use crate::support::budget::{Budget, Share, Table};
@@ -12,7 +10,7 @@ use crate::support::budget::{Budget, Share, Table};
 pub const API_VERSIONS: i16 = 18;
 
 /// The number of an offer.
-#[derive(Clone, Copy, Serialize, Deserialize)]
+#[derive(Clone, Copy)]
 pub struct Offer(u32);
 
 /// The distinct offers. All connections to a cluster share a few.

@@ -6,7 +6,7 @@ use foldhash::fast::FixedState;
 
 use crate::capture::tcp::ConnectionId;
 
-/// The open connections, without suspended ones.
+/// The open connections.
 ///
 /// Connections are numbered in order, so the recent ones are found without a search. Those that stay open for longer
 /// than most others are in a table.
@@ -21,7 +21,7 @@ pub(super) struct Connections<T> {
 
 /// The place of a connection.
 enum Place<T> {
-    /// It is closed or suspended.
+    /// It is closed.
     Empty,
     /// It was taken.
     Taken,
@@ -78,12 +78,8 @@ impl<T> Connections<T> {
 
     #[inline(never)]
     fn add(&mut self, id: ConnectionId, connection: Box<T>) {
-        let Some(index) = id.0.checked_sub(self.first) else {
-            // It was suspended.
-            self.older.insert(id.0, Place::Filled(connection));
-            return;
-        };
-        let index = index as usize;
+        // A new connection has a higher number than all others.
+        let index = (id.0 - self.first) as usize;
         if index >= self.recent.len() {
             self.recent.resize_with(index + 1, || Place::Empty);
         }
@@ -124,7 +120,8 @@ mod tests {
     #[test]
     fn connections_are_found_however_long_they_are_open() {
         let mut random = fastrand::Rng::with_seed(crate::capture::testing::seed());
-        let (mut connections, mut open, mut suspended) = (Connections::new(), Vec::new(), Vec::new());
+        let mut connections = Connections::new();
+        let mut open = Vec::new();
         let mut had_older = false;
         for number in 1..20_000 {
             connections.put(ConnectionId(number), Box::new(number));
@@ -139,12 +136,6 @@ mod tests {
                 assert!(connections.take(id).is_none() && connections.get_mut(id).is_none());
                 connections.remove(id);
                 assert!(connections.take(id).is_none());
-                suspended.push(removed);
-            }
-            if random.u8(..) == 0 && !suspended.is_empty() {
-                let resumed = suspended.swap_remove(random.usize(..suspended.len()));
-                connections.put(ConnectionId(resumed), Box::new(resumed));
-                open.push(resumed);
             }
             assert_eq!(connections.len(), open.len());
             had_older |= !connections.older.is_empty();

@@ -84,11 +84,6 @@ impl EventQueue {
         self.bytes + self.events.capacity() * size_of::<Queued>()
     }
 
-    /// The connections of the events.
-    pub fn connections(&self) -> impl Iterator<Item = ConnectionId> {
-        self.events.iter().map(|queued| queued.connection)
-    }
-
     /// Whether a limit is exceeded.
     pub fn is_full(&self) -> bool {
         self.bytes > MAX_BYTES || self.events.len() > MAX_EVENTS

@@ -1,9 +1,8 @@
 //! From the frames of a direction to messages.
 
-use super::{Messages, Sink};
-use crate::capture::connection::{
-    Connection, FrameData, MAX_RESPONSE_WAIT, RESPONSE_WAIT, ReleaseCondition, Side,
-};
+use super::state::Judge;
+use super::{SessionState, Sink};
+use crate::capture::connection::{FrameExtent, MAX_RESPONSE_WAIT, ReleaseCondition, SessionConnection, Side};
 use crate::capture::framing::{
     CapturedFrame, Completeness, Expected, Foreign, FrameReceiver, Plausibility, SkipReason, Skipped,
     boundary,
@@ -19,9 +18,9 @@ use crate::protocol::schema::Rules;
 
 /// Receives the frames of a direction.
 pub(super) struct FrameHandler<'f, 'c> {
-    pub messages: &'f mut Messages<'c>,
+    pub state: &'f mut SessionState<'c>,
     pub output: &'f mut dyn Sink,
-    pub conn: &'f mut Connection,
+    pub conn: &'f mut SessionConnection,
     pub flow: Flow,
 }
 
@@ -38,7 +37,7 @@ impl FrameReceiver for FrameHandler<'_, '_> {
         let plausible = match self.conn.side(self.flow) {
             Side::Client => {
                 let known = self.conn.client_id.as_deref().map(str::as_bytes);
-                boundary::request(self.messages.catalogue, known, beginning)
+                boundary::request(self.state.catalogue, known, beginning)
             }
             Side::Broker => {
                 let is_pending = |id| self.conn.exchange.expects(id);
@@ -58,17 +57,17 @@ impl FrameReceiver for FrameHandler<'_, '_> {
         }
         let frame = Frame { bytes: frame, sized: true };
         let request = self.conn.exchange.pending_request(response_id(frame)?)?;
-        if !self.conn.may_judge(frame.bytes.len()) {
+        if !self.conn.judging.spend(frame.bytes.len()) {
             return None;
         }
-        let (decoder, tree) = &mut *self.messages.judge.borrow_mut();
+        let Judge { decoder, tree } = &mut *self.state.judge.borrow_mut();
         request.response(decoder, frame, tree);
         Some(tree.is_sound())
     }
 
     fn is_whole_message(&self, frame: &[u8]) -> bool {
         let frame = Frame::unsized_bytes(Frame { bytes: frame, sized: true }.content());
-        let (decoder, tree) = &mut *self.messages.judge.borrow_mut();
+        let Judge { decoder, tree } = &mut *self.state.judge.borrow_mut();
         let request = response_id(frame).and_then(|id| self.conn.exchange.pending_request(id));
         let heading = match (self.conn.side(self.flow), request) {
             (Side::Client, _) => decoder.request(frame, tree),
@@ -85,7 +84,7 @@ impl FrameReceiver for FrameHandler<'_, '_> {
         let Ok((rest, size)) = frame::size(beginning) else { return Plausibility::Undecided };
         let content = &rest[..rest.len().min(size.swap_bytes() as usize)];
         match self.conn.side(self.flow) {
-            Side::Client if is_little_endian_request(self.messages.catalogue, beginning) => {
+            Side::Client if is_little_endian_request(self.state.catalogue, beginning) => {
                 Plausibility::Certain
             }
             _ => self.judge(&[&size.to_le_bytes(), content].concat()),
@@ -96,61 +95,23 @@ impl FrameReceiver for FrameHandler<'_, '_> {
         if self.output.is_done() {
             return;
         }
-        if !std::mem::replace(&mut self.conn.has_frames, true) {
-            if let Some(note) = self.conn.preamble_note() {
-                self.output.see_note(&note);
-            }
-            if !self.conn.opening().client_is_known {
-                let before = Stretch::new(None, captured.first.time);
-                self.messages.report_gap(self.conn, self.flow, GapKind::Beginning, before, self.output);
-            }
+        if !self.conn.has_frames {
+            self.conn.has_frames = true;
+            self.report_beginning(captured);
         }
-        let frame = captured.frame();
-        let size = captured.length().unwrap_or(frame.bytes.len() as u64);
-        let CapturedFrame { not_kept, first, last, .. } = *captured;
-        let missing = size.saturating_sub(captured.known() as u64 + not_kept);
-        let is_cut =
-            captured.completeness == Completeness::Truncated && captured.known() == frame.bytes.len();
-        let data = FrameData { bytes: frame.bytes, size, missing, not_kept, is_cut, first, last };
-        if self.conn.side(self.flow) == Side::Client {
-            let broker = self.flow.other();
-            if self.conn.has_deferred()
-                && !self.conn.exchange.expects_tokens()
-                && let Ok((_, header)) = request_header(frame.content())
-            {
-                // Clients increment correlation ids, so requests with lower ones precede this one.
-                let condition = ReleaseCondition::IdsBelow(header.correlation_id);
-                self.messages.release(self.conn, broker, condition, self.output);
-            }
-            self.messages.frame(&data, self.conn, self.flow, self.output);
-            // More requests can follow in the same packet.
-            let condition =
-                ReleaseCondition::DeferredUntil(self.messages.packets.saturating_sub(MAX_RESPONSE_WAIT));
-            self.messages.release(self.conn, broker, condition, self.output);
-            self.search_responses();
-        } else if self.conn.must_wait(frame) {
-            // The request can be delayed by a missing segment or by a search for the next message.
-            let condition = match self.may_have_late_requests(frame) {
-                true => self.messages.release_condition(self.conn, self.flow),
-                false => ReleaseCondition::All,
-            };
-            self.conn.defer(&data, self.messages.packets);
-            if condition != ReleaseCondition::All {
-                let id = ConnectionId(self.conn.number);
-                self.messages.response_waits.push_back((self.messages.packets + RESPONSE_WAIT, id));
-            }
-            self.messages.release(self.conn, self.flow, condition, self.output);
-        } else {
-            self.messages.frame(&data, self.conn, self.flow, self.output);
+        let extent = extent_of(captured);
+        match self.conn.side(self.flow) {
+            Side::Client => self.request(captured.frame(), &extent),
+            Side::Broker => self.response(captured.frame(), &extent),
         }
     }
 
     fn skipped(&mut self, skipped: &Skipped<'_>) {
-        self.conn.is_garbled |= skipped.reason != SkipReason::Midway;
-        if self.conn.has_gap[self.flow.index()] {
-            let stretch = Stretch::new(skipped.packet.time, self.messages.framed);
-            self.messages.report_gap(self.conn, self.flow, GapKind::Messages, stretch, self.output);
-            self.conn.lacks_response |= self.conn.side(self.flow) == Side::Broker;
+        self.conn.doubts.is_garbled |= skipped.reason != SkipReason::Midway;
+        if self.conn.flows[self.flow].has_gap {
+            let stretch = Stretch::new(skipped.packet.time, self.state.progress.framed_at);
+            self.state.report_gap(self.conn, self.flow, GapKind::Messages, stretch, self.output);
+            self.conn.doubts.lacks_response |= self.conn.side(self.flow) == Side::Broker;
         }
         let (from, to) = self.conn.endpoints(self.flow);
         let note = CaptureNote::Skipped {
@@ -173,26 +134,74 @@ impl FrameReceiver for FrameHandler<'_, '_> {
         let was_kafka = self.conn.has_frames;
         self.conn.set_foreign();
         if was_kafka || name.is_some() {
-            let (connection, packet) = (self.conn.number, foreign.packet.number);
-            self.output.see_note(&CaptureNote::Foreign { connection, from, to, name, packet });
+            self.output.see_note(&CaptureNote::Foreign {
+                connection: self.conn.number,
+                from,
+                to,
+                name,
+                packet: foreign.packet.number,
+            });
         }
     }
 }
 
 impl FrameHandler<'_, '_> {
-    /// Whether the request of a response can still arrive.
-    fn may_have_late_requests(&self, response: Frame<'_>) -> bool {
-        let client = self.flow.other();
-        self.conn.may_have_late_requests(client)
-            && (self.conn.has_late_requests || self.conn.has_deferred() || self.is_searched(client, response))
+    /// Says what preceded the first frame of the connection.
+    fn report_beginning(&mut self, first: &CapturedFrame<'_>) {
+        if let Some(note) = self.conn.preamble_note() {
+            self.output.see_note(&note);
+        }
+        if !self.conn.opening.client_is_known {
+            let before = Stretch::new(None, first.first.time);
+            self.state.report_gap(self.conn, self.flow, GapKind::Beginning, before, self.output);
+        }
+    }
+
+    /// Passes on a frame of the client, in its place among the responses that were captured before it.
+    fn request(&mut self, frame: Frame<'_>, extent: &FrameExtent) {
+        if !self.conn.deferred.is_empty()
+            && !self.conn.exchange.expects_tokens()
+            && let Ok((_, header)) = request_header(frame.content())
+        {
+            // Clients increment correlation ids, so requests with lower ones precede this one.
+            self.state.release(self.conn, ReleaseCondition::IdsBelow(header.correlation_id), self.output);
+        }
+        self.state.frame(frame.bytes, extent, self.conn, self.flow, self.output);
+        // More requests can follow in the same packet.
+        let overdue = self.state.progress.processed.saturating_sub(MAX_RESPONSE_WAIT);
+        self.state.release(self.conn, ReleaseCondition::DeferredUntil(overdue), self.output);
+        self.search_responses();
+    }
+
+    /// Passes on a frame of the broker, unless its request can still arrive.
+    fn response(&mut self, frame: Frame<'_>, extent: &FrameExtent) {
+        if !self.conn.must_wait(frame) {
+            return self.state.frame(frame.bytes, extent, self.conn, self.flow, self.output);
+        }
+        let condition = if self.may_have_late_request(frame) {
+            self.state.schedule_release(ConnectionId(self.conn.number));
+            self.state.release_condition(self.conn)
+        } else {
+            ReleaseCondition::All
+        };
+        self.conn.deferred.push(frame.bytes, *extent, self.state.progress.processed);
+        self.state.release(self.conn, condition, self.output);
+    }
+
+    /// Whether the request of a response can be delayed by a missing segment or by a search for the next message.
+    fn may_have_late_request(&self, response: Frame<'_>) -> bool {
+        self.conn.may_have_late_requests()
+            && (self.conn.doubts.has_late_requests
+                || !self.conn.deferred.is_empty()
+                || self.is_searched(self.flow.other(), response))
     }
 
     /// Whether the request of a response can be among the client's bytes that are being searched for the next
     /// message.
     fn is_searched(&self, client: Flow, response: Frame<'_>) -> bool {
-        let searched = self.conn.searched(client);
+        let searched = self.conn.flows[client].searched();
         let Some(id) = response.content().first_chunk::<4>() else { return false };
-        if !self.conn.may_judge(searched.len()) {
+        if !self.conn.judging.spend(searched.len()) {
             return true;
         }
         let known = self.conn.client_id.as_deref().map(str::as_bytes);
@@ -201,7 +210,7 @@ impl FrameHandler<'_, '_> {
             let size = frame::size(head).map_or(0, |(_, size)| size as usize);
             let frame = searched[at..].get(..size.saturating_add(4));
             frame.is_some_and(|frame| {
-                boundary::request(self.messages.catalogue, known, frame) != Plausibility::No
+                boundary::request(self.state.catalogue, known, frame) != Plausibility::No
             })
         })
     }
@@ -210,13 +219,22 @@ impl FrameHandler<'_, '_> {
     fn search_responses(&mut self) {
         let flow = self.flow.other();
         let Some(mut framer) = self.conn.take_framer(flow) else { return };
-        let mut frames = FrameHandler {
-            messages: &mut *self.messages,
-            output: &mut *self.output,
-            conn: &mut *self.conn,
-            flow,
-        };
+        let mut frames =
+            FrameHandler { state: &mut *self.state, output: &mut *self.output, conn: &mut *self.conn, flow };
         framer.search_again(&mut frames);
         self.conn.put_framer(flow, framer);
+    }
+}
+
+fn extent_of(captured: &CapturedFrame<'_>) -> FrameExtent {
+    let contiguous = captured.frame().bytes.len();
+    let size = captured.length().unwrap_or(contiguous as u64);
+    FrameExtent {
+        size,
+        missing: size.saturating_sub(captured.known() as u64 + captured.not_kept),
+        not_kept: captured.not_kept,
+        is_cut: captured.completeness == Completeness::Truncated && captured.known() == contiguous,
+        first: captured.first,
+        last: captured.last,
     }
 }

@@ -2,19 +2,19 @@
 
 use super::event_queue::{Event, Queued};
 use super::recognition::Reason;
-use super::{Messages, Sink, StreamHandler};
-use crate::capture::connection::Connection;
+use super::{SessionState, Sink, StreamHandler};
+use crate::capture::connection::SessionConnection;
 use crate::capture::tcp::{ConnectionId, Flow, GapReason, StreamPosition};
 use crate::capture::{Gap, GapKind, Side, Stretch, Time};
 
 /// The time within which data is acknowledged or repeated, in nanoseconds (RFC 6298).
 const RETRANSMISSION_TIMEOUT: i64 = 1_000_000_000;
 
-impl Messages<'_> {
+impl SessionState<'_> {
     /// Tells the output that a direction lacks data.
     pub(super) fn report_gap(
         &self,
-        conn: &Connection,
+        conn: &SessionConnection,
         flow: Flow,
         kind: GapKind,
         stretch: Stretch,
@@ -24,8 +24,8 @@ impl Messages<'_> {
             return;
         }
         let side = conn.side(flow);
-        let (client, broker) = conn.endpoints(if side == Side::Client { flow } else { flow.other() });
-        let sender = (conn.is_recognized() || conn.opening().client_is_known).then_some(side);
+        let (client, broker) = conn.endpoints(conn.client_flow());
+        let sender = (conn.is_recognized() || conn.opening.client_is_known).then_some(side);
         let is_kafka = conn.has_frames || conn.is_forced || self.brokers.is_expected_at(broker);
         output.see_gap(&Gap { kind, stretch, connection: conn.number, client, broker, sender, is_kafka });
     }
@@ -34,11 +34,11 @@ impl Messages<'_> {
 impl StreamHandler<'_, '_> {
     /// Holds later events back while a stream waits for data, so that the messages behind a gap keep their places.
     pub(super) fn set_waiting(&mut self, connection: ConnectionId, flow: Flow, is_waiting: bool) {
-        let packet = self.messages.read;
-        let Some(conn) = self.messages.connections.get_mut(connection) else { return };
-        conn.waits_since[flow.index()] = if is_waiting { packet } else { 0 };
+        let packet = self.state.progress.read;
+        let Some(conn) = self.state.connections.get_mut(connection) else { return };
+        conn.flows[flow].waits_since = is_waiting.then_some(packet);
         if is_waiting && !conn.is_foreign() {
-            self.messages.events.add(Queued {
+            self.state.waits.events.add(Queued {
                 connection,
                 packet,
                 event: Event::Waiting { flow, since: packet },
@@ -49,7 +49,7 @@ impl StreamHandler<'_, '_> {
     /// Processes a gap in a TCP stream.
     pub(super) fn stream_gap(
         &mut self,
-        conn: &mut Connection,
+        conn: &mut SessionConnection,
         position: StreamPosition,
         length: u64,
         reason: GapReason,
@@ -59,27 +59,29 @@ impl StreamHandler<'_, '_> {
         conn.missing += length;
         conn.lose_beginning();
         if reason == GapReason::Limit {
-            self.messages.skipped_early(conn, flow);
+            self.state.skipped_early(conn, flow);
         }
         if !matches!(reason, GapReason::Truncated(_)) {
-            self.messages.has_missed = true;
-            conn.skipped_at[flow.index()] = self.messages.read;
-            self.messages.events.let_overtake(connection);
-            if let Some(blackout) = self.messages.silences.blackout(connection, flow, stretch) {
-                self.messages.report_gap(conn, flow, GapKind::Blackout, blackout, self.output);
+            self.state.flaws.has_missed = true;
+            conn.flows[flow].skipped_at = self.state.progress.read;
+            self.state.waits.events.let_overtake(connection);
+            if let Some(blackout) = self.state.flaws.silences.blackout(connection, flow, stretch) {
+                self.state.report_gap(conn, flow, GapKind::Blackout, blackout, self.output);
             }
         }
-        let Some(tls) = &mut conn.tls else { return self.plain_gap(conn, position, length, stretch) };
+        let Some(tls) = &mut conn.encryption.tls else {
+            return self.plain_gap(conn, position, length, stretch);
+        };
         tls.gap(flow, length);
-        conn.has_gap[flow.index()] = true;
-        conn.lacks_response |= conn.side(flow) == Side::Broker;
-        self.messages.report_gap(conn, flow, GapKind::Messages, stretch, self.output);
+        conn.flows[flow].has_gap = true;
+        conn.doubts.lacks_response |= conn.side(flow) == Side::Broker;
+        self.state.report_gap(conn, flow, GapKind::Messages, stretch, self.output);
     }
 
     /// Processes a gap in data that is not encrypted, or was decrypted, after all earlier events.
     pub(super) fn plain_gap(
         &mut self,
-        conn: &mut Connection,
+        conn: &mut SessionConnection,
         position: StreamPosition,
         length: u64,
         stretch: Stretch,
@@ -91,22 +93,22 @@ impl StreamHandler<'_, '_> {
         if let Some(recognition) = &mut conn.recognition {
             recognition.lose_alignment(position.flow);
         }
-        if self.messages.events.is_empty() {
+        if self.state.waits.events.is_empty() {
             return self.process_gap(conn, position, length, stretch);
         }
         // The data after the gap can belong to an earlier packet than the last one.
-        let (connection, event) = (position.connection, Event::Gap(position, length, stretch));
-        self.messages.events.add(Queued { connection, packet: 0, event });
+        let event = Event::Gap(position, length, stretch);
+        self.state.waits.events.add(Queued { connection: position.connection, packet: 0, event });
     }
 
     /// A request that was not repeated has been acknowledged, possibly by its response. If the capture has missed
     /// nothing else, it has more likely left out the segments without data.
-    pub(super) fn process_unacknowledged(&mut self, conn: &mut Connection, flow: Flow, sent: Time) {
+    pub(super) fn process_unacknowledged(&mut self, conn: &mut SessionConnection, flow: Flow, sent: Time) {
         let due = Time(sent.0.saturating_add(RETRANSMISSION_TIMEOUT));
         let is_asking = conn.side(flow) == Side::Client && conn.exchange.waiting() > 0 && conn.end.is_none();
-        if self.messages.has_missed && is_asking && self.messages.time >= Some(due) {
-            conn.lacks_response = true;
-            self.messages.report_gap(
+        if self.state.flaws.has_missed && is_asking && self.state.progress.time >= Some(due) {
+            conn.doubts.lacks_response = true;
+            self.state.report_gap(
                 conn,
                 flow.other(),
                 GapKind::Messages,
@@ -119,19 +121,19 @@ impl StreamHandler<'_, '_> {
     /// Passes a gap to the framer.
     pub(super) fn process_gap(
         &mut self,
-        conn: &mut Connection,
+        conn: &mut SessionConnection,
         position: StreamPosition,
         length: u64,
         stretch: Stretch,
     ) {
         let flow = position.flow;
         let kind = if conn.is_within_body(flow, length) { GapKind::Cut } else { GapKind::Messages };
-        self.messages.report_gap(conn, flow, kind, stretch, self.output);
-        conn.has_gap[flow.index()] = true;
+        self.state.report_gap(conn, flow, kind, stretch, self.output);
+        conn.flows[flow].has_gap = true;
         let is_broker = conn.side(flow) == Side::Broker;
-        conn.lacks_response |= is_broker;
-        self.with_framer(conn, flow, |framer, side| framer.gap(length, side));
+        conn.doubts.lacks_response |= is_broker;
+        self.with_framer(conn, flow, |framer, frames| framer.gap(length, frames));
         // The gap can have more than the end of the response that the framer has just passed on.
-        conn.lacks_response |= is_broker && kind == GapKind::Messages;
+        conn.doubts.lacks_response |= is_broker && kind == GapKind::Messages;
     }
 }

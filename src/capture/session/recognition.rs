@@ -1,11 +1,14 @@
 //! Recognition of connections, and processing of the data buffered for it.
 
+use super::StreamHandler;
 use super::event_queue::{Event, Queued};
 use super::events::read_hello;
-use super::{Connection, ConnectionId, Endpoint, Flow, PacketRef, StreamHandler, StreamPosition};
-use crate::capture::Side;
+use super::state::UndecidedConnection;
+use crate::capture::connection::SessionConnection;
 use crate::capture::framing::{Plausibility, are_frames, boundary};
 use crate::capture::recognition::{Recognition, ReleasedSegment, Urgency, Verdict, is_plausible};
+use crate::capture::tcp::{ConnectionId, Flow, PacketRef, StreamPosition};
+use crate::capture::{Endpoint, Side};
 use crate::input::conversation::response_id;
 use crate::protocol::decode::Frame;
 
@@ -25,9 +28,9 @@ pub(super) enum Reason {
 
 impl StreamHandler<'_, '_> {
     /// Passes data to the framer. If the stream was joined midway, checks whether it begins with a message.
-    pub(super) fn take(&mut self, conn: &mut Connection, flow: Flow, bytes: &[u8], packet: PacketRef) {
-        if conn.is_midway(flow) && self.is_message(conn, flow, bytes) {
-            self.with_framer(conn, flow, |framer, side| framer.align(side));
+    pub(super) fn take(&mut self, conn: &mut SessionConnection, flow: Flow, bytes: &[u8], packet: PacketRef) {
+        if conn.flows[flow].is_midway() && self.is_message(conn, flow, bytes) {
+            self.with_framer(conn, flow, |framer, frames| framer.align(frames));
         }
         self.feed(conn, flow, bytes, packet);
     }
@@ -35,7 +38,7 @@ impl StreamHandler<'_, '_> {
     /// Buffers data until the connection is recognized. Returns `false` if it can be processed at once.
     pub(super) fn hold(
         &mut self,
-        conn: &mut Connection,
+        conn: &mut SessionConnection,
         position: StreamPosition,
         bytes: &[u8],
         packet: PacketRef,
@@ -45,27 +48,32 @@ impl StreamHandler<'_, '_> {
         }
         // TLS data is not buffered.
         let Some(mut recognition) = conn.recognition.take() else { return true };
-        if recognition.is_certain(position.flow, bytes, &self.messages.decoder) {
-            conn.set_client(position.flow, false);
-            self.messages.brokers.insert(conn.broker());
+        if recognition.is_certain(position.flow, bytes, &self.state.current.decoder) {
+            conn.set_client(position.flow);
+            self.state.brokers.insert(conn.broker());
             return false;
         }
         if recognition.is_from_broker(position.flow, bytes) {
-            conn.set_client(position.flow.other(), false);
+            conn.set_client(position.flow.other());
             return false;
         }
-        let now = self.messages.read;
+        let now = self.state.progress.read;
         if !recognition.is_holding() {
-            self.messages.undecided.insert((now + RECOGNITION_WAIT, conn.number, now));
+            let due = now + RECOGNITION_WAIT;
+            self.state.waits.undecided.insert(UndecidedConnection {
+                due,
+                connection: position.connection,
+                since: now,
+            });
         }
-        let verdict = recognition.data(position, bytes, packet, &mut self.messages.decoder);
+        let verdict = recognition.data(position, bytes, packet, &mut self.state.current.decoder);
         let is_full = recognition.is_full();
-        if conn.backlog.was_postponed() && self.messages.events.is_empty() {
+        if conn.backlog.was_postponed() && self.state.waits.events.is_empty() {
             conn.backlog.postpone();
         } else {
             let connection = position.connection;
             let packet = packet.number;
-            self.messages.events.add(Queued { connection, packet, event: Event::Held });
+            self.state.waits.events.add(Queued { connection, packet, event: Event::Held });
         }
         self.settle(conn, recognition, verdict);
         if is_full {
@@ -75,13 +83,14 @@ impl StreamHandler<'_, '_> {
     }
 
     /// Recognizes a connection whose first request is missing by a later one, which waits behind the gap.
-    pub(super) fn recognize_beyond_gap(&mut self, conn: &mut Connection, flow: Flow, bytes: &[u8]) {
-        let is_request = || {
-            are_frames(bytes)
-                && boundary::request(self.messages.catalogue, None, bytes) == Plausibility::Certain
-        };
-        let is_client = conn.opening().client_is_known && flow == Flow::Forward;
-        if let Some(recognition) = conn.recognition.take_if(|_| is_client && is_request()) {
+    pub(super) fn recognize_beyond_gap(&mut self, conn: &mut SessionConnection, flow: Flow, bytes: &[u8]) {
+        let is_client = conn.opening.client_is_known && flow == Flow::Forward;
+        if is_client
+            && !conn.is_recognized()
+            && are_frames(bytes)
+            && boundary::request(self.state.catalogue, None, bytes) == Plausibility::Certain
+            && let Some(recognition) = conn.recognition.take()
+        {
             self.settle(conn, recognition, Verdict::Kafka(flow));
         }
     }
@@ -90,14 +99,15 @@ impl StreamHandler<'_, '_> {
     /// delayed too long.
     #[cold]
     pub(super) fn decide_overdue(&mut self) {
-        let now = self.messages.read;
-        while let Some((due, number, since)) = self.messages.undecided.first().copied()
-            && due <= now
+        let now = self.state.progress.read;
+        while let Some(undecided) = self.state.waits.undecided.first().copied()
+            && undecided.due <= now
         {
-            self.messages.undecided.pop_first();
-            if self.decide(ConnectionId(number), Urgency::Idle) {
+            self.state.waits.undecided.pop_first();
+            if self.decide(undecided.connection, Urgency::Idle) {
                 // Another connection can show that one of the endpoints is a broker.
-                self.messages.undecided.insert((now + 2 * (now - since), number, since));
+                let due = now + 2 * (now - undecided.since);
+                self.state.waits.undecided.insert(UndecidedConnection { due, ..undecided });
             }
         }
     }
@@ -105,35 +115,35 @@ impl StreamHandler<'_, '_> {
     /// Decides whether a connection is Kafka if there is enough evidence. Returns whether it is still
     /// unknown.
     pub(super) fn decide(&mut self, connection: ConnectionId, urgency: Urgency) -> bool {
-        let Some(mut conn) = self.messages.connections.take(connection) else { return false };
+        let Some(mut conn) = self.state.connections.take(connection) else { return false };
         let holding = conn.recognition.take_if(|recognition| recognition.is_holding());
         let was_holding = holding.is_some();
         if let Some(mut recognition) = holding {
-            let is_broker = |end: &Endpoint| self.messages.brokers.contains(end);
-            let verdict = recognition.verdict_so_far(conn.opening(), is_broker, urgency);
+            let is_broker = |end: &Endpoint| self.state.brokers.contains(end);
+            let verdict = recognition.verdict_so_far(&conn.opening, is_broker, urgency);
             self.settle(&mut conn, recognition, verdict);
         }
         let is_open = was_holding && !conn.is_recognized();
-        self.messages.put(connection, conn);
+        self.state.put(connection, conn);
         is_open
     }
 
     /// Whether data whose predecessor is missing begins with a message.
-    pub(super) fn is_message(&mut self, conn: &Connection, flow: Flow, bytes: &[u8]) -> bool {
+    pub(super) fn is_message(&mut self, conn: &SessionConnection, flow: Flow, bytes: &[u8]) -> bool {
         let is_response = conn.side(flow) == Side::Broker;
         let frame = Frame::split(bytes).0;
         if is_response && response_id(frame).is_some_and(|id| conn.exchange.expects(id)) {
             return true;
         }
-        are_frames(bytes) && is_plausible(&mut self.messages.decoder, frame, is_response)
+        are_frames(bytes) && is_plausible(&mut self.state.current.decoder, frame, is_response)
     }
 
     /// Decides whether a connection is Kafka with the data that there is.
-    pub(super) fn conclude(&mut self, conn: &mut Connection, reason: Reason) {
+    pub(super) fn conclude(&mut self, conn: &mut SessionConnection, reason: Reason) {
         let Some(mut recognition) = conn.recognition.take_if(|recognition| recognition.is_holding()) else {
             return;
         };
-        let verdict = match recognition.conclude(&mut self.messages.decoder) {
+        let verdict = match recognition.conclude(&mut self.state.current.decoder) {
             Verdict::Undecided if reason == Reason::End => Verdict::Foreign,
             verdict => verdict,
         };
@@ -145,26 +155,26 @@ impl StreamHandler<'_, '_> {
     }
 
     /// Discards the data buffered so far, which does not belong to a message.
-    pub(super) fn forget(&mut self, conn: &mut Connection) {
+    pub(super) fn forget(&mut self, conn: &mut SessionConnection) {
         if let Some(mut recognition) = conn.recognition.take_if(|recognition| recognition.is_holding()) {
             self.release(conn, recognition.forget());
             conn.recognition = Some(recognition);
         }
     }
 
-    fn settle(&mut self, conn: &mut Connection, recognition: Box<Recognition>, verdict: Verdict) {
+    fn settle(&mut self, conn: &mut SessionConnection, recognition: Box<Recognition>, verdict: Verdict) {
         let client = match verdict {
             Verdict::Undecided => return conn.recognition = Some(recognition),
             Verdict::Foreign => return conn.set_foreign(),
             Verdict::Kafka(client) => client,
         };
-        conn.set_client(client, false);
-        self.messages.brokers.insert(conn.broker());
+        conn.set_client(client);
+        self.state.brokers.insert(conn.broker());
         self.release(conn, recognition.release(client));
     }
 
     /// Adds recognized segments to the backlog, and processes the overdue ones.
-    fn release(&mut self, conn: &mut Connection, segments: Vec<ReleasedSegment>) {
+    fn release(&mut self, conn: &mut SessionConnection, segments: Vec<ReleasedSegment>) {
         conn.backlog.extend(segments);
         while let Some(released) = conn.backlog.next_overdue() {
             self.process_released(conn, &released);

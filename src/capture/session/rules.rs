@@ -1,60 +1,95 @@
 //! Checks each message against the rules of a conversation.
 
-use super::Messages;
-use crate::capture::connection::{Connection, FrameData, Side};
-use crate::capture::exchange::Irregularity;
+use super::decoding::DecodedFrame;
+use super::{SessionState, Sink};
+use crate::capture::connection::SessionConnection;
+use crate::capture::exchange::{Irregularity, Question};
 use crate::capture::rules::abandoned;
-use crate::capture::rules::offers::API_VERSIONS;
-use crate::capture::{ConversationRule, Identity, PendingRequest, RequestInfo};
+use crate::capture::rules::offers::{API_VERSIONS, Offers};
+use crate::capture::rules::partitions::Partitions;
+use crate::capture::{ConnectionNote, ConversationRule, Identity, PendingRequest, RequestInfo, Violation};
 use crate::inspect::matching::repair::size_hint;
-use crate::protocol::decode::{Frame, Heading};
+use crate::protocol::decode::Heading;
+use crate::support::budget::Budget;
 use crate::support::escape;
 
-impl Messages<'_> {
-    /// Collects the violations of the message that is in the tree.
+/// What the rules need besides a message and its connection.
+pub(super) struct RuleState {
+    offers: Offers,
+    /// The partitions of the current message.
+    pub partitions: Partitions,
+    /// The rules that the current message breaks, with their texts. They are found while the session has the tree, and
+    /// reported after the message.
+    violations: Vec<(ConversationRule, String)>,
+}
+
+impl RuleState {
+    pub fn new(budget: &Budget) -> RuleState {
+        RuleState { offers: Offers::new(budget), partitions: Partitions::new(budget), violations: Vec::new() }
+    }
+
+    /// Passes on the violations of a message. `question` is what it answers.
     #[inline]
-    pub(super) fn check(
+    pub fn report(
         &mut self,
-        conn: &mut Connection,
-        side: Side,
-        captured: &FrameData<'_>,
-        heading: &Heading,
-        identity: &Identity<RequestInfo>,
+        message: &DecodedFrame<'_>,
+        question: Option<Question>,
+        conn: &SessionConnection,
+        output: &mut dyn Sink,
     ) {
-        if !self.tree.is_sound() {
-            self.check_malformed(conn, side, captured, identity);
+        while let Some((rule, text)) = self.violations.pop() {
+            let violation = Violation {
+                rule,
+                by: message.side,
+                message: message.number,
+                request: question.map(|question| question.number),
+                time: message.extent.first.time,
+                text,
+            };
+            output.see_note(&conn.note(ConnectionNote::Violation(violation)));
         }
-        match identity {
-            Identity::Request => self.check_version(conn, heading),
+    }
+}
+
+impl SessionState<'_> {
+    /// Collects the violations of the current message.
+    #[inline]
+    pub(super) fn check_rules(&mut self, message: &DecodedFrame<'_>, conn: &mut SessionConnection) {
+        if !self.current.tree.is_sound() {
+            self.check_malformed(message, conn);
+        }
+        match &message.identity {
+            Identity::Request => self.check_version(conn, &message.heading),
             Identity::Response(request) => {
                 if let Some(irregularity) = conn.exchange.take_irregularity() {
                     self.irregular(conn, request, irregularity);
                 }
-                if self.partitions.may_differ(&request.info.partitions) && !conn.may_be_mispaired() {
+                if self.rules.partitions.may_differ(&request.info.partitions) && !conn.may_be_mispaired() {
                     self.check_partitions(request);
                 }
-                if request.api_key == API_VERSIONS && self.tree.is_sound() {
-                    conn.offer = self.offers.learn(&self.tree, self.tree.data(captured.bytes));
+                if request.api_key == API_VERSIONS && self.current.tree.is_sound() {
+                    conn.offer = self
+                        .rules
+                        .offers
+                        .learn(&self.current.tree, self.current.tree.data(message.frame.bytes));
                 }
             }
-            Identity::Unmatched(_) | Identity::Unidentified if side == Side::Broker => {
-                self.unmatched(conn, heading)
-            }
+            _ if message.is_unpaired_response() => self.unmatched(conn, &message.heading),
             _ => {}
         }
     }
 
     #[inline]
-    fn check_version(&mut self, conn: &Connection, heading: &Heading) {
+    fn check_version(&mut self, conn: &SessionConnection, heading: &Heading) {
         let (Some(offer), Some(key), Some(version)) = (conn.offer, heading.api_key, heading.api_version)
         else {
             return;
         };
-        let offered = self.offers.versions(offer, key);
+        let offered = self.rules.offers.versions(offer, key);
         // A client may try any version of ApiVersions. After a gap, other bytes can look like a header.
         if offered.as_ref().is_some_and(|offered| offered.contains(&version))
             || key == API_VERSIONS
-            || conn.may_be_mispaired() && !self.tree.is_sound()
+            || conn.may_be_mispaired() && !self.current.tree.is_sound()
         {
             return;
         }
@@ -62,32 +97,37 @@ impl Messages<'_> {
             Some(offered) => format!("offered v{} to v{}", offered.start(), offered.end()),
             None => "did not offer this API".to_owned(),
         };
-        let (api, number) = (self.api(key), self.number);
+        let api = self.api(key);
+        let number = self.current.count;
         let text = format!("the client sent {api} v{version} (#{number}), but the broker {offered}");
-        self.violations.push((ConversationRule::VersionNotOffered, text));
+        self.rules.violations.push((ConversationRule::VersionNotOffered, text));
     }
 
     #[cold]
     fn check_partitions(&mut self, request: &PendingRequest<RequestInfo>) {
-        if let Some(difference) = self.partitions.difference(&request.info.partitions, &self.names) {
-            let (request, number) = (self.request(request), self.number);
+        if let Some(difference) =
+            self.rules.partitions.difference(&request.info.partitions, &self.current.names)
+        {
+            let request = self.request(request);
+            let number = self.current.count;
             let text = format!("the broker's response #{number} to {request} {difference}");
-            self.violations.push((ConversationRule::PartitionsDiffer, text));
+            self.rules.violations.push((ConversationRule::PartitionsDiffer, text));
         }
     }
 
     #[cold]
     fn irregular(
         &mut self,
-        conn: &Connection,
+        conn: &SessionConnection,
         request: &PendingRequest<RequestInfo>,
         irregularity: Irregularity,
     ) {
         if conn.may_be_mispaired() {
             return;
         }
-        let (request, number) = (self.request(request), self.number);
-        self.violations.push(match irregularity {
+        let request = self.request(request);
+        let number = self.current.count;
+        self.rules.violations.push(match irregularity {
             Irregularity::Overtaken { by } => (
                 ConversationRule::ResponseOutOfOrder,
                 format!(
@@ -102,7 +142,7 @@ impl Messages<'_> {
     }
 
     #[cold]
-    fn unmatched(&mut self, conn: &Connection, heading: &Heading) {
+    fn unmatched(&mut self, conn: &SessionConnection, heading: &Heading) {
         let oldest = conn.exchange.pending().next();
         let id = heading.correlation_id;
         if !conn.has_all_requests() || conn.may_be_mispaired() || id.is_none() && oldest.is_none() {
@@ -113,35 +153,31 @@ impl Messages<'_> {
             Some(request) => format!("{} has {}", self.request(request), request.correlation_id),
             None => "no request waits for a response".to_owned(),
         };
-        let text = format!("the broker's response #{} has {id}, but {expected}", self.number);
-        self.violations.push((ConversationRule::WrongCorrelationId, text));
+        let text = format!("the broker's response #{} has {id}, but {expected}", self.current.count);
+        self.rules.violations.push((ConversationRule::WrongCorrelationId, text));
     }
 
     #[cold]
-    fn check_malformed(
-        &mut self,
-        conn: &mut Connection,
-        side: Side,
-        captured: &FrameData<'_>,
-        identity: &Identity<RequestInfo>,
-    ) {
-        let (frame, number) = (Frame { bytes: captured.bytes, sized: true }, self.number);
-        let should = captured.size.saturating_sub(4) as i32;
+    fn check_malformed(&mut self, message: &DecodedFrame<'_>, conn: &mut SessionConnection) {
+        let DecodedFrame { number, frame, extent, side, ref identity, .. } = *message;
+        let should = extent.size.saturating_sub(4) as i32;
         if let Some(says) = frame.size().filter(|says| *says != should) {
             // The framer has found the real end of the message.
             let text = format!("in the {}'s message #{number}, the {}", side.word(), size_hint(says, should));
-            self.violations.push((ConversationRule::WrongSize, text));
+            self.rules.violations.push((ConversationRule::WrongSize, text));
         } else if matches!(identity, Identity::Request)
             && !conn.may_be_mispaired()
             && let Some((at, inner)) = abandoned::next_request(self.catalogue, frame)
         {
-            let (api, id, size) = (self.api(inner.api_key), inner.correlation_id, captured.size);
+            let api = self.api(inner.api_key);
+            let id = inner.correlation_id;
+            let size = extent.size;
             let text = format!(
                 "the client stopped after {at} of the {size} bytes of request #{number}, and the next request \
                  ({api}, correlation id {id}) begins inside it"
             );
-            self.violations.push((ConversationRule::RequestAbandoned, text));
-            conn.is_garbled = true;
+            self.rules.violations.push((ConversationRule::RequestAbandoned, text));
+            conn.doubts.is_garbled = true;
         }
     }
 

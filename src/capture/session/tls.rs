@@ -1,10 +1,10 @@
 //! TLS between reassembly and framing: decrypted data is processed like that of other connections.
 
-use super::{
-    Connection, ConnectionId, Flow, Messages, PacketRef, Session, Sink, StreamHandler, StreamPosition,
-};
+use super::{Session, SessionState, Sink, StreamHandler};
+use crate::capture::connection::{ClientHello, SessionConnection};
 use crate::capture::handshake::expiry;
 use crate::capture::note::{CaptureNote, TlsNote};
+use crate::capture::tcp::{ConnectionId, Flow, PacketRef, StreamPosition};
 use crate::capture::tls::content_type::{APPLICATION_DATA, CHANGE_CIPHER_SPEC, HANDSHAKE};
 use crate::capture::tls::handshake::CLIENT_HELLO;
 use crate::capture::tls::{Decryption, Event, KeyLog, TlsConnection, is_tls};
@@ -16,13 +16,13 @@ use crate::capture::{GapKind, Stretch};
 const UNKNOWN_LENGTH: u64 = 1 << 33;
 
 /// Creates the note about the end of a TLS connection whose parameters were reported.
-pub(super) fn tls_end(conn: &Connection) -> Option<CaptureNote> {
-    let tls = conn.tls.as_ref().filter(|tls| tls.is_established())?;
+pub(super) fn tls_end(conn: &SessionConnection) -> Option<CaptureNote> {
+    let tls = conn.encryption.tls.as_ref().filter(|tls| tls.is_established())?;
     let client = tls.client().unwrap_or(Flow::Forward);
     let flows = [client, client.other()];
     // The connection may not be Kafka, so that its sides are only known by TLS.
     let by = |flow: Flow| if flow == client { Side::Client } else { Side::Broker };
-    let ended = conn.ended(conn.opening().packet.time);
+    let ended = conn.ended(conn.opening.packet.time);
     let ended = ended.zip(conn.end).map(|(ended, end)| ConnectionEnd { by: by(end.flow), ..ended });
     let note = TlsNote::Ended {
         bytes: flows.map(|flow| tls.received(flow)),
@@ -36,26 +36,26 @@ pub(super) fn tls_end(conn: &Connection) -> Option<CaptureNote> {
 impl Session<'_> {
     /// Decrypts TLS with the secrets of key logs.
     pub(crate) fn set_key_log(&mut self, log: KeyLog, output: &mut dyn Sink) {
-        self.messages.tls.get_or_insert_default().log = log;
-        self.messages.report_key_log(output);
+        self.state.tls.get_or_insert_default().log = log;
+        self.state.report_key_log(output);
     }
 
     /// Takes the secrets at the end of a capture, as if no connection had used them.
     pub(crate) fn take_key_log(&mut self) -> Option<KeyLog> {
-        self.messages.tls.take().map(|tls| tls.log.rewound())
+        self.state.tls.take().map(|tls| tls.log.rewound())
     }
 
     /// Adds secrets in the format of key logs, such as those in pcapng files. `name` is the name for notes.
     pub fn add_secrets(&mut self, name: &str, text: &[u8], output: &mut dyn Sink) {
-        if self.messages.tls.is_none() {
-            self.set_key_log(KeyLog::new(&self.messages.settings.budget), output);
+        if self.state.tls.is_none() {
+            self.set_key_log(KeyLog::new(&self.state.settings.budget), output);
         }
-        self.messages.tls.get_or_insert_default().log.add_text(name, text);
-        self.messages.report_key_log(output);
+        self.state.tls.get_or_insert_default().log.add_text(name, text);
+        self.state.report_key_log(output);
     }
 }
 
-impl Messages<'_> {
+impl SessionState<'_> {
     /// Passes on the notes about key logs.
     pub(super) fn report_key_log(&mut self, output: &mut dyn Sink) {
         for note in self.tls.iter_mut().flat_map(|tls| tls.log.take_notes()) {
@@ -68,32 +68,38 @@ impl StreamHandler<'_, '_> {
     /// Processes data if the connection uses TLS and secrets were given. Otherwise returns `false`.
     pub(super) fn tls_data(
         &mut self,
-        conn: &mut Connection,
+        conn: &mut SessionConnection,
         position: StreamPosition,
         bytes: &[u8],
         packet: PacketRef,
     ) -> bool {
-        if self.messages.tls.is_none()
-            || conn.tls.is_none() && !self.begins_tls(conn, position.flow, bytes, packet)
+        if self.state.tls.is_none()
+            || conn.encryption.tls.is_none() && !self.begins_tls(conn, position.flow, bytes, packet)
         {
             return false;
         }
         let flow = position.flow;
         // The server has responded.
-        conn.hello = conn.hello.filter(|(client, _)| *client == flow);
+        conn.encryption.client_hello.take_if(|hello| hello.flow != flow);
         self.with_tls(conn, position, |tls, shared, out| {
             tls.data(flow, bytes, packet, position.is_ahead, shared, out);
         });
-        if conn.tls.as_ref().is_some_and(|tls| tls.is_incomplete(flow)) {
-            self.messages.report_gap(conn, flow, GapKind::Messages, Stretch::at(packet.time), self.output);
+        if conn.encryption.tls.as_ref().is_some_and(|tls| tls.is_incomplete(flow)) {
+            self.state.report_gap(conn, flow, GapKind::Messages, Stretch::at(packet.time), self.output);
         }
         true
     }
 
     /// Detects TLS by the first record, or by the next one if the connection was joined midway.
-    fn begins_tls(&mut self, conn: &mut Connection, flow: Flow, bytes: &[u8], packet: PacketRef) -> bool {
-        let is_first = !conn.has_data[flow.index()];
-        let is_joined = !conn.opening().client_is_known || conn.has_gap.contains(&true);
+    fn begins_tls(
+        &mut self,
+        conn: &mut SessionConnection,
+        flow: Flow,
+        bytes: &[u8],
+        packet: PacketRef,
+    ) -> bool {
+        let is_first = !conn.flows[flow].has_data;
+        let is_joined = !conn.opening.client_is_known || conn.flows.any_has_gap();
         let is_tls = is_tls(bytes)
             && match bytes[0] {
                 HANDSHAKE => is_first,
@@ -106,55 +112,55 @@ impl StreamHandler<'_, '_> {
         // The end of a record that began before the capture.
         self.forget(conn);
         // The message follows the header of the record.
-        if !conn.has_data.contains(&true) && bytes[0] == HANDSHAKE && bytes.get(5) == Some(&CLIENT_HELLO) {
-            conn.hello = Some((flow, packet));
+        if !conn.flows.any_has_data() && bytes[0] == HANDSHAKE && bytes.get(5) == Some(&CLIENT_HELLO) {
+            conn.encryption.client_hello = Some(ClientHello { flow, packet });
         }
-        conn.tls = Some(Box::new(TlsConnection::new(bytes[0] != HANDSHAKE)));
-        conn.is_encrypted = true;
+        conn.encryption.tls = Some(Box::new(TlsConnection::new(bytes[0] != HANDSHAKE)));
+        conn.encryption.is_used = true;
         true
     }
 
     /// Works with the TLS state of a connection, and processes the events.
     pub(super) fn with_tls(
         &mut self,
-        conn: &mut Connection,
+        conn: &mut SessionConnection,
         position: StreamPosition,
         work: impl FnOnce(&mut TlsConnection, &mut Decryption, &mut dyn FnMut(Event<'_>)),
     ) {
-        let Some(mut tls) = conn.tls.take() else { return };
-        let Some(mut shared) = self.messages.tls.take() else { return };
+        let Some(mut tls) = conn.encryption.tls.take() else { return };
+        let Some(mut shared) = self.state.tls.take() else { return };
         work(&mut tls, &mut shared, &mut |event| self.tls_event(conn, position, event));
         // The gap itself is reported when its length is known.
-        conn.has_gap[position.flow.index()] |= tls.is_incomplete(position.flow);
-        conn.tls = Some(tls);
-        self.messages.tls = Some(shared);
-        self.messages.report_key_log(self.output);
+        conn.flows[position.flow].has_gap |= tls.is_incomplete(position.flow);
+        conn.encryption.tls = Some(tls);
+        self.state.tls = Some(shared);
+        self.state.report_key_log(self.output);
     }
 
     /// Processes the end of a direction. Data after it would be ignored.
     pub(super) fn end_tls(&mut self, position: StreamPosition) {
-        let has_tls = |conn: &&mut Connection| conn.tls.is_some();
-        if self.messages.connections.get_mut(position.connection).filter(has_tls).is_none() {
+        let has_tls = |conn: &&mut SessionConnection| conn.encryption.tls.is_some();
+        if self.state.connections.get_mut(position.connection).filter(has_tls).is_none() {
             return;
         }
-        let Some(mut conn) = self.messages.connections.take(position.connection) else { return };
+        let Some(mut conn) = self.state.connections.take(position.connection) else { return };
         self.with_tls(&mut conn, position, |tls, shared, out| tls.end(position.flow, shared, out));
-        self.messages.put(position.connection, conn);
+        self.state.put(position.connection, conn);
     }
 
     /// Processes the end of a connection.
-    pub(super) fn finish_tls(&mut self, conn: &mut Connection, connection: ConnectionId) {
+    pub(super) fn finish_tls(&mut self, conn: &mut SessionConnection, connection: ConnectionId) {
         let position = StreamPosition { connection, flow: Flow::Forward, offset: 0, is_ahead: false };
         self.with_tls(conn, position, |tls, shared, out| tls.finish(shared, out));
     }
 
-    fn tls_event(&mut self, conn: &mut Connection, position: StreamPosition, event: Event<'_>) {
+    fn tls_event(&mut self, conn: &mut SessionConnection, position: StreamPosition, event: Event<'_>) {
         let (client, note) = match event {
             Event::Data { flow, bytes, packet, is_aligned } => {
-                if conn.is_midway(flow) && is_aligned {
+                if conn.flows[flow].is_midway() && is_aligned {
                     // The handshake was captured, but not SYN.
                     conn.align(flow);
-                    self.with_framer(conn, flow, |framer, side| framer.align(side));
+                    self.with_framer(conn, flow, |framer, frames| framer.align(frames));
                 }
                 let is_ahead = position.is_ahead && position.flow == flow;
                 let position = StreamPosition { flow, is_ahead, ..position };
@@ -166,11 +172,11 @@ impl StreamHandler<'_, '_> {
                     conn,
                     position,
                     length.unwrap_or(UNKNOWN_LENGTH),
-                    Stretch::at(self.messages.time),
+                    Stretch::at(self.state.progress.time),
                 );
             }
             Event::Established { client, parameters, reason } => {
-                conn.certificate_expiry = parameters.certificate.as_ref().and_then(expiry);
+                conn.encryption.certificate_expiry = parameters.certificate.as_ref().and_then(expiry);
                 (client, TlsNote::Established(parameters.clone(), reason))
             }
             Event::Unreadable { client, reason } => (client, TlsNote::Unreadable(reason)),

@@ -1,12 +1,9 @@
 //! A TCP connection: its two streams, and the segments that belong to it.
 
-use serde::{Deserialize, Serialize};
-
-use super::key::Key;
 use super::limits::Limits;
 use super::receiver::{CloseReason, ConnectionId, EndFlag, Flow, PacketRef, Receiver, TcpNote};
 use super::recent::RecentBytes;
-use super::stream::{Context, IdleStream, Stream};
+use super::stream::{Stream, StreamContext};
 use crate::capture::{Endpoint, Segment};
 
 /// The relation of a segment to the connection with the same endpoints.
@@ -29,7 +26,7 @@ enum State {
 }
 
 /// How far the handshake has come.
-#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 enum Setup {
     /// There was nothing but the SYN of the client.
     Connecting,
@@ -38,14 +35,16 @@ enum Setup {
     Over,
 }
 
+/// The two streams of a connection, and how far it has been opened and closed.
 // The fields that each segment needs are adjacent.
 #[repr(C)]
-pub(super) struct Connection {
+pub(super) struct TcpConnection {
     streams: [Stream; 2],
     pub id: ConnectionId,
     /// The number of its last segment, counted over all connections.
     pub last: u64,
-    count: u64,
+    /// The number of its segments.
+    segments: u64,
     from: Endpoint,
     state: State,
     setup: Setup,
@@ -59,83 +58,53 @@ pub(super) struct Connection {
     out_of_window: Option<(Flow, u32)>,
 }
 
-/// The compact form of a connection of which no data is buffered or missing.
-#[derive(Serialize, Deserialize)]
-pub(super) struct IdleConnection {
-    // These are first, for `id_and_last`.
-    pub id: ConnectionId,
-    /// The number of its last segment, counted over all connections.
-    last: u64,
-    streams: [IdleStream; 2],
-    setup: Setup,
-    is_captured: [bool; 2],
-    has_unseen: bool,
-    /// Whether the smaller endpoint sends the forward stream.
-    pub is_from_first: bool,
-}
-
-impl IdleConnection {
-    /// The first two fields of an encoded connection.
-    ///
-    /// # Errors
-    /// If the bytes are not an encoded connection.
-    pub fn id_and_last(encoded: &[u8]) -> postcard::Result<(ConnectionId, u64)> {
-        postcard::take_from_bytes(encoded).map(|(fields, _)| fields)
-    }
-}
-
 /// The state that the streams of all connections share.
-pub(super) struct Shared<'c, R> {
-    pub receiver: &'c mut R,
+pub(super) struct Shared<'c> {
+    pub receiver: &'c mut dyn Receiver,
     pub limits: &'c Limits,
     pub held: &'c mut usize,
     pub recent: &'c mut RecentBytes,
 }
 
-impl Connection {
-    pub fn new(id: ConnectionId, from: Endpoint) -> Connection {
+impl Shared<'_> {
+    /// The context for a stream whose other direction is not behind.
+    #[inline]
+    fn context(
+        &mut self,
+        connection: ConnectionId,
+        flow: Flow,
+        segments: u64,
+        packet: PacketRef,
+    ) -> StreamContext<'_> {
+        StreamContext {
+            receiver: self.receiver,
+            limits: self.limits,
+            held: self.held,
+            recent: self.recent,
+            connection,
+            flow,
+            is_ahead: false,
+            segments,
+            packet,
+        }
+    }
+}
+
+impl TcpConnection {
+    pub fn new(id: ConnectionId, from: Endpoint) -> TcpConnection {
         let streams = [Stream::new(), Stream::new()];
-        Connection {
+        TcpConnection {
             id,
             last: 0,
             from,
             streams,
             state: State::Open,
             setup: Setup::Connecting,
-            count: 0,
+            segments: 0,
             is_captured: [false; 2],
             has_unseen: false,
             is_due: false,
             out_of_window: None,
-        }
-    }
-
-    /// The compact form of the connection. `None` if it is needed in full.
-    pub fn idle(&self, key: &Key) -> Option<IdleConnection> {
-        if self.state != State::Open {
-            return None;
-        }
-        let [forward, backward] = &self.streams;
-        Some(IdleConnection {
-            id: self.id,
-            last: self.last,
-            streams: [forward.idle()?, backward.idle()?],
-            is_captured: self.is_captured,
-            has_unseen: self.has_unseen,
-            setup: self.setup,
-            is_from_first: self.from == key.endpoints()[0],
-        })
-    }
-
-    /// Restores a connection.
-    pub fn resume(idle: &IdleConnection, from: Endpoint) -> Connection {
-        Connection {
-            last: idle.last,
-            streams: idle.streams.map(Stream::resume),
-            is_captured: idle.is_captured,
-            has_unseen: idle.has_unseen,
-            setup: idle.setup,
-            ..Connection::new(idle.id, from)
         }
     }
 
@@ -163,13 +132,13 @@ impl Connection {
             return if fits { Belongs::Yes } else { Belongs::No };
         }
         if !has_data(segment) {
-            let far = (segment.fin || segment.rst) && stream.is_far(segment);
+            let far = (segment.fin || segment.rst) && stream.is_out_of_window(segment);
             return if far { Belongs::OutOfWindow } else { Belongs::Yes };
         }
         if self.state != State::Open || stream.is_finished() {
-            return if stream.is_old(segment) { Belongs::Yes } else { Belongs::No };
+            return if stream.was_in_flight(segment) { Belongs::Yes } else { Belongs::No };
         }
-        if !stream.is_far(segment) {
+        if !stream.is_out_of_window(segment) {
             return Belongs::Yes;
         }
         // A single invalid sequence number must not end the connection. Two consecutive segments that agree
@@ -182,39 +151,37 @@ impl Connection {
     /// Processes a segment that only continues its stream, if nothing is buffered or missing in either direction.
     /// Most segments are such, and need none of the other steps. Otherwise returns `false`.
     #[inline]
-    pub fn continue_with<R: Receiver>(&mut self, segment: &Segment<'_>, shared: Shared<'_, R>) -> bool {
+    pub fn continue_with(&mut self, segment: &Segment<'_>, mut shared: Shared<'_>) -> bool {
         let flow = self.flow(segment);
         let [forward, backward] = &mut self.streams;
         let (own, other) = if flow == Flow::Forward { (forward, backward) } else { (backward, forward) };
         let is_usual = self.state == State::Open
             && !(segment.syn || segment.fin || segment.rst)
-            && own.is_next(segment)
-            && segment.acknowledgment.is_some_and(|next| other.confirm(next));
+            && own.is_continued_by(segment)
+            && segment.acknowledgment.is_some_and(|next| other.acknowledge_delivered(next));
         if !is_usual {
             return false;
         }
-        self.count += 1;
+        self.segments += 1;
         self.is_captured[flow.index()] = true;
-        let Shared { receiver, limits, held, recent } = shared;
         let packet = PacketRef { number: segment.packet, time: segment.time };
-        let (connection, count, is_ahead) = (self.id, self.count, false);
-        let mut cx = Context { receiver, limits, held, recent, connection, flow, is_ahead, count, packet };
+        let mut cx = shared.context(self.id, flow, self.segments, packet);
         own.deliver(segment.payload, packet, &mut cx);
         true
     }
 
     /// Processes a segment of this connection. Returns whether the connection is possibly complete.
     #[inline]
-    pub fn segment<R: Receiver>(&mut self, segment: &Segment<'_>, shared: Shared<'_, R>) -> bool {
-        self.count += 1;
+    pub fn segment(&mut self, segment: &Segment<'_>, mut shared: Shared<'_>) -> bool {
+        self.segments += 1;
         let flow = self.flow(segment);
         let packet = PacketRef { number: segment.packet, time: segment.time };
-        let Shared { receiver, limits, held, recent } = shared;
-        let (id, count) = (self.id, self.count);
+        let id = self.id;
+        let mut cx = shared.context(id, flow.other(), self.segments, packet);
         if self.state == State::Closed {
             let length = self.streams[flow.index()].undelivered(segment);
             if length > 0 {
-                receiver.note(id, flow, TcpNote::AfterEnd { length }, packet);
+                cx.receiver.note(id, flow, TcpNote::AfterEnd { length }, packet);
             }
             return false;
         }
@@ -228,27 +195,16 @@ impl Connection {
             if self.is_captured[other.index()]
                 && segment.acknowledgment.is_some_and(|next| self.streams[other.index()].lacks_fin(next))
             {
-                receiver.fin_or_rst(id, other, EndFlag::Fin, packet);
+                cx.receiver.fin_or_rst(id, other, EndFlag::Fin, packet);
             }
             let flag = if segment.rst { EndFlag::Reset } else { EndFlag::Fin };
-            receiver.fin_or_rst(id, flow, flag, packet);
+            cx.receiver.fin_or_rst(id, flow, flag, packet);
         }
         self.is_captured[flow.index()] = true;
         let is_other_captured = self.is_captured[flow.other().index()];
         let [forward, backward] = &mut self.streams;
         let (own, other) = if flow == Flow::Forward { (forward, backward) } else { (backward, forward) };
-        let is_ahead = own.is_behind();
-        let mut cx = Context {
-            receiver,
-            limits,
-            held,
-            recent,
-            connection: id,
-            flow: flow.other(),
-            is_ahead,
-            count,
-            packet,
-        };
+        cx.is_ahead = own.is_behind();
         if !is_other_captured {
             self.has_unseen |=
                 segment.acknowledgment.is_some_and(|next| own.has_syn() || other.has_advanced_unseen(next));
@@ -270,7 +226,8 @@ impl Connection {
             _ => {}
         }
         other.tick(&mut cx);
-        (cx.flow, cx.is_ahead) = (flow, is_other_captured && other.is_behind());
+        cx.flow = flow;
+        cx.is_ahead = is_other_captured && other.is_behind();
         if segment.syn {
             own.syn(segment.sequence, &mut cx);
         } else if segment.length == 0 {
@@ -299,8 +256,8 @@ impl Connection {
 
     /// Skips the gaps for which there was evidence by packet `until`. `now` is the current packet. Returns whether the
     /// connection is possibly complete.
-    pub fn skip_missed<R: Receiver>(&mut self, until: u64, now: PacketRef, shared: Shared<'_, R>) -> bool {
-        self.each_stream(shared, |stream, cx| {
+    pub fn skip_missed(&mut self, until: u64, now: PacketRef, mut shared: Shared<'_>) -> bool {
+        self.each_stream(&mut shared, |stream, cx| {
             cx.packet = now;
             stream.skip_missed(until, cx);
         });
@@ -337,23 +294,23 @@ impl Connection {
     }
 
     /// Reports a segment that is out of the window.
-    pub fn note_out_of_window(&self, segment: &Segment<'_>, receiver: &mut impl Receiver) {
+    pub fn note_out_of_window(&self, segment: &Segment<'_>, receiver: &mut dyn Receiver) {
         let packet = PacketRef { number: segment.packet, time: segment.time };
         receiver.note(self.id, self.flow(segment), TcpNote::OutOfWindow, packet);
     }
 
     /// Delivers the buffered data and closes the connection. `reason` is used unless a FIN or RST has given
     /// another one.
-    pub fn close<R: Receiver>(&mut self, reason: CloseReason, shared: Shared<'_, R>) {
+    pub fn close(&mut self, reason: CloseReason, mut shared: Shared<'_>) {
         let reason = match self.state {
             State::Open => reason,
             State::Finishing(reason) => reason,
             State::Closed => return,
         };
         self.state = State::Closed;
-        let Shared { receiver, limits, held, recent } = shared;
-        self.each_stream(Shared { receiver: &mut *receiver, limits, held, recent }, Stream::flush);
-        for flow in [Flow::Forward, Flow::Backward] {
+        self.each_stream(&mut shared, Stream::flush);
+        let receiver = shared.receiver;
+        for flow in Flow::BOTH {
             if self.has_unseen && !self.is_captured[flow.index()] {
                 receiver.not_captured(self.id, flow);
             }
@@ -370,31 +327,16 @@ impl Connection {
     }
 
     /// Skips all gaps that it is waiting for.
-    pub fn skip_gaps<R: Receiver>(&mut self, shared: Shared<'_, R>) {
-        self.each_stream(shared, Stream::skip_gaps);
+    pub fn skip_gaps(&mut self, mut shared: Shared<'_>) {
+        self.each_stream(&mut shared, Stream::skip_gaps);
     }
 
     /// Calls `work` with each stream. The data delivered there has the packets of its own segments.
-    fn each_stream<R: Receiver>(
-        &mut self,
-        shared: Shared<'_, R>,
-        work: impl Fn(&mut Stream, &mut Context<'_, R>),
-    ) {
-        let Shared { receiver, limits, held, recent } = shared;
-        for flow in [Flow::Forward, Flow::Backward] {
+    fn each_stream(&mut self, shared: &mut Shared<'_>, work: impl Fn(&mut Stream, &mut StreamContext<'_>)) {
+        for flow in Flow::BOTH {
+            let mut cx = shared.context(self.id, flow, self.segments, PacketRef { number: 0, time: None });
             let other = flow.other().index();
-            let is_ahead = self.is_captured[other] && self.streams[other].is_behind();
-            let mut cx = Context {
-                receiver: &mut *receiver,
-                limits,
-                held: &mut *held,
-                recent: &mut *recent,
-                connection: self.id,
-                flow,
-                is_ahead,
-                count: self.count,
-                packet: PacketRef { number: 0, time: None },
-            };
+            cx.is_ahead = self.is_captured[other] && self.streams[other].is_behind();
             work(&mut self.streams[flow.index()], &mut cx);
         }
     }

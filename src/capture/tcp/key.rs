@@ -1,7 +1,7 @@
 //! The key of a connection, independent of direction.
 
 use std::hash::{Hash, Hasher};
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::net::IpAddr;
 
 use crate::capture::{Endpoint, Segment};
 
@@ -23,21 +23,6 @@ impl Key {
         let (low, high) = if a <= b { (a, b) } else { (b, a) };
         let v6 = u64::from(one.address.is_ipv6());
         Key { addresses: [low.0, high.0], ports: v6 << 32 | u64::from(low.1) << 16 | u64::from(high.1) }
-    }
-}
-
-impl Key {
-    /// Both endpoints, the smaller one first.
-    pub fn endpoints(&self) -> [Endpoint; 2] {
-        let address = |number: u128| match self.ports >> 32 {
-            0 => IpAddr::V4(Ipv4Addr::from_bits(number as u32)),
-            _ => IpAddr::V6(Ipv6Addr::from_bits(number)),
-        };
-        let [low, high] = self.addresses.map(address);
-        [
-            Endpoint { address: low, port: (self.ports >> 16) as u16 },
-            Endpoint { address: high, port: self.ports as u16 },
-        ]
     }
 }
 

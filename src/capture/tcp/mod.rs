@@ -17,17 +17,15 @@ mod receiver;
 mod recent;
 mod reorder_buffer;
 mod stream;
-mod suspended;
 #[cfg(test)]
 mod tests;
 
 use std::collections::{HashMap, VecDeque};
 
 use foldhash::fast::RandomState;
-use serde::Serialize;
 
 use super::Segment;
-use connection::{Belongs, Connection, Shared, has_data};
+use connection::{Belongs, Shared, TcpConnection, has_data};
 pub(super) use key::Key;
 pub use limits::Limits;
 pub(crate) use receiver::EndFlag;
@@ -36,7 +34,6 @@ pub use receiver::{
     StreamPosition, TcpNote,
 };
 use recent::RecentBytes;
-use suspended::SuspendedConnections;
 
 /// The number of segments, counted over all connections, for which a connection stays open after RST. Data
 /// that was in flight can still follow.
@@ -60,9 +57,7 @@ pub struct Tcp {
     limits: Limits,
     /// The standard hasher takes as long as all other work on a segment. The seed is random, so that
     /// captures cannot be crafted to cause collisions.
-    table: HashMap<Key, Box<Connection>, RandomState>,
-    /// Open connections that are not in the table, to save memory.
-    suspended: SuspendedConnections,
+    table: HashMap<Key, Box<TcpConnection>, RandomState>,
     /// The number of open connections.
     open: usize,
     /// Connections to close, with the number of the segment at which they are due.
@@ -82,7 +77,7 @@ pub struct Tcp {
 }
 
 /// The memory for a connection without buffered data: itself, its allocation, and its entries in the tables.
-const CONNECTION: usize = size_of::<Connection>() + 160;
+const CONNECTION: usize = size_of::<TcpConnection>() + 160;
 
 /// Borrows the shared state. A method would borrow the table as well.
 macro_rules! shared {
@@ -97,7 +92,6 @@ impl Tcp {
         Tcp {
             limits,
             table: HashMap::default(),
-            suspended: SuspendedConnections::default(),
             open: 0,
             finishing: VecDeque::new(),
             due: VecDeque::new(),
@@ -110,18 +104,13 @@ impl Tcp {
         }
     }
 
-    /// The memory for all connections that are not suspended, in bytes.
+    /// The memory for all connections, in bytes.
     pub fn memory(&self) -> usize {
         self.held + self.table.len() * CONNECTION
     }
 
-    /// The memory for suspended connections, in bytes.
-    pub(super) fn suspended_memory(&self) -> usize {
-        self.suspended.memory()
-    }
-
     /// Processes the next segment of the capture.
-    pub fn segment<R: Receiver>(&mut self, segment: &Segment<'_>, receiver: &mut R) {
+    pub fn segment(&mut self, segment: &Segment<'_>, receiver: &mut dyn Receiver) {
         self.count += 1;
         while let Some((due, key, id)) = self.finishing.front().copied()
             && due <= self.count
@@ -143,9 +132,6 @@ impl Tcp {
             );
         }
         let key = Key::of(segment);
-        if !self.suspended.is_empty() {
-            self.resume(key, receiver);
-        }
         if let Some(connection) = self.table.get_mut(&key) {
             // A SYN can belong to the next connection between these endpoints.
             if let Some(mark) = segment.tls_mark.filter(|_| !segment.syn) {
@@ -184,14 +170,14 @@ impl Tcp {
     }
 
     /// Skips all data that the capture is known to have missed, without waiting for packets that are out of order.
-    pub(super) fn skip_missed<R: Receiver>(&mut self, receiver: &mut R) {
+    pub(super) fn skip_missed(&mut self, receiver: &mut dyn Receiver) {
         for due in std::mem::take(&mut self.due) {
             self.skip_missed_of(due.key, u64::MAX, PacketRef { number: due.packet, time: None }, receiver);
         }
     }
 
     #[cold]
-    fn skip_missed_of<R: Receiver>(&mut self, key: Key, until: u64, now: PacketRef, receiver: &mut R) {
+    fn skip_missed_of(&mut self, key: Key, until: u64, now: PacketRef, receiver: &mut dyn Receiver) {
         let Some(connection) = self.table.get_mut(&key) else { return };
         connection.is_due = false;
         if connection.has_evidence() && connection.skip_missed(until, now, shared!(self, &mut *receiver)) {
@@ -212,14 +198,11 @@ impl Tcp {
     }
 
     /// Delivers the buffered data and closes all connections at the end of the capture.
-    pub fn finish<R: Receiver>(&mut self, receiver: &mut R) {
+    pub fn finish(&mut self, receiver: &mut dyn Receiver) {
         self.skip_missed(receiver);
-        let suspended = self.suspended.remove_all();
-        let mut open: Vec<_> = suspended.map(|removed| (removed.id(), Err(removed))).collect();
-        open.extend(self.table.drain().map(|(_, connection)| (connection.id, Ok(connection))));
-        open.sort_unstable_by_key(|(id, _)| *id);
-        for (_, connection) in open {
-            let mut connection = connection.unwrap_or_else(|removed| Box::new(removed.resume(receiver)));
+        let mut open: Vec<_> = self.table.drain().map(|(_, connection)| connection).collect();
+        open.sort_unstable_by_key(|connection| connection.id);
+        for mut connection in open {
             connection.close(CloseReason::EndOfCapture, shared!(self, &mut *receiver));
         }
         self.open = 0;
@@ -229,7 +212,7 @@ impl Tcp {
 
     /// Closes a connection that is complete, or schedules it for closing.
     #[cold]
-    fn ended<R: Receiver>(&mut self, key: Key, receiver: &mut R) {
+    fn ended(&mut self, key: Key, receiver: &mut dyn Receiver) {
         let Some(connection) = self.table.get(&key) else { return };
         if connection.is_complete() {
             self.close(key, CloseReason::Finished, receiver);
@@ -240,7 +223,7 @@ impl Tcp {
 
     /// Opens a connection with its first segment.
     #[inline(never)]
-    fn open<R: Receiver>(&mut self, key: Key, segment: &Segment<'_>, receiver: &mut R) {
+    fn open(&mut self, key: Key, segment: &Segment<'_>, receiver: &mut dyn Receiver) {
         if self.open >= self.limits.connections.max(1) {
             self.drop_idle(receiver);
         }
@@ -258,7 +241,7 @@ impl Tcp {
             id,
             &Opening { from, to, client_is_known: segment.syn, tls_mark: segment.tls_mark, packet },
         );
-        let mut connection = Box::new(Connection::new(id, from));
+        let mut connection = Box::new(TcpConnection::new(id, from));
         connection.last = self.count;
         let may_have_ended = connection.segment(segment, shared!(self, &mut *receiver));
         self.table.insert(key, connection);
@@ -269,7 +252,7 @@ impl Tcp {
 
     /// Closes a connection and remembers it, so that late segments are recognized.
     #[inline(never)]
-    fn close<R: Receiver>(&mut self, key: Key, reason: CloseReason, receiver: &mut R) {
+    fn close(&mut self, key: Key, reason: CloseReason, receiver: &mut dyn Receiver) {
         let Some(connection) = self.table.get_mut(&key).filter(|connection| !connection.is_closed()) else {
             return;
         };
@@ -291,7 +274,7 @@ impl Tcp {
 
     /// Whether there is an open or recently closed connection between two endpoints.
     pub(super) fn knows(&self, key: &Key) -> bool {
-        self.table.contains_key(key) || self.suspended.contains(key)
+        self.table.contains_key(key)
     }
 
     /// Whether any connection is open.
@@ -299,52 +282,16 @@ impl Tcp {
         self.open > 0
     }
 
-    /// Whether any connection is suspended.
-    #[cfg(test)]
-    pub(super) fn has_suspended(&self) -> bool {
-        !self.suspended.is_empty()
-    }
-
-    /// Moves a suspended connection back to the table.
-    #[inline(never)]
-    fn resume<R: Receiver>(&mut self, key: Key, receiver: &mut R) {
-        if !self.table.contains_key(&key)
-            && let Some(removed) = self.suspended.remove(&key)
-        {
-            self.table.insert(key, Box::new(removed.resume(receiver)));
-        }
-    }
-
-    /// Reduces the memory for a connection until its next segment, if no data is buffered or missing.
-    /// `suspend` returns the [state of the receiver](Receiver::Suspended), unless that needs the connection.
-    pub(super) fn suspend<S: Serialize>(&mut self, key: &Key, suspend: impl FnOnce() -> Option<S>) {
-        if let Some(idle) = self.table.get(key).and_then(|connection| connection.idle(key))
-            && let Some(state) = suspend()
-        {
-            self.table.remove(key);
-            self.suspended.insert(key, &idle, &state);
-        }
-    }
-
     /// Drops the quarter of the open connections that has been idle for longest. Dropping a single one would
     /// require a search through all of them each time.
-    pub(super) fn drop_idle<R: Receiver>(&mut self, receiver: &mut R) {
+    pub(super) fn drop_idle(&mut self, receiver: &mut dyn Receiver) {
         let count = (self.open / 4).max(1);
-        let suspended = self.suspended.remove_longest_idle(count);
-        // The others were used later, so they are still in the table.
-        let others = if suspended.len() < count { self.by_idle_time() } else { Vec::new() };
-        let others = others.into_iter().take(count - suspended.len());
-        self.open -= suspended.len();
-        for removed in suspended {
-            let mut connection = removed.resume(receiver);
-            connection.close(CloseReason::Dropped, shared!(self, &mut *receiver));
-        }
-        for (key, _) in others {
+        for (key, _) in self.by_idle_time().into_iter().take(count) {
             self.drop_connection(key, receiver);
         }
     }
 
-    /// The open connections in the table, longest idle first.
+    /// The open connections, longest idle first.
     pub(super) fn by_idle_time(&self) -> Vec<(Key, ConnectionId)> {
         let open = self.table.iter().filter(|(_, connection)| !connection.is_closed());
         let mut idle: Vec<_> = open.map(|(key, open)| (open.last, (*key, open.id))).collect();
@@ -353,7 +300,7 @@ impl Tcp {
     }
 
     /// Closes a connection and forgets it. Later segments open a new one.
-    fn drop_connection<R: Receiver>(&mut self, key: Key, receiver: &mut R) {
+    fn drop_connection(&mut self, key: Key, receiver: &mut dyn Receiver) {
         if let Some(mut connection) = self.table.remove(&key) {
             connection.close(CloseReason::Dropped, shared!(self, receiver));
             self.open -= 1;
@@ -361,7 +308,7 @@ impl Tcp {
     }
 
     /// Skips the gaps that a connection is waiting for.
-    pub(super) fn skip_gaps<R: Receiver>(&mut self, key: Key, receiver: &mut R) {
+    pub(super) fn skip_gaps(&mut self, key: Key, receiver: &mut dyn Receiver) {
         if let Some(connection) = self.table.get_mut(&key) {
             connection.skip_gaps(shared!(self, receiver));
         }
@@ -379,7 +326,7 @@ impl Tcp {
     /// Skips gaps, starting with the connection idle for longest, until a quarter of the limit is free. This
     /// keeps the cost per byte independent of the number of connections.
     #[cold]
-    fn free_memory<R: Receiver>(&mut self, receiver: &mut R) {
+    fn free_memory(&mut self, receiver: &mut dyn Receiver) {
         for (key, _) in self.by_idle_time() {
             if self.held <= self.limits.total_bytes / 4 * 3 {
                 break;

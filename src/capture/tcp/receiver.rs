@@ -1,17 +1,16 @@
 //! The interface between reassembly and its receiver.
 
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::capture::{Endpoint, Stretch, Time};
 use crate::input::made_up::TlsMark;
 
 /// The number of a connection, from 1 in order of appearance.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct ConnectionId(pub u64);
 
 /// A direction of a connection.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Flow {
     /// From [`Opening::from`] to [`Opening::to`].
     Forward,
@@ -20,6 +19,9 @@ pub enum Flow {
 }
 
 impl Flow {
+    /// Both directions.
+    pub const BOTH: [Flow; 2] = [Flow::Forward, Flow::Backward];
+
     /// The other direction.
     pub fn other(self) -> Flow {
         match self {
@@ -161,17 +163,8 @@ pub enum TcpNote {
 
 /// Receives the results of reassembly.
 pub trait Receiver {
-    /// The receiver's own state of a suspended connection.
-    type Suspended: Serialize + DeserializeOwned;
-
     /// A new connection.
     fn open(&mut self, connection: ConnectionId, opening: &Opening);
-
-    /// A connection that was suspended is used again, or closed. `from` and `to` are the endpoints of
-    /// [`Receiver::open`].
-    fn resume(&mut self, connection: ConnectionId, from: Endpoint, to: Endpoint, state: Self::Suspended) {
-        _ = (connection, from, to, state);
-    }
 
     /// A later packet of a connection has a mark, which its first one may have lacked.
     fn marked(&mut self, connection: ConnectionId, mark: TlsMark) {

@@ -13,11 +13,6 @@ const MAX_STREAMS: usize = 1024;
 #[derive(Clone, Copy, Default)]
 pub(super) struct Slot(u16);
 
-impl Slot {
-    /// The index of no entry.
-    pub const NONE: Slot = Slot(u16::MAX);
-}
-
 /// The end of the last delivered segment of each recent stream.
 #[derive(Default)]
 pub(super) struct RecentBytes {

@@ -186,8 +186,6 @@ impl<O: PlainReceiver> Handler<'_, O> {
 }
 
 impl<O: PlainReceiver> Receiver for Handler<'_, O> {
-    type Suspended = ();
-
     fn open(&mut self, connection: ConnectionId, opening: &Opening) {
         let new = Connection {
             opening: *opening,

@@ -16,8 +16,6 @@ struct Joined {
 }
 
 impl Receiver for Joined {
-    type Suspended = ();
-
     fn open(&mut self, _: ConnectionId, _: &Opening) {}
     fn data(&mut self, position: StreamPosition, bytes: &[u8], packet: PacketRef) {
         assert_eq!(position.offset, self.framer.position());

@@ -52,8 +52,6 @@ impl Recorder {
 }
 
 impl Receiver for Recorder {
-    type Suspended = ();
-
     fn open(&mut self, connection: ConnectionId, opening: &Opening) {
         self.openings.push((connection, *opening));
     }

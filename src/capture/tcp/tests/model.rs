@@ -246,8 +246,6 @@ struct Places {
 }
 
 impl Receiver for Places {
-    type Suspended = ();
-
     fn open(&mut self, connection: ConnectionId, _: &Opening) {
         assert_eq!(self.open.insert(connection, [0, 0]), None);
     }

@@ -8,8 +8,6 @@ use Flow::{Backward, Forward};
 fn segments_in_order_are_not_copied() {
     struct Addresses(Vec<*const u8>);
     impl Receiver for Addresses {
-        type Suspended = ();
-
         fn open(&mut self, _: ConnectionId, _: &Opening) {}
         fn data(&mut self, _: StreamPosition, bytes: &[u8], _: PacketRef) {
             self.0.push(bytes.as_ptr());

@@ -1,0 +1,70 @@
+//! The end of a connection, and the description of it that sinks get.
+
+use super::SessionConnection;
+use crate::capture::tcp::{EndFlag, Flow, PacketRef};
+use crate::capture::{ClosedConnection, ConnectionEnd, ProxyRefusal, Time};
+
+/// The first FIN or RST of a connection.
+#[derive(Clone, Copy)]
+pub struct FinOrRst {
+    pub flow: Flow,
+    pub flag: EndFlag,
+    pub packet: PacketRef,
+}
+
+impl SessionConnection {
+    /// Returns the side that ended the connection, with the time since `since`.
+    pub fn ended(&self, since: Option<Time>) -> Option<ConnectionEnd> {
+        let FinOrRst { flow, flag, packet } = self.end?;
+        let after = packet.time.zip(since).and_then(|(end, since)| end.0.checked_sub(since.0));
+        Some(ConnectionEnd { by: self.side(flow), flag, after })
+    }
+
+    /// The reply with which a proxy has refused the tunnel. Later traffic shows that it was no refusal.
+    pub fn proxy_refusal(&self) -> Option<ProxyRefusal> {
+        if self.has_frames || self.encryption.is_used { None } else { self.proxy.refusal() }
+    }
+
+    /// Whether it had data, but neither Kafka messages nor a TLS hello.
+    pub fn had_only_other_data(&self) -> bool {
+        let has_only_preamble =
+            self.proxy.has_begun() && !self.flows.any_has_data() && !self.encryption.is_used;
+        (self.is_foreign || has_only_preamble) && !self.encryption.has_hello && !self.has_frames
+    }
+
+    /// Describes the connection at its end. `is_broker_expected` is whether anything else in the capture suggests a
+    /// broker at its server's address.
+    pub fn closed(&self, is_broker_expected: bool) -> ClosedConnection {
+        let (client, broker) = self.endpoints(self.client_flow());
+        let has_client_sent = self.has_sent_data(self.client_flow()) || self.proxy.is_header();
+        let has_broker_sent =
+            self.has_sent_data(self.broker_flow()) || self.flows[self.broker_flow()].has_gap;
+        let was_decrypted = self.encryption.tls.as_ref().is_some_and(|tls| tls.has_data());
+        ClosedConnection {
+            number: self.number,
+            client,
+            broker,
+            first: self.opening.packet,
+            has_handshake: self.opening.client_is_known,
+            has_data: [has_client_sent, has_broker_sent],
+            is_kafka: self.has_frames,
+            is_encrypted: self.encryption.is_used && !was_decrypted,
+            end: self.ended(self.opening.packet.time),
+            missing: self.missing,
+            may_lack_response: self.may_lack_response(),
+            failure: self.failure,
+            is_kafka_port: is_broker_expected || self.is_forced || self.has_frames,
+            has_proxy_header: self.proxy.is_header(),
+            proxied_client: self.proxy.real_client(),
+            failed_handshake: self.encryption.failed_handshake(self.end.is_some()),
+            certificate_expiry: self.encryption.certificate_expiry,
+            has_server_name: self.encryption.has_server_name,
+            proxy_refusal: self.proxy_refusal(),
+        }
+    }
+
+    /// Whether a direction has had data, plain or in TLS records.
+    fn has_sent_data(&self, flow: Flow) -> bool {
+        self.flows[flow].has_data || self.encryption.tls.as_ref().is_some_and(|tls| tls.received(flow) > 0)
+    }
+}

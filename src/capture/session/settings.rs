@@ -1,0 +1,53 @@
+//! The settings of a session.
+
+use crate::capture::TopicNames;
+use crate::protocol::tree::Limits;
+use crate::support::budget::Budget;
+
+/// The settings of a session.
+#[derive(Clone, Debug)]
+pub struct Settings {
+    /// The limits for decoding a message.
+    pub limits: Limits,
+    /// Ports whose connections are always treated as Kafka.
+    pub ports: Vec<u16>,
+    /// The requests whose summaries are kept until their responses arrive.
+    pub kept_summaries: KeptSummaries,
+    /// The memory budget. If the connections exceed their share, data of those idle for longest is dropped, which is
+    /// reported to the budget.
+    pub budget: Budget,
+    /// Whether the usual segments skip most steps of reassembly and framing. The results are the same.
+    pub short_cuts: bool,
+}
+
+/// The requests whose summaries a session keeps until their responses arrive.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub enum KeptSummaries {
+    /// None.
+    #[default]
+    None,
+    /// Those of APIs whose requests can name a group. Most of their responses do not. The summary need not have more
+    /// than the groups.
+    Groups,
+    /// All.
+    All,
+}
+
+impl Default for Settings {
+    fn default() -> Settings {
+        Settings {
+            limits: Limits::default(),
+            ports: Vec::new(),
+            kept_summaries: KeptSummaries::None,
+            budget: Budget::default(),
+            short_cuts: true,
+        }
+    }
+}
+
+impl Settings {
+    /// An empty list of topic names with the memory limit that sessions have for it.
+    pub fn topic_names(&self) -> TopicNames {
+        TopicNames::within(&self.budget)
+    }
+}
