@@ -5,7 +5,6 @@
 //! no allocation.
 
 mod omitted;
-mod patterns;
 
 use std::sync::Arc;
 
@@ -20,7 +19,6 @@ use crate::protocol::layout::{Layout, Node};
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Diagnostic, Limits, ReadAs, Tree};
 use omitted::Restored;
-use patterns::{Nodes, NodesOf, Patterns, Sent, take};
 
 /// The maximum number of bytes of a frame and the maximum number of nodes of a message in a batch. Copying more costs
 /// more than it saves, so larger messages are passed on without a batch.
@@ -43,7 +41,7 @@ pub struct Batch {
     segments: Vec<Segment<'static>>,
     // Those of all messages:
     frames: Vec<u8>,
-    nodes: Nodes,
+    nodes: Vec<Node>,
     diagnostics: Vec<Diagnostic>,
 }
 
@@ -59,7 +57,7 @@ enum Event {
     Note(Box<CaptureNote>),
 }
 
-/// A message. Of its frame, its diagnostics, and the client id and the group of its request, it has the lengths. Reading
+/// A message. Of its frame, its nodes, its diagnostics, and the client id and the group of its request, it has the lengths. Reading
 /// it in another thread takes time for each byte, so it is small.
 struct Recorded {
     number: u64,
@@ -74,11 +72,11 @@ struct Recorded {
     frame: u32,
     /// The number of its bytes that were copied.
     copied: u32,
+    nodes: u32,
     diagnostics: u32,
     client_id: Option<u32>,
     /// The group of its request, if the kept summary has nothing else. Otherwise 0.
     group: u32,
-    nodes: NodesOf,
     last: PacketRef,
     heading: Heading,
 }
@@ -161,7 +159,7 @@ impl Batch {
     /// Whether it is large enough to pass it on.
     #[inline]
     pub fn is_full(&self) -> bool {
-        let nodes = self.nodes.nodes.len() * size_of::<Node>();
+        let nodes = self.nodes.len() * size_of::<Node>();
         self.events.len() >= EVENTS || self.frames.len() + nodes >= BYTES
     }
 
@@ -174,13 +172,12 @@ impl Batch {
         details.clear();
         segments.clear();
         frames.clear();
-        nodes.nodes.clear();
-        nodes.summarized.clear();
+        nodes.clear();
         diagnostics.clear();
     }
 
     #[inline]
-    fn add(&mut self, message: &Message<'_>, omits_records: bool, sent: &mut Sent) {
+    fn add(&mut self, message: &Message<'_>, omits_records: bool) {
         let (tree, before) = (&*message.tree, self.frames.len());
         match omits_records {
             true => omitted::copy(message.frame.bytes, tree, &mut self.frames),
@@ -206,6 +203,7 @@ impl Batch {
         }
         self.frames.extend_from_slice(client_id.unwrap_or_default().as_bytes());
         self.frames.extend_from_slice(group.as_bytes());
+        self.nodes.extend_from_slice(&tree.nodes);
         if !tree.diagnostics.is_empty() {
             self.diagnostics.extend_from_slice(&tree.diagnostics);
         }
@@ -228,7 +226,7 @@ impl Batch {
             diagnostics: tree.diagnostics.len() as u32,
             client_id: client_id.map(|id| id.len() as u32),
             group: group.len() as u32,
-            nodes: sent.add(tree, &mut self.nodes),
+            nodes: tree.nodes.len() as u32,
             last: message.last,
             heading: message.heading.clone(),
         });
@@ -244,7 +242,6 @@ pub struct Recorder {
     pub batch: Batch,
     /// Identifies the session's layouts that the batches have.
     layouts_id: u64,
-    sent: Sent,
     omits_records: bool,
 }
 
@@ -283,7 +280,7 @@ impl Sink for Recorder {
         let omits_records = self.omits_records
             && message.frame.bytes.len() > omitted::MIN_LENGTH
             && message.tree.root_layout().is_none_or(|layout| layout.has_records);
-        self.batch.add(message, omits_records, &mut self.sent);
+        self.batch.add(message, omits_records);
         Ok(())
     }
 
@@ -319,7 +316,6 @@ impl Sink for Recorder {
 /// Passes recorded messages and notes to an output.
 pub struct Replay {
     tree: Tree,
-    patterns: Patterns,
     summary: Summary,
     restored: Restored,
     /// For the summaries of requests that only have a group.
@@ -332,8 +328,13 @@ impl Replay {
     /// Creates a replay of a whole session. `names` has the memory limit of the session's
     /// [topic names](super::Settings::topic_names).
     pub fn new(names: TopicNames) -> Replay {
-        let (tree, patterns, summary) = (Tree::for_capture(), Patterns::default(), Summary::default());
-        Replay { tree, patterns, summary, restored: Restored::default(), request_summary: None, names }
+        Replay {
+            tree: Tree::new(),
+            summary: Summary::default(),
+            restored: Restored::default(),
+            request_summary: None,
+            names,
+        }
     }
 
     /// Passes on everything in a batch, or until `is_over`.
@@ -347,7 +348,8 @@ impl Replay {
         let (mut messages, mut segments) = (messages.iter(), segments.iter());
         let (mut request, mut identities, mut details) =
             (Identity::Request, identities.iter_mut(), details.drain(..));
-        let (mut frames, mut nodes, mut summarized) = (&frames[..], &nodes.nodes[..], &nodes.summarized[..]);
+        let mut frames = &frames[..];
+        let mut nodes = &nodes[..];
         let mut diagnostics = diagnostics.drain(..);
         for event in events {
             match event {
@@ -368,7 +370,7 @@ impl Replay {
                     let details = own.unwrap_or_else(|| Details::usual(length, message.last, identity));
                     let diagnostics = diagnostics.by_ref().take(message.diagnostics as usize);
                     self.tree.restore(details.read_as.clone(), diagnostics);
-                    self.patterns.restore(message.nodes, &mut nodes, &mut summarized, &mut self.tree);
+                    self.tree.nodes.extend_from_slice(take(&mut nodes, message.nodes));
                     let client_id = client_id.and_then(text::utf8);
                     if copied.len() == length {
                         self.message(message, identity, &details, (copied, client_id), output);
@@ -475,4 +477,12 @@ impl Replay {
         }
         _ = output.message(message, names);
     }
+}
+
+/// Removes the first elements of a slice and returns them.
+#[inline]
+fn take<'s, T>(rest: &mut &'s [T], count: u32) -> &'s [T] {
+    let (taken, other) = rest.split_at(count as usize);
+    *rest = other;
+    taken
 }

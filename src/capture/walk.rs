@@ -49,8 +49,6 @@ pub(crate) struct Walk<'t> {
     wanted: Marks,
     next: usize,
     section: Range<usize>,
-    /// The only nodes to look at, if the message is like an earlier one.
-    listed: Option<&'t [u32]>,
     /// What the names of the current array refer to, if another field determines that.
     named: Option<Option<Named>>,
 }
@@ -58,21 +56,13 @@ pub(crate) struct Walk<'t> {
 impl<'t> Walk<'t> {
     #[inline]
     pub fn new(tree: &'t Tree, data: Data<'t>, wanted: Marks) -> Walk<'t> {
-        let pattern = tree.nodes.pattern().filter(|_| Marks::SUMMARIZED.contains(wanted));
-        let listed = pattern.map(|(_, summarized)| summarized);
-        Walk { tree, data, wanted, next: 0, section: tree.section(), listed, named: None }
+        Walk { tree, data, wanted, next: 0, section: tree.section(), named: None }
     }
 
     /// The index of the next node that can be wanted, and its marks.
     #[inline]
     fn advance(&mut self) -> Option<(usize, Marks)> {
         let (tree, wanted) = (self.tree, self.wanted);
-        if let Some(listed) = &mut self.listed {
-            let index = *listed.split_off_first()? as usize;
-            let node = &tree.nodes[index];
-            let marks = if node.kind() == Kind::Batch { Some(Marks::BATCH) } else { tree.marks(node) };
-            return Some((index, marks.unwrap_or_default()));
-        }
         loop {
             let (index, node) = (self.next, tree.nodes.get(self.next)?);
             let (marks, is_entered) = match node.kind() {

@@ -1,4 +1,4 @@
-//! Elements and headers with the same shape as the previous ones are copied instead of decoded. The result
+//! Elements with the same shape as the previous ones are copied instead of decoded. The result
 //! must be the same.
 
 use crate::common;
@@ -181,7 +181,7 @@ fn clear_tags(value: &mut Struct) {
 
 /// One decoder for all messages of a client must give the same result as a new one for each message.
 #[test]
-fn copied_messages_are_as_if_they_had_been_read() {
+fn a_decoder_keeps_nothing_of_earlier_messages() {
     let mut random = fastrand::Rng::with_seed(common::seed());
     let catalogue = Catalogue::embedded();
     let mut decoder = Decoder::new(&catalogue);
@@ -233,108 +233,4 @@ fn copied_messages_are_as_if_they_had_been_read() {
             tree.check_tiling(frame.len()).unwrap_or_else(|error| panic!("{node_type}: {error}"));
         }
     }
-}
-
-/// A Produce v3 request with these bytes as the records of a partition.
-fn produce(acks: i16, topic: &str, records: &[u8]) -> Vec<u8> {
-    let mut content = b"\0\0\0\x03\0\0\0\x07\0\x02me\xff\xff".to_vec();
-    content.extend(acks.to_be_bytes());
-    content.extend(b"\0\0\x75\x30\0\0\0\x01");
-    content.extend((topic.len() as u16).to_be_bytes());
-    content.extend(topic.as_bytes());
-    content.extend(b"\0\0\0\x01\0\0\0\0");
-    content.extend((records.len() as u32).to_be_bytes());
-    content.extend(records);
-    let mut frame = (content.len() as u32).to_be_bytes().to_vec();
-    frame.extend(content);
-    frame
-}
-
-/// The response to ApiVersions has tagged fields and a note, and only its values change.
-#[test]
-fn each_byte_of_a_copied_message_with_tagged_fields_counts() {
-    let catalogue = Catalogue::embedded();
-    let (mut decoder, mut tree, mut fresh) = (Decoder::new(&catalogue), Tree::new(), Tree::new());
-    let message = (Direction::Response, 18, 3);
-    let keys = b"\x03\0\0\0\x03\0\x0d\0\0\x01\0\x04\0\x12\0";
-    let tags = b"\x03\0\x0a\x02\x04abc\0\0\0\x01\0\x01\x08\0\0\0\0\0\0\0\x09\x03\x01\x01";
-    let content = [&b"\0\0\0\x07\0\0"[..], keys, &[0; 4], tags].concat();
-    let frame = [&(content.len() as u32).to_be_bytes()[..], &content].concat();
-    for (place, bit) in (4..frame.len()).flat_map(|place| [(place, 1), (place, 2), (place, 0x80)]) {
-        for _ in 0..3 {
-            common::decode(&mut decoder, message, &frame, &mut tree);
-            assert!(tree.is_sound() && tree.diagnostics.len() == 1);
-        }
-        let mut changed = frame.clone();
-        changed[place] ^= bit;
-        let heading = common::decode(&mut decoder, message, &changed, &mut tree);
-        assert_eq!(common::decode(&mut Decoder::new(&catalogue), message, &changed, &mut fresh), heading);
-        let [copied, read] = [&tree, &fresh].map(|tree| {
-            let nodes = tree.nodes.iter().map(|node| (node.kind(), node.start(), node.len(), node.field()));
-            let diagnostics = tree.diagnostics.iter().map(|found| (found.node, found.kind.clone()));
-            (Vec::from_iter(nodes), Vec::from_iter(diagnostics))
-        });
-        assert_eq!(copied, read, "bit {bit:#x} of byte {place}");
-    }
-}
-
-#[test]
-fn a_repeated_request_without_records_still_has_no_response() {
-    let catalogue = Catalogue::embedded();
-    let (mut decoder, mut tree) = (Decoder::new(&catalogue), Tree::new());
-    for acks in [0, 0, 0, 0, 1, 1, 1, 0] {
-        let frame =
-            [&b"\0\0\0\x18\0\0\0\x03\0\0\0\x07\0\x02me\xff\xff\0"[..], &[acks], b"\0\0\x75\x30\0\0\0\0"];
-        let heading = common::decode(&mut decoder, (Direction::Request, 0, 3), &frame.concat(), &mut tree);
-        assert!(tree.is_sound());
-        assert_eq!(heading.answered, acks != 0);
-    }
-}
-
-/// Batches are copied only if their records are not decoded. These requests differ in everything else that matters.
-#[test]
-fn copied_batches_are_as_if_they_had_been_read() {
-    let mut random = fastrand::Rng::with_seed(common::seed());
-    let catalogue = Catalogue::embedded();
-    let mut decoder = Decoder::new(&catalogue);
-    let (mut tree, mut fresh) = (Tree::new(), Tree::new());
-    let mut seen = [0; 4];
-    // The records of internal topics are secret or always decoded.
-    let topics = ["shipment-events", "connect-configs", "warehouse-requests", "__cluster_metadata"];
-    for round in 0..4000 {
-        let value = [random.alphanumeric() as u8; 5].to_vec();
-        let attributes = if random.u8(..8) == 0 { random.i16(..0x80) } else { 0 };
-        let records = vec![Record { value: Some(value), ..Record::default() }];
-        let mut records_bytes = Vec::new();
-        encode(&Entry::Batch(Batch { attributes: 0, ..batch(records) }), &mut records_bytes).unwrap();
-        if attributes != 0 {
-            // The checksum covers the attributes.
-            records_bytes[21..23].copy_from_slice(&attributes.to_be_bytes());
-            let checksum = crc32c::crc32c(&records_bytes[21..]);
-            records_bytes[17..21].copy_from_slice(&checksum.to_be_bytes());
-        }
-        if random.u8(..8) == 0 {
-            let place = random.usize(..records_bytes.len());
-            records_bytes[place] ^= 1 << random.u8(..8);
-        }
-        let topic = random.usize(..topics.len());
-        let acks = [-1, -1, -1, 1, 0][random.usize(..5)];
-        let frame = produce(acks, topics[topic], &records_bytes);
-        decoder.limits.records = random.u8(..16) == 0;
-        let heading = common::decode(&mut decoder, (Direction::Request, 0, 3), &frame, &mut tree);
-        let mut newcomer = Decoder::new(&catalogue);
-        newcomer.limits = decoder.limits;
-        assert_eq!(common::decode(&mut newcomer, (Direction::Request, 0, 3), &frame, &mut fresh), heading);
-        let nodes = |tree: &Tree| -> Vec<_> {
-            let all = tree.nodes.iter();
-            all.map(|node| (node.start(), node.len(), node.span(), node.kind(), node.flags(), node.field()))
-                .collect()
-        };
-        assert_eq!(nodes(&tree), nodes(&fresh), "round {round}: {}, {frame:02x?}", topics[topic]);
-        let kinds =
-            |tree: &Tree| -> Vec<_> { tree.diagnostics.iter().map(|found| found.kind.clone()).collect() };
-        assert_eq!(kinds(&tree), kinds(&fresh), "round {round}");
-        seen[topic] += usize::from(tree.nodes.iter().any(|node| node.flags().contains(Flags::SECRET)));
-    }
-    assert!(seen[0] == 0 && seen[1] > 0 && seen[2] == 0, "{seen:?}");
 }

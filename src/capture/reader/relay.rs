@@ -1,4 +1,7 @@
 //! Passes messages to an output in a thread of its own, while the next ones are read.
+//!
+//! On two cores, `check` and `stats` take 1.4 to 1.5 times as long without it, and `list` up to 1.25 times
+//! (`benches/captures.sh`, with the mixed and the uniform capture).
 
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};

@@ -48,7 +48,7 @@ impl<'c> MessageDecoder<'c> {
         decoder.limits = settings.limits;
         MessageDecoder {
             decoder,
-            tree: Tree::for_capture(),
+            tree: Tree::new(),
             summary: Summary::default(),
             names: TopicNames::within(&settings.budget),
             count: 0,

@@ -51,13 +51,11 @@ fn messages() -> impl Iterator<Item = (&'static Layout, Vec<u8>)> {
 fn skipping_loses_nothing_and_adds_nothing() {
     let mut seen = Marks::empty();
     for (layout, bytes) in messages() {
-        let (mut decoder, mut tree) = (Decoder::new(&CATALOGUE), Tree::for_capture());
+        let (mut decoder, mut tree) = (Decoder::new(&CATALOGUE), Tree::new());
         let frame = Frame { bytes: &bytes, sized: true };
         decode(&mut decoder, layout, frame, &mut tree);
         let all = lines(&tree, &bytes, Marks::all());
         seen |= all.iter().map(|line| line.0).collect();
-        // By then, many messages have the nodes of a pattern.
-        (0..3).for_each(|_| decode(&mut decoder, layout, frame, &mut tree));
         for wanted in Marks::all().difference(Marks::HIDDEN).iter().chain([Marks::SUMMARIZED]) {
             let expected: Vec<_> = all.iter().filter(|line| wanted.contains(line.0)).cloned().collect();
             assert_eq!(lines(&tree, &bytes, wanted), expected, "{} v{}", layout.name, layout.version);

@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 
 use super::conceal::Form;
 use super::cursor::{Cursor, Scope, Stopped};
-use super::fast::last::{Copied, Last};
 use super::fields::{FieldDecoder, Route};
 use super::frame::{Frame, MIN_REQUEST_SIZE, MIN_RESPONSE_SIZE, bad_size};
 use super::message::{framed, known_body, known_header, layout_id, layout_ids, size_field, whole};
@@ -18,12 +17,12 @@ use crate::protocol::codec::frame::{request_header, response_header};
 use crate::protocol::codec::{primitive, text};
 use crate::protocol::layout::compiled::Op;
 use crate::protocol::layout::record_schemas::TopicSchemas;
-use crate::protocol::layout::{Catalogue, Field, Flags, Kind, Layout, LayoutId, NodeType, builtin};
-use crate::protocol::schema::{Api, Direction, Format, HeaderVersion, Rules, Secrecy, Topic, Unanswered};
-use crate::protocol::tree::{DiagnosticKind, Limit, Limits, ReadAs, Tree};
+use crate::protocol::layout::{Catalogue, Flags, Kind, Layout, LayoutId, NodeType, builtin};
+use crate::protocol::schema::{Api, Direction, Format, HeaderVersion, Rules, Topic, Unanswered};
+use crate::protocol::tree::{DiagnosticKind, Limits, ReadAs, Tree};
 use crate::protocol::validate::Validator;
 
-/// Decodes frames. Use one decoder for many frames: it reuses the nodes of similar messages.
+/// Decodes frames. Use one decoder for many frames: it keeps the layouts that it has looked up.
 pub struct Decoder<'c> {
     catalogue: &'c Catalogue,
     /// Limits for decoding each message and keeping it in memory.
@@ -67,10 +66,6 @@ pub(super) struct MessageLayout<'c> {
     pub(super) ids_in: Option<u64>,
     /// Whether messages of its API can carry secrets.
     is_sensitive: bool,
-    /// Whether no value affects how others are decoded, except for records.
-    is_plain: bool,
-    /// The last message with this layout.
-    pub(super) last: Last,
     /// Its rules, found on first use.
     validator: Option<Validator>,
 }
@@ -202,7 +197,6 @@ impl<'c> Decoder<'c> {
             let field = body.fields.iter().position(|field| field.name[..] == rule.field[..])?;
             Some((rule, field as u16))
         });
-        let is_free = |field: &Field| field.format.is_none() && field.secrecy == Secrecy::None;
         let envelopes = body.fields.iter().any(|field| field.format == Some(&Format::Request));
         Some(MessageLayout {
             header,
@@ -215,8 +209,6 @@ impl<'c> Decoder<'c> {
             ids_in: None,
             validator: None,
             is_sensitive: body.is_sensitive,
-            is_plain: body.fields.iter().all(is_free),
-            last: Last::new(client_id.is_some(), unanswered.map(|(_, field)| field)),
         })
     }
 
@@ -388,47 +380,12 @@ impl<'c> Decoder<'c> {
         };
         let is_sensitive = layout.is_sensitive;
         let ids = layout_ids(tree, layout);
-        // The nodes of the last message can only be reused from the first node on.
-        let whole = whole(frame).filter(|_| scope.fast_paths && tree.section.is_first());
-        // Nodes can be reused only if no diagnostic has to be added and no value affects how others are
-        // decoded.
-        let plain = report.is_none() && layout.is_plain;
-        if let Some((size, content)) = whole
-            && let Some(Copied { whole, len, client_id }) = layout.last.repeat(content, ids, plain, tree)
-        {
-            heading.header_version = Some(layout.header_version.version);
-            heading.client_id = client_id;
-            if whole {
-                return is_sensitive;
-            }
-            let mut fields = FieldDecoder::new(Cursor::new(&content[len..], 4 + len, &scope, tree));
-            fields.cursor.limit = Limit::Frame { size };
-            // Errors have been reported.
-            let _ = known_body(&mut fields, frame, heading, layout, ids.1, report);
-            tree.close(0, frame.bytes.len());
-            if plain {
-                layout.last.remember_whole(tree, content, ids, heading.client_id.clone());
-            }
-            return is_sensitive;
-        }
         let title = NodeType::new(Kind::Message, Flags::empty(), 0).in_layout(ids.1);
         framed(frame, direction, title, &scope, tree, |fields| {
             fields.cursor.is_sensitive = is_sensitive;
-            let header = known_header(fields, frame, heading, layout, ids.0)?;
-            if let Some((_, content)) = whole {
-                layout.last.remember_header(
-                    fields.cursor.receiver,
-                    header,
-                    content,
-                    ids,
-                    heading.client_id.clone(),
-                );
-            }
+            known_header(fields, frame, heading, layout, ids.0)?;
             known_body(fields, frame, heading, layout, ids.1, report)
         });
-        if let (Some((_, content)), true) = (whole, plain) {
-            layout.last.remember_whole(tree, content, ids, heading.client_id.clone());
-        }
         is_sensitive
     }
 

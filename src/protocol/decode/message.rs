@@ -53,14 +53,14 @@ pub(super) fn framed(
     tree.close(root, stop);
 }
 
-/// Decodes the header. Returns its node.
+/// Decodes the header.
 pub(super) fn known_header(
     fields: &mut FieldDecoder<'_, Tree>,
     frame: Frame<'_>,
     heading: &mut Heading,
     message_layout: &MessageLayout<'_>,
     id: LayoutId,
-) -> Result<usize, Stopped> {
+) -> Result<(), Stopped> {
     let HeaderVersion { version, reason } = message_layout.header_version;
     heading.header_version = Some(version);
     let mark = fields
@@ -78,7 +78,7 @@ pub(super) fn known_header(
         let node = &fields.cursor.receiver.nodes[mark + 1 + field];
         (node.kind() == Kind::String).then(|| node.content(frame.bytes))
     });
-    Ok(mark)
+    Ok(())
 }
 
 /// Decodes the body and the bytes after it.

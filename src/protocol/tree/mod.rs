@@ -4,7 +4,6 @@ mod aborted;
 mod data;
 mod diagnostic;
 mod expansion;
-mod nodes;
 mod path;
 mod secrets;
 mod section;
@@ -18,15 +17,12 @@ pub(crate) use aborted::TransactionEnds;
 pub use data::{BUFFERS_FROM, Buffer, Data};
 pub use diagnostic::{ChecksumCause, Crc, Diagnostic, DiagnosticKind, Limit, Severity};
 pub(crate) use diagnostic::{FieldAt, Violation};
-pub use nodes::Nodes;
-pub(crate) use nodes::Pattern;
 pub(crate) use path::FieldPath;
 pub(crate) use section::Section;
 pub(crate) use section::{Fold, OMITTED_RECORDS, Skip};
 
 use crate::protocol::codec::primitive;
 use crate::protocol::codec::scalar::Scalar;
-use crate::protocol::layout::compiled::Entity;
 use crate::protocol::layout::{Field, Flags, Kind, Layout, LayoutId, Marks, Node, builtin};
 use crate::protocol::schema::{Direction, MessageKind, Payload};
 use crate::support::budget::Budget;
@@ -36,7 +32,7 @@ use crate::support::budget::Budget;
 #[derive(Default)]
 pub struct Tree {
     /// The nodes. The first one is the message.
-    pub nodes: Nodes,
+    pub nodes: Vec<Node>,
     /// The layouts that nodes refer to.
     pub(crate) layouts: Vec<Arc<Layout>>,
     /// The diagnostics, in the order of their nodes.
@@ -151,11 +147,6 @@ impl Tree {
         Tree::default()
     }
 
-    /// Creates an empty tree for the messages of a capture, many of which have the same nodes. It takes more memory.
-    pub(crate) fn for_capture() -> Tree {
-        Tree { nodes: Nodes::keeping_patterns(), ..Tree::default() }
-    }
-
     /// Clears the tree and sets the limits for the next message. Keeps allocated memory.
     pub(crate) fn start(&mut self, limits: &Limits) {
         self.limits = *limits;
@@ -171,7 +162,7 @@ impl Tree {
     pub fn memory(&self) -> usize {
         let buffers = self.buffers.iter().map(|buffer| buffer.bytes.capacity());
         let spare = self.spare.iter().map(Vec::capacity);
-        self.nodes.memory() + buffers.chain(spare).sum::<usize>()
+        self.nodes.capacity() * size_of::<Node>() + buffers.chain(spare).sum::<usize>()
     }
 
     /// Clears the tree and keeps allocated memory.
@@ -217,32 +208,6 @@ impl Tree {
         self.nodes.clear();
         self.diagnostics.clear();
         self.diagnostics.extend(diagnostics);
-    }
-
-    /// Returns the index of the node with the group, if there is only one among those that summaries need. Otherwise 0.
-    pub(crate) fn find_only_group(&self, summarized: &[u32]) -> u32 {
-        let mut group = 0;
-        for index in summarized {
-            let node = &self.nodes[*index as usize];
-            match self.field_of(node).entity {
-                Some(Entity::Group) if group == 0 && node.kind() == Kind::String => group = *index,
-                // Other fields determine whether it is a group.
-                Some(Entity::Group | Entity::Other(_)) => return 0,
-                _ => {}
-            }
-        }
-        group
-    }
-
-    /// Whether summaries need a node: names, error codes and record batches.
-    #[inline]
-    pub(crate) fn is_summarized(&self, node: &Node) -> bool {
-        match node.kind() {
-            Kind::String | Kind::Uuid | Kind::Int => {
-                self.marks(node).is_some_and(|marks| marks.intersects(Marks::SUMMARIZED))
-            }
-            kind => kind == Kind::Batch,
-        }
     }
 
     /// The marks of the field of a node; `None` if no definition describes it.

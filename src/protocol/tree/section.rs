@@ -460,15 +460,6 @@ impl Tree {
         self.diagnostics.push(Diagnostic { node, ..diagnostic });
     }
 
-    /// Adds the diagnostics of an earlier message, whose nodes the tree has.
-    #[inline]
-    pub(crate) fn repeat_diagnostics(&mut self, diagnostics: &[Diagnostic]) {
-        for diagnostic in diagnostics {
-            self.section.room = self.section.room.saturating_sub(DIAGNOSTIC_WEIGHT).max(1);
-            self.diagnostics.push(diagnostic.clone());
-        }
-    }
-
     /// Returns what the decoder can skip next, after folding it.
     ///
     /// `index` elements of the innermost open container, with a total of `bytes` bytes, have been decoded.

@@ -3,12 +3,10 @@
 //!
 //! | Path | Input | Cost without it |
 //! |---|---|---|
-//! | `last` | list or statistics of a capture with small messages | up to 15 % more CPU time |
 //! | `shape` | decoding a Metadata response with 48,000 partitions | 70 % more instructions |
 //! | `segments` | the same | 5.7 times as many |
 //! | `batch_header` | decoding a record batch without its records | 2.2 times as many |
 
 pub(crate) mod batch_header;
-pub(crate) mod last;
 pub mod segments;
 pub(crate) mod shape;

@@ -147,7 +147,7 @@ impl<R: Receiver> FieldDecoder<'_, R> {
         let Some(tree) = self.cursor.receiver.tree() else { return 0 };
         let nodes = tree.nodes_since(mark);
         // With few nodes, decoding is as fast as comparing.
-        if nodes.len() < 8 || !self.shape.take(nodes, bytes, start, |_| None) {
+        if nodes.len() < 8 || !self.shape.take(nodes, bytes, start) {
             return 0;
         }
         let (count, size) = (nodes.len(), self.shape.size());

@@ -25,12 +25,11 @@ struct Window {
 impl Window {
     const LENGTH: usize = 4;
 
-    /// The place of the first byte that differs.
     #[inline]
-    fn difference(&self, bytes: &[u8]) -> Option<usize> {
+    fn fits(&self, bytes: &[u8]) -> bool {
+        // The four bytes are compared at once. They are not a number of the protocol.
         let found = bytes[self.at as usize..].first_chunk().map_or(0, |bytes| u32::from_be_bytes(*bytes));
-        let difference = (found & self.mask) ^ self.value;
-        (difference != 0).then(|| self.at as usize + difference.leading_zeros() as usize / 8)
+        found & self.mask == self.value
     }
 }
 
@@ -39,23 +38,16 @@ impl Shape {
     const MAX_WINDOWS: usize = 256;
 
     /// Takes the shape of a structure from its nodes and its bytes, which start at offset `base`. Returns
-    /// `false` if it has tagged fields or any records, since these have no shape. `special` returns the number of
-    /// decisive bytes at the start of a node for which the usual rules do not apply.
+    /// `false` if it has tagged fields or any records, since these have no shape.
     #[inline]
-    pub fn take(
-        &mut self,
-        nodes: &[Node],
-        bytes: &[u8],
-        base: usize,
-        special: impl Fn(&Node) -> Option<usize>,
-    ) -> bool {
+    pub fn take(&mut self, nodes: &[Node], bytes: &[u8], base: usize) -> bool {
         self.windows.clear();
         self.size = bytes.len();
         for node in nodes {
             let start = node.start() as usize - base;
             // Decompressed data is elsewhere.
             let Some(own) = bytes.get(start..) else { return false };
-            let Some(decisive) = special(node).or_else(|| decisive(node, own)) else { return false };
+            let Some(decisive) = decisive(node, own) else { return false };
             if decisive > 0 && !self.add(start..start + decisive, bytes) {
                 return false;
             }
@@ -96,13 +88,7 @@ impl Shape {
     /// Whether `bytes` start with a structure of this shape.
     #[inline]
     pub fn fits(&self, bytes: &[u8]) -> bool {
-        bytes.len() >= self.size && self.difference(bytes).is_none()
-    }
-
-    /// The place of the first byte in which a structure of the same size differs from this shape.
-    #[inline]
-    pub fn difference(&self, bytes: &[u8]) -> Option<usize> {
-        self.windows.iter().find_map(|window| window.difference(bytes))
+        bytes.len() >= self.size && self.windows.iter().all(|window| window.fits(bytes))
     }
 }
 
@@ -110,9 +96,7 @@ impl Shape {
 fn decisive(node: &Node, bytes: &[u8]) -> Option<usize> {
     let len = node.len() as usize;
     Some(match node.kind() {
-        Kind::Header
-        | Kind::Body
-        | Kind::Struct
+        Kind::Struct
         | Kind::Array
         | Kind::NullArray
         | Kind::NullRecords

@@ -39,7 +39,7 @@ impl Tree {
         }
         kept.close(index);
         places[index] = kept.nodes.len() as u32;
-        *self.nodes = kept.nodes;
+        self.nodes = kept.nodes;
         self.move_to(&places, kept.folds);
     }
 

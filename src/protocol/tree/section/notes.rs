@@ -34,7 +34,7 @@ impl Tree {
             }
         }
         places.push(nodes.len() as u32);
-        *self.nodes = nodes;
+        self.nodes = nodes;
         self.move_to(&places, Vec::new());
         self.diagnostics.append(&mut added);
         self.diagnostics.sort_by_key(|diagnostic| diagnostic.node);
