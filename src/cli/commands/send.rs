@@ -4,7 +4,9 @@ use std::env;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use nom::Parser;
 use nom::combinator::iterator;
+use nom::sequence::preceded;
 
 use crate::cli::args::{ColorArgs, InputArgs, RecordSchemaArgs, SchemaArgs, format};
 use crate::cli::dissect::Given;
@@ -19,7 +21,7 @@ use kdissect::input::json_frame::frames_from_json_within;
 use kdissect::network::Address;
 use kdissect::network::client::properties::Properties;
 use kdissect::network::client::{self, Client, End, Mechanism, Reply, Target};
-use kdissect::protocol::codec::frame;
+use kdissect::protocol::codec::{frame, primitive};
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::Api;
@@ -303,7 +305,7 @@ fn exchange(
     if bytes.is_empty() {
         return Ok(outcome);
     }
-    let answered = bytes.get(4..8).and_then(|id| id.try_into().ok()).map(i32::from_be_bytes);
+    let answered = primitive::parsed(preceded(frame::size, frame::response_header).parse(&bytes));
     if let Some((sent, answered)) =
         heading.correlation_id.zip(answered).filter(|(sent, answered)| sent != answered)
     {

@@ -9,6 +9,7 @@ use super::numbers::{fixed, float, little, uvarint, varint};
 use super::scalar::scalar;
 use super::text::{counted, follow, hex};
 use super::{Explainer, meaning, protobuf, records};
+use crate::protocol::codec::primitive::unsigned_of;
 use crate::protocol::layout::{Field, Flags, Kind, LayoutId, Node, builtin};
 use crate::protocol::schema::MeaningKind;
 
@@ -60,7 +61,7 @@ impl Explainer<'_> {
             Kind::Uvarint => self.unsigned(steps, node, field, bytes, parent),
             Kind::Varint => self.signed(steps, node, field, bytes),
             Kind::Bits => {
-                let whole = bytes.iter().fold(0u64, |whole, byte| whole << 8 | u64::from(*byte));
+                let whole = unsigned_of(bytes);
                 let width = 8 * bytes.len();
                 steps.push(format!("{} = 0b{whole:0width$b}, bit 0 is the last one", hex(bytes)));
                 self.bit_field(steps, index);

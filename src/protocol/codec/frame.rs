@@ -52,6 +52,6 @@ pub fn client_id(input: &[u8]) -> Parsed<'_, Option<&[u8]>> {
 
 /// A response header up to its tagged fields. Returns the correlation id.
 #[inline]
-pub(crate) fn response_header(input: &[u8]) -> Parsed<'_, i32> {
+pub fn response_header(input: &[u8]) -> Parsed<'_, i32> {
     int32(input)
 }

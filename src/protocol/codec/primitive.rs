@@ -86,6 +86,31 @@ pub fn float64(input: &[u8]) -> Parsed<'_, f64> {
     map(array, f64::from_be_bytes).parse(input)
 }
 
+/// The value of a field whose width is only known from its bytes: 1, 2, 4 or 8 of them, unsigned. 0 for other widths.
+#[inline]
+pub(crate) fn unsigned_of(field: &[u8]) -> u64 {
+    let value = match field.len() {
+        1 => parsed(int8(field)).map(|value| value.cast_unsigned().into()),
+        2 => parsed(uint16(field)).map(u64::from),
+        4 => parsed(uint32(field)).map(u64::from),
+        8 => parsed(int64(field)).map(i64::cast_unsigned),
+        _ => None,
+    };
+    value.unwrap_or(0)
+}
+
+/// Like [`unsigned_of`], for a signed field.
+pub(crate) fn signed_of(field: &[u8]) -> i64 {
+    let value = match field.len() {
+        1 => parsed(int8(field)).map(i64::from),
+        2 => parsed(int16(field)).map(i64::from),
+        4 => parsed(int32(field)).map(i64::from),
+        8 => parsed(int64(field)),
+        _ => None,
+    };
+    value.unwrap_or(0)
+}
+
 /// An unsigned varint of up to 32 bits: seven bits per byte, lowest first, in at most five bytes.
 ///
 /// Encodings that are longer than necessary (`80 00` for 0) are accepted; see `uvarint_len`.

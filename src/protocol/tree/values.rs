@@ -24,8 +24,8 @@ impl Node {
         // The fast path for the most common integers.
         match (bytes, self.kind()) {
             ([byte], Kind::Int) => i64::from(*byte as i8),
-            (&[high, low], Kind::Int) => i16::from_be_bytes([high, low]).into(),
-            (&[a, b, c, d], Kind::Int) => i32::from_be_bytes([a, b, c, d]).into(),
+            ([_, _], Kind::Int) => primitive::int16(bytes).map_or(0, |(_, value)| value.into()),
+            ([_, _, _, _], Kind::Int) => primitive::int32(bytes).map_or(0, |(_, value)| value.into()),
             ([byte @ ..0x80], Kind::Varint) => primitive::zigzag((*byte).into()),
             _ => self.int_of(bytes),
         }
@@ -52,8 +52,7 @@ impl Node {
 
     /// Extracts a bit field from the bytes of its integer.
     fn bits(&self, bytes: &[u8]) -> i64 {
-        let whole = bytes.iter().fold(0u64, |whole, byte| whole << 8 | u64::from(*byte));
-        builtin::bits_of(self.field(), whole) as i64
+        builtin::bits_of(self.field(), primitive::unsigned_of(bytes)) as i64
     }
 
     /// Decodes a little-endian integer.

@@ -4,6 +4,7 @@
 //! way, and null occurs only where it is allowed. Otherwise it consumes nothing, and the segment is decoded
 //! field by field.
 
+use crate::protocol::codec::primitive::{parsed, uint16};
 use crate::protocol::decode::cursor::{COMPACT_LENGTH, INT32_LENGTH, Stopped};
 use crate::protocol::decode::fields::{FieldDecoder, Route};
 use crate::protocol::decode::receiver::{Elements, Receiver};
@@ -57,7 +58,7 @@ impl<R: Receiver> FieldDecoder<'_, R> {
     pub(in crate::protocol::decode) fn short_length(&self, segment: &Segment) -> Option<(usize, usize)> {
         match (segment.compact, self.cursor.rest) {
             (true, [length @ 1..0x80, ..]) => Some((usize::from(*length) - 1, 1)),
-            (false, [0, 0, high, low, ..]) => Some((usize::from(u16::from_be_bytes([*high, *low])), 4)),
+            (false, [0, 0, low @ ..]) => parsed(uint16(low)).map(|length| (usize::from(length), 4)),
             _ => None,
         }
     }

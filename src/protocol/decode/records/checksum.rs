@@ -3,6 +3,7 @@
 //! Any mismatch of 32 bits can be explained by some change of 4 bytes. Only few changes are therefore accepted, so
 //! that fewer than one in 5,000 entries with random damage gets a cause.
 
+use crate::protocol::codec::primitive::signed_of;
 use crate::protocol::codec::record_batch::{
     ATTRIBUTES_OFFSET, CRC_OFFSET, LOG_OVERHEAD, MAGIC_OFFSET, MESSAGE_CRC_OFFSET, RECORD_BATCH_OVERHEAD,
     SIZE_OFFSET,
@@ -160,11 +161,7 @@ impl Mismatch<'_> {
 
     /// Finds a plausible value of a field that gives the stored checksum.
     fn earlier_value(&self, (field, at, len): Covered, differences: &[u32]) -> Option<ChecksumCause> {
-        let read = |at: usize| {
-            let bytes = self.entry.get(at..at + len)?;
-            let sign = i64::from(bytes[0].cast_signed()) >> 8;
-            Some(bytes.iter().fold(sign, |value, byte| value << 8 | i64::from(*byte)))
-        };
+        let read = |at: usize| self.entry.get(at..at + len).map(signed_of);
         let now = read(at)?;
         let gives_stored = |was: &i64| {
             let pieces =

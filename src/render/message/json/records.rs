@@ -5,6 +5,7 @@ use std::io::{self, Write};
 use super::lossless::{self, Content, Entry, LosslessCheck};
 use super::payload;
 use super::schema_value::SchemaValue;
+use crate::protocol::codec::primitive::unsigned_of;
 use crate::protocol::compression::Codec;
 use crate::protocol::decode::records::{RecordBase, SetBase};
 use crate::protocol::encode::record_values::{TIMESTAMP_TYPES, known_bits};
@@ -172,7 +173,7 @@ impl<'r, W: Write> RecordsJson<'r, W> {
                 _ => self.json.bool(value == 1)?,
             }
         }
-        let all = tree.nodes[index].bytes(data).iter().fold(0, |all, byte| all << 8 | u16::from(*byte));
+        let all = unsigned_of(tree.nodes[index].bytes(data)) as u16;
         let others = all & !known_bits(magic);
         if others != 0 {
             self.json.key("otherBits")?;
