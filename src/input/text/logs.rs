@@ -1,29 +1,31 @@
 //! Logs that have the bytes of connections: those of strace, kafka-python, kafkajs and Java's TLS library.
 //!
-//! A reader for each format converts its lines to [`Traffic`]: the connects, sends, receives and closes of
+//! A reader for each format converts the unwrapped lines to [`Traffic`]: the connects, sends, receives and closes of
 //! sockets. That becomes a capture, so that all commands can read a log.
 
 mod bodies;
-mod entries;
 mod exchange;
+mod gaps;
 mod java;
 mod kafkajs;
+mod literal;
 mod python;
-mod quoting;
 mod strace;
 mod traffic;
+#[path = "unwrap/mod.rs"]
+pub(super) mod unwrap;
 mod without_bytes;
 
-use self::entries::{Entry, entries};
 pub use self::strace::NO_SOCKETS;
 pub(super) use self::traffic::Traffic;
+use self::unwrap::{Line, unwrap};
 pub(super) use self::without_bytes::{is_like_log, without_bytes};
 
 /// A format of logs.
 struct Format {
     /// Whether a text may be in this format. This is much quicker than reading it.
     is_possible: fn(&str) -> bool,
-    read: fn(&[Entry<'_>]) -> Option<Traffic>,
+    read: fn(&[Line<'_>]) -> Option<Traffic>,
 }
 
 /// strace is first, since it also shows the lines that a program writes to its own log.
@@ -48,13 +50,18 @@ pub(super) fn may_have_literals(text: &str) -> bool {
 pub(super) fn read(text: &str) -> Option<Traffic> {
     let mut formats = FORMATS.iter().filter(|format| (format.is_possible)(text)).peekable();
     formats.peek()?;
-    let entries = entries(text);
-    let mut logs: Vec<Traffic> = formats.filter_map(|format| (format.read)(&entries)).collect();
+    let unwrapped = unwrap(text);
+    let mut logs: Vec<Traffic> = formats.filter_map(|format| (format.read)(&unwrapped.lines)).collect();
     let first = logs.iter().position(|log| !log.is_empty()).unwrap_or(0);
     let others = logs.iter().skip(first + 1).find_map(Traffic::start);
     let mut log = (!logs.is_empty()).then(|| logs.swap_remove(first))?;
-    if let Some(at) = others {
-        log.note(at, "this line and others of its format also have bytes; put them into a file of their own");
+    if let Some(line) = others {
+        log.note_loss(
+            line,
+            "this line and others of its format also have bytes; put them into a file of their own",
+        );
     }
+    gaps::mark(&mut log);
+    log.place_in(unwrapped);
     Some(log)
 }

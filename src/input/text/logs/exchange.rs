@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use crate::protocol::codec::frame;
+use crate::protocol::codec::{frame, primitive};
 use crate::protocol::decode::{Decoder, Frame};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::tree::Tree;
@@ -51,14 +51,30 @@ impl Request {
 pub(super) fn length(bytes: &[u8]) -> Option<usize> {
     /// Brokers refuse more by default.
     const MAX_SIZE: usize = 100 << 20;
-    let size = u32::from_be_bytes(*bytes.first_chunk()?) as usize;
+    let size = frame::size(bytes).ok()?.1 as usize;
     (1..=MAX_SIZE).contains(&size).then_some(size + 4)
+}
+
+/// Whether bytes are a sequence of whole frames.
+pub(super) fn are_frames(mut bytes: &[u8]) -> bool {
+    while let Ok((rest, _)) = frame::frame(bytes) {
+        bytes = rest;
+    }
+    bytes.is_empty()
+}
+
+/// The bytes that can be trusted if a line was changed at an unknown place: the header of a request or a response.
+pub(super) fn header_length(bytes: &[u8]) -> usize {
+    match Request::of(bytes) {
+        Some(request) if !request.client_id.is_empty() => 14 + request.client_id.len(),
+        _ => 8,
+    }
 }
 
 /// The correlation id, if bytes begin like a response.
 pub(super) fn response_id(bytes: &[u8]) -> Option<i32> {
     length(bytes).filter(|length| *length >= 8)?;
-    Some(i32::from_be_bytes(*bytes[4..].first_chunk()?))
+    Some(primitive::int32(&bytes[4..]).ok()?.1)
 }
 
 /// Keeps the candidates that have a property, unless none has it.

@@ -8,10 +8,10 @@ mod connections;
 mod messages;
 mod records;
 
-use super::entries::Entry;
 use super::traffic::Traffic;
 use crate::input::made_up::TlsMark;
 use crate::input::text::directions::Directions;
+use crate::input::text::logs::unwrap::Line;
 
 const GUESSED: &str = "this log of Java does not name sockets: the messages are real, but their connections \
                        are a guess, without addresses and ends";
@@ -20,25 +20,27 @@ const EMPTY: &str = "this log of Java's TLS library has plain text, but no Kafka
                      failed, capture it with tcpdump and run kdissect check";
 
 pub(super) fn is_possible(text: &str) -> bool {
-    records::HEADINGS.iter().any(|heading| text.contains(heading))
+    // A wrapped line can be broken anywhere.
+    records::HEADINGS.iter().any(|heading| text.contains(heading)) || text.contains("javax.net.ssl|")
 }
 
 /// Reads a log. Returns `None` for other text.
-pub(super) fn read(entries: &[Entry<'_>]) -> Option<Traffic> {
-    let records = records::read(entries)?;
+pub(super) fn read(lines: &[Line<'_>]) -> Option<Traffic> {
     let mut traffic = Traffic { if_empty: EMPTY, tls: Some(TlsMark::Used), ..Traffic::default() };
+    let records = records::read(lines, &mut traffic)?;
     if let [only] = &records[..]
+        && !traffic.is_incomplete
         && only.data.bytes.starts_with(&[0])
     {
         // A dump that was picked from a log need not be a whole message.
         let mut directions = Directions::default();
         directions.push(0, &only.data.bytes);
-        traffic.excerpt = Some((directions, (only.data.omitted > 0).then_some(only.moment.at)));
+        traffic.excerpt = Some((directions, (only.data.omitted > 0).then_some(only.moment.line)));
     }
     let messages = messages::join(records, &mut traffic);
     connections::spread(messages, &mut traffic);
-    if let Some(at) = traffic.start() {
-        traffic.note(at, GUESSED);
+    if let Some(line) = traffic.start() {
+        traffic.note(line, GUESSED);
         traffic.notes.rotate_right(1);
     }
     Some(traffic)

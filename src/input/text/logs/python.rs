@@ -11,10 +11,11 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use self::line::{Remark, Transfer};
 use super::bodies::{Bodies, Body};
-use super::entries::{Entry, head};
-use super::exchange::{Request, length, prefer, response_id};
-use super::traffic::{Data, Kind, Moment, Socket, Traffic};
+use super::exchange::{Request, are_frames, header_length, length, prefer, response_id};
+use super::gaps::MISSING;
+use super::traffic::{CUT, Data, Kind, Moment, Socket, Traffic};
 use crate::input::made_up::TlsMark;
+use crate::input::text::logs::unwrap::{Line, head};
 
 /// The maximum number of connections to a broker that are told apart, and of requests that wait on each.
 const MOST: usize = 256;
@@ -23,43 +24,48 @@ const ONLY_BODIES: &str = "this log of kafka-python has only responses that it c
                            the connection and the headers of their requests are made from these lines";
 
 pub(super) fn is_possible(text: &str) -> bool {
-    ["] Send: b", "] Recv: b", "-byte buffer: b", "KafkaNetSocket"].iter().any(|mark| text.contains(mark))
+    // A wrapped line can be broken at any space.
+    let has_transfers = (text.contains("Send:") || text.contains("Recv:")) && text.contains("node=");
+    has_transfers || text.contains("-byte buffer:") || text.contains("KafkaNetSocket")
 }
 
 /// Reads a log. Returns `None` for other text, and for a log without bytes or failed connections.
-pub(super) fn read(entries: &[Entry<'_>]) -> Option<Traffic> {
+pub(super) fn read(lines: &[Line<'_>]) -> Option<Traffic> {
     let (mut log, mut bodies) = (Log::default(), Bodies::default());
-    let repeated = repeated(entries);
-    for (entry, _) in entries.iter().zip(&repeated).filter(|(_, is_repeated)| !**is_repeated) {
-        let moment = |start| Moment { at: entry.at, time: entry.time(start) };
-        if let Some(transfer) = Transfer::of(&entry.text) {
-            log.transfer(entry.source, moment(transfer.start), transfer);
-        } else if let Some(remark) = Remark::of(&entry.text) {
-            log.remark(entry.source, moment(remark.start), &remark);
-        } else if let Some((start, remote)) = line::attempt(&entry.text) {
-            log.attempts.entry(entry.source).or_default().push((moment(start), remote));
-        } else if let Some(start) = head(&entry.text).find("Connection failed: ") {
-            log.failure(entry.source, moment(start), &entry.text[start..]);
-        } else if let Some((start, request, bytes)) = line::undecoded(&entry.text) {
-            bodies.push(Body { moment: moment(start), broker: "", request, sent: None, bytes });
+    let repeated = repeated(lines);
+    for (index, line) in lines.iter().enumerate().filter(|(index, _)| !repeated[*index]) {
+        let moment = |start| Moment { line: index, time: line.time(start) };
+        if let Some(transfer) = Transfer::of(line) {
+            log.transfer(&line.source, moment(transfer.start), transfer);
+        } else if let Some(remark) = Remark::of(&line.text) {
+            log.remark(&line.source, moment(remark.start), &remark);
+        } else if let Some((start, remote)) = line::attempt(&line.text) {
+            log.attempts.entry(&line.source).or_default().push((moment(start), remote));
+        } else if let Some(start) = head(&line.text).find("Connection failed: ") {
+            log.failure(&line.source, moment(start), &line.text[start..]);
+        } else if let Some((start, request, data)) = line::undecoded(line) {
+            bodies.push(Body { moment: moment(start), broker: "", request, sent: None, data });
+        } else if line::has_bytes(&line.text) || head(&line.text).contains("[ResponseType: ") {
+            log.traffic.skip_line(index);
         }
     }
     let mut traffic = log.traffic;
-    let has = |transport: &str| entries.iter().any(|entry| head(&entry.text).contains(transport));
+    let has = |transport: &str| lines.iter().any(|line| head(&line.text).contains(transport));
     traffic.tls = match (has("<KafkaTCPTransport "), has("<KafkaSSLTransport ")) {
         (true, false) => None,
         (false, true) => Some(TlsMark::Used),
         _ => Some(TlsMark::Possible),
     };
     if let Some(index) = repeated.iter().position(|is_repeated| *is_repeated) {
-        traffic
-            .note(entries[index].at, "this log has its lines twice, as from two handlers; they count once");
+        traffic.note(index, "this log has its lines twice, as from two handlers; they count once");
     }
     let count = |is: fn(&Kind) -> bool| traffic.events.iter().filter(|event| is(&event.kind)).count();
-    let transfers = count(|kind| matches!(kind, Kind::Data(_)));
+    let transfers = count(|kind| matches!(kind, Kind::Data(data) if !data.bytes.is_empty()));
     // With connections but no data, the logger of the parser was off.
     if transfers == 0 && (traffic.is_empty() || count(|kind| matches!(kind, Kind::Open)) > 0) {
-        return bodies.into_traffic(ONLY_BODIES);
+        let mut bodies = bodies.into_traffic(ONLY_BODIES)?;
+        traffic.unread.iter().for_each(|line| bodies.skip_line(*line));
+        return Some(bodies);
     }
     if transfers == 1 {
         traffic.set_excerpt();
@@ -67,19 +73,19 @@ pub(super) fn read(entries: &[Entry<'_>]) -> Option<Traffic> {
     Some(traffic)
 }
 
-/// For each entry, whether it repeats the one before. A logger with two handlers writes each line twice, maybe
+/// For each line, whether it repeats the one before. A logger with two handlers writes each line twice, maybe
 /// with different prefixes. Single lines can be equal by chance, so this must hold for most of those with bytes.
-fn repeated(entries: &[Entry<'_>]) -> Vec<bool> {
+fn repeated(lines: &[Line<'_>]) -> Vec<bool> {
     let messages: Vec<_> =
-        entries.iter().map(|entry| Some((entry.source, line::message(&entry.text)?))).collect();
-    let mut repeated = vec![false; entries.len()];
-    for index in 1..entries.len() {
+        lines.iter().map(|line| Some((&line.source, line::message(&line.text)?))).collect();
+    let mut repeated = vec![false; lines.len()];
+    for index in 1..lines.len() {
         repeated[index] =
             !repeated[index - 1] && messages[index].is_some() && messages[index] == messages[index - 1];
     }
     let has_bytes = |index: &usize| messages[*index].is_some_and(|(_, text)| line::has_bytes(text));
-    let all = (0..entries.len()).filter(has_bytes).count();
-    let again = (0..entries.len()).filter(has_bytes).filter(|index| repeated[*index]).count();
+    let all = (0..lines.len()).filter(has_bytes).count();
+    let again = (0..lines.len()).filter(has_bytes).filter(|index| repeated[*index]).count();
     if again < 2 || again * 5 < all * 2 {
         repeated.fill(false);
     }
@@ -98,6 +104,8 @@ struct Log<'a> {
 #[derive(Default)]
 struct Connection {
     socket: usize,
+    /// Whether the log has the line that says it is established.
+    has_start: bool,
     local_port: Option<u16>,
     node: Option<String>,
     last_request: Option<Request>,
@@ -136,6 +144,7 @@ impl<'a> Log<'a> {
             None => return,
         };
         if is_new {
+            connection.has_start = true;
             self.traffic.push(moment, connection.socket, true, Kind::Open);
             let attempts = self.attempts.entry(source).or_default();
             if let Some(index) = attempts.iter().rposition(|(_, address)| *address == remote) {
@@ -143,6 +152,11 @@ impl<'a> Log<'a> {
             }
         }
         connection.announced = connection.announced.or(announced);
+        // The line with the bytes of the last announcement has not come.
+        if received.is_some() && connection.received.is_some() && connection.last_request.is_some() {
+            self.traffic.push(moment, connection.socket, false, Kind::Data(Data::cut(Vec::new())));
+            self.traffic.note_loss(moment.line, MISSING);
+        }
         connection.received = received.or(connection.received);
         let mut end = |is_local, kind| self.traffic.push(moment, connection.socket, is_local, kind);
         if text.starts_with("socket disconnected") {
@@ -163,14 +177,16 @@ impl<'a> Log<'a> {
         let attempts = std::mem::take(self.attempts.entry(source).or_default());
         let Some((begun, remote)) = attempts.first().copied() else { return };
         if attempts.iter().any(|(_, other)| *other != remote) {
-            return self
-                .traffic
-                .note(moment.at, "failures to connect are left out where the log does not show the address");
+            return self.traffic.note(
+                moment.line,
+                "failures to connect are left out where the log does not show the address",
+            );
         }
         self.attempts.insert(source, attempts[1..].iter().copied().take(MOST).collect());
         let socket = self.traffic.socket(Socket { local: None, remote: Some(remote) });
         // The events of the time in between are there already.
-        let later = self.traffic.events.iter().rev().take_while(|event| event.moment.at > begun.at).count();
+        let later =
+            self.traffic.events.iter().rev().take_while(|event| event.moment.line > begun.line).count();
         self.traffic.push(begun, socket, true, Kind::Attempt);
         let first = self.traffic.events.len() - 1 - later;
         self.traffic.events[first..].rotate_right(1);
@@ -184,52 +200,64 @@ impl<'a> Log<'a> {
         let is_to_node =
             |index: &usize| open[*index].node.as_deref().is_none_or(|node| node == transfer.node);
         let mut candidates: Vec<usize> = (0..open.len()).filter(is_to_node).collect();
-        let request = Request::of(&transfer.bytes).filter(|_| transfer.is_sent);
+        let request = if transfer.is_sent { Request::of(&transfer.data.bytes) } else { None };
         if line::is_made_up(transfer.remote) {
-            self.traffic.note(moment.at, "the log has the names of brokers; their addresses are made up");
+            self.traffic.note(moment.line, "the log has the names of brokers; their addresses are made up");
         }
         match &request {
             Some(request) => senders(open, &mut candidates, request),
             None if transfer.is_sent => {}
-            None => receivers(open, &mut candidates, &transfer.bytes),
+            None => receivers(open, &mut candidates, &transfer.data.bytes),
         }
         if candidates.len() > 1 {
             let note = "several connections to a broker fit this line, and maybe later ones; the debug log \
                         of kafka.net tells them apart";
-            self.traffic.note(moment.at, note);
+            self.traffic.note(moment.line, note);
         }
         // Of several requests that are equal so far, the oldest is probably answered first.
         let chosen = if transfer.is_sent { candidates.last() } else { candidates.first() };
         let mut connection = chosen.map(|index| open.remove(*index)).unwrap_or_else(|| {
             let socket = self.traffic.socket(Socket { local: None, remote: Some(transfer.remote) });
-            if request.is_some_and(|request| request.correlation_id == 1) {
+            if request.as_ref().is_some_and(|request| request.correlation_id == 1) {
                 self.traffic.push(moment, socket, true, Kind::Open);
             }
             Connection { socket, ..Connection::default() }
         });
         connection.node.get_or_insert_with(|| transfer.node.to_owned());
-        let (socket, mut data) = (connection.socket, Data::whole(transfer.bytes));
-        if transfer.is_sent {
-            data.omitted = connection.send(&data.bytes);
-        } else {
-            if connection.missing > 0 && connection.is_whole_answer(&data.bytes) {
-                let omitted = std::mem::take(&mut connection.missing);
-                self.traffic.push(moment, socket, false, Kind::Data(Data { bytes: Vec::new(), omitted }));
-                self.traffic.note(moment.at, "lines with received bytes are missing before this one");
+        let Transfer { mut data, doubtful_from, is_sent, .. } = transfer;
+        let socket = connection.socket;
+        let announced = if is_sent { None } else { connection.received.take() };
+        let is_intact = if is_sent {
+            // The client counts its requests, and sends only whole ones.
+            let first = if connection.has_start { Some(0) } else { None };
+            let last = connection.last_request.as_ref().map(|last| last.correlation_id).or(first);
+            if request
+                .zip(last)
+                .is_some_and(|(request, last)| request.correlation_id > last.saturating_add(1))
+            {
+                self.traffic.push(moment, socket, true, Kind::Data(Data::cut(Vec::new())));
+                self.traffic.note_loss(moment.line, MISSING);
             }
-            let announced = connection.received.take().map(|length| length.saturating_sub(data.bytes.len()));
-            connection.receive(&data.bytes);
-            data.omitted = announced.unwrap_or(connection.missing).min(1 << 30);
-        }
-        if transfer.is_cut {
-            connection.missing =
-                connection.missing.saturating_sub(if transfer.is_sent { 0 } else { data.omitted });
-            self.traffic
-                .note(moment.at, "lines are cut, first this one; only the bytes before the cut are decoded");
+            connection.send(&data.bytes);
+            are_frames(&data.bytes)
         } else {
-            data.omitted = 0;
+            if connection.is_whole_answer(&data.bytes) {
+                connection.missing = 0;
+            }
+            connection.receive(&data.bytes);
+            match announced {
+                Some(length) => length == data.bytes.len(),
+                None => doubtful_from.is_none() || !connection.is_within_response(),
+            }
+        };
+        if !is_intact && !data.is_cut {
+            data.bytes.truncate(doubtful_from.unwrap_or_else(|| header_length(&data.bytes)));
+            data.is_cut = true;
         }
-        self.traffic.push(moment, socket, transfer.is_sent, Kind::Data(data));
+        if data.is_cut {
+            self.traffic.note_loss(moment.line, CUT);
+        }
+        self.traffic.push(moment, socket, is_sent, Kind::Data(data));
         keep(open, connection);
     }
 }
@@ -274,8 +302,8 @@ fn receivers(open: &[Connection], candidates: &mut Vec<usize>, bytes: &[u8]) {
 }
 
 impl Connection {
-    /// Remembers the requests in sent bytes. Returns the number of bytes that the last one lacks.
-    fn send(&mut self, mut bytes: &[u8]) -> usize {
+    /// Remembers the requests in sent bytes.
+    fn send(&mut self, mut bytes: &[u8]) {
         self.announced = None;
         while let Some(length) = length(bytes) {
             if let Some(request) = Request::of(bytes) {
@@ -285,10 +313,8 @@ impl Connection {
                 self.waiting.push_back(request.clone());
                 self.last_request = Some(request);
             }
-            let Some(rest) = bytes.get(length..) else { return length - bytes.len() };
-            bytes = rest;
+            bytes = bytes.get(length..).unwrap_or_default();
         }
-        0
     }
 
     /// Follows the responses in received bytes.

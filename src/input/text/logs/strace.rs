@@ -3,12 +3,12 @@
 mod call;
 mod prefix;
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::net::SocketAddr;
 
 use self::call::{Call, calls, number};
-use super::entries::Entry;
-use super::traffic::{Data, Event, Kind, Moment, Socket, Traffic};
+use super::traffic::{CUT, Event, Kind, Moment, Socket, Traffic};
+use crate::input::text::logs::unwrap::Line;
 
 /// The time in microseconds after which a program that closes a connecting socket has given up on it.
 const PATIENCE: u64 = 1_000_000;
@@ -20,14 +20,16 @@ const FIRST_CALLS: [&str; 4] = ["execve", "set_robust_list", "rseq", "futex"];
 pub const NO_SOCKETS: &str =
     "this log of strace has no data of TCP sockets; use strace -f -yy -xx -s 10000000";
 
+const OMITTED: &str = "strace omitted bytes, first here; use a larger -s (it never shows those of sendfile)";
+
 pub(super) fn is_possible(text: &str) -> bool {
     // With `-e write=all`, dumps have the data.
     text.contains('=') && text.contains('(') && !text.contains("\n | 00000 ")
 }
 
 /// Reads a log. Returns `None` for other text.
-pub(super) fn read(entries: &[Entry<'_>]) -> Option<Traffic> {
-    let calls = calls(entries);
+pub(super) fn read(lines: &[Line<'_>]) -> Option<Traffic> {
+    let (calls, orphans) = calls(lines);
     // A child can run before the call that creates it returns.
     let mut processes = HashMap::new();
     for call in calls.iter().filter(|call| matches!(call.name, "clone" | "clone3" | "fork" | "vfork")) {
@@ -41,7 +43,7 @@ pub(super) fn read(entries: &[Entry<'_>]) -> Option<Traffic> {
         trace.call(call, processes.get(&call.thread).copied().unwrap_or(0));
     }
     let is_trace = !trace.files.is_empty() || calls.iter().any(|call| FIRST_CALLS.contains(&call.name));
-    is_trace.then(|| trace.into_traffic())
+    is_trace.then(|| trace.into_traffic(&orphans))
 }
 
 /// What a traced program did with its file descriptors.
@@ -49,6 +51,8 @@ pub(super) fn read(entries: &[Entry<'_>]) -> Option<Traffic> {
 struct Trace {
     files: Vec<File>,
     events: Vec<Event>,
+    /// The lines of events that are cut or damaged.
+    damaged: HashSet<usize>,
     /// The open files by process and descriptor.
     open: HashMap<(u32, u32), usize>,
     /// The sockets by their local and remote addresses, which `-yy` prints.
@@ -85,6 +89,9 @@ enum State {
 
 impl Trace {
     fn call(&mut self, call: &Call<'_>, process: u32) -> Option<()> {
+        if call.is_cut() && call.name != "close" {
+            return self.transfer(call, process);
+        }
         match call.name {
             "open" | "openat" | "eventfd2" | "socket" => {
                 let is_tcp = Some(call.has("AF_INET") && call.has("SOCK_STREAM"));
@@ -117,7 +124,12 @@ impl Trace {
     }
 
     fn push(&mut self, call: &Call<'_>, socket: usize, is_local: bool, kind: Kind) {
-        self.events.push(Event { moment: Moment { at: call.at, time: call.time }, socket, is_local, kind });
+        self.events.push(Event {
+            moment: Moment { line: call.line, time: call.time },
+            socket,
+            is_local,
+            kind,
+        });
     }
 
     fn connect(&mut self, call: &Call<'_>, process: u32) -> Option<()> {
@@ -184,24 +196,27 @@ impl Trace {
         let is_sending = call.is_sending().filter(|_| !matches!(call.error(), "EAGAIN" | "EINTR"))?;
         let len = number(call.result).map(|(len, _)| len as usize);
         let is_end = len == Some(0) && !is_sending && !call.is_without_buffer();
-        let has_data = len.is_some_and(|len| len > 0) && !call.has("MSG_PEEK");
+        let may_have_data = len.is_some_and(|len| len > 0) || (call.is_cut() && call.has_string());
+        let has_data = may_have_data && !call.has("MSG_PEEK");
         if !is_end && !has_data && call.error().is_empty() {
             return None;
         }
         let file = self.file(call, process).filter(|file| self.files[*file].is_tcp != Some(false))?;
-        let Some(len) = len else {
+        if !call.error().is_empty() {
             self.outcome(call, file, call.error());
             return None;
-        };
+        }
         // A socket whose attempt has failed also reads as ended.
         if is_end && self.files[file].state == State::Failed {
             return None;
         }
-        let mut bytes = call.data();
-        bytes.truncate(len);
-        self.files[file].has_size |= matches!(bytes[..], [0, _, _, _, ..]);
+        let (data, is_damaged) = call.data(len);
+        if is_damaged {
+            self.damaged.insert(call.line);
+        }
+        self.files[file].has_size |= matches!(data.bytes[..], [0, _, _, _, ..]);
         self.files[file].state = State::Used;
-        let kind = if is_end { Kind::Close } else { Kind::Data(Data { omitted: len - bytes.len(), bytes }) };
+        let kind = if is_end { Kind::Close } else { Kind::Data(data) };
         self.push(call, file, is_sending, kind);
         Some(())
     }
@@ -242,14 +257,15 @@ impl Trace {
         Some(file)
     }
 
-    fn into_traffic(self) -> Traffic {
-        let Trace { files, events, .. } = self;
+    fn into_traffic(self, orphans: &[usize]) -> Traffic {
+        let Trace { files, events, damaged, .. } = self;
         let mut traffic = Traffic {
             sockets: files.iter().map(|file| Socket { local: file.local, remote: file.remote }).collect(),
             events,
             if_empty: NO_SOCKETS,
             ..Traffic::default()
         };
+        orphans.iter().for_each(|line| traffic.skip_line(*line));
         if files.len() == 1 {
             traffic.set_excerpt();
         }
@@ -260,11 +276,11 @@ impl Trace {
             }
             file.is_tcp.unwrap_or(file.has_size) && matches!(file.state, State::Used | State::Failed)
         });
-        if let Some(at) = traffic.cut() {
-            traffic.note(
-                at,
-                "strace omitted bytes, first here; use a larger -s (it never shows those of sendfile)",
-            );
+        let is_partial = |event: &&Event| matches!(&event.kind, Kind::Data(data) if !data.is_whole());
+        let partial: Vec<usize> =
+            traffic.events.iter().filter(is_partial).map(|event| event.moment.line).collect();
+        for line in partial {
+            traffic.note_loss(line, if damaged.contains(&line) { CUT } else { OMITTED });
         }
         traffic
     }

@@ -6,19 +6,32 @@ use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use crate::input::made_up::{Connection, Content, Flags, TlsMark};
 use crate::input::text::directions::Directions;
+use crate::input::text::logs::unwrap::Unwrapped;
 use crate::input::text::packets::Packet;
 use crate::input::text::place::PlacedError;
 
 /// The data in one packet, in bytes. An IP packet has less than 64 KiB.
 const SEGMENT: usize = 32 << 10;
 
+/// The length that is made up for a gap, in bytes. A single one would look like a FIN that the capture has missed.
+pub(super) const SMALLEST_GAP: usize = 2;
+
+/// The note for a line of which only the start can be read.
+pub(super) const CUT: &str =
+    "lines are cut or damaged, first this one; only the bytes before that place are decoded";
+
 /// The content of a log.
 #[derive(Default)]
 pub(in crate::input::text) struct Traffic {
     pub(super) sockets: Vec<Socket>,
     pub(super) events: Vec<Event>,
-    /// Remarks on what the log lacks, and on what is made up in its place.
+    /// Remarks on what the log lacks, and on what is made up in its place. Until [`Traffic::place_in`], their
+    /// positions are the indexes of lines.
     pub notes: Vec<PlacedError>,
+    /// Whether a note is about bytes that the log has lost, or that were not read.
+    pub is_incomplete: bool,
+    /// The indexes of the lines with bytes whose socket is unknown, in ascending order.
+    pub(super) unread: Vec<usize>,
     /// `None` if the bytes are those on the network.
     pub(super) tls: Option<TlsMark>,
     /// The error for a log without events.
@@ -37,8 +50,8 @@ pub(super) struct Socket {
 /// The place of an event in a log.
 #[derive(Clone, Copy)]
 pub(super) struct Moment {
-    /// The position of its line.
-    pub at: usize,
+    /// The index of its line.
+    pub line: usize,
     /// In microseconds.
     pub time: Option<u64>,
 }
@@ -67,11 +80,27 @@ pub(super) struct Data {
     pub bytes: Vec<u8>,
     /// The number of bytes after them that the log does not have.
     pub omitted: usize,
+    /// Whether an unknown number of bytes follows.
+    pub is_cut: bool,
 }
 
 impl Data {
     pub fn whole(bytes: Vec<u8>) -> Data {
-        Data { bytes, omitted: 0 }
+        Data { bytes, ..Data::default() }
+    }
+
+    /// Data of which the log lacks a known number of bytes.
+    pub fn part(bytes: Vec<u8>, omitted: usize) -> Data {
+        Data { bytes, omitted, is_cut: false }
+    }
+
+    /// Data of which the log lacks an unknown number of bytes.
+    pub fn cut(bytes: Vec<u8>) -> Data {
+        Data { bytes, omitted: 0, is_cut: true }
+    }
+
+    pub fn is_whole(&self) -> bool {
+        self.omitted == 0 && !self.is_cut
     }
 
     pub fn len(&self) -> usize {
@@ -100,10 +129,33 @@ impl Traffic {
         self.events.push(Event { moment, socket, is_local, kind });
     }
 
-    /// Adds a note, unless it is there already.
-    pub(super) fn note(&mut self, at: usize, message: &str) {
+    /// Adds a note on the line with an index, unless it is there already.
+    pub(super) fn note(&mut self, line: usize, message: &str) {
         if self.notes.iter().all(|note| note.message != message) {
-            self.notes.push(PlacedError::new(at, message));
+            self.notes.push(PlacedError::new(line, message));
+        }
+    }
+
+    /// Adds a note on bytes that are lost.
+    pub(super) fn note_loss(&mut self, line: usize, message: &str) {
+        self.is_incomplete = true;
+        self.note(line, message);
+    }
+
+    /// Records a line with bytes that cannot be assigned to a socket.
+    pub(super) fn skip_line(&mut self, line: usize) {
+        self.unread.push(line);
+        self.note_loss(line, "lines with bytes could not be read and are left out, first this one");
+    }
+
+    /// Converts the indexes of lines to positions in the text, and adds the notes on its wrapping.
+    pub(super) fn place_in(&mut self, text: Unwrapped<'_>) {
+        let cut = self.excerpt.as_mut().and_then(|(_, cut)| cut.as_mut());
+        for at in self.notes.iter_mut().map(|note| &mut note.at).chain(cut) {
+            *at = text.lines[*at].at;
+        }
+        for PlacedError { at, message } in text.notes {
+            self.note_loss(at, &message);
         }
     }
 
@@ -111,30 +163,36 @@ impl Traffic {
         self.events.is_empty()
     }
 
-    /// The position of the first event.
+    /// The line of the first event.
     pub(super) fn start(&self) -> Option<usize> {
-        self.events.first().map(|event| event.moment.at)
+        self.events.first().map(|event| event.moment.line)
     }
 
-    /// The position of the first event whose data is not complete.
-    pub(super) fn cut(&self) -> Option<usize> {
-        let is_cut = |event: &&Event| matches!(&event.kind, Kind::Data(data) if data.omitted > 0);
-        self.events.iter().find(is_cut).map(|event| event.moment.at)
+    /// The line of the first event whose data is not complete.
+    fn cut(&self) -> Option<usize> {
+        let is_cut = |event: &&Event| matches!(&event.kind, Kind::Data(data) if !data.is_whole());
+        self.events.iter().find(is_cut).map(|event| event.moment.line)
     }
 
     /// Sets the excerpt, if there is only the data of one socket, and none is omitted except at its end.
     pub(super) fn set_excerpt(&mut self) {
+        if !self.unread.is_empty() {
+            return;
+        }
         let mut directions = Directions::default();
         for (index, event) in self.events.iter().enumerate() {
             match &event.kind {
                 Kind::Data(data)
-                    if event.socket == 0 && (data.omitted == 0 || index + 1 == self.events.len()) =>
+                    if event.socket == 0 && (data.is_whole() || index + 1 == self.events.len()) =>
                 {
                     directions.push(event.is_local.into(), &data.bytes);
                 }
                 // This is inferred from the request in the same line.
                 Kind::Open
-                    if self.events.get(index + 1).is_some_and(|next| next.moment.at == event.moment.at) => {}
+                    if self
+                        .events
+                        .get(index + 1)
+                        .is_some_and(|next| next.moment.line == event.moment.line) => {}
                 _ => return,
             }
         }
@@ -164,7 +222,7 @@ impl Traffic {
                     send(side, Flags::Ack, &[], 0);
                 }
                 Kind::Attempt => send(side, Flags::Syn, &[], 0),
-                Kind::Data(Data { bytes, omitted }) => {
+                Kind::Data(Data { bytes, omitted, .. }) => {
                     bytes.chunks(SEGMENT).for_each(|data| send(side, Flags::Ack, data, 0));
                     if *omitted > 0 {
                         // Bytes that are acknowledged but were not seen are a gap.
@@ -190,7 +248,7 @@ impl Traffic {
         let unknown = |port| SocketAddr::new(Ipv4Addr::UNSPECIFIED.into(), port);
         let Socket { local, remote } = self.sockets[first.socket];
         // Connections between the same ports, in this log or another one, must not look like retransmissions.
-        let seed = [first.moment.time.unwrap_or(0), first.moment.at as u64].map(u64::to_be_bytes).concat();
+        let seed = [first.moment.time.unwrap_or(0), first.moment.line as u64].map(u64::to_be_bytes).concat();
         let ends =
             [remote.unwrap_or(unknown(0)), local.unwrap_or(unknown((first.socket % 0xffff) as u16 + 1))];
         // Java uses IPv6 sockets for IPv4 too.

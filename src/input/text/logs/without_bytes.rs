@@ -1,6 +1,6 @@
 //! Logs that describe messages but do not have their bytes. They are named, with the way to get the bytes.
 
-use super::entries::head;
+use crate::input::text::logs::unwrap::head;
 use crate::input::text::place::{Piece, PlacedError};
 
 /// A kind of log.

@@ -40,7 +40,7 @@ enum Purpose {
 struct Connection {
     socket: usize,
     purpose: Purpose,
-    /// The position of the response to its last request.
+    /// The line of the response to its last request.
     busy_until: usize,
 }
 
@@ -54,8 +54,8 @@ pub(super) fn spread(messages: Vec<Message<'_>>, traffic: &mut Traffic) {
         let socket = match (&message.header, message.partner) {
             (Some(header), response) => {
                 let connections = clients.entry((message.thread.0, &header.client_id)).or_default();
-                let answered = response.map(|response| messages[response].moment.at);
-                let index = choose(connections, header, message.moment.at, answered).unwrap_or_else(|| {
+                let answered = response.map(|response| messages[response].moment.line);
+                let index = choose(connections, header, message.moment.line, answered).unwrap_or_else(|| {
                     let socket = traffic.socket(Socket::default());
                     if header.api_key == API_VERSIONS {
                         traffic.push(message.moment, socket, true, Kind::Open);
@@ -84,7 +84,7 @@ pub(super) fn spread(messages: Vec<Message<'_>>, traffic: &mut Traffic) {
     for (message, socket) in messages.into_iter().zip(sockets) {
         traffic.push(message.moment, socket, message.is_request, Kind::Data(message.data));
     }
-    traffic.events.sort_by_key(|event| event.moment.at);
+    traffic.events.sort_by_key(|event| event.moment.line);
 }
 
 /// Whether a response begins with a number that a client may have counted to.

@@ -45,6 +45,8 @@ struct Joiner<'a> {
     waiting: HashMap<(&'a str, i32), Vec<usize>>,
     /// The client ids that each thread has used. A consumer has two threads.
     clients: HashSet<(Thread<'a>, Vec<u8>)>,
+    /// The threads that have sent requests.
+    threads: HashSet<Thread<'a>>,
 }
 
 /// Returns the messages in records, and adds notes on those that are left out.
@@ -72,7 +74,7 @@ pub(super) fn join<'a>(records: Vec<Record<'a>>, traffic: &mut Traffic) -> Vec<M
     if let Some(message) = joiner.messages.iter().find(|message| message.data.omitted > 0) {
         let note = "messages are incomplete, first this one: lines are missing, or the records of several \
                     large messages alternate";
-        traffic.note(message.moment.at, note);
+        traffic.note_loss(message.moment.line, note);
     }
     joiner.messages
 }
@@ -127,9 +129,8 @@ impl<'a> Joiner<'a> {
             let is_whole = length(bytes) == Some(left);
             let begins = is_whole || ((is_known || request.is_some()) && !(is_exact && left < ALMOST_FULL));
             let is_alert = matches!(bytes, [1 | 2, _]) && done == 0 && !is_exact;
-            let part = |length: usize| Data {
-                bytes: bytes[..length.min(bytes.len())].to_vec(),
-                omitted: length.saturating_sub(bytes.len()),
+            let part = |length: usize| {
+                Data::part(bytes[..length.min(bytes.len())].to_vec(), length.saturating_sub(bytes.len()))
             };
             if let Some(length) = length(bytes).filter(|_| begins) {
                 let data = part(length.min(left));
@@ -144,7 +145,9 @@ impl<'a> Joiner<'a> {
             } else {
                 let note = "records that are not part of a Kafka message are skipped, first this one: they \
                             are of another protocol, or the start of their message is missing";
-                return traffic.note(moment.at, note);
+                // The threads of other protocols are no loss.
+                traffic.is_incomplete |= self.threads.contains(&thread);
+                return traffic.note(moment.line, note);
             }
         }
     }
@@ -193,6 +196,7 @@ impl<'a> Joiner<'a> {
         let (index, source) = (self.messages.len(), message.thread.0);
         if let Some(header) = &message.header {
             self.clients.insert((message.thread, header.client_id.clone()));
+            self.threads.insert(message.thread);
             let waiting = self.waiting.entry((source, header.correlation_id)).or_default();
             if waiting.len() == MOST_WAITING {
                 waiting.remove(0);

@@ -10,9 +10,10 @@
 
 use std::collections::HashMap;
 
-use crate::input::text::logs::entries::{Entry, head};
 use crate::input::text::logs::exchange::length;
-use crate::input::text::logs::traffic::{Data, Moment};
+use crate::input::text::logs::traffic::{Data, Moment, Traffic};
+use crate::input::text::logs::unwrap::{Line, head};
+use crate::protocol::codec::primitive;
 
 /// The headings of written and of read records, without their first letter, whose case varies.
 pub(super) const HEADINGS: [&str; 2] = ["laintext before ENCRYPTION", "laintext after DECRYPTION"];
@@ -32,11 +33,13 @@ pub(super) struct Record<'a> {
 }
 
 /// Returns the records with application data, or `None` if there are no dumps.
-pub(super) fn read<'a>(entries: &'a [Entry<'_>]) -> Option<Vec<Record<'a>>> {
+pub(super) fn read<'a>(lines: &'a [Line<'_>], traffic: &mut Traffic) -> Option<Vec<Record<'a>>> {
     let mut records: Vec<Record<'_>> = Vec::new();
     // The record whose rows follow, by source, and the length that each thread is about to write.
     let (mut current, mut announced) = (HashMap::new(), HashMap::new());
-    for entry in entries {
+    let mut unread = Vec::new();
+    for (number, entry) in lines.iter().enumerate() {
+        let source = &*entry.source;
         let line = head(&entry.text);
         let thread = line.split_once("javax.net.ssl|").and_then(|(_, rest)| rest.split('|').nth(1));
         if let Some((start, is_written)) = HEADINGS
@@ -44,42 +47,53 @@ pub(super) fn read<'a>(entries: &'a [Entry<'_>]) -> Option<Vec<Record<'a>>> {
             .zip([true, false])
             .find_map(|(heading, is_written)| Some((line.find(heading)?, is_written)))
         {
-            let thread = (entry.source, thread.unwrap_or_default());
+            let thread = (source, thread.unwrap_or_default());
             let omitted = last_number(&line[start..], "len = ").unwrap_or(0);
-            current.insert(entry.source, records.len());
+            current.insert(source, records.len());
             records.push(Record {
-                moment: Moment { at: entry.at, time: entry.time(start) },
+                moment: Moment { line: number, time: entry.time(start) },
                 thread,
                 is_written,
-                data: Data { bytes: Vec::new(), omitted },
+                data: Data::part(Vec::new(), omitted),
                 is_padded: line[..start].ends_with("Padded p"),
                 content: if is_written { announced.remove(&thread).flatten() } else { None },
             });
         } else if let Some(thread) = thread {
-            current.remove(entry.source);
+            current.remove(source);
             if line.contains("|WRITE: ") {
                 let is_data = line.contains("application_data");
                 announced.insert(
-                    (entry.source, thread),
+                    (source, thread),
                     last_number(line, "length = ").map(|length| if is_data { length } else { 0 }),
                 );
             }
         } else if line.contains("[Raw ") || (is_end(line) && row(line).is_none()) {
-            current.remove(entry.source);
-        } else if let Some((index, (offset, bytes))) = current.get(entry.source).zip(row(line)) {
-            let data = &mut records[*index].data;
-            let length = data.len().max(offset + bytes.len());
-            if offset == data.bytes.len() {
-                data.bytes.extend(bytes);
-            } else if offset < data.bytes.len() {
-                // This is another dump.
-                current.remove(entry.source);
-                continue;
+            current.remove(source);
+        } else if let Some((offset, bytes)) = row(line) {
+            match current.get(source).map(|index| &mut records[*index].data) {
+                Some(data) if offset >= data.bytes.len() => {
+                    let length = data.len().max(offset + bytes.len());
+                    if offset == data.bytes.len() {
+                        data.bytes.extend(bytes);
+                    }
+                    data.omitted = length - data.bytes.len();
+                }
+                // This is another dump. Those of keys and of encrypted records do not begin like a message.
+                _ => {
+                    current.remove(source);
+                    if offset == 0 && bytes.starts_with(&[0, 0]) && length(&bytes).is_some() {
+                        unread.push(number);
+                    }
+                }
             }
-            data.omitted = length - data.bytes.len();
         }
     }
-    records.retain(|record| !record.data.bytes.is_empty());
+    // A heading lacks its rows, or the first of them.
+    let is_empty = |record: &Record<'_>| record.data.bytes.is_empty();
+    unread.extend(records.iter().filter(|record| is_empty(record)).map(|record| record.moment.line));
+    unread.sort_unstable();
+    unread.into_iter().for_each(|line| traffic.skip_line(line));
+    records.retain(|record| !is_empty(record));
     if records.is_empty() {
         return None;
     }
@@ -161,7 +175,7 @@ impl Record<'_> {
     fn keep_application_data(&mut self) -> bool {
         const PADDING: [u8; 16] = [0; 16];
         const APPLICATION_DATA: u8 = 23;
-        let Data { bytes, omitted } = &mut self.data;
+        let Data { bytes, omitted, .. } = &mut self.data;
         let trailer = bytes
             .strip_suffix(&PADDING)
             .and_then(<[u8]>::split_last)
@@ -181,8 +195,10 @@ impl Record<'_> {
 
 /// Whether bytes consist of the handshake messages that are sent encrypted.
 fn is_handshake(mut bytes: &[u8]) -> bool {
-    while let [1 | 2 | 4 | 8 | 11..=16 | 20 | 24 | 25, 0, high, low, rest @ ..] = bytes {
-        match rest.get(usize::from(u16::from_be_bytes([*high, *low]))..) {
+    while let [1 | 2 | 4 | 8 | 11..=16 | 20 | 24 | 25, 0, rest @ ..] = bytes
+        && let Ok((rest, length)) = primitive::uint16(rest)
+    {
+        match rest.get(usize::from(length)..) {
             Some([]) => return true,
             Some(rest) => bytes = rest,
             None => break,

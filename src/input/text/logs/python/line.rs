@@ -2,13 +2,14 @@
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
-use crate::input::text::lexeme::quoted;
-use crate::input::text::literal::{Dialect, unescape};
-use crate::input::text::logs::entries::head;
-use crate::input::text::logs::exchange::{CATALOGUE, Request};
+use crate::input::text::logs::exchange::{CATALOGUE, Request, header_length};
+use crate::input::text::logs::literal::{Literal, guessed_in};
+use crate::input::text::logs::traffic::Data;
+use crate::input::text::logs::unwrap::{Line, head};
+use crate::protocol::codec::primitive;
 
 /// The texts before bytes, and whether these are sent.
-const LABELS: [(&str, bool); 2] = [("] Send: ", true), ("] Recv: ", false)];
+const LABELS: [(&str, bool); 2] = [("] Send:", true), ("] Recv:", false)];
 
 /// A line about a connection without its prefix.
 pub(super) fn message(line: &str) -> Option<&str> {
@@ -16,8 +17,11 @@ pub(super) fn message(line: &str) -> Option<&str> {
     Some(&line[start..])
 }
 
+/// Whether a line has the label of bytes, or begins like the rest of a line that had it.
 pub(super) fn has_bytes(line: &str) -> bool {
+    let start = line.trim_start();
     LABELS.iter().any(|(label, _)| head(line).contains(label))
+        || ["Send: b", "Recv: b"].iter().any(|label| start.starts_with(label))
 }
 
 /// A line of the parser: `node=1[192.0.2.1:9092] Send: b'\x00\x00'`.
@@ -27,19 +31,20 @@ pub(super) struct Transfer<'a> {
     pub node: &'a str,
     pub remote: SocketAddr,
     pub is_sent: bool,
-    pub bytes: Vec<u8>,
-    /// Whether the line ends within the bytes.
-    pub is_cut: bool,
+    pub data: Data,
+    /// The number of bytes before the first place that may have been changed, if there is one.
+    pub doubtful_from: Option<usize>,
 }
 
-impl Transfer<'_> {
-    pub fn of(line: &str) -> Option<Transfer<'_>> {
+impl<'t> Transfer<'t> {
+    pub fn of(line: &'t Line<'_>) -> Option<Transfer<'t>> {
+        let text = &*line.text;
         let (end, is_sent) =
-            LABELS.iter().find_map(|(label, is_sent)| Some((head(line).find(label)?, *is_sent)))?;
-        let start = line[..end].rfind("node=")?;
-        let (node, remote) = line[start + "node=".len()..end].split_once('[')?;
-        let (bytes, is_cut) = literal(&line[end + LABELS[0].0.len()..])?;
-        Some(Transfer { start, node, remote: address(remote)?, is_sent, bytes, is_cut })
+            LABELS.iter().find_map(|(label, is_sent)| Some((head(text).find(label)?, *is_sent)))?;
+        let start = text[..end].rfind("node=")?;
+        let (node, remote) = text[start + "node=".len()..end].split_once('[')?;
+        let (data, doubtful_from) = literal(line, &text[end + LABELS[0].0.len()..]);
+        Some(Transfer { start, node, remote: address(remote)?, is_sent, data, doubtful_from })
     }
 }
 
@@ -69,7 +74,8 @@ impl Remark<'_> {
 
     /// The number after a label at the start of the text.
     pub fn number<T: std::str::FromStr>(&self, label: &str) -> Option<T> {
-        self.text.strip_prefix(label)?.split([' ', ':']).next()?.parse().ok()
+        // At the end of a line, it may lack digits.
+        self.text.strip_prefix(label)?.split_once([' ', ':'])?.0.parse().ok()
     }
 }
 
@@ -83,9 +89,9 @@ pub(super) fn attempt(line: &str) -> Option<(usize, SocketAddr)> {
 /// Reads the error that releases before 3.0 log for a response that they cannot decode:
 /// `Response 5 [ResponseType: <class 'FetchResponse_v4'> …]: Unable to decode 8-byte buffer: b'…'`.
 /// Returns its position, the header of the request, and the bytes after the correlation id.
-pub(super) fn undecoded(line: &str) -> Option<(usize, Request, Vec<u8>)> {
-    let start = head(line).find("[ResponseType: <class '")?;
-    let class = line[start..].split('\'').nth(1)?;
+pub(super) fn undecoded(line: &Line<'_>) -> Option<(usize, Request, Data)> {
+    let start = head(&line.text).find("[ResponseType: <class '")?;
+    let class = line.text[start..].split('\'').nth(1)?;
     let (name, version) = class.rsplit('.').next()?.split_once("_v")?;
     let api_key = match name {
         "OffsetResponse" => CATALOGUE.find_api("ListOffsets"),
@@ -93,10 +99,16 @@ pub(super) fn undecoded(line: &str) -> Option<(usize, Request, Vec<u8>)> {
         name => CATALOGUE.find_api(name),
     }?
     .key;
-    let (bytes, false) = literal(line.split_once("-byte buffer: ")?.1)? else { return None };
-    let (id, body) = bytes.split_first_chunk()?;
-    let (api_version, correlation_id) = (version.parse().ok()?, i32::from_be_bytes(*id));
-    Some((start, Request { api_key, api_version, correlation_id, client_id: Vec::new() }, body.to_vec()))
+    let (before, buffer) = line.text.split_once("-byte buffer:")?;
+    let length: usize = before.rsplit(' ').next()?.parse::<u32>().ok()?.min(1 << 30) as usize;
+    let (Data { mut bytes, is_cut, .. }, doubtful_from) = literal(line, buffer);
+    if bytes.len() != length && !is_cut {
+        bytes.truncate(doubtful_from.unwrap_or(4));
+    }
+    let (body, correlation_id) = primitive::int32(&bytes).ok()?;
+    let request =
+        Request { api_key, api_version: version.parse().ok()?, correlation_id, client_id: Vec::new() };
+    Some((start, request, Data::part(body.to_vec(), length.checked_sub(bytes.len())?)))
 }
 
 /// Reads `host:port`. An IPv6 address has no brackets. A name, which people also put in place of an address
@@ -112,16 +124,19 @@ pub(super) fn is_made_up(address: SocketAddr) -> bool {
     matches!(address.ip(), IpAddr::V4(ip) if ip.octets()[0] == 0)
 }
 
-/// Reads `b'…'` or `bytearray(b'…')`. Also returns whether the text ends before the closing quote.
-fn literal(text: &str) -> Option<(Vec<u8>, bool)> {
-    let text = text.strip_prefix("bytearray(").unwrap_or(text).strip_prefix('b')?;
-    let quote = text.chars().next().filter(|quote| matches!(quote, '\'' | '"'))?;
-    let (content, is_cut) = match quoted(text, quote) {
-        Ok((content, _)) => (content, false),
-        // The last escape may be incomplete, and a remark such as `[truncated]` may follow it.
-        Err(_) => (text[1..].rsplit_once("\\x").map_or("", |(content, _)| content), true),
+/// Reads `b'…'` or `bytearray(b'…')` from a part of a line. Also returns where its bytes become doubtful.
+fn literal(line: &Line<'_>, text: &str) -> (Data, Option<usize>) {
+    let text = text.trim_start();
+    let string = text.strip_prefix("bytearray(").unwrap_or(text).strip_prefix('b').unwrap_or_default();
+    let Some(Literal { mut bytes, rest, doubtful_from }) = Literal::read(string, guessed_in(line, string))
+    else {
+        return (Data::cut(Vec::new()), None);
     };
-    let mut bytes = Vec::new();
-    unescape(content, Dialect::default(), &mut bytes);
-    Some((bytes, is_cut))
+    let Some(rest) = rest else { return (Data::cut(bytes), None) };
+    // The quote is that of another line, which was written into this one.
+    if rest.starts_with(|c: char| c == '\\' || c.is_ascii_alphanumeric()) {
+        bytes.truncate(header_length(&bytes));
+        return (Data::cut(bytes), None);
+    }
+    (Data::whole(bytes), doubtful_from)
 }

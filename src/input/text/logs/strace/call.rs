@@ -4,12 +4,15 @@ use std::collections::HashMap;
 use std::net::SocketAddr;
 
 use super::prefix::Prefix;
-use crate::input::text::logs::entries::Entry;
+use crate::input::text::logs::exchange::header_length;
+use crate::input::text::logs::literal::{Literal, guessed_in};
+use crate::input::text::logs::traffic::Data;
+use crate::input::text::logs::unwrap::Line;
 
-/// A system call that has returned.
+/// A system call that has returned, or whose line is cut.
 pub(super) struct Call<'a> {
-    /// The position of its line.
-    pub at: usize,
+    /// The index of its line.
+    pub line: usize,
     /// The thread; 0 if the line has none.
     pub thread: u32,
     /// In microseconds.
@@ -17,51 +20,78 @@ pub(super) struct Call<'a> {
     pub name: &'a str,
     /// The arguments. Those that strace printed after another thread's call are the second part.
     arguments: [&'a str; 2],
-    /// The text after the equals sign.
+    /// The lines of these parts.
+    lines: [&'a Line<'a>; 2],
+    /// The text after the equals sign. Empty if the line is cut before it.
     pub result: &'a str,
 }
 
-/// Returns the calls of a log. Sent data counts at the start of its call, and all else at the end.
-pub(super) fn calls<'a>(entries: &'a [Entry<'_>]) -> Vec<Call<'a>> {
-    let (mut calls, mut unfinished) = (Vec::new(), HashMap::new());
-    for entry in entries {
-        let Some((Prefix { thread, time }, rest)) = Prefix::split(&entry.text) else { continue };
-        let at = entry.at;
+/// Returns the calls of a log, and the indexes of lines with data whose start is missing. Sent data counts at the start
+/// of its call, and all else at the end.
+pub(super) fn calls<'a>(lines: &'a [Line<'a>]) -> (Vec<Call<'a>>, Vec<usize>) {
+    let mut calls = Vec::new();
+    let mut unfinished = HashMap::new();
+    let mut orphans = Vec::new();
+    for (index, line) in lines.iter().enumerate() {
+        let Some((Prefix { thread, time }, rest)) = Prefix::split(&line.text) else { continue };
+        let time = time.or_else(|| line.time(0));
         if let Some((name, rest)) = rest.strip_prefix("<... ").and_then(|rest| rest.split_once(" resumed>")) {
             // The first thread has no number while it is the only one.
             let begun: Option<Call<'_>> = unfinished.remove(&thread).or_else(|| unfinished.remove(&0));
-            if let Some((begun, (more, result))) =
-                begun.filter(|begun| begun.name == name).zip(returned(rest))
-            {
-                let call = Call { arguments: [begun.arguments[0], more], result, ..begun };
-                calls.push(if call.is_sending() == Some(true) || name == "close" {
-                    call
-                } else {
-                    Call { at, time, ..call }
-                });
-            }
+            let (more, result) = returned(rest);
+            let Some(begun) = begun.filter(|begun| begun.name == name) else {
+                // Most messages begin with a zero.
+                if more.contains("\"\\0") || more.contains("\"\\x00") {
+                    orphans.push(index);
+                }
+                continue;
+            };
+            let call = Call {
+                arguments: [begun.arguments[0], more],
+                lines: [begun.lines[0], line],
+                result,
+                ..begun
+            };
+            let counts_at_start = call.is_sending() == Some(true) || name == "close";
+            calls.push(if counts_at_start { call } else { Call { line: index, time, ..call } });
         } else if let Some((name, rest)) = rest.split_once('(') {
-            let call =
-                |(arguments, result)| Call { at, thread, time, name, arguments: [arguments, ""], result };
+            let call = |(arguments, result)| Call {
+                line: index,
+                thread,
+                time,
+                name,
+                arguments: [arguments, ""],
+                lines: [line; 2],
+                result,
+            };
             match rest.trim_end().strip_suffix("<unfinished ...>") {
                 Some(arguments) => _ = unfinished.insert(thread, call((arguments, ""))),
-                None => calls.extend(returned(rest).map(call)),
+                None => calls.push(call(returned(rest))),
             }
         }
     }
-    calls.sort_by_key(|call| call.at);
+    // Without any result, these are lines of source code.
+    if calls.iter().all(Call::is_cut) {
+        calls.clear();
+    }
+    calls.sort_by_key(|call| call.line);
     // The files of `-ff`, one after the other. Times of day, unlike dates, begin again at midnight.
     const DAY: u64 = 86_400_000_000;
     if calls.iter().all(|call| call.time.is_some_and(|time| time > DAY)) {
         calls.sort_by_key(|call| call.time);
     }
-    calls
+    (calls, orphans)
 }
 
 /// Splits the end of a line into the arguments and the result.
-fn returned(text: &str) -> Option<(&str, &str)> {
-    let (arguments, result) = text.rsplit_once('=')?;
-    Some((arguments.trim_end().strip_suffix(')')?, result.trim_start()))
+fn returned(text: &str) -> (&str, &str) {
+    if let Some((before, result)) = text.rsplit_once('=')
+        && let Some(arguments) = before.trim_end().strip_suffix(')')
+        && result.trim_start().starts_with(|c: char| c.is_ascii_digit() || c == '-' || c == '?')
+    {
+        return (arguments, result.trim_start());
+    }
+    (text, "")
 }
 
 /// The number at the start of a text, and the rest.
@@ -71,6 +101,16 @@ pub(super) fn number(text: &str) -> Option<(u32, &str)> {
 }
 
 impl<'a> Call<'a> {
+    /// Whether its line ends before the result.
+    pub fn is_cut(&self) -> bool {
+        self.result.is_empty()
+    }
+
+    /// Whether its arguments have a string.
+    pub fn has_string(&self) -> bool {
+        self.arguments.iter().any(|text| text.contains('"'))
+    }
+
     /// Whether it sends or receives data; `None` for other calls.
     pub fn is_sending(&self) -> Option<bool> {
         match self.name {
@@ -122,45 +162,48 @@ impl<'a> Call<'a> {
     /// The IP address and the port among the arguments.
     pub fn address(&self) -> Option<SocketAddr> {
         let (port, rest) = number(self.after("_port=htons(")?)?;
-        let mut address = Vec::new();
-        string(rest.split_once('"')?.1, &mut address)?;
+        let address = Literal::read(&rest[rest.find('"')?..], None)?.bytes;
         Some(SocketAddr::new(str::from_utf8(&address).ok()?.parse().ok()?, port.try_into().ok()?))
     }
 
-    /// The data, up to the first place where strace omits some.
-    pub fn data(&self) -> Vec<u8> {
+    /// The data of a call that has returned `length`, if the line has that. Also returns whether the line is damaged.
+    pub fn data(&self, length: Option<usize>) -> (Data, bool) {
         let is_vector = self.name.ends_with('v') || self.name.ends_with("msg");
         let start = self.after(if self.name.ends_with("msg") { "msg_iov" } else { "" });
-        let mut rest = start.filter(|text| text.contains('"')).unwrap_or(self.arguments[1]);
-        let mut bytes = Vec::new();
-        while let Some((between, content)) = rest.split_once('"')
-            && !between.contains("...")
-            && let Some(after) = string(content, &mut bytes)
-            && is_vector
-        {
-            rest = after;
-        }
-        bytes
-    }
-}
-
-/// Appends the bytes of a string, given the text after its opening quote. Returns the text after it.
-fn string<'t>(mut text: &'t str, bytes: &mut Vec<u8>) -> Option<&'t str> {
-    loop {
-        let (byte, len) = match text.as_bytes() {
-            [b'"', ..] => return Some(&text[1..]),
-            [b'\\', b'x', ..] => (u8::from_str_radix(text.get(2..4)?, 16).ok()?, 4),
-            [b'\\', b'0'..=b'7', more @ ..] => {
-                let len = 2 + more.iter().take(2).take_while(|digit| matches!(digit, b'0'..=b'7')).count();
-                (u8::from_str_radix(&text[1..len], 8).ok()?, len)
-            }
-            [b'\\', sign, ..] => {
-                (b"\t\n\x0b\x0c\r\"\\"[b"tnvfr\"\\".iter().position(|known| known == sign)?], 2)
-            }
-            [byte @ ..0x80, ..] => (*byte, 1),
-            _ => return None,
+        let (mut rest, line) = match start.filter(|text| text.contains('"')) {
+            Some(text) if self.arguments[0].contains('"') => (text, self.lines[0]),
+            Some(text) => (text, self.lines[1]),
+            None => (self.arguments[1], self.lines[1]),
         };
-        bytes.push(byte);
-        text = &text[len..];
+        let mut bytes = Vec::new();
+        let mut doubtful_from = None;
+        let mut is_broken = false;
+        while let Some(quote) = rest.find('"').filter(|quote| !rest[..*quote].contains("..."))
+            && let Some(string) = Literal::read(&rest[quote..], guessed_in(line, &rest[quote..]))
+        {
+            doubtful_from = doubtful_from.or(string.doubtful_from.map(|from| bytes.len() + from));
+            bytes.extend(string.bytes);
+            is_broken = string.rest.is_none();
+            rest = string.rest.unwrap_or_default();
+            if !is_vector {
+                break;
+            }
+        }
+        // A call can send less than it is given, but not receive more than it returns.
+        let length =
+            length.filter(|length| self.is_sending() == Some(true) || is_vector || bytes.len() <= *length);
+        let Some(length) = length else {
+            bytes.truncate(doubtful_from.unwrap_or(usize::MAX));
+            return (Data::cut(bytes), true);
+        };
+        // strace marks where it omits bytes, and has no string for sendfile.
+        let is_shortened = bytes.len() < length && !is_broken && !rest.contains("...") && self.has_string();
+        if is_shortened {
+            bytes.truncate(doubtful_from.unwrap_or_else(|| header_length(&bytes)));
+        } else if bytes.len() != length {
+            bytes.truncate(doubtful_from.unwrap_or(length).min(length));
+        }
+        let omitted = length - bytes.len();
+        (Data::part(bytes, omitted), is_broken || is_shortened)
     }
 }

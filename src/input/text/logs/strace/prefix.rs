@@ -4,7 +4,7 @@
 //! (`-i`). `grep` adds the name of the file, which for `-ff` ends in the thread.
 
 use super::call::number;
-use crate::input::text::logs::entries::head;
+use crate::input::text::logs::unwrap::head;
 use crate::input::text::packets::time;
 use crate::input::text::place::Piece;
 
@@ -32,11 +32,9 @@ impl Prefix {
     }
 
     fn of(text: &str) -> Prefix {
-        // Docker Compose and syslog have numbers in their own prefixes.
-        let own = ["| ", "]: "].iter().fold(text, |text, end| text.rsplit(end).next().unwrap_or(text));
-        let (file, own) = match own.split_once(':') {
+        let (file, own) = match text.split_once(':') {
             Some((file, rest)) if !file.contains([' ', '<']) && file.contains('.') => (file, rest),
-            _ => ("", own),
+            _ => ("", text),
         };
         let of_file = || file.rsplit_once('.')?.1.parse().ok();
         let of_word = |word: &str| {
@@ -70,8 +68,6 @@ mod tests {
             ("[  44] [????????????????] ", 0, None),
             ("client.trace.17:00:00:03.500000 ", 17, TIME),
             ("client.trace.17:", 17, None),
-            ("web-1  | 17 00:00:03.500000 ", 17, TIME),
-            ("Nov 14 22:13:20 host strace[8]: 17 ", 17, None),
         ] {
             for call in ["read(3, \"f(\", 2) = 2", "<... read resumed>0x10, 2) = -1 EIO (error(5))"] {
                 let line = format!("{prefix}{call}");
