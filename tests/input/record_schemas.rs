@@ -145,6 +145,9 @@ fn headers_can_state_the_schema() {
         ("apicurio.value.msgType", b"shop.Protos$B"),
     ];
     assert_eq!(value(b"\x08\x05", &headers), Some(json!({"b": 5})));
+    // Release 3 also writes the name of the message before it.
+    assert_eq!(value(b"\x03\x0a\x01B\x08\x05", &headers), Some(json!({"b": 5})));
+    assert_ne!(value(b"\x03\x0a\x01C\x08\x05", &headers), Some(json!({"b": 5})));
     // The class says nothing about a dynamic message.
     let dynamic = |header, name: &[u8]| {
         value(

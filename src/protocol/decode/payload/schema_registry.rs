@@ -102,6 +102,16 @@ pub(crate) fn value<R: Receiver>(cursor: &mut Cursor<'_, R>, given: Option<&Reco
     true
 }
 
+/// Decodes all remaining bytes as the name of a message and its fields. Returns `false` and consumes nothing if payloads
+/// are not decoded.
+pub(crate) fn named<R: Receiver>(cursor: &mut Cursor<'_, R>, schema: &RecordSchema) -> bool {
+    let Some(layout) = layout(cursor) else { return false };
+    cursor.in_payload = true;
+    // The data is the same as after an id, whatever that is.
+    data(cursor, Framing::Apicurio(0), Some(schema), layout);
+    true
+}
+
 fn note<R: Receiver>(cursor: &mut Cursor<'_, R>, layout: LayoutId, field: u16, reason: &'static str) {
     cursor.report(
         FieldAt { layout, field, element: None },
@@ -289,6 +299,8 @@ pub(crate) fn is_header(key: &[u8], value: &[u8]) -> bool {
 pub(crate) enum Stated<'c> {
     /// The schema, and what the data is.
     Known(&'c RecordSchema, Option<Root>),
+    /// The schema, for data that begins with the name of its message, as Apicurio 3 writes it.
+    Named(&'c RecordSchema),
     /// The user has not provided it.
     Unknown,
 }
@@ -331,7 +343,8 @@ pub(crate) fn stated_in_headers<'c>(
     }
     if let (None, Some(Ok(([], id)))) = (found, long_id.map(primitive::int64)) {
         return Some(
-            stated_by_apicurio(schemas, SchemaId::Number(id), [message, class]).unwrap_or(Stated::Unknown),
+            stated_by_apicurio(schemas, SchemaId::Number(id), data, [message, class])
+                .unwrap_or(Stated::Unknown),
         );
     }
     let value = found.filter(|value| is_header(name, value))?;
@@ -349,11 +362,17 @@ pub(crate) fn stated_in_headers<'c>(
 fn stated_by_apicurio<'c>(
     schemas: &'c RecordSchemas,
     id: SchemaId,
+    data: &[u8],
     names: [Option<&[u8]>; 2],
 ) -> Option<Stated<'c>> {
     schemas.check(id, false);
     let schema = schemas.with_id(id)?.ok()?;
     let protobuf = match schema {
+        RecordSchema::Protobuf(protobuf, _)
+            if message_name(data).is_some_and(|(name, _)| protobuf.named(name).is_ok()) =>
+        {
+            return Some(Stated::Named(schema));
+        }
         RecordSchema::Protobuf(protobuf, _) if protobuf.sorted.len() > 1 => protobuf,
         _ => return Some(Stated::Known(schema, None)),
     };

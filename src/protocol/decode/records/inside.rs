@@ -78,6 +78,9 @@ pub(super) fn user_bytes<R: Receiver>(
             let given = if field == builtin::KEY { given.key } else { given.value };
             let (schema, message) = match stated {
                 Stated::Known(schema, message) => (Some(schema), message),
+                Stated::Named(schema) => {
+                    return within(cursor, field, prefix, |cursor| schema_registry::named(cursor, schema));
+                }
                 Stated::Unknown => (given, None),
             };
             return match schema.filter(|schema| schema.layout().is_some()) {
