@@ -46,7 +46,8 @@ pub fn for_each_row<E>(
             continue;
         }
         elements.resize(line.depth + 1, 0);
-        if tree.nodes[line.node].flags().contains(Flags::ELEMENT) {
+        let node = &tree.nodes[line.node];
+        if node.flags().contains(Flags::ELEMENT) || node.kind() == Kind::Batch {
             elements[line.depth] += 1;
             if elements[line.depth] > options.max_elements {
                 skipped = parent_end();

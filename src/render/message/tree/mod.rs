@@ -136,7 +136,7 @@ struct Parent {
     /// The base of its messages, if it has a compressed set.
     set: Option<SetBase>,
     region: Region,
-    /// The index of the next element, if it is an array.
+    /// The index of the next element, record or batch.
     next_element: usize,
     /// The number of elements before it that do not match a filter.
     filtered: usize,
@@ -320,6 +320,14 @@ impl<'w> TreeWriter<'w> {
         }
         if self.leaves_out(node.kind()) {
             return Some(self.skip_records(index));
+        }
+        if node.kind() == Kind::Batch {
+            if self.is_beyond_last_element() {
+                return Some(self.skip(index, Kind::Batch, ["more batch", "more batches"], "--max-elements"));
+            }
+            if let Some(parent) = self.parents.last_mut() {
+                parent.next_element += 1;
+            }
         }
         if node.kind() == Kind::Folded {
             return Some(self.skip(index, Kind::Folded, ["more element", "more elements"], "--max-nodes"));

@@ -1,5 +1,6 @@
 //! Positions in a tree at which writing can continue.
 
+use crate::protocol::layout::Kind;
 use crate::protocol::tree::Tree;
 
 /// The position before a node, with the state that the following lines need.
@@ -34,7 +35,8 @@ impl Place {
                 return;
             }
             if let Some((_, elements)) = self.ancestors.last_mut() {
-                *elements += tree.elements_at(self.node);
+                *elements +=
+                    tree.elements_at(self.node) + usize::from(tree.nodes[self.node].kind() == Kind::Batch);
             }
             let end = tree.end(self.node);
             if end <= node {
