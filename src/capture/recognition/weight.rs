@@ -7,7 +7,7 @@
 
 use crate::capture::framing::{Plausibility, boundary};
 use crate::inspect::matching::{self, Candidate, Fit, Grade};
-use crate::protocol::codec::frame::{request_header, response_header};
+use crate::protocol::codec::frame::{client_id, request_header, response_header};
 use crate::protocol::codec::primitive;
 use crate::protocol::decode::{Decoder, Frame, payload};
 use crate::protocol::schema::Rules;
@@ -39,6 +39,20 @@ const MATCHED: i32 = 20 * BIT;
 /// The maximum weight of an incomplete frame. Little more than the size and the first numbers is significant
 /// in it, and many begin with zeros.
 const MAX_OF_UNFINISHED: i32 = 12 * BIT;
+
+/// The size from which an incomplete frame is no evidence by itself, in bytes. Messages are rarely so large, but any
+/// small number of another protocol is if it is little-endian.
+const LARGE: i32 = 16 << 20;
+
+/// Whether a frame is incomplete and so large that its first bytes fit many layouts by chance.
+fn is_endless(frame: Frame<'_>) -> bool {
+    !is_whole(frame) && frame.size().is_some_and(|size| size >= LARGE)
+}
+
+/// Whether a request has a client id that no client would choose.
+fn has_binary_client_id(frame: Frame<'_>) -> bool {
+    matches!(client_id(frame.content()), Ok((_, Some(id))) if id.iter().any(u8::is_ascii_control))
+}
 
 /// The weight of an incomplete frame.
 fn unfinished(fit: &Fit) -> i32 {
@@ -99,6 +113,11 @@ pub(super) fn as_request(decoder: &mut Decoder<'_>, frame: Frame<'_>) -> (i32, O
     let names_client = matching::names_client(frame);
     let weight = match fit.grade {
         Grade::Cut if !is_whole(frame) && begins_client_id(frame) => 2 * MAX_OF_UNFINISHED,
+        Grade::Cut
+            if !is_whole(frame) && (has_binary_client_id(frame) || is_endless(frame) && !names_client) =>
+        {
+            fit.structure.min(0)
+        }
         Grade::Cut if !is_whole(frame) && !names_client => unfinished(&fit).min(MAX_OF_UNFINISHED),
         Grade::Cut if !is_whole(frame) => unfinished(&fit),
         // The size field includes itself, or it is another protocol.
@@ -161,6 +180,9 @@ pub(super) fn as_response(
             request.version,
         );
         return found.map_or(0, |candidate| weigh(&candidate).max(0)) + MATCHED;
+    }
+    if is_endless(frame) {
+        return 0;
     }
     let weigh = |candidate: &Candidate| weigh(candidate).min(without_zeros(&candidate.fit));
     let length = if is_whole(frame) { MAX_EXAMINED } else { EXAMINED_OF_UNFINISHED };

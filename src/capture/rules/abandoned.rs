@@ -4,8 +4,9 @@ use nom::FindSubstring;
 
 use crate::capture::framing::{Plausibility, boundary};
 use crate::protocol::codec::frame::{RequestHeader, client_id, request_header};
-use crate::protocol::decode::Frame;
+use crate::protocol::decode::{Decoder, Frame};
 use crate::protocol::layout::Catalogue;
+use crate::protocol::tree::Tree;
 
 /// The offsets of the correlation id and of the client id in the frame of a request.
 const CORRELATION_ID_AT: usize = 8;
@@ -36,4 +37,12 @@ pub fn next_request(catalogue: &Catalogue, frame: Frame<'_>) -> Option<(usize, R
         }
         at += 1;
     }
+}
+
+/// Whether the bytes before the next request are a whole one, so that only its size field is wrong.
+pub fn is_whole_request(catalogue: &Catalogue, bytes: &[u8]) -> bool {
+    let frame = Frame::unsized_bytes(Frame { bytes, sized: true }.content());
+    let mut tree = Tree::new();
+    let heading = Decoder::new(catalogue).request(frame, &mut tree);
+    heading.header_version.is_some() && tree.is_sound()
 }
