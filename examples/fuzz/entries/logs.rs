@@ -1,4 +1,4 @@
-//! Interprets any bytes as a log of strace, kafka-python, kafkajs or Java's TLS library.
+//! Interprets any bytes as a log of strace, kafka-python, kafkajs or Java's TLS library, in any wrapping.
 
 use kdissect::capture::file::is_capture;
 use kdissect::input::text::{self, Content};
