@@ -118,7 +118,10 @@ static CONVERSATION: LazyLock<Vec<Kind>> = LazyLock::new(|| {
             ConversationRule::RequestAbandoned => {
                 ("Request inside an unfinished one", "A request begins before the last has ended.")
             }
-            ConversationRule::WrongSize => ("Wrong size field", "A size counts itself, or is little-endian."),
+            ConversationRule::WrongSize => (
+                "Wrong size field",
+                "A size field is little-endian, or larger than a message of which nothing is missing.",
+            ),
         };
         let explains: &[(Link, &[&str])] = match rule {
             ConversationRule::RequestAbandoned | ConversationRule::WrongSize => {
