@@ -169,13 +169,14 @@ fn a_consumer_that_waits_in_a_session_is_at_the_end() {
 
 #[test]
 fn a_name_that_comes_too_late_joins_the_rows_with_a_note() {
-    let fetch = FetchById { host: 11, count: 3 };
+    // Each begins at offset 0, and a record counts once.
+    let [fetch, more] = [3, 5].map(|count| FetchById { host: 11, count });
     let produce = ProduceByName { host: 11, topic: "orders", count: 2 };
     let metadata = Metadata { host: 11 };
     let note = "the tables can be wrong about the traffic of orders before the topic id got its name; raise --max-memory";
-    assert_eq!(impatient_topics(&[fetch, produce, metadata, fetch]), ["orders@ 2 6", note]);
+    assert_eq!(impatient_topics(&[fetch, produce, metadata, more]), ["orders@ 2 5", note]);
     // Nothing is mixed up if the name was not in use before.
-    assert_eq!(impatient_topics(&[fetch, metadata, produce, fetch]), ["orders@ 2 6"]);
+    assert_eq!(impatient_topics(&[fetch, metadata, produce, more]), ["orders@ 2 5"]);
 }
 
 #[test]
@@ -183,13 +184,13 @@ fn a_stated_name_replaces_an_inferred_one() {
     let fetch = |count| FetchById { host: 11, count };
     let produce = |topic| ProduceByName { host: 11, topic, count: 3 };
     let steps = |topic| [produce(topic), fetch(3), fetch(1), Metadata { host: 11 }, fetch(8)];
-    assert_eq!(topics(&steps("audit")), ["audit@ 3 0", "orders@ 0 12"]);
+    assert_eq!(topics(&steps("audit")), ["audit@ 3 0", "orders@ 0 8"]);
     let wrong = impatient_topics(&steps("audit"));
     assert!(
         wrong[2].contains("wrong about the traffic of audit") && wrong[2].contains("orders"),
         "{wrong:?}"
     );
-    assert_eq!(impatient_topics(&steps("orders"))[0], "orders@ 3 12");
+    assert_eq!(impatient_topics(&steps("orders"))[0], "orders@ 3 8");
 }
 
 #[test]
