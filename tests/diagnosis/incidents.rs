@@ -41,10 +41,8 @@ fn names_the_causes_of_publicly_reported_incidents() {
 /// These can be on purpose, so info counts.
 #[test]
 fn names_the_cause_when_every_request_succeeds() {
-    // A pipe cannot be read again once the name of a topic id is inferred.
-    let wrong = wrong_results("silent/", false, |findings, facts| {
-        states(findings.first().ok_or("no finding")?, facts)
-    });
+    let wrong =
+        wrong_results("silent/", |findings, facts| states(findings.first().ok_or("no finding")?, facts));
     let missed = Vec::from_iter(wrong.iter().map(|line| line.split(':').next().unwrap()));
     let known = [
         // With a client id of its own, KafkaJS cannot be recognized, so the advice has Java's name for the setting.
@@ -104,7 +102,7 @@ struct Label {
 
 /// Checks each capture in a folder, whole and from midstream, and reports all wrong results together.
 fn judge(folder: &str, verdict: impl Fn(&[Json], &[String]) -> Result<(), String>) {
-    let wrong = wrong_results(folder, true, verdict);
+    let wrong = wrong_results(folder, verdict);
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
@@ -112,11 +110,7 @@ fn capture(name: &str) -> Vec<u8> {
     zstd::decode_all(File::open(format!("{CAPTURES}/{name}.pcap.zst")).unwrap()).unwrap()
 }
 
-fn wrong_results(
-    folder: &str,
-    is_piped: bool,
-    verdict: impl Fn(&[Json], &[String]) -> Result<(), String>,
-) -> Vec<String> {
+fn wrong_results(folder: &str, verdict: impl Fn(&[Json], &[String]) -> Result<(), String>) -> Vec<String> {
     let mut labels: BTreeMap<String, Label> = serde_json::from_str(MANIFEST).unwrap();
     labels.retain(|name, _| name.starts_with(folder));
     assert!(!labels.is_empty());
@@ -124,13 +118,7 @@ fn wrong_results(
     let mut wrong = Vec::new();
     for (name, label) in labels {
         let mut check = |part: &str, capture: &[u8], facts: &[String]| {
-            let report = if is_piped {
-                kdissect(["check", "--format", "json", "-"]).run_with(capture).json()
-            } else {
-                let file = tempfile::NamedTempFile::new().unwrap();
-                std::fs::write(&file, capture).unwrap();
-                kdissect(["check", "--format", "json"]).arg(file.path()).run().json()
-            };
+            let report = kdissect(["check", "--format", "json", "-"]).run_with(capture).json();
             if let Err(reason) = verdict(report["findings"].as_array().unwrap(), facts) {
                 wrong.push(format!("{name}, {part}: {reason}"));
             }

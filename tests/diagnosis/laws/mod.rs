@@ -11,6 +11,7 @@
 mod bystanders;
 mod exceptions;
 mod less_evidence;
+mod one_reading;
 mod pairing;
 mod recording;
 mod unrelated_traffic;
