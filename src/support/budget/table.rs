@@ -50,7 +50,7 @@ impl<A: HeapSize, B: HeapSize> HeapSize for (A, B) {
 #[derive(Debug)]
 pub struct Table<K, V> {
     rows: Vec<(K, V)>,
-    indexes: HashTable<usize>,
+    indexes: Indexes,
     hasher: RandomState,
     account: Account,
 }
@@ -58,7 +58,7 @@ pub struct Table<K, V> {
 impl<K: Hash + Eq + HeapSize, V> Table<K, V> {
     /// An empty table.
     pub fn new(account: Account) -> Self {
-        Table { rows: Vec::new(), indexes: HashTable::new(), hasher: RandomState::default(), account }
+        Table { rows: Vec::new(), indexes: Indexes::default(), hasher: RandomState::default(), account }
     }
 
     /// The account, for memory that the values own.
@@ -138,11 +138,8 @@ impl<K: Hash + Eq + HeapSize, V> Table<K, V> {
         }
         let old = std::mem::replace(&mut rows[index].0, key);
         account.release(Self::cost(&old));
-        if let Ok(entry) = indexes.find_entry(hasher.hash_one(&old), |&known| known == index) {
-            entry.remove();
-        }
-        indexes
-            .insert_unique(hasher.hash_one(&rows[index].0), index, |&index| hasher.hash_one(&rows[index].0));
+        indexes.remove(hasher.hash_one(&old), index);
+        indexes.insert(index, &|index| hasher.hash_one(&rows[index].0));
         true
     }
 
@@ -173,14 +170,14 @@ impl<K: Hash + Eq + HeapSize, V> Table<K, V> {
 
     /// Takes all rows out of the table.
     pub fn take(&mut self) -> Vec<(K, V)> {
-        self.indexes = HashTable::new();
+        self.indexes = Indexes::default();
         self.account.release(usize::MAX);
         std::mem::take(&mut self.rows)
     }
 
     /// The index of the row of a key.
     pub fn index<Q: Hash + Equivalent<K> + ?Sized>(&self, key: &Q) -> Option<usize> {
-        self.indexes.find(self.hasher.hash_one(key), |&index| key.equivalent(&self.rows[index].0)).copied()
+        self.indexes.0.find(self.hasher.hash_one(key), |&index| key.equivalent(&self.rows[index].0)).copied()
     }
 
     /// The memory of a row, with its part of the spare capacity of rows and indexes.
@@ -196,8 +193,8 @@ impl<K: Hash + Eq + HeapSize, V> Table<K, V> {
         if rows.len() == rows.capacity() {
             rows.reserve_exact(rows.len() / 4 + 1);
         }
-        indexes.insert_unique(hasher.hash_one(&row.0), rows.len(), |&index| hasher.hash_one(&rows[index].0));
         rows.push(row);
+        indexes.insert(rows.len() - 1, &|index| hasher.hash_one(&rows[index].0));
         rows.last_mut().map(|(_, value)| value)
     }
 
@@ -205,15 +202,37 @@ impl<K: Hash + Eq + HeapSize, V> Table<K, V> {
         let Table { rows, indexes, hasher, account } = self;
         let (key, value) = rows.swap_remove(index);
         account.release(Self::cost(&key));
-        if let Ok(entry) = indexes.find_entry(hasher.hash_one(&key), |&known| known == index) {
-            entry.remove();
-        }
-        if let Some((moved, _)) = rows.get(index)
-            && let Some(known) = indexes.find_mut(hasher.hash_one(moved), |&known| known == rows.len())
-        {
-            *known = index;
+        indexes.remove(hasher.hash_one(&key), index);
+        if let Some((moved, _)) = rows.get(index) {
+            indexes.replace(hasher.hash_one(moved), rows.len(), index);
         }
         value
+    }
+}
+
+/// The indexes of the rows, by the hashes of their keys.
+///
+/// There are over a hundred types of tables. This type is not generic, so that the code that changes a hash table is
+/// compiled once for all of them.
+#[derive(Default, Debug)]
+struct Indexes(HashTable<usize>);
+
+impl Indexes {
+    /// Adds the index of a row. `hash_of` returns the hash of any row, which is needed when the table grows.
+    fn insert(&mut self, index: usize, hash_of: &dyn Fn(usize) -> u64) {
+        self.0.insert_unique(hash_of(index), index, |&index| hash_of(index));
+    }
+
+    fn remove(&mut self, hash: u64, index: usize) {
+        if let Ok(entry) = self.0.find_entry(hash, |&known| known == index) {
+            entry.remove();
+        }
+    }
+
+    fn replace(&mut self, hash: u64, old: usize, new: usize) {
+        if let Some(known) = self.0.find_mut(hash, |&known| known == old) {
+            *known = new;
+        }
     }
 }
 
