@@ -75,6 +75,16 @@ pub fn cases() -> Vec<Case> {
             produce((0..n).map(|at| batch(at as i64, 0, small_records(1))))
         }),
         case!("compressed records", [], "a.bin", |n| produce([batch(0, 4, small_records(n))])),
+        case!("records in small sections", ["--max-nodes", "300"], "a.bin", |n| produce([batch(
+            0,
+            0,
+            small_records(n)
+        )])),
+        case!("compressed records in small sections", ["--max-nodes", "300"], "a.bin", |n| produce([batch(
+            0,
+            4,
+            small_records(n)
+        )])),
         case!("compressed batches", [], "a.bin", |n| {
             produce((0..n).map(|at| batch(at as i64, 4, small_records(1))))
         }),

@@ -11,7 +11,9 @@ use base64::engine::general_purpose::STANDARD;
 use common::batches;
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::encode::frame::{HeaderValues, assemble};
-use kdissect::protocol::encode::record_values::{Batch, Entry, Header, Message, MessageValue, Record};
+use kdissect::protocol::encode::record_values::{
+    Batch, Entry, Header, Message, MessageValue, Record, Records,
+};
 use kdissect::protocol::encode::records::encode;
 use kdissect::protocol::encode::sample;
 use kdissect::protocol::layout::Catalogue;
@@ -217,6 +219,34 @@ fn records_of_every_form() {
 }
 
 /// JSON has no sections. Elements that are not in memory are written as bytes.
+#[test]
+fn a_run_of_malformed_records_ends_in_the_same_place_in_any_section() {
+    let catalogue = Catalogue::embedded();
+    let mut decoder = Decoder::new(&catalogue);
+    // Each zero is a record without any field.
+    for (zeros, is_abandoned) in [(1000, false), (1001, true), (50_000, true)] {
+        let compressed = Records::Compressed(zstd::encode_all(&vec![0; zeros][..], 1).unwrap());
+        let damaged = Batch {
+            attributes: 4,
+            records: compressed,
+            record_count: Some(zeros as i32),
+            ..batches::batch(vec![])
+        };
+        let mut records = Vec::new();
+        for entry in [batch(4, 3), Entry::Batch(damaged), batch(1, 3)] {
+            encode(&entry, &mut records).unwrap();
+        }
+        let frame = produce(&mut decoder, 9, records);
+        let (whole, _) = text(&mut decoder, &catalogue, &frame, None, 1 << 20);
+        assert!(whole.contains("Record[999]") && !whole.contains("Record[1000]"));
+        assert_eq!(whole.contains("the last 1000 records"), is_abandoned, "{zeros}");
+        for nodes in [35, 300, 7000] {
+            let (pieces, sections) = text(&mut decoder, &catalogue, &frame, None, nodes);
+            assert!(sections > 1 && pieces == whole, "{zeros} zeros, {nodes} nodes");
+        }
+    }
+}
+
 #[test]
 fn json_has_the_rest_as_bytes() {
     let catalogue = Catalogue::embedded();

@@ -19,7 +19,7 @@ pub use diagnostic::{ChecksumCause, Crc, Diagnostic, DiagnosticKind, Limit, Seve
 pub(crate) use diagnostic::{FieldAt, Violation};
 pub(crate) use path::FieldPath;
 pub(crate) use section::Section;
-pub(crate) use section::{Fold, OMITTED_RECORDS, Skip};
+pub(crate) use section::{ComputedChecksum, Decompressed, Fold, OMITTED_RECORDS, Skip};
 
 use crate::protocol::codec::primitive;
 use crate::protocol::codec::scalar::Scalar;
@@ -55,6 +55,8 @@ pub struct Tree {
     pub(crate) section: Section,
     /// The section to decode next. `None` for the first section of another message.
     pub(crate) next_section: Option<Section>,
+    /// What the next section needs of the batch in which it starts.
+    carried: section::Carried,
     /// How the input was interpreted.
     pub(crate) read_as: ReadAs,
     /// Identifies the current `layouts`. Changed with them, and different in each tree. 0 if there never were any.
@@ -169,6 +171,7 @@ impl Tree {
     pub fn clear(&mut self) {
         self.nodes.clear();
         self.diagnostics.clear();
+        self.carry_over();
         while let Some(buffer) = self.buffers.pop() {
             self.keep_spare(buffer.bytes);
         }

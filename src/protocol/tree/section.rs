@@ -9,11 +9,13 @@
 //! section. Information about arrays from the previous section is used to skip their elements. All sections
 //! together therefore take about as long as a single tree.
 
+mod carried;
 mod filter;
 mod fold;
 mod known;
 mod notes;
 
+pub(crate) use carried::{Carried, ComputedChecksum, Decompressed};
 pub(crate) use filter::OMITTED_RECORDS;
 pub(crate) use fold::Fold;
 use known::Known;

@@ -12,7 +12,7 @@ use crate::protocol::decode::cursor::{Cursor, Stopped};
 use crate::protocol::decode::fast::batch_header::{NODES, all_fields};
 use crate::protocol::decode::receiver::Receiver;
 use crate::protocol::layout::{Flags, Kind, NodeType, builtin};
-use crate::protocol::tree::{DiagnosticKind, Limit};
+use crate::protocol::tree::{ComputedChecksum, DiagnosticKind, Limit};
 
 /// The minimum size of a batch comprises all of these fields.
 pub(super) const FORMAT: Format = (builtin::BATCH, SMALLEST_SIZES[2]);
@@ -93,10 +93,19 @@ pub(super) fn check<R: Receiver>(
     if cursor.is_cut {
         return cursor.report(field, at, DiagnosticKind::Unchecked);
     }
-    let (stored, computed) = (parsed(primitive::uint32(stored)).unwrap_or(0), compute());
-    if stored != computed {
+    let stored = parsed(primitive::uint32(stored)).unwrap_or(0);
+    let ComputedChecksum { computed, cause, .. } = match cursor.receiver.tree() {
         // Receivers without a tree only ask whether there is an error.
-        let cause = cursor.receiver.tree().and_then(|_| checksum::cause(entry, stored, computed));
+        None => ComputedChecksum { at, computed: compute(), cause: None },
+        Some(tree) => tree.carried_checksum(at).unwrap_or_else(|| {
+            let computed = compute();
+            let cause = if computed == stored { None } else { checksum::cause(entry, stored, computed) };
+            let checksum = ComputedChecksum { at, computed, cause };
+            tree.carry_checksum(checksum);
+            checksum
+        }),
+    };
+    if stored != computed {
         cursor.report(field, at, DiagnosticKind::Checksum { stored, computed, cause });
     }
 }
@@ -109,7 +118,11 @@ const MAX_MALFORMED: u32 = 1000;
 fn records<R: Receiver>(cursor: &mut Cursor<'_, R>, expected: &Expected) -> Result<(), Stopped> {
     let Expected { stated, count_at, .. } = *expected;
     let (start, mut found, mut malformed) = (cursor.pos(), 0, 0);
+    let abandoned_after = cursor.receiver.tree().and_then(|tree| tree.abandoned_after());
     while stated.is_none_or(|stated| found < stated) {
+        if abandoned_after == Some(u64::from(found)) {
+            return abandon(cursor);
+        }
         if let Some(skipped) = cursor.skip(found as usize, start)? {
             found += skipped as u32;
             continue;
@@ -129,11 +142,16 @@ fn records<R: Receiver>(cursor: &mut Cursor<'_, R>, expected: &Expected) -> Resu
         found += 1;
         malformed = if is_sound { 0 } else { malformed + 1 };
         if malformed == MAX_MALFORMED && !cursor.rest.is_empty() {
-            cursor.report(builtin::RECORD_REST, cursor.pos(), DiagnosticKind::NoRecords { malformed });
-            return Err(Stopped);
+            return abandon(cursor);
         }
     }
     Ok(())
+}
+
+/// Gives up the rest of a batch after the maximum number of malformed records.
+fn abandon<R: Receiver>(cursor: &mut Cursor<'_, R>) -> Result<(), Stopped> {
+    cursor.report(builtin::RECORD_REST, cursor.pos(), DiagnosticKind::NoRecords { malformed: MAX_MALFORMED });
+    Err(Stopped)
 }
 
 /// Decodes all available records without a surrounding batch.

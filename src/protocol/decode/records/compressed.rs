@@ -5,7 +5,7 @@ use crate::protocol::compression::{Codec, DecompressError, Outcome};
 use crate::protocol::decode::cursor::{Cursor, Stopped};
 use crate::protocol::decode::receiver::Receiver;
 use crate::protocol::layout::{Flags, Kind, NodeType, builtin};
-use crate::protocol::tree::{DiagnosticKind, Limit};
+use crate::protocol::tree::{Decompressed, DiagnosticKind, Limit};
 
 /// Decompresses the remaining bytes and decodes the result with `read`.
 pub(crate) fn compressed<R: Receiver>(
@@ -19,15 +19,18 @@ pub(crate) fn compressed<R: Receiver>(
     }
     let start = cursor.pos();
     let tree = if cursor.scope.records { cursor.receiver.tree() } else { None };
-    let Some((mut bytes, limit)) = tree.map(|tree| tree.expansion(start)) else {
-        return cursor.raw_records(field);
-    };
-    let outcome = codec.decompress(cursor.rest, limit, &mut bytes);
-    let outcome = if cursor.is_cut { outcome.cut_off() } else { outcome };
-    if matches!(outcome.error, Some(DecompressError::TooLarge | DecompressError::Unsupported(_))) {
-        // Partial output would be of little use, and could be mistaken for the whole.
-        bytes.clear();
-    }
+    let Some(tree) = tree else { return cursor.raw_records(field) };
+    let is_carried = tree.may_continue_in(start);
+    let Decompressed { outcome, limit, bytes, .. } = tree.take_decompressed(start).unwrap_or_else(|| {
+        let (mut bytes, limit) = tree.expansion(start);
+        let outcome = codec.decompress(cursor.rest, limit, &mut bytes);
+        let outcome = if cursor.is_cut { outcome.cut_off() } else { outcome };
+        if matches!(outcome.error, Some(DecompressError::TooLarge | DecompressError::Unsupported(_))) {
+            // Partial output would be of little use, and could be mistaken for the whole.
+            bytes.clear();
+        }
+        Decompressed { at: start, outcome, limit, buffer: 0, bytes }
+    });
     let is_complete = outcome.error.is_none();
     report(cursor, codec, &outcome, limit);
     // A secret that was not decompressed can still be read from the compressed bytes.
@@ -51,6 +54,15 @@ pub(crate) fn compressed<R: Receiver>(
         inner.undecoded(builtin::BATCH_REST);
         if let Some(tree) = cursor.receiver.tree() {
             tree.end_buffer(begin, bytes);
+            if is_carried {
+                tree.carry_decompressed(Decompressed {
+                    at: start,
+                    outcome,
+                    limit,
+                    buffer: begin,
+                    bytes: Vec::new(),
+                });
+            }
         }
     }
     let is_sensitive = cursor.is_sensitive;

@@ -3,7 +3,7 @@
 
 use super::{Open, Phase, Section, is_repeated_diagnostic};
 use crate::protocol::layout::{Flags, Kind, Node, NodeType, builtin};
-use crate::protocol::tree::Tree;
+use crate::protocol::tree::{DiagnosticKind, Tree};
 
 /// A position among the repeated children of a container.
 #[derive(Clone, Copy, Default, Debug)]
@@ -32,6 +32,8 @@ pub(super) struct Known {
     pub(super) has_tail: bool,
     /// Whether the child in which the section starts is followed by others.
     pub(super) has_more: bool,
+    /// Whether its last records were not decoded, because too many before them are malformed.
+    pub(super) is_abandoned: bool,
 }
 
 impl Tree {
@@ -84,6 +86,14 @@ impl Tree {
         true
     }
 
+    /// The number of records after which the first section abandoned the batch that has just been opened, if it did.
+    /// A section that starts within a run of malformed records cannot count that run itself.
+    pub(crate) fn abandoned_after(&self) -> Option<u64> {
+        let batch = self.section.open.last().filter(|batch| batch.phase == Phase::Before)?;
+        let known = self.section.known(batch.number)?;
+        known.is_abandoned.then_some(known.end.elements)
+    }
+
     /// Whether another section follows.
     pub fn has_next_section(&self) -> bool {
         self.section.end.is_some() && self.limits.elements == usize::MAX
@@ -118,6 +128,7 @@ impl Tree {
         let (mut has_tail, mut has_more, mut is_begun) = (true, false, false);
         let Some(number) = self.number(container) else { return };
         let before = self.section.known(number);
+        let mut is_abandoned = before.is_some_and(|known| known.is_abandoned);
         // Diagnostics just before the section may not have left a node.
         let count = |next: usize| match before {
             Some(known) if next <= self.section.first => known.begin.count,
@@ -134,6 +145,9 @@ impl Tree {
                 // is repeated with it.
                 let is_of_last = !std::mem::replace(&mut has_tail, true);
                 let is_repeated = self.diagnostic(child).is_some_and(is_repeated_diagnostic);
+                is_abandoned |= self
+                    .diagnostic(child)
+                    .is_some_and(|diagnostic| matches!(diagnostic.kind, DiagnosticKind::NoRecords { .. }));
                 let end_of_last = u64::from(origin.unwrap_or(0)) + all.bytes;
                 if is_of_last && is_repeated && u64::from(node.start()) < end_of_last {
                     all.count = count(next);
@@ -171,7 +185,7 @@ impl Tree {
             Some(known) => *known,
             None => {
                 let (len, begin) = (self.nodes[container].len(), begin.unwrap_or(all));
-                Known { number, len, begin, end: all, last_batch, has_tail, has_more }
+                Known { number, len, begin, end: all, last_batch, has_tail, has_more, is_abandoned }
             }
         });
     }
