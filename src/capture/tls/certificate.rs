@@ -3,9 +3,8 @@
 use std::fmt;
 
 use jiff::Timestamp;
-use x509_cert::Certificate as X509;
-use x509_cert::der::Decode;
 
+use super::der::{self, SEQUENCE};
 use crate::capture::Time;
 use crate::support::escape;
 
@@ -22,13 +21,18 @@ pub struct Certificate {
 
 impl Certificate {
     /// Parses a certificate that was sent at this time.
-    pub fn parse(der: &[u8], sent: Option<Time>) -> Option<Certificate> {
-        let certificate = X509::from_der(der).ok()?;
-        let certificate = certificate.tbs_certificate();
-        let end = certificate.validity().not_after.to_unix_duration().as_secs();
-        let not_after = Timestamp::from_second(end.try_into().ok()?).ok()?;
+    pub fn parse(bytes: &[u8], sent: Option<Time>) -> Option<Certificate> {
+        let certificate = der::elements(bytes).next()?.content_if(SEQUENCE)?;
+        let to_be_signed = der::elements(certificate).next()?.content_if(SEQUENCE)?;
+        // The version and the serial number come first, and are not sequences. Version 1 has no version.
+        let mut sequences = der::elements(to_be_signed).filter_map(|field| field.content_if(SEQUENCE));
+        let _signature_algorithm = sequences.next()?;
+        let _issuer = sequences.next()?;
+        let validity = sequences.next()?;
+        let subject = der::distinguished_name(sequences.next()?)?;
+        let not_after = der::elements(validity).nth(1)?.time()?;
         let is_expired = sent.is_some_and(|sent| i128::from(sent.0) > not_after.as_nanosecond());
-        Some(Certificate { subject: certificate.subject().to_string(), not_after, is_expired })
+        Some(Certificate { subject, not_after, is_expired })
     }
 }
 
@@ -52,4 +56,46 @@ pub fn first_certificate(body: &[u8], is_1_3: bool) -> Option<&[u8]> {
     let (_, rest) = list.split_first_chunk::<3>()?;
     let (length, rest) = rest.split_first_chunk::<3>()?;
     rest.get(..length.iter().fold(0, |sum, byte| sum << 8 | usize::from(*byte)))
+}
+
+#[cfg(test)]
+mod tests {
+    use base64::Engine;
+    use base64::engine::general_purpose::STANDARD;
+
+    use super::*;
+
+    fn bytes_of(pem: &str) -> Vec<u8> {
+        STANDARD.decode(pem.lines().filter(|line| !line.starts_with('-')).collect::<String>()).unwrap()
+    }
+
+    #[test]
+    fn subject_and_expiry_are_read() {
+        for (pem, expected) in [
+            (
+                include_str!("../../../tests/captures/certificates/version_1.pem"),
+                "CN=broker.example,O=Kiln 2027-12-26T03:46:38Z",
+            ),
+            (
+                include_str!("../../../tests/captures/certificates/many_attributes.pem"),
+                r"CN=\#1 broker,OU=data+UID=k7,2.5.4.17=#0c053530363637,O=Kiln\, Ltd.,L=Köln,C=DE,DC=example 2126-12-02T03:46:38Z",
+            ),
+        ] {
+            let certificate = Certificate::parse(&bytes_of(pem), None).unwrap();
+            assert_eq!(format!("{} {}", certificate.subject, certificate.not_after), expected);
+        }
+    }
+
+    #[test]
+    fn a_cut_certificate_is_refused_and_a_damaged_one_causes_no_panic() {
+        let bytes = bytes_of(include_str!("../../../tests/captures/certificates/many_attributes.pem"));
+        for at in 0..bytes.len() {
+            assert_eq!(Certificate::parse(&bytes[..at], None), None);
+            for value in [0, 0x30, 0x80, 0x84, 0xff] {
+                let mut damaged = bytes.clone();
+                damaged[at] = value;
+                Certificate::parse(&damaged, None);
+            }
+        }
+    }
 }

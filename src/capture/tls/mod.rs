@@ -16,6 +16,7 @@ mod cbc;
 pub(super) mod certificate;
 mod connection;
 pub(super) mod content_type;
+mod der;
 mod derive;
 pub(super) mod handshake;
 mod hello;
