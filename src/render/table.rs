@@ -11,42 +11,18 @@ use crate::support::escape;
 const LEAST: usize = 16;
 
 /// Cells in columns that are as wide as they need to be.
-pub struct Table<const COLUMNS: usize> {
-    titles: [&'static str; COLUMNS],
-    /// The rows.
-    pub rows: Vec<[Cell; COLUMNS]>,
+pub struct Table {
+    titles: Vec<&'static str>,
+    rows: Vec<Vec<Cell>>,
 }
 
 /// A cell of a table.
+#[derive(Clone)]
 pub struct Cell {
     text: String,
     role: Option<Role>,
     right: bool,
     value: Option<u64>,
-}
-
-/// A table with any number of columns, for other output formats than text.
-pub trait AnyTable {
-    /// The titles of the columns.
-    fn titles(&self) -> &[&'static str];
-
-    /// The rows.
-    fn rows(&self) -> Box<dyn Iterator<Item = &[Cell]> + '_>;
-
-    /// Writes the table as text without empty columns, as [`Table::fitted`] does.
-    fn fitted(&self, theme: &Theme, width: usize) -> Vec<u8>;
-
-    /// Writes the table as text without empty columns.
-    fn text(&self, theme: &Theme) -> Vec<u8> {
-        self.fitted(theme, usize::MAX)
-    }
-
-    /// The columns that are not empty.
-    fn columns(&self) -> Vec<usize> {
-        (0..self.titles().len())
-            .filter(|column| self.rows().any(|row| !row[*column].text.is_empty()))
-            .collect()
-    }
 }
 
 impl Cell {
@@ -116,10 +92,39 @@ pub fn shortened(text: &str, width: usize) -> Cow<'_, str> {
     letters.into_iter().collect()
 }
 
-impl<const COLUMNS: usize> Table<COLUMNS> {
+impl Table {
     /// Creates a table without rows.
-    pub fn new(titles: [&'static str; COLUMNS]) -> Self {
-        Table { titles, rows: Vec::new() }
+    pub fn new(titles: impl Into<Vec<&'static str>>) -> Self {
+        Table { titles: titles.into(), rows: Vec::new() }
+    }
+
+    /// Adds a row. Panics unless it has a cell for each title.
+    pub fn push(&mut self, row: impl Into<Vec<Cell>>) {
+        let row = row.into();
+        assert_eq!(row.len(), self.titles.len(), "a row must have a cell for each title");
+        self.rows.push(row);
+    }
+
+    /// Adds rows, as [`Table::push`] does.
+    pub fn extend<const COLUMNS: usize>(&mut self, rows: impl Iterator<Item = [Cell; COLUMNS]>) {
+        rows.for_each(|row| self.push(row));
+    }
+
+    /// The titles of the columns.
+    pub fn titles(&self) -> &[&'static str] {
+        &self.titles
+    }
+
+    /// The rows.
+    pub fn rows(&self) -> &[Vec<Cell>] {
+        &self.rows
+    }
+
+    /// The indexes of the columns that are not empty.
+    pub fn columns(&self) -> Vec<usize> {
+        (0..self.titles.len())
+            .filter(|column| self.rows.iter().any(|row| !row[*column].text.is_empty()))
+            .collect()
     }
 
     /// Writes the table without empty columns.
@@ -135,7 +140,7 @@ impl<const COLUMNS: usize> Table<COLUMNS> {
             if widest == 0 { 0 } else { widest.max(self.titles[column].len()) }
         };
         let mut columns =
-            (0..COLUMNS).map(|column| (column, width_of(column))).filter(|(_, width)| *width > 0);
+            (0..self.titles.len()).map(|column| (column, width_of(column))).filter(|(_, width)| *width > 0);
         let mut text = Text::new();
         let Some(first) = columns.next() else { return Vec::new() };
         let repeated = (first.0, first.1.min((width / 3).max(LEAST)));
@@ -194,20 +199,6 @@ impl<const COLUMNS: usize> Table<COLUMNS> {
     }
 }
 
-impl<const COLUMNS: usize> AnyTable for Table<COLUMNS> {
-    fn titles(&self) -> &[&'static str] {
-        &self.titles
-    }
-
-    fn rows(&self) -> Box<dyn Iterator<Item = &[Cell]> + '_> {
-        Box::new(self.rows.iter().map(|row| &row[..]))
-    }
-
-    fn fitted(&self, theme: &Theme, width: usize) -> Vec<u8> {
-        Table::fitted(self, theme, width)
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -217,7 +208,7 @@ mod tests {
         let mut table = Table::new(["topic", "records", "bytes", "errors", "fetched by", "bytes"]);
         let number = |number: &str| Cell::right(number.to_owned());
         let [topic, client] = [topic, client].map(|name| Cell::plain(name.to_owned()));
-        table.rows.push([topic, number("7"), number("120"), number(""), client, number("80")]);
+        table.push([topic, number("7"), number("120"), number(""), client, number("80")]);
         let text = String::from_utf8(table.fitted(&Theme::plain(), width)).unwrap();
         text.lines().map(str::to_owned).collect()
     }

@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use super::columns::described;
+use super::columns::Described;
 use crate::analysis::Table as Statistics;
 use crate::protocol::layout::Catalogue;
 use crate::render::theme::{Role, Theme};
@@ -23,12 +23,12 @@ pub(crate) fn write_tables(
 ) -> io::Result<()> {
     let mut is_first = true;
     for table in tables.iter().filter(|table| !table.is_empty()) {
-        let (heading, table) = described(table, catalogue);
+        let table = Described::of(table, catalogue);
         let mut title = if is_first { Vec::new() } else { vec![b'\n'] };
-        theme.paint(&mut title, Role::Note, heading);
+        theme.paint(&mut title, Role::Note, table.heading);
         title.push(b'\n');
         out.write_all(&title)?;
-        out.write_all(&table.fitted(theme, width))?;
+        out.write_all(&table.into_table().fitted(theme, width))?;
         is_first = false;
     }
     Ok(())

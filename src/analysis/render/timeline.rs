@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use super::columns::{number, some, time};
+use super::columns::{count, nonzero, time};
 use crate::analysis::timeline::{Axis, Buckets, IntervalCounts, OverTime};
 use crate::capture::Time;
 use crate::protocol::layout::Catalogue;
@@ -10,7 +10,7 @@ use crate::render::capture::clock::rfc3339;
 use crate::render::dates::Dates;
 use crate::render::json_writer::JsonText;
 use crate::render::sparkline::sparkline;
-use crate::render::table::{AnyTable, Cell, Table};
+use crate::render::table::{Cell, Table};
 use crate::render::text::string;
 use crate::render::theme::{Role, Theme};
 
@@ -48,10 +48,10 @@ pub fn write_text(
         let mut table = Table::new(["API", "messages", "maximum", "p99 latency", "maximum"]);
         for (name, (_, track)) in names.into_iter().zip(&over_time.apis) {
             let columns = track.columns(&axis);
-            let [messages, most] = spark(&columns, |counts| counts.messages, number);
+            let [messages, most] = spark(&columns, |counts| counts.messages, count_cell);
             let [latencies, longest] =
                 spark(&columns, |counts| latency(&counts.latencies, MOST), latency_cell);
-            table.rows.push([Cell::plain(name), messages, most, latencies, longest]);
+            table.push([Cell::plain(name), messages, most, latencies, longest]);
         }
         text.push(b'\n');
         heading(&mut text, theme, &format!("By API over time, {} per column", length(axis.length)), &table);
@@ -70,7 +70,7 @@ pub fn write_text(
     out.write_all(&text)
 }
 
-fn heading(text: &mut Vec<u8>, theme: &Theme, heading: &str, table: &dyn AnyTable) {
+fn heading(text: &mut Vec<u8>, theme: &Theme, heading: &str, table: &Table) {
     theme.paint(text, Role::Note, heading);
     text.push(b'\n');
     text.extend_from_slice(&table.text(theme));
@@ -91,7 +91,11 @@ fn latency(latencies: &Buckets, percentage: f64) -> u64 {
 }
 
 fn latency_cell(nanoseconds: u64) -> Cell {
-    time((nanoseconds > 0).then_some(nanoseconds))
+    time((nanoseconds > 0).then_some(nanoseconds)).cell
+}
+
+fn count_cell(number: u64) -> Cell {
+    count(number).cell
 }
 
 /// A sparkline and its maximum.
@@ -105,16 +109,16 @@ fn spark(
     [Cell::plain(sparkline(&values)), cell(max)]
 }
 
-fn total(columns: &[IntervalCounts]) -> Table<3> {
+fn total(columns: &[IntervalCounts]) -> Table {
     let mut table = Table::new(["", "over time", "maximum"]);
     let mut row = |name: &str, [line, max]: [Cell; 2]| {
         if !line.text().trim().is_empty() {
-            table.rows.push([Cell::plain(name.to_owned()), line, max]);
+            table.push([Cell::plain(name.to_owned()), line, max]);
         }
     };
-    row("messages", spark(columns, |counts| counts.messages, number));
-    row("bytes", spark(columns, |counts| counts.bytes, number));
-    row("errors", spark(columns, |counts| counts.errors, number));
+    row("messages", spark(columns, |counts| counts.messages, count_cell));
+    row("bytes", spark(columns, |counts| counts.bytes, count_cell));
+    row("errors", spark(columns, |counts| counts.errors, count_cell));
     row("p50 latency", spark(columns, |counts| latency(&counts.latencies, 50.0), latency_cell));
     row("p99 latency", spark(columns, |counts| latency(&counts.latencies, MOST), latency_cell));
     row("max latency", spark(columns, |counts| latency(&counts.latencies, 100.0), latency_cell));
@@ -122,31 +126,31 @@ fn total(columns: &[IntervalCounts]) -> Table<3> {
 }
 
 /// The counts of each interval.
-fn intervals(over_time: &OverTime) -> Table<7> {
+fn intervals(over_time: &OverTime) -> Table {
     let OverTime { interval, total, .. } = over_time;
     let start = |place: i64| Time(place.saturating_mul(*interval));
     counts_table(*interval, total.intervals.iter().map(|(place, counts)| (start(*place), counts)))
 }
 
 /// The counts of the columns of a chart that are not empty.
-pub(crate) fn columns_table(columns: &[IntervalCounts], axis: &Axis) -> Table<7> {
+pub(crate) fn columns_table(columns: &[IntervalCounts], axis: &Axis) -> Table {
     let columns = columns.iter().enumerate().filter(|(_, counts)| counts.messages > 0);
     let start = |column: usize| Time(axis.start.0.saturating_add(axis.length.saturating_mul(column as i64)));
     counts_table(axis.length, columns.map(|(column, counts)| (start(column), counts)))
 }
 
-fn counts_table<'c>(interval: i64, rows: impl Iterator<Item = (Time, &'c IntervalCounts)>) -> Table<7> {
+fn counts_table<'c>(interval: i64, rows: impl Iterator<Item = (Time, &'c IntervalCounts)>) -> Table {
     let mut table = Table::new(["time", "messages", "bytes", "errors", "p50", "p99", "max"]);
     let mut dates = Dates::default();
-    table.rows.extend(rows.map(|(start, counts)| {
+    table.extend(rows.map(|(start, counts)| {
         [
             Cell::plain(clock(&mut dates, start, interval)),
-            number(counts.messages),
-            number(counts.bytes),
-            some(counts.errors),
-            time(counts.latencies.percentile(50.0)),
-            time(counts.latencies.percentile(MOST)),
-            time(counts.latencies.max()),
+            count(counts.messages).cell,
+            count(counts.bytes).cell,
+            nonzero(counts.errors).cell,
+            time(counts.latencies.percentile(50.0)).cell,
+            time(counts.latencies.percentile(MOST)).cell,
+            time(counts.latencies.max()).cell,
         ]
     }));
     table

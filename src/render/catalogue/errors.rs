@@ -12,7 +12,7 @@ use crate::render::theme::{Role, Theme};
 /// If `out` cannot be written to.
 pub(crate) fn write_errors(out: &mut dyn Write, errors: &[ErrorCode], theme: &Theme) -> io::Result<()> {
     let mut table = Table::new(["code", "name", "retriable", "meaning"]);
-    table.rows.extend(errors.iter().map(|error| {
+    table.extend(errors.iter().map(|error| {
         [
             Cell::right(error.code.to_string()),
             Cell::of(Role::Heading, error.name),

@@ -24,7 +24,7 @@ pub(crate) fn write_apis(out: &mut dyn Write, apis: &[Overview], theme: &Theme) 
         reasons.dedup();
         let exception = if reasons.len() > before { "*" } else { "" };
         let newest = api.versions.last();
-        table.rows.push([
+        table.push([
             Cell::right(api.key.to_string()),
             Cell::of(Role::Heading, &api.name),
             Cell::plain(api.range().to_string()),
@@ -73,7 +73,7 @@ pub(crate) fn write_api(out: &mut dyn Write, api: &Overview, width: usize, theme
         reasons.extend(version.header_reason);
         reasons.dedup();
         let exception = if version.header_reason.is_some() { "*" } else { "" };
-        table.rows.push([
+        table.push([
             Cell::right(version.version.to_string()),
             Cell::plain(version.first_release.unwrap_or(NOTHING).to_owned()),
             Cell::of(Role::Note, version.dropped_in.filter(|_| api.removed_in.is_none()).unwrap_or_default()),

@@ -12,7 +12,7 @@ use crate::render::theme::{Role, Theme};
 /// If `out` cannot be written to.
 pub(crate) fn write_types(out: &mut dyn Write, types: &[WireType], theme: &Theme) -> io::Result<()> {
     let mut table = Table::new(["type", "size", "example", "bytes"]);
-    table.rows.extend(types.iter().map(|known| {
+    table.extend(types.iter().map(|known| {
         let example = known.examples.first();
         [
             Cell::of(Role::Heading, &known.name),

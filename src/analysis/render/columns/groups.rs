@@ -1,39 +1,39 @@
 //! Groups: members, rebalances and commits.
 
-use super::{cluster, key, lag, number, short, some, time};
-use crate::analysis::{GroupCounts, Row};
-use crate::render::table::Table;
+use serde_json::Value;
 
-pub(super) fn groups(rows: &[Row<String, GroupCounts>]) -> Table<11> {
-    let mut table = Table::new([
-        "group",
-        "members",
-        "rebalances",
-        "rebalancing",
-        "longest",
-        "heartbeats",
-        "commits",
-        "lag",
-        "messages",
-        "errors",
-        "cluster",
-    ]);
-    table.rows.extend(rows.iter().map(|Row { key: group, counts }| {
-        let rebalances = &counts.rebalances;
-        let duration = |nanoseconds| time(u64::try_from(nanoseconds).ok().filter(|time| *time > 0));
-        [
-            key(group.as_ref(), |group| short(group)),
-            some(counts.members),
-            some(rebalances.count),
-            duration(rebalances.total),
-            duration(rebalances.longest),
-            some(counts.heartbeats),
-            some(counts.commits),
-            lag(counts.lag),
-            number(counts.messages),
-            some(counts.errors),
-            cluster(&counts.cluster),
-        ]
-    }));
-    table
+use super::Columns;
+use super::datum::{count, elapsed, lag_members, nonzero, object, short};
+use crate::analysis::{CommittedOffset, GroupCounts, Protocol};
+
+pub(super) fn group(row: &mut Columns, group: Option<&String>, counts: &GroupCounts) {
+    let rebalances = &counts.rebalances;
+    let duration = |nanoseconds: i64| elapsed(Some(nanoseconds)).hidden_if(nanoseconds == 0);
+    row.name("group", group.map(|group| short(group)));
+    row.single_json("group", group.cloned());
+    row.single_json("protocol", counts.protocol.map(Protocol::name));
+    row.add("members", "members", nonzero(counts.members));
+    row.json("membersAtEnd", counts.members_at_end);
+    row.add("rebalances", "rebalances", nonzero(rebalances.count));
+    row.add("rebalancing", "rebalanceNanoseconds", duration(rebalances.total));
+    row.add("longest", "longestRebalanceNanoseconds", duration(rebalances.longest));
+    row.single_json("firstGeneration", rebalances.generations.map(|[first, _]| first));
+    row.single_json("lastGeneration", rebalances.generations.map(|[_, last]| last));
+    row.add("heartbeats", "heartbeats", nonzero(counts.heartbeats));
+    row.add("commits", "commits", nonzero(counts.commits));
+    row.lag(counts.lag);
+    row.single_json("lagPartitions", counts.lag.map(|lag| lag.partitions));
+    row.single_json("partitionsWithoutLag", counts.lag.map(|lag| lag.uncovered));
+    row.single_json("offsets", Value::from_iter(counts.offsets.iter().map(committed_offset)));
+    row.add("messages", "messages", count(counts.messages));
+    row.add("errors", "errors", nonzero(counts.errors));
+    row.cluster(counts.cluster.as_deref());
+}
+
+fn committed_offset(committed: &CommittedOffset) -> Value {
+    let mut offset = object(lag_members(committed.lag));
+    offset["topic"] = committed.partition.topic.as_str().into();
+    offset["partition"] = committed.partition.index.into();
+    offset["committedOffset"] = committed.offset.into();
+    offset
 }

@@ -1,118 +1,105 @@
-//! What became of offsets, and where the time of records goes.
+//! What became of offsets, and where the time of records goes. `docs/ledger.md` describes the columns.
 
-use super::{cluster, key, short, some, time};
-use crate::analysis::{Delays, FlowCounts, LedgerCounts, OffsetRanges, Reading, RecordFlow, Row};
-use crate::render::table::{Cell, Table};
+use serde_json::{Value, json};
 
-fn known(number: Option<impl ToString>) -> Cell {
-    Cell::right(number.map(|number| number.to_string()).unwrap_or_default())
+use super::Columns;
+use super::datum::{Datum, known, nonzero, short, time};
+use super::records::partition_name;
+use crate::analysis::{Delays, FlowCounts, LedgerCounts, OffsetRanges, Reading, RecordFlow};
+use crate::render::table::Cell;
+
+pub(super) fn reading(row: &mut Columns, reading: Option<&Reading>, counts: &LedgerCounts) {
+    let tally = counts.tally;
+    partition_name(row, reading.map(|reading| &reading.partition));
+    row.mark("nameIsInferred", reading.is_some_and(|reading| reading.is_name_inferred));
+    row.single("reader", "reader", party(reading.and_then(|reading| reading.reader.as_deref())));
+    row.single_json("group", reading.and_then(|reading| reading.group.as_deref()));
+    row.mark("hasSeveralConsumers", reading.is_some() && counts.is_mixed);
+    row.single_json("logStartOffset", counts.log_start);
+    row.single("written", "written", offsets(&counts.written));
+    row.single("start", "startOffset", start(counts));
+    row.single_json("startReason", counts.start.map(|(_, reason)| reason.name()));
+    row.mark("hadNoCommittedOffset", reading.is_some() && counts.had_no_commit);
+    row.add("delivered", "delivered", offsets(&counts.delivered));
+    row.add("records", "deliveredRecords", nonzero(tally.delivered));
+    row.add("markers", "markers", nonzero(tally.markers));
+    row.add("aborted", "abortedRecords", aborted(counts));
+    row.json("abortedRecordsDelivered", tally.aborted_delivered);
+    row.add("compacted", "compactedOffsets", nonzero(tally.compacted));
+    row.add("again", "repeated", repeated(counts));
+    row.json("repeatedRecords", tally.repeated);
+    row.add("skipped", "skipped", offsets(&counts.skipped));
+    row.add("deleted", "deleted", offsets(&counts.deleted));
+    row.add("not captured", "notCaptured", offsets(&counts.unobserved));
+    row.single_json("position", counts.position);
+    row.single("committed", "committedOffset", known(counts.committed));
+    row.json("commits", counts.commits);
+    let uncommitted = known(counts.uncommitted).hidden_if(counts.uncommitted == Some(0));
+    row.single("uncommitted", "uncommittedOffsets", uncommitted);
+    row.single("log end", "logEndOffset", known(counts.log_end));
+    row.add("left", "leftOffsets", known(counts.left));
+    row.single("read by nobody", "unread", offsets(&counts.unread));
+    row.cluster(reading.and_then(|reading| reading.cluster.as_deref()));
 }
 
-/// A producer or a reader. The row of the others has neither.
-fn party(name: Option<&Option<String>>) -> Cell {
-    Cell::plain(name.map(|name| name.as_deref().unwrap_or("-").to_owned()).unwrap_or_default())
+pub(super) fn flow(row: &mut Columns, flow: Option<&RecordFlow>, counts: &FlowCounts) {
+    row.name("topic", flow.map(|flow| short(&flow.topic)));
+    row.single_json("topic", flow.map(|flow| flow.topic.as_str()));
+    row.single("producer", "producer", party(flow.and_then(|flow| flow.producer.as_deref())));
+    row.single("written", "writtenRecords", known(counts.written));
+    row.add("age when sent", "ageWhenSentNanoseconds", delays(counts.age_when_sent));
+    row.add("to ack", "acknowledgmentNanoseconds", delays(counts.until_acknowledgment));
+    row.single("reader", "reader", party(flow.and_then(|flow| flow.reader.as_deref())));
+    row.single("delivered", "deliveredRecords", known(counts.delivered));
+    row.add("to delivery", "deliveryNanoseconds", delays(counts.until_delivery));
+    row.text("longest", time(counts.until_delivery.max()).cell);
+    row.add("to commit", "commitNanoseconds", delays(counts.until_commit));
+    row.add("age when delivered", "ageWhenDeliveredNanoseconds", delays(counts.age_when_delivered));
+    row.cluster(flow.and_then(|flow| flow.cluster.as_deref()));
 }
 
-pub(super) fn ledger(rows: &[Row<Reading, LedgerCounts>]) -> Table<19> {
-    let mut table = Table::new([
-        "partition",
-        "reader",
-        "written",
-        "start",
-        "delivered",
-        "records",
-        "markers",
-        "aborted",
-        "compacted",
-        "again",
-        "skipped",
-        "deleted",
-        "not captured",
-        "committed",
-        "uncommitted",
-        "log end",
-        "left",
-        "read by nobody",
-        "cluster",
-    ]);
-    let offsets = |ranges: &OffsetRanges| Cell::measured(ranges.to_string(), ranges.count());
-    table.rows.extend(rows.iter().map(|Row { key: reading, counts }| {
-        let (reading, tally) = (reading.as_ref(), counts.tally);
-        let cause = if counts.had_no_commit { ", no commit" } else { "" };
-        let again = match tally.repeated > counts.repeated.count() {
-            true => {
-                Cell::measured(format!("{} ({} records)", counts.repeated, tally.repeated), tally.repeated)
-            }
-            false => offsets(&counts.repeated),
-        };
-        [
-            key(reading, |Reading { partition, .. }| {
-                format!("{}-{}", short(&partition.topic), partition.index)
-            }),
-            party(reading.map(|reading| &reading.reader)),
-            offsets(&counts.written),
-            Cell::plain(
-                counts
-                    .start
-                    .map(|(offset, why)| format!("{offset} ({}{cause})", why.name()))
-                    .unwrap_or_default(),
-            ),
-            offsets(&counts.delivered),
-            some(tally.delivered),
-            some(tally.markers),
-            if tally.aborted_delivered > 0 {
-                known(Some(format!("{} delivered", tally.aborted_delivered)))
-            } else {
-                some(tally.aborted)
-            },
-            some(tally.compacted),
-            again,
-            offsets(&counts.skipped),
-            offsets(&counts.deleted),
-            offsets(&counts.unobserved),
-            known(counts.committed),
-            known(counts.uncommitted.filter(|offsets| *offsets != 0)),
-            known(counts.log_end),
-            known(counts.left),
-            offsets(&counts.unread),
-            cluster(reading.map_or(&None, |reading| &reading.cluster)),
-        ]
-    }));
-    table
+/// A producer or a reader, if the capture has one.
+fn party(name: Option<&str>) -> Datum {
+    Datum { cell: Cell::plain(name.unwrap_or("-").to_owned()), json: name.into() }
 }
 
-pub(super) fn flows(rows: &[Row<RecordFlow, FlowCounts>]) -> Table<12> {
-    let mut table = Table::new([
-        "topic",
-        "producer",
-        "written",
-        "age when sent",
-        "to ack",
-        "reader",
-        "delivered",
-        "to delivery",
-        "longest",
-        "to commit",
-        "age when delivered",
-        "cluster",
-    ]);
-    let mean = |delays: Delays| time(delays.mean());
-    table.rows.extend(rows.iter().map(|Row { key: flow, counts }| {
-        let flow = flow.as_ref();
-        [
-            key(flow, |flow| short(&flow.topic)),
-            party(flow.map(|flow| &flow.producer)),
-            known(counts.written),
-            mean(counts.age_when_sent),
-            mean(counts.until_acknowledgment),
-            party(flow.map(|flow| &flow.reader)),
-            known(counts.delivered),
-            mean(counts.until_delivery),
-            time(counts.until_delivery.max()),
-            mean(counts.until_commit),
-            mean(counts.age_when_delivered),
-            cluster(flow.map_or(&None, |flow| &flow.cluster)),
-        ]
-    }));
-    table
+fn offsets(offsets: &OffsetRanges) -> Datum {
+    let ranges = Value::from_iter(offsets.ranges().iter().map(|range| [range.start, range.end - 1]));
+    Datum {
+        cell: Cell::measured(offsets.to_string(), offsets.count()),
+        json: json!({"offsets": offsets.count(), "unlisted": offsets.unlisted(), "ranges": ranges}),
+    }
+}
+
+fn start(counts: &LedgerCounts) -> Datum {
+    let cause = if counts.had_no_commit { ", no commit" } else { "" };
+    let text = counts.start.map(|(offset, reason)| format!("{offset} ({}{cause})", reason.name()));
+    Datum { cell: Cell::plain(text.unwrap_or_default()), json: counts.start.map(|(offset, _)| offset).into() }
+}
+
+fn aborted(counts: &LedgerCounts) -> Datum {
+    let aborted = nonzero(counts.tally.aborted);
+    match counts.tally.aborted_delivered {
+        0 => aborted,
+        delivered => aborted.shown_as(Cell::right(format!("{delivered} delivered"))),
+    }
+}
+
+fn repeated(counts: &LedgerCounts) -> Datum {
+    let records = counts.tally.repeated;
+    let repeated = offsets(&counts.repeated);
+    if records <= counts.repeated.count() {
+        return repeated;
+    }
+    // Some offsets were delivered more than twice.
+    repeated.shown_as(Cell::measured(format!("{} ({records} records)", counts.repeated), records))
+}
+
+/// The mean of delays, and in JSON their maximum too.
+fn delays(delays: Delays) -> Datum {
+    let json = match delays.mean().zip(delays.max()) {
+        Some((mean, max)) => json!({"mean": mean, "max": max}),
+        None => Value::Null,
+    };
+    Datum { cell: time(delays.mean()).cell, json }
 }

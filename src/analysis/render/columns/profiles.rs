@@ -1,42 +1,106 @@
-//! The profiles of clients, with a row for each fact.
+//! The profiles of clients. Text has a line for each aspect. `docs/ledger.md` describes them.
 
-use super::{key, short};
+use serde_json::{Value, json};
+
+use super::Columns;
+use super::datum::{object, short};
 use crate::analysis::render::address_text;
-use crate::analysis::{Client, ClientProfile, ClientSetting, KeySpread, Row, TimeShares};
+use crate::analysis::{Client, ClientProfile, ClientSetting, KeySpread, TimeShares};
 use crate::capture::duration;
-use crate::render::table::{Cell, Table};
 
-pub(super) fn profiles(rows: &[Row<Client, ClientProfile>]) -> Table<3> {
-    let mut table = Table::new(["client", "aspect", "value"]);
-    for Row { key: client, counts: profile } in rows {
-        let name = |client: &Client| client.id.as_deref().map_or_else(|| address_text(client.address), short);
-        let facts =
-            client.as_ref().map_or_else(|| vec![("did", work(profile))], |client| facts(client, profile));
-        for (aspect, value) in facts {
-            table.rows.push([key(client.as_ref(), name), Cell::plain(aspect.to_owned()), Cell::plain(value)]);
-        }
+pub(super) fn profile(row: &mut Columns, client: Option<&Client>, profile: &ClientProfile) {
+    let name = |client: &Client| client.id.as_deref().map_or_else(|| address_text(client.address), short);
+    row.name("client", client.map(name));
+    let Some(client) = client else { return work(row, profile) };
+    row.json("clientId", client.id.as_deref());
+
+    let library = profile.library.unwrap_or("unknown library");
+    row.aspect("role", format!("{} at {}, {library}", profile.role.name(), address_text(client.address)));
+    row.json("address", client.address.to_string());
+    row.json("library", profile.library);
+    row.json("role", profile.role.name());
+
+    let mut settings = Vec::new();
+    for one in &profile.settings {
+        row.aspect("setting", setting(one));
+        let ClientSetting { name, value, default, is_default } = one;
+        settings.push(json!({"name": name, "value": value, "default": default, "isDefault": is_default}));
     }
-    table
+    row.json("settings", settings);
+
+    list(row, "set up", "setUp", &profile.set_up);
+    work(row, profile);
+
+    let topics: Vec<Value> = profile.keys.iter().map(|spread| written(row, spread)).collect();
+    row.json("keys", topics);
+
+    let bound = if profile.is_round_trip_upper_bound { "<=" } else { "" };
+    row.aspect(
+        "round trip",
+        profile.round_trip.map(|time| format!("{bound}{}", duration(time))).unwrap_or_default(),
+    );
+    row.json("roundTripNanoseconds", profile.round_trip);
+    row.mark("isRoundTripUpperBound", profile.is_round_trip_upper_bound);
+
+    row.aspect("waits for", profile.time.map(shares).unwrap_or_default());
+    row.json(
+        "timeNanoseconds",
+        profile.time.map(|time| object(time.parts().map(|(name, part)| (name, part.into())))),
+    );
+
+    row.aspect("end", profile.end.name().to_owned());
+    row.json("end", profile.end.name());
+    list(row, "new at end", "newAtEnd", &profile.new_at_end);
 }
 
-fn facts(client: &Client, profile: &ClientProfile) -> Vec<(&'static str, String)> {
-    let library = profile.library.unwrap_or("unknown library");
-    let bound = if profile.is_round_trip_upper_bound { "<=" } else { "" };
-    let mut facts =
-        vec![("role", format!("{} at {}, {library}", profile.role.name(), address_text(client.address)))];
-    facts.extend(profile.settings.iter().map(|one| ("setting", setting(one))));
-    facts.extend(profile.set_up.iter().map(|step| ("set up", step.clone())));
-    facts.push(("did", work(profile)));
-    for spread in &profile.keys {
-        facts.push(("wrote", partitions(spread)));
-        facts.extend((spread.sampled_records > 0).then(|| ("keys", keys(spread))));
-        facts.extend(Some(("content", content(spread))).filter(|(_, text)| !text.is_empty()));
+/// Adds an aspect with a line for each text.
+fn list(row: &mut Columns, aspect: &'static str, key: &'static str, texts: &[String]) {
+    for text in texts {
+        row.aspect(aspect, text.clone());
     }
-    facts.extend(profile.round_trip.map(|time| ("round trip", format!("{bound}{}", duration(time)))));
-    facts.extend(profile.time.filter(|time| time.total() > 0).map(|time| ("waits for", shares(time))));
-    facts.push(("end", profile.end.name().to_owned()));
-    facts.extend(profile.new_at_end.iter().map(|new| ("new at end", new.clone())));
-    facts
+    row.json(key, texts);
+}
+
+fn work(row: &mut Columns, profile: &ClientProfile) {
+    let mut texts = Vec::new();
+    for (name, key, count) in [
+        ("requests", "requests", profile.requests),
+        ("records sent", "sentRecords", profile.sent_records),
+        ("records fetched", "fetchedRecords", profile.fetched_records),
+        ("commits", "commits", profile.commits),
+        ("transactions", "transactions", profile.transactions),
+    ] {
+        row.json(key, count);
+        if count > 0 {
+            texts.push(format!("{name} {count}"));
+        }
+    }
+    row.aspect("did", if texts.is_empty() { "nothing".to_owned() } else { texts.join(", ") });
+}
+
+/// Adds the aspects of what a client wrote to a topic, and returns the same as JSON.
+fn written(row: &mut Columns, spread: &KeySpread) -> Value {
+    row.aspect("wrote", partitions(spread));
+    if spread.sampled_records > 0 {
+        row.aspect("keys", keys(spread));
+    }
+    row.aspect("content", content(spread));
+    let partitions =
+        spread.partitions.iter().map(|(index, records)| json!({"partition": index, "records": records}));
+    json!({
+        "topic": spread.topic,
+        "partitions": partitions.collect::<Value>(),
+        "sampledRecords": spread.sampled_records,
+        "recordsWithoutKey": spread.records_without_key,
+        "recordsWithTopKey": spread.records_with_top_key,
+        "keys": spread.keys,
+        "hasMoreKeys": spread.has_more_keys,
+        "spreadKeys": spread.spread_keys,
+        "recordsWithoutValue": spread.records_without_value,
+        "equalRecords": spread.equal_records,
+        "backdatedRecords": spread.backdated_records,
+        "partitioner": spread.partitioner,
+    })
 }
 
 fn setting(ClientSetting { name, value, default, is_default }: &ClientSetting) -> String {
@@ -44,17 +108,6 @@ fn setting(ClientSetting { name, value, default, is_default }: &ClientSetting) -
         (Some(default), Some(false)) => format!("{name}={value} (default {default})"),
         _ => format!("{name}={value}"),
     }
-}
-
-fn work(profile: &ClientProfile) -> String {
-    let counts = [
-        ("requests", profile.requests),
-        ("records sent", profile.sent_records),
-        ("records fetched", profile.fetched_records),
-        ("commits", profile.commits),
-        ("transactions", profile.transactions),
-    ];
-    joined(counts.map(|(name, count)| (count > 0).then(|| format!("{name} {count}"))))
 }
 
 fn partitions(KeySpread { topic, partitions, .. }: &KeySpread) -> String {

@@ -1,197 +1,140 @@
 //! Who writes and reads records: topics, partitions, and producers.
 
-use super::{cluster, key, lag, number, short, some, time};
+use serde_json::Value;
+
+use super::Columns;
+use super::datum::{Datum, average, codecs, count, elapsed, known, name, nonzero, short};
 use crate::analysis::{
-    Codecs, Partition, PartitionCounts, ProducerCounts, Row, TopicCounts, TransactionCounts, Users,
+    Partition, PartitionCounts, ProducerCounts, RecordCounts, TopicCounts, TransactionCounts,
 };
-use crate::render::table::{Cell, Table};
+use crate::render::table::Cell;
 
-pub(super) fn topics(rows: &[Row<String, TopicCounts>]) -> Table<16> {
-    let mut table = Table::new([
-        "topic",
-        "produced by",
-        "records",
-        "refused",
-        "unconfirmed",
-        "per batch",
-        "bytes",
-        "compression",
-        "fetched by",
-        "records",
-        "again",
-        "replicated",
-        "unconfirmed",
-        "bytes",
-        "errors",
-        "cluster",
-    ]);
-    table.rows.extend(rows.iter().map(|Row { key: topic, counts }| {
-        let is_one = topic.is_some();
-        let clients = |clients: &Users| if is_one { users(clients) } else { Cell::plain(String::new()) };
-        // Those of the producers, as topics can have markers of transactions, which are never compressed.
-        let codecs = if counts.produced.batches > 0 { counts.produced.codecs } else { counts.fetched.codecs };
-        [
-            key(topic.as_ref(), |topic| short(topic)),
-            clients(&counts.produced.clients),
-            some(counts.produced.records),
-            some(counts.produced.refused),
-            some(counts.produced.unconfirmed),
-            average(counts.produced.transferred, counts.produced.batches),
-            some(counts.produced.bytes),
-            Cell::plain(compression(codecs)),
-            clients(&counts.fetched.clients),
-            some(counts.fetched.records),
-            some(counts.fetched.repeated),
-            some(counts.fetched.replicated),
-            some(counts.fetched.unconfirmed),
-            some(counts.fetched.bytes),
-            some(counts.errors),
-            cluster(&counts.cluster),
-        ]
-    }));
-    table
+pub(super) fn topic(row: &mut Columns, topic: Option<&String>, counts: &TopicCounts) {
+    let TopicCounts { produced, fetched, .. } = counts;
+    row.name("topic", topic.map(|topic| short(topic)));
+    row.single_json("topic", topic.cloned());
+    row.mark("nameIsInferred", topic.is_some() && counts.is_name_inferred);
+
+    row.users("produced by", ["producers", "firstProducer"], &produced.clients);
+    row.json("produceRequests", produced.requests);
+    row.add("records", "producedRecords", nonzero(produced.records));
+    unwritten_records(row, produced);
+    row.json("producedBatches", produced.batches);
+    row.text("per batch", average(produced.transferred, produced.batches));
+    row.add("bytes", "producedBytes", nonzero(produced.bytes));
+    row.text("compression", codecs(as_sent(produced, fetched).codecs).cell);
+    row.json("producedCompression", codecs(produced.codecs).json);
+    row.json("fetchedCompression", codecs(fetched.codecs).json);
+
+    row.users("fetched by", ["consumers", "firstConsumer"], &fetched.clients);
+    row.json("fetchRequests", fetched.requests);
+    row.add("records", "fetchedRecords", nonzero(fetched.records));
+    other_fetched_records(row, fetched);
+    row.add("bytes", "fetchedBytes", nonzero(fetched.bytes));
+
+    row.add("errors", "errors", nonzero(counts.errors));
+    row.cluster(counts.cluster.as_deref());
 }
 
-pub(super) fn partitions(rows: &[Row<Partition, PartitionCounts>]) -> Table<17> {
-    let mut table = Table::new([
-        "partition",
-        "produced by",
-        "acks",
-        "records",
-        "refused",
-        "unconfirmed",
-        "per batch",
-        "bytes",
-        "compression",
-        "fetched by",
-        "records",
-        "again",
-        "replicated",
-        "unconfirmed",
-        "lag",
-        "errors",
-        "cluster",
-    ]);
-    table.rows.extend(rows.iter().map(|Row { key: partition, counts }| {
-        let PartitionCounts { produced, fetched, .. } = counts;
-        let is_one = partition.is_some();
-        let clients = |clients: &Users| if is_one { users(clients) } else { Cell::plain(String::new()) };
-        let acks = counts.acks().map(|acks| if acks < 0 { "all".to_owned() } else { acks.to_string() });
-        // Fetched batches are as the producer sent them, unless the topic has a codec of its own.
-        let side = if produced.batches > 0 { produced } else { fetched };
-        let ratio = side.compression_ratio().map(|ratio| format!(" {ratio:.1}x")).unwrap_or_default();
-        [
-            key(partition.as_ref(), |Partition { topic, index }| format!("{}-{index}", short(topic))),
-            clients(&produced.clients),
-            Cell::plain(acks.collect::<Vec<_>>().join(", ")),
-            some(produced.records),
-            some(produced.refused),
-            some(produced.unconfirmed),
-            average(side.transferred, side.batches),
-            some(produced.bytes),
-            Cell::plain(compression(side.codecs) + &ratio),
-            clients(&fetched.clients),
-            some(fetched.records),
-            some(fetched.repeated),
-            some(fetched.replicated),
-            some(fetched.unconfirmed),
-            lag(counts.lag),
-            some(counts.errors),
-            cluster(&counts.cluster),
-        ]
-    }));
-    table
+pub(super) fn partition(row: &mut Columns, partition: Option<&Partition>, counts: &PartitionCounts) {
+    let PartitionCounts { produced, fetched, .. } = counts;
+    partition_name(row, partition);
+    row.mark("nameIsInferred", partition.is_some() && counts.is_name_inferred);
+
+    let sent = as_sent(produced, fetched);
+    let ratio = sent.compression_ratio().map(|ratio| format!(" {ratio:.1}x")).unwrap_or_default();
+    row.users("produced by", ["produced.clients", "produced.firstClient"], &produced.clients);
+    row.add("acks", "acks", acks(counts));
+    row.add("records", "produced.records", nonzero(produced.records));
+    unwritten_records(row, produced);
+    row.text("per batch", average(sent.transferred, sent.batches));
+    row.add("bytes", "produced.bytes", nonzero(produced.bytes));
+    row.text("compression", Cell::plain(format!("{}{ratio}", codecs(sent.codecs).cell.text())));
+    describe_batches(row.object("produced"), produced);
+
+    row.users("fetched by", ["fetched.clients", "fetched.firstClient"], &fetched.clients);
+    row.add("records", "fetched.records", nonzero(fetched.records));
+    other_fetched_records(row, fetched);
+    row.json("fetched.bytes", fetched.bytes);
+    describe_batches(row.object("fetched"), fetched);
+
+    row.single_json("highWatermark", counts.high_watermark);
+    row.lag(counts.lag);
+    row.add("errors", "errors", nonzero(counts.errors));
+    row.cluster(counts.cluster.as_deref());
 }
 
-pub(super) fn transactional_ids(rows: &[Row<String, TransactionCounts>]) -> Table<12> {
-    let mut table = Table::new([
-        "transactional id",
-        "producer id",
-        "epoch",
-        "committed",
-        "aborted",
-        "open",
-        "unknown",
-        "longest",
-        "records",
-        "bytes",
-        "errors",
-        "cluster",
-    ]);
-    table.rows.extend(rows.iter().map(|Row { key: id, counts }| {
-        let producer = |part: usize| {
-            let producer = counts.producer.filter(|_| id.is_some());
-            Cell::right(producer.map(|producer| producer[part].to_string()).unwrap_or_default())
-        };
-        [
-            key(id.as_ref(), |id| short(id)),
-            producer(0),
-            producer(1),
-            some(counts.committed),
-            some(counts.aborted),
-            some(counts.open),
-            some(counts.unknown),
-            time(counts.longest.and_then(|time| u64::try_from(time).ok())),
-            number(counts.records),
-            number(counts.bytes),
-            some(counts.errors),
-            cluster(&counts.cluster),
-        ]
-    }));
-    table
+pub(super) fn transactional_id(row: &mut Columns, id: Option<&String>, counts: &TransactionCounts) {
+    row.name("transactional id", id.map(|id| short(id)));
+    row.single_json("transactionalId", id.cloned());
+    row.single("producer id", "producerId", known(counts.producer.map(|[id, _]| id)));
+    row.single("epoch", "producerEpoch", known(counts.producer.map(|[_, epoch]| epoch)));
+    row.json("starts", counts.starts);
+    row.add("committed", "committed", nonzero(counts.committed));
+    row.add("aborted", "aborted", nonzero(counts.aborted));
+    row.add("open", "open", nonzero(counts.open));
+    row.add("unknown", "unknown", nonzero(counts.unknown));
+    row.add("longest", "longestNanoseconds", elapsed(counts.longest));
+    row.add("records", "records", count(counts.records));
+    row.add("bytes", "bytes", count(counts.bytes));
+    row.add("errors", "errors", nonzero(counts.errors));
+    row.cluster(counts.cluster.as_deref());
 }
 
-pub(super) fn producer_ids(rows: &[Row<i64, ProducerCounts>]) -> Table<10> {
-    let mut table = Table::new([
-        "producer id",
-        "epoch",
-        "client",
-        "transactional id",
-        "batches",
-        "records",
-        "per batch",
-        "bytes",
-        "errors",
-        "cluster",
-    ]);
-    table.rows.extend(rows.iter().map(|Row { key: id, counts }| {
-        let is_one = id.is_some();
-        [
-            key(id.as_ref(), i64::to_string),
-            Cell::right(if is_one { counts.epoch.to_string() } else { String::new() }),
-            if is_one { users(&counts.clients) } else { Cell::plain(String::new()) },
-            Cell::plain(counts.transactional_id.as_deref().map(short).unwrap_or_default()),
-            number(counts.batches),
-            number(counts.records),
-            average(counts.records, counts.batches),
-            number(counts.bytes),
-            some(counts.errors),
-            cluster(&counts.cluster),
-        ]
-    }));
-    table
+pub(super) fn producer_id(row: &mut Columns, id: Option<&i64>, counts: &ProducerCounts) {
+    row.name("producer id", id.map(i64::to_string));
+    row.single_json("producerId", id.copied());
+    row.single("epoch", "producerEpoch", known(Some(counts.epoch)));
+    row.users("client", ["clients", "firstClient"], &counts.clients);
+    row.single("transactional id", "transactionalId", name(counts.transactional_id.as_deref()));
+    row.add("batches", "batches", count(counts.batches));
+    row.add("records", "records", count(counts.records));
+    row.text("per batch", average(counts.records, counts.batches));
+    row.add("bytes", "bytes", count(counts.bytes));
+    row.add("errors", "errors", nonzero(counts.errors));
+    row.cluster(counts.cluster.as_deref());
 }
 
-/// The name of a single client, or the number of several.
-pub(super) fn users(users: &Users) -> Cell {
-    Cell::plain(match (&users.first, users.count) {
-        (Some(name), 1) => short(name),
-        (_, 0) => String::new(),
-        (_, count) => format!("{count} clients"),
-    })
+/// Adds the first column of a row about a partition.
+pub(super) fn partition_name(row: &mut Columns, partition: Option<&Partition>) {
+    row.name("partition", partition.map(|Partition { topic, index }| format!("{}-{index}", short(topic))));
+    row.single_json("topic", partition.map(|partition| partition.topic.as_str()));
+    row.single_json("partition", partition.map(|partition| partition.index));
 }
 
-/// The names of codecs.
-fn compression(codecs: Codecs) -> String {
-    let names: Vec<&str> = codecs.names().collect();
-    names.join(", ")
+/// The batches that show best what producers sent. Fetched ones include the markers of transactions, and a topic can
+/// have a codec of its own.
+fn as_sent<'c>(produced: &'c RecordCounts, fetched: &'c RecordCounts) -> &'c RecordCounts {
+    if produced.batches > 0 { produced } else { fetched }
 }
 
-/// The average number of something in each of `count`.
-pub(super) fn average(sum: u64, count: u64) -> Cell {
-    Cell::right(match count {
-        0 => String::new(),
-        _ if sum >= 10 * count => format!("{:.0}", sum as f64 / count as f64),
-        _ => format!("{:.1}", sum as f64 / count as f64),
-    })
+/// Adds the records that were sent, but are not known to be written.
+fn unwritten_records(row: &mut Columns, produced: &RecordCounts) {
+    row.add("refused", "refusedRecords", nonzero(produced.refused));
+    row.add("unconfirmed", "unconfirmedProducedRecords", nonzero(produced.unconfirmed));
+}
+
+/// Adds the records in Fetch responses that were not new to a consumer.
+fn other_fetched_records(row: &mut Columns, fetched: &RecordCounts) {
+    row.add("again", "repeatedRecords", nonzero(fetched.repeated));
+    row.add("replicated", "replicatedRecords", nonzero(fetched.replicated));
+    row.add("unconfirmed", "unconfirmedFetchedRecords", nonzero(fetched.unconfirmed));
+    let counted = fetched.records + fetched.repeated + fetched.replicated + fetched.unconfirmed;
+    row.json("skippedRecords", fetched.transferred.saturating_sub(counted));
+}
+
+fn acks(counts: &PartitionCounts) -> Datum {
+    let words: Vec<String> =
+        counts.acks().map(|acks| if acks < 0 { "all".to_owned() } else { acks.to_string() }).collect();
+    Datum { cell: Cell::plain(words.join(", ")), json: counts.acks().collect() }
+}
+
+fn describe_batches(object: &mut Value, counts: &RecordCounts) {
+    object["requests"] = counts.requests.into();
+    object["batches"] = counts.batches.into();
+    object["largestBatchBytes"] = counts.largest_batch.into();
+    object["magic"] = counts.magics().collect();
+    object["compression"] = codecs(counts.codecs).json;
+    object["compressionRatio"] =
+        counts.compression_ratio().map(|ratio| (ratio * 100.0).round() / 100.0).into();
 }

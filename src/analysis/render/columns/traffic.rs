@@ -2,103 +2,172 @@
 
 use std::net::SocketAddr;
 
-use super::{cluster, key, number, short, some, time};
+use serde_json::{Map, Value, json};
+
+use super::Columns;
+use super::datum::{Datum, count, elapsed, known, latencies, name, nonzero, short, text, time};
 use crate::analysis::render::{address_text, end_text};
 use crate::analysis::{
-    Api, ApiCounts, BrokerCounts, Client, ClientCounts, ConnectionCounts, FailedConnection, Row,
+    Api, ApiCounts, BrokerCounts, Client, ClientCounts, ConnectionCounts, ErrorCount, FailedConnection,
+    Latencies,
 };
+use crate::capture::duration;
 use crate::capture::tcp::EndFlag;
 use crate::capture::tls::version_name;
 use crate::protocol::layout::Catalogue;
-use crate::render::table::{Cell, Table};
+use crate::render::table::Cell;
 
 /// Shorter times for the transfer of a response are left out, in nanoseconds. Most are in a single packet.
 const MIN_TRANSFER: u64 = 100_000;
 /// The maximum number of error codes to name.
 const CODES: usize = 3;
 
-pub(super) fn apis(rows: &[Row<Api, ApiCounts>], catalogue: &Catalogue) -> Table<11> {
-    let mut table = Table::new([
-        "API",
-        "requests",
-        "responses",
-        "bytes",
-        "p50",
-        "p95",
-        "p99",
-        "max",
-        "transfer",
-        "errors",
-        "most frequent errors",
-    ]);
-    // The column is left out if it would be the same.
-    let is_complete = rows.iter().all(|row| row.counts.requests == row.counts.responses);
-    let name = |api: &Api| match *api {
+/// If `all_are_answered`, the column of responses would repeat that of requests.
+pub(super) fn api(
+    row: &mut Columns,
+    api: Option<&Api>,
+    counts: &ApiCounts,
+    catalogue: &Catalogue,
+    all_are_answered: bool,
+) {
+    let title = |api: &Api| match *api {
         Api::Known { key, version } => format!("{} v{version}", catalogue.api_name(key)),
         Api::Identified { key, version } => format!("{} v{version}?", catalogue.api_name(key)),
         Api::Token => "SASL token".to_owned(),
         Api::Unidentified => "unrecognized".to_owned(),
     };
-    table.rows.extend(rows.iter().map(|Row { key: api, counts }| {
-        let (latencies, transfer) = (counts.latencies.last_byte(), counts.latencies.transfer());
-        let percentile = |percentage| time(latencies.percentile(percentage));
-        [
-            key(api.as_ref(), name),
-            number(counts.requests),
-            if is_complete { Cell::right(String::new()) } else { number(counts.responses) },
-            number(counts.bytes),
-            percentile(50.0),
-            percentile(95.0),
-            percentile(99.0),
-            time(latencies.max()),
-            time(transfer.percentile(95.0).filter(|time| *time >= MIN_TRANSFER)),
-            some(counts.errors),
-            Cell::plain(error_codes(counts)),
-        ]
-    }));
-    table
+    let (key, version) = match api {
+        Some(&(Api::Known { key, version } | Api::Identified { key, version })) => (Some(key), Some(version)),
+        _ => (None, None),
+    };
+    row.name("API", api.map(title));
+    row.single_json("apiKey", key);
+    row.single_json("apiName", key.map(|key| catalogue.api_name(key).to_string()));
+    row.single_json("apiVersion", version);
+    row.mark("identifiedByContent", matches!(api, Some(Api::Identified { .. })));
+    row.mark("saslToken", api == Some(&Api::Token));
+    row.add("requests", "requests", count(counts.requests));
+    row.add("responses", "responses", count(counts.responses).hidden_if(all_are_answered));
+    row.add("bytes", "bytes", count(counts.bytes));
+    row.latencies(&counts.latencies.last_byte());
+    row.json("firstByteNanoseconds", latencies(&counts.latencies.first_byte()));
+    row.add("transfer", "transferNanoseconds", transfer(&counts.latencies.transfer()));
+    row.add("errors", "errors", nonzero(counts.errors));
+    row.add("most frequent errors", "errorCodes", error_codes(&counts.error_codes));
 }
 
-/// The most frequent error codes with their numbers.
-fn error_codes(counts: &ApiCounts) -> String {
-    let codes = counts.error_codes.iter().take(CODES).map(|error| match &error.name {
+pub(super) fn client(
+    row: &mut Columns,
+    client: Option<&Client>,
+    counts: &ClientCounts,
+    catalogue: &Catalogue,
+) {
+    row.name("client id", client.map(|client| client.id.as_deref().map_or_else(|| "-".to_owned(), short)));
+    row.single_json("clientId", client.and_then(|client| client.id.as_deref()));
+    let address = client.map(|client| client.address);
+    let shown = Cell::plain(address.map(address_text).unwrap_or_default());
+    row.single("address", "address", text(address.map(|address| address.to_string())).shown_as(shown));
+
+    let software = counts.software.as_ref();
+    let release = software.map(|known| format!("{} {}", short(&known.name), short(&known.version)));
+    row.single_text("software", text(release).cell);
+    row.single_json("softwareName", software.map(|known| known.name.as_str()));
+    row.single_json("softwareVersion", software.map(|known| known.version.as_str()));
+
+    row.single("principal", "principal", name(counts.principal.as_deref()));
+    row.add("connections", "connections", count(counts.connections));
+    row.add("requests", "requests", count(counts.requests));
+    row.add("errors", "errors", nonzero(counts.errors));
+    row.single_json("apiVersions", versions(&mut counts.versions.iter(), catalogue));
+    row.text("removed in Kafka 4", Cell::plain(first_removed(counts, catalogue)));
+    row.single_json("removedApiVersions", versions(&mut counts.versions.removed(), catalogue));
+}
+
+pub(super) fn broker(row: &mut Columns, broker: Option<&SocketAddr>, counts: &BrokerCounts) {
+    row.name("broker", broker.map(end_text));
+    row.single_json("broker", broker.map(end_text));
+    row.single("node id", "nodeId", known(counts.node_id));
+    row.add("connections", "connections", count(counts.connections));
+    row.add("requests", "requests", count(counts.requests));
+    row.add("bytes", "bytes", count(counts.bytes));
+    row.latencies(&counts.latencies);
+    row.add("errors", "errors", nonzero(counts.errors));
+    row.cluster(counts.cluster.as_deref());
+}
+
+pub(super) fn connection(row: &mut Columns, connection: Option<&u64>, counts: &ConnectionCounts) {
+    row.name("conn", connection.map(u64::to_string));
+    row.single_json("connection", connection.copied());
+    row.single("client", "client", end(counts, 0));
+    row.single("broker", "broker", end(counts, 1));
+    // The messages of an encrypted connection are unknown.
+    let json = if counts.is_encrypted { Value::Null } else { counts.messages.into() };
+    row.add("messages", "messages", Datum { json, ..nonzero(counts.messages) });
+    row.add("bytes", "bytes", count(counts.bytes));
+    row.single("duration", "durationNanoseconds", elapsed(counts.duration));
+    row.single("round trip", "roundTripNanoseconds", round_trip(counts));
+    row.mark("isRoundTripUpperBound", connection.is_some() && counts.is_round_trip_upper_bound);
+
+    row.text("resent", nonzero(counts.retransmissions.iter().sum()).cell);
+    row.json("clientRetransmissions", counts.retransmissions[0]);
+    row.json("brokerRetransmissions", counts.retransmissions[1]);
+    row.json("spuriousRetransmissions", counts.spurious_retransmissions);
+    row.json("clientFullWindows", counts.full_windows[0]);
+    row.json("brokerFullWindows", counts.full_windows[1]);
+    row.add("missing", "missingBytes", nonzero(counts.missing));
+
+    let flag = counts.end.map(|end| match end.flag {
+        EndFlag::Fin => "FIN",
+        EndFlag::Reset => "RST",
+    });
+    let by = counts.end.map(|end| end.by.word().to_owned());
+    row.single("ended by", "endedBy", with_remark(by, flag == Some("RST"), " (RST)"));
+    row.single_json("endFlag", flag);
+
+    let version = counts.tls.map(|tls| version_name(tls.version));
+    row.single("TLS", "tlsVersion", with_remark(version, counts.is_encrypted, ", encrypted"));
+    row.single_json("tlsSuite", counts.tls.and_then(|tls| tls.suite).map(|suite| suite.to_string()));
+    row.single_json("encrypted", counts.is_encrypted);
+}
+
+pub(super) fn failed_connection(row: &mut Columns, failed: Option<&FailedConnection>, attempts: &u64) {
+    let client = failed.map(|failed| failed.client.to_string());
+    row.name("client", client.clone());
+    row.single_json("address", client);
+    row.single("broker", "broker", text(failed.map(|failed| failed.broker.to_string())));
+    row.add("attempts", "attempts", count(*attempts));
+    row.single("reason", "reason", text(failed.map(|failed| failed.reason.clone())));
+}
+
+fn transfer(transfer: &Latencies) -> Datum {
+    let p95 = transfer.percentile(95.0).filter(|time| *time >= MIN_TRANSFER);
+    Datum { cell: time(p95).cell, json: latencies(transfer) }
+}
+
+/// The error codes with their numbers. Text has the most frequent ones.
+fn error_codes(errors: &[ErrorCount]) -> Datum {
+    let texts = errors.iter().take(CODES).map(|error| match &error.name {
         Some(name) => format!("{name} ({})", error.count),
         None => format!("error {} ({})", error.code, error.count),
     });
-    codes.collect::<Vec<_>>().join(", ")
+    let json =
+        errors.iter().map(|error| json!({"code": error.code, "name": error.name, "count": error.count}));
+    Datum { cell: Cell::plain(texts.collect::<Vec<_>>().join(", ")), json: json.collect() }
 }
 
-pub(super) fn clients(rows: &[Row<Client, ClientCounts>], catalogue: &Catalogue) -> Table<8> {
-    let mut table = Table::new([
-        "client id",
-        "address",
-        "software",
-        "principal",
-        "connections",
-        "requests",
-        "errors",
-        "removed in Kafka 4",
-    ]);
-    table.rows.extend(rows.iter().map(|Row { key: client, counts }| {
-        // Those of the others differ.
-        let software = counts.software.as_ref().filter(|_| client.is_some());
-        let software = software.map(|known| format!("{} {}", short(&known.name), short(&known.version)));
-        [
-            key(client.as_ref(), |client| client.id.as_deref().map_or_else(|| "-".to_owned(), short)),
-            Cell::plain(client.as_ref().map(|client| address_text(client.address)).unwrap_or_default()),
-            Cell::plain(software.unwrap_or_default()),
-            Cell::plain(counts.principal.as_deref().map(short).unwrap_or_default()),
-            number(counts.connections),
-            number(counts.requests),
-            some(counts.errors),
-            Cell::plain(removed(counts, catalogue)),
-        ]
-    }));
-    table
+/// An object with the versions of each API.
+fn versions(versions: &mut dyn Iterator<Item = (i16, i16)>, catalogue: &Catalogue) -> Value {
+    let mut apis = Map::new();
+    for (api, version) in versions {
+        if let Value::Array(known) = apis.entry(catalogue.api_name(api).to_string()).or_insert(json!([])) {
+            known.push(version.into());
+        }
+    }
+    apis.into()
 }
 
 /// The first API version that Kafka 4 does not support, and the number of further ones.
-fn removed(counts: &ClientCounts, catalogue: &Catalogue) -> String {
+fn first_removed(counts: &ClientCounts, catalogue: &Catalogue) -> String {
     let mut removed = counts.versions.removed();
     let Some((api, version)) = removed.next() else { return String::new() };
     let first = format!("{} v{version}", catalogue.api_name(api));
@@ -108,103 +177,29 @@ fn removed(counts: &ClientCounts, catalogue: &Catalogue) -> String {
     }
 }
 
-pub(super) fn brokers(rows: &[Row<SocketAddr, BrokerCounts>]) -> Table<11> {
-    let mut table = Table::new([
-        "broker",
-        "node id",
-        "connections",
-        "requests",
-        "bytes",
-        "p50",
-        "p95",
-        "p99",
-        "max",
-        "errors",
-        "cluster",
-    ]);
-    table.rows.extend(rows.iter().map(|Row { key: broker, counts }| {
-        let percentile = |percentage| time(counts.latencies.percentile(percentage));
-        [
-            key(broker.as_ref(), end_text),
-            Cell::right(counts.node_id.map(|id| id.to_string()).unwrap_or_default()),
-            number(counts.connections),
-            number(counts.requests),
-            number(counts.bytes),
-            percentile(50.0),
-            percentile(95.0),
-            percentile(99.0),
-            time(counts.latencies.max()),
-            some(counts.errors),
-            cluster(&counts.cluster),
-        ]
-    }));
-    table
+/// The end of the client (0) or of the broker (1). Frames outside of captures have no ports.
+fn end(counts: &ConnectionCounts, side: usize) -> Datum {
+    let with_ports = counts.ends.filter(|[_, broker]| broker.port() != 0);
+    Datum {
+        cell: Cell::plain(counts.ends.map(|ends| end_text(&ends[side])).unwrap_or_default()),
+        json: with_ports.map(|ends| ends[side].to_string()).into(),
+    }
 }
 
-pub(super) fn connections(rows: &[Row<u64, ConnectionCounts>]) -> Table<11> {
-    let mut table = Table::new([
-        "conn",
-        "client",
-        "broker",
-        "messages",
-        "bytes",
-        "duration",
-        "round trip",
-        "resent",
-        "missing",
-        "ended by",
-        "TLS",
-    ]);
-    table.rows.extend(rows.iter().map(|Row { key: connection, counts }| {
-        let is_one = connection.is_some();
-        let end = |place: usize| {
-            let ends = counts.ends.filter(|_| is_one);
-            Cell::plain(ends.map(|ends| end_text(&ends[place])).unwrap_or_default())
-        };
-        let duration = |nanoseconds: Option<i64>| {
-            time(nanoseconds.filter(|_| is_one).and_then(|time| u64::try_from(time).ok()))
-        };
-        let ended = counts.end.filter(|_| is_one).map(|end| match end.flag {
-            EndFlag::Fin => end.by.word().to_owned(),
-            EndFlag::Reset => format!("{} (RST)", end.by.word()),
-        });
-        let tls = counts.tls.filter(|_| is_one).map(|tls| {
-            let version = version_name(tls.version);
-            if counts.is_encrypted { format!("{version}, encrypted") } else { version }
-        });
-        [
-            key(connection.as_ref(), u64::to_string),
-            end(0),
-            end(1),
-            // Those of encrypted connections are unknown. All others have some.
-            some(counts.messages),
-            number(counts.bytes),
-            duration(counts.duration),
-            match counts.round_trip.filter(|_| is_one && counts.is_round_trip_upper_bound) {
-                Some(bound) => {
-                    Cell::measured(format!("<={}", crate::capture::duration(bound)), bound.unsigned_abs())
-                }
-                None => duration(counts.round_trip),
-            },
-            some(counts.retransmissions.iter().sum()),
-            some(counts.missing),
-            Cell::plain(ended.unwrap_or_default()),
-            Cell::plain(tls.unwrap_or_default()),
-        ]
-    }));
-    table
+fn round_trip(counts: &ConnectionCounts) -> Datum {
+    let round_trip = elapsed(counts.round_trip);
+    match counts.round_trip {
+        Some(bound) if counts.is_round_trip_upper_bound => {
+            round_trip.shown_as(Cell::measured(format!("<={}", duration(bound)), bound.unsigned_abs()))
+        }
+        _ => round_trip,
+    }
 }
 
-pub(super) fn failures(rows: &[Row<FailedConnection, u64>]) -> Table<4> {
-    let mut table = Table::new(["client", "broker", "attempts", "reason"]);
-    table.rows.extend(rows.iter().map(|Row { key: failed, counts }| {
-        let failed = failed.as_ref();
-        [
-            key(failed, |failed| failed.client.to_string()),
-            Cell::plain(failed.map(|failed| failed.broker.to_string()).unwrap_or_default()),
-            number(*counts),
-            Cell::plain(failed.map(|failed| failed.reason.clone()).unwrap_or_default()),
-        ]
-    }));
-    table
+/// A text whose cell can have a remark, for which JSON has a member of its own.
+fn with_remark(value: Option<String>, applies: bool, remark: &str) -> Datum {
+    match &value {
+        Some(plain) if applies => Datum { cell: Cell::plain(format!("{plain}{remark}")), json: value.into() },
+        _ => text(value),
+    }
 }

@@ -55,10 +55,10 @@ fn end(connection: &Connection) -> String {
     format!("{} by the {side}", if connection.is_reset { "reset" } else { "closed" })
 }
 
-fn table(history: &History, clock: Timescale) -> Table<7> {
+fn table(history: &History, clock: Timescale) -> Table {
     let mut table = Table::new(["connection", "client id", "address", "broker", "start", "duration", "end"]);
     for client in &history.clients {
-        table.rows.extend(client.connections.iter().map(|connection| {
+        table.extend(client.connections.iter().map(|connection| {
             let nanoseconds = connection.times[1].0.saturating_sub(connection.times[0].0).max(0);
             [
                 Cell::right(connection.number.to_string()),

@@ -128,9 +128,9 @@ pub fn member_name(member: &Member) -> String {
     }
 }
 
-fn rebalances(group: &Group, clock: Timescale) -> Table<4> {
+fn rebalances(group: &Group, clock: Timescale) -> Table {
     let mut table = Table::new(["generation", "start", "end", "duration"]);
-    table.rows.extend(group.rebalances.iter().map(|rebalance| {
+    table.extend(group.rebalances.iter().map(|rebalance| {
         let length = rebalance.duration();
         let [start, end] = rebalance.times;
         [

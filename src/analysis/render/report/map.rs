@@ -137,10 +137,10 @@ fn link(column: usize, rows: [usize; 2], records: Option<u64>, most: u64, verb: 
     }
 }
 
-fn table(flows: &[Flow], sides: [(&str, &Side<'_>); 2]) -> Table<3> {
+fn table(flows: &[Flow], sides: [(&str, &Side<'_>); 2]) -> Table {
     let mut table = Table::new(["topic", "client or group", "records"]);
     for (verb, side) in sides {
-        table.rows.extend(side.lines.iter().map(|line| {
+        table.extend(side.lines.iter().map(|line| {
             [
                 Cell::plain(flows[line.topic].topic.clone()),
                 Cell::plain(side.names[line.party].to_owned()),

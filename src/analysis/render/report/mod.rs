@@ -16,7 +16,7 @@ use std::io::{self, Write};
 
 use maud::{Markup, PreEscaped, html};
 
-use super::columns::described;
+use super::columns::Described;
 use super::findings::{Origin, Timescale, checked, proof};
 use crate::analysis::Table;
 use crate::analysis::findings::Findings;
@@ -124,8 +124,8 @@ pub(crate) fn write_report(
     let statistics = html! {
         @if findings.is_lower_bound { p.prose { (super::text::LOWER_BOUNDS) } }
         @for table in tables.iter().filter(|table| !table.is_empty()) {
-            @let (heading, table) = described(table, catalogue);
-            (table::with_heading(heading, &*table))
+            @let table = Described::of(table, catalogue);
+            (table::with_heading(table.heading, &table.into_table()))
         }
     };
     let messages = html! {

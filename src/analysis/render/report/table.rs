@@ -5,17 +5,17 @@ use maud::{Markup, html};
 use super::Escaped;
 use crate::analysis::render::findings::Timescale;
 use crate::capture::Time;
-use crate::render::table::{AnyTable, Cell};
+use crate::render::table::{Cell, Table};
 use crate::render::theme::Role;
 
 /// A table with its heading, without empty columns.
-pub fn with_heading(heading: &str, table: &dyn AnyTable) -> Markup {
+pub fn with_heading(heading: &str, table: &Table) -> Markup {
     let id = format!("table-{}", heading.replace(|letter: char| !letter.is_alphanumeric(), "-"));
     html! { h3 id=(id) { (heading) } (rows(&id, table)) }
 }
 
 /// A table that opens on request.
-pub fn details(id: &str, summary: &str, table: &dyn AnyTable) -> Markup {
+pub fn details(id: &str, summary: &str, table: &Table) -> Markup {
     html! { details { summary id=(id) { (summary) } (rows(id, table)) } }
 }
 
@@ -29,8 +29,8 @@ pub fn scrolled(id: &str, content: Markup) -> Markup {
     html! { div.scroll tabindex="0" role="region" aria-labelledby=(id) { (content) } }
 }
 
-fn rows(id: &str, table: &dyn AnyTable) -> Markup {
-    let (columns, first) = (table.columns(), table.rows().next());
+fn rows(id: &str, table: &Table) -> Markup {
+    let (columns, first) = (table.columns(), table.rows().first());
     let markup = html! {
         table class="sortable" aria-labelledby=(id) {
             thead { tr {
