@@ -106,24 +106,24 @@ use records::RecordsJson;
 
 /// Writes a message as one JSON object and a line break. `alternatives` are other possible types of the
 /// message.
-pub fn write_json<W: Write>(out: W, view: View<'_>, alternatives: &[Alternative]) -> io::Result<()> {
+pub fn write_json(out: &mut Vec<u8>, view: View<'_>, alternatives: &[Alternative]) -> io::Result<()> {
     write_json_with_hints(out, view, alternatives, &[])
 }
 
 /// The same as [`write_json`], with hints about possible errors.
-pub(crate) fn write_json_with_hints<W: Write>(
-    mut out: W,
+pub(crate) fn write_json_with_hints<W: Write + ?Sized>(
+    out: &mut W,
     view: View<'_>,
     alternatives: &[Alternative],
     hints: &[String],
 ) -> io::Result<()> {
-    write_object(&mut out, view, alternatives, hints)?;
+    write_object(out, view, alternatives, hints)?;
     out.write_all(b"\n")
 }
 
 /// The same without the line break.
-pub(crate) fn write_object<W: Write>(
-    out: W,
+pub(crate) fn write_object<W: Write + ?Sized>(
+    out: &mut W,
     view: View<'_>,
     alternatives: &[Alternative],
     hints: &[String],
@@ -144,8 +144,8 @@ pub(crate) fn write_object<W: Write>(
 /// Writes an entry of a records field, the node at `entry`, and a line break: an object for a batch or
 /// message, or a string in base64 if its values do not determine all of its bytes. Secrets are hidden unless
 /// `show_secrets` is set.
-pub fn write_entry<W: Write>(
-    out: W,
+pub fn write_entry(
+    out: &mut Vec<u8>,
     tree: &Tree,
     data: Data<'_>,
     entry: usize,

@@ -13,8 +13,8 @@ use crate::render::json_writer::JsonText;
 /// written in the same way. Secrets are hidden unless `show_secrets` is set.
 ///
 /// Returns whether the object has all of the payload's data.
-pub fn write_payload<W: Write>(
-    out: W,
+pub fn write_payload(
+    out: &mut Vec<u8>,
     tree: &Tree,
     data: Data<'_>,
     node: usize,
