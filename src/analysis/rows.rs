@@ -5,6 +5,7 @@ use std::hash::Hash;
 
 use super::table::Row;
 use crate::support::budget::{Account, Budget, HeapSize, Share, Table};
+use crate::support::sort::IndexSort;
 
 /// The counts of a row.
 pub(super) trait Counts: Default {
@@ -72,7 +73,7 @@ impl<K: Clone + Hash + Eq + HeapSize, C: Counts> Rows<K, C> {
                 None => others.get_or_insert_default().merge(counts),
             }
         }
-        order.sort_unstable_by(|a, b| (Reverse(a.1.rank()), &a.0).cmp(&(Reverse(b.1.rank()), &b.0)));
+        order.index_sort_by(|a, b| (Reverse(a.1.rank()), &a.0).cmp(&(Reverse(b.1.rank()), &b.0)));
         for (_, counts) in order.drain(top.min(order.len())..) {
             others.get_or_insert_default().merge(counts);
         }
@@ -117,13 +118,13 @@ impl<K: Ord, C: Counts> Top<K, C> {
     /// The rows in the order of their keys.
     pub fn finish(mut self) -> Vec<Row<K, C>> {
         self.truncate();
-        self.rows.sort_by(|a, b| a.0.cmp(&b.0));
+        self.rows.index_sort_by(|a, b| a.0.cmp(&b.0));
         let rows = self.rows.into_iter().map(|(key, counts)| Row { key: Some(key), counts });
         rows.chain(self.others.map(|counts| Row { key: None, counts })).collect()
     }
 
     fn truncate(&mut self) {
-        self.rows.sort_by_cached_key(|(_, counts)| Reverse(counts.rank()));
+        self.rows.index_sort_by_key(|(_, counts)| Reverse(counts.rank()));
         for (_, counts) in self.rows.drain(self.top.min(self.rows.len())..) {
             self.others.get_or_insert_default().merge(&counts);
         }

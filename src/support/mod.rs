@@ -2,6 +2,7 @@
 //!
 //! - [`budget`]: the memory of a run ([`Budget`](budget::Budget)), and what was left out to stay within it.
 //! - [`escape`]: text from the input, made safe to print.
+//! - [`sort`]: sorting that compiles quickly.
 //! - [`text_file`]: text files in any encoding.
 //! - `output_file`: files that are written completely or not at all.
 
@@ -9,4 +10,5 @@ pub mod budget;
 pub mod escape;
 #[cfg(feature = "export")]
 pub mod output_file;
+pub mod sort;
 pub mod text_file;

@@ -9,6 +9,7 @@ use crate::analysis::rows::{Counts, Rows, account};
 use crate::analysis::{Api, ResponseLatencies, Table};
 use crate::protocol::schema::Direction;
 use crate::support::budget::{self, Account, Budget};
+use crate::support::sort::IndexSort;
 
 /// The counts of an API and version.
 #[derive(Default, Debug)]
@@ -110,12 +111,12 @@ impl Counter for Apis {
         }
         let mut rows = self.rows.take(top, |api, _| Some(*api));
         for codes in rows.iter_mut().map(|row| &mut row.counts.error_codes) {
-            codes.sort_by_key(|error| error.code);
+            codes.index_sort_by_key(|error| error.code);
             codes.dedup_by(|next, kept| {
                 kept.count += if next.code == kept.code { next.count } else { 0 };
                 next.code == kept.code
             });
-            codes.sort_by_key(|error| Reverse(error.count));
+            codes.index_sort_by_key(|error| Reverse(error.count));
         }
         Table::Apis(rows)
     }

@@ -7,6 +7,7 @@ use crate::analysis::rows::{Counts, Rows, account};
 use crate::analysis::{Protocol, Rebalances, Row, Table, is_selected};
 use crate::capture::Filter;
 use crate::support::budget::{self, Budget};
+use crate::support::sort::IndexSort;
 
 /// The counts of a group.
 #[derive(Default, Debug)]
@@ -152,7 +153,7 @@ impl Counter for Groups {
                 offset: known.value,
                 lag: cluster.lag_at(*partition, known.value),
             }));
-            counts.offsets.sort_by(|a, b| a.partition.cmp(&b.partition));
+            counts.offsets.index_sort_by(|a, b| a.partition.cmp(&b.partition));
             Row { key: key.map(|(name, _)| name.to_owned()), counts }
         };
         Table::Groups(rows.into_iter().map(complete).collect())

@@ -14,6 +14,7 @@ use crate::analysis::profiles::{
 use crate::analysis::settings::{KeyHash, Library};
 use crate::analysis::{Row, Table};
 use crate::support::budget::Budget;
+use crate::support::sort::IndexSort;
 
 /// A consumer that has not fetched for this time has stopped.
 const STOPPED: i64 = 5 * SECOND;
@@ -103,7 +104,7 @@ impl Counter for ProfileRows {
 
     fn finish(&mut self, top: usize, cluster: &Cluster) -> Table {
         let mut all: Vec<_> = self.0.iter().collect();
-        all.sort_by_key(|(client, profile)| (Reverse(profile.life.requests), cluster.client(*client)));
+        all.index_sort_by_key(|(client, profile)| (Reverse(profile.life.requests), cluster.client(*client)));
         let (shown, rest) = all.split_at(top.min(all.len()));
         let places: HashMap<ClientKey, usize> = shown.iter().map(|(client, _)| *client).zip(0..).collect();
         let row = |(client, profile): &(ClientKey, &Profile)| Row {

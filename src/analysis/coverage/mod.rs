@@ -18,6 +18,7 @@ use foldhash::HashMap;
 use super::keys::ClientKey;
 use crate::capture::{ClosedConnection, Endpoint, Gap, GapKind, Side, Stretch, Time};
 use crate::support::budget::{Account, Budget, Share};
+use crate::support::sort::IndexSort;
 use stretches::Stretches;
 use view::Scope;
 
@@ -252,7 +253,7 @@ impl Coverage {
         let (mut from, to) = (stretch.from.max(start), stretch.to.min(end));
         let sets = self.sets(view, |lacks| &lacks.messages);
         let mut gaps: Vec<Stretch> = sets.flat_map(|set| set.within(stretch)).copied().collect();
-        gaps.sort_by_key(|gap| gap.from);
+        gaps.index_sort_by_key(|gap| gap.from);
         gaps.into_iter().chain([Stretch::at(Some(to))]).map(move |gap| {
             let part = Stretch { from, to: gap.from.min(to) };
             from = from.max(gap.to);

@@ -17,6 +17,7 @@ use crate::analysis::cluster::{
 };
 use crate::analysis::coverage::View;
 use crate::capture::{Endpoint, Time};
+use crate::support::sort::IndexSort;
 
 /// The time for which a wrong configuration can have effects before it shows, such as until the next heartbeat.
 const UNNOTICED: i64 = 10 * SECOND;
@@ -224,7 +225,7 @@ pub(super) fn diagnose(mut findings: Vec<Finding>, ignored: &[String]) -> Vec<Fi
     let rank = |finding: &Finding| (Reverse(finding.severity), places[finding.kind.id]);
     let is_shown = |finding: &Finding| ignored.iter().all(|id| id != finding.kind.id);
     findings
-        .sort_by_cached_key(|found| (rank(found), Reverse(found.evidence.count), found.subject.to_string()));
+        .index_sort_by_key(|found| (rank(found), Reverse(found.evidence.count), found.subject.to_string()));
     let mut roots = roots(&findings);
     for (index, root) in roots.iter_mut().enumerate() {
         let is_harmless = findings[*root].severity == Severity::Info;
@@ -245,7 +246,7 @@ pub(super) fn diagnose(mut findings: Vec<Finding>, ignored: &[String]) -> Vec<Fi
     let ranks: Vec<_> = findings.iter().map(rank).collect();
     let all = findings.into_iter().enumerate();
     let mut sorted: Vec<_> = all.filter(|(index, found)| kept[*index] == *index && is_shown(found)).collect();
-    sorted.sort_by_key(|(index, _)| (ranks[roots[*index]], roots[*index] != *index, ranks[*index].1));
+    sorted.index_sort_by_key(|(index, _)| (ranks[roots[*index]], roots[*index] != *index, ranks[*index].1));
     let moved: HashMap<usize, usize> = sorted.iter().map(|(index, _)| *index).zip(0..).collect();
     let cause = |index: usize| (roots[index] != index).then(|| moved[&roots[index]]);
     sorted.into_iter().map(|(index, finding)| Finding { cause: cause(index), ..finding }).collect()
@@ -256,7 +257,7 @@ fn fold(findings: &mut [Finding], roots: &mut [usize]) -> Vec<usize> {
     let mut kept: Vec<usize> = (0..findings.len()).collect();
     let mut order = kept.clone();
     // Causes come first, since the consequences of folded causes are folded too.
-    order.sort_by_key(|index| (roots[*index] != *index, Reverse(findings[*index].span.weight)));
+    order.index_sort_by_key(|index| (roots[*index] != *index, Reverse(findings[*index].span.weight)));
     let mut groups = HashMap::default();
     for index in order {
         roots[index] = kept[roots[index]];

@@ -8,6 +8,7 @@ use super::{Evidence, Finding, Kind};
 use crate::analysis::cluster::{Cluster, TopicKey};
 use crate::analysis::ledger::{Account, AccountKey, Move, Reader};
 use crate::analysis::names::short;
+use crate::support::sort::IndexSort;
 
 /// The accounts of one reader in one topic that are out of balance in the same way, each with a rule's facts.
 pub(super) struct Imbalance<'r, T> {
@@ -61,7 +62,7 @@ impl<'r> Report<'r> {
                     .push((account, facts));
             }
         }
-        all.values_mut().for_each(|parts| parts.sort_by_key(|(account, _)| account.partition));
+        all.values_mut().for_each(|parts| parts.index_sort_by_key(|(account, _)| account.partition));
         all.into_iter()
             .map(|((topic, reader, cause), parts)| (cause, Imbalance { topic, reader, parts }))
             .collect()

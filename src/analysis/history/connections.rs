@@ -9,6 +9,7 @@ use crate::analysis::names::short;
 use crate::capture::tcp::EndFlag;
 use crate::capture::{Endpoint, Side, Time};
 use crate::support::budget::{Account, Budget, Table};
+use crate::support::sort::IndexSort;
 
 /// The maximum number of connections of a client that are drawn. Further ones are counted.
 const MAX_CONNECTIONS: usize = 200;
@@ -74,7 +75,7 @@ impl Connections {
     /// Returns the clients with the most connections.
     pub fn finish(mut self, top: usize, cluster: &Cluster) -> Vec<Client> {
         let mut clients = self.clients.take();
-        clients.sort_unstable_by_key(|(_, (count, connections))| {
+        clients.index_sort_by_key(|(_, (count, connections))| {
             (Reverse(*count), connections.first().map(|first| first.number))
         });
         let clients = clients.into_iter().take(top).map(|((key, broker), (count, connections))| {

@@ -8,6 +8,7 @@ use crate::analysis::names::short;
 use crate::analysis::rebalances::{self, Rebalances};
 use crate::capture::Time;
 use crate::support::budget::{Account, Budget, Table};
+use crate::support::sort::IndexSort;
 
 /// The maximum number of members of a group that are drawn. Further ones are counted.
 const MAX_MEMBERS: usize = 100;
@@ -137,7 +138,7 @@ impl Groups {
     /// Returns the groups with the most rebalances and members.
     pub fn finish(mut self, top: usize, cluster: &Cluster) -> Vec<Group> {
         let mut groups = self.groups.take();
-        groups.sort_unstable_by_key(|(key, group)| {
+        groups.index_sort_by_key(|(key, group)| {
             (Reverse((group.rebalances.len(), group.members.len())), cluster.group_name(*key))
         });
         let groups = groups.into_iter().take(top).map(|(key, mut group)| {

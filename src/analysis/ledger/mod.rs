@@ -31,6 +31,7 @@ use super::cluster::{ClientKey, Cluster, PartitionKey, TopicKey, TransactionKey}
 use super::events::{Details, Event, Exchange, Fetch};
 use crate::capture::Time;
 use crate::support::budget::{Budget, HeapSize, Share, Table};
+use crate::support::sort::IndexSort;
 
 /// The accounts of all partitions.
 pub struct Ledger {
@@ -188,7 +189,7 @@ impl Ledger {
         for account in self.accounts() {
             readings.entry((account.partition.topic, self.reader_of(account))).or_default().push(account);
         }
-        readings.values_mut().for_each(|accounts| accounts.sort_by_key(|account| account.partition));
+        readings.values_mut().for_each(|accounts| accounts.index_sort_by_key(|account| account.partition));
         readings
     }
 

@@ -8,6 +8,7 @@ use crate::analysis::cluster::{ClientKey, Cluster, TopicKey};
 use crate::analysis::names::{counted, listed};
 use crate::analysis::periods::{SECOND, between};
 use crate::capture::duration;
+use crate::support::sort::IndexSort;
 
 /// With a heading, these are 15 lines.
 const MAX_LINES: usize = 14;
@@ -65,7 +66,7 @@ pub(in crate::analysis) fn lines(
             .and_modify(|topic| _ = topic.unread.insert(partition.index, log.records));
     }
     let mut topics = Vec::from_iter(topics);
-    topics.sort_by_key(|(_, topic)| Reverse(topic.records));
+    topics.index_sort_by_key(|(_, topic)| Reverse(topic.records));
     let (mut lines, mut left) = (Vec::new(), topics.len());
     for (key, topic) in topics {
         let own = topic.lines(key, cluster);

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use super::{LogFile, LogFileKind};
+use crate::support::sort::IndexSort;
 
 /// The log files in a directory of a partition, or of a broker with all its partitions. Segments come first,
 /// since they are the most interesting.
@@ -36,7 +37,7 @@ pub fn files_in(folder: &Path) -> io::Result<Vec<PathBuf>> {
             files.extend(file.map(|file| (file.kind != LogFileKind::Segment, path)));
         }
     }
-    files.sort_by(|(a_last, a), (b_last, b)| (a.parent(), a_last, a).cmp(&(b.parent(), b_last, b)));
+    files.index_sort_by(|(a_last, a), (b_last, b)| (a.parent(), a_last, a).cmp(&(b.parent(), b_last, b)));
     Ok(files.into_iter().map(|(_, path)| path).collect())
 }
 

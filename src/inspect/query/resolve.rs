@@ -14,6 +14,7 @@ use super::types::{Type, bare, regex};
 use super::{QueryError, aliases, is_null};
 use crate::protocol::layout::{Catalogue, Layout};
 use crate::protocol::schema::{Api, Direction};
+use crate::support::sort::IndexSort;
 
 /// What is known about the messages that a condition is evaluated for.
 #[derive(Clone, Copy)]
@@ -56,7 +57,7 @@ impl<'c> Scope<'c> {
         let all = |scope: Self, parts: Vec<Expr<Test>>| {
             let parts: Result<Vec<_>, _> = parts.into_iter().map(|part| scope.expr(part)).collect();
             let mut parts = parts?;
-            parts.sort_by_key(cost);
+            parts.index_sort_by_key(cost);
             Ok(parts)
         };
         Ok(match expr {

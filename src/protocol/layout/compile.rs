@@ -6,6 +6,7 @@ use std::sync::Arc;
 use crate::protocol::schema::{
     Bindings, FieldDefinition, FieldType, Format, Meanings, Message, MessageKind, NameRule, Named,
 };
+use crate::support::sort::IndexSort;
 
 use super::compiled::{ArrayLayout, Body, Entity, Foreign, Op, Segment, SegmentKind, Step, Tagged};
 use super::value::Value;
@@ -94,7 +95,7 @@ impl Compiler<'_> {
                 None => {}
             }
         }
-        tagged.sort_by_key(|definition| definition.tag);
+        tagged.index_sort_by_key(|definition| definition.tag);
         let size: u32 = steps.iter().map(|step| self.min_size(step)).fold(0, u32::saturating_add);
         let layout = &mut self.layout;
         let place =

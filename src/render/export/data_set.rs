@@ -20,6 +20,7 @@ use super::text::{Shape, TextFormat, TextRows};
 use crate::protocol::codec::dates::nanoseconds;
 use crate::support::budget::{Budget, Share};
 use crate::support::output_file::{self, Access};
+use crate::support::sort::IndexSort;
 
 /// The format of the files.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -162,7 +163,7 @@ impl DataSet {
             std::mem::take(&mut self.complete),
             Overlap { has_selected_rows: self.has_selected_rows, ..Overlap::default() },
         );
-        files.sort_by(|a, b| a.pending.target().cmp(b.pending.target()));
+        files.index_sort_by(|a, b| a.pending.target().cmp(b.pending.target()));
         for folder in files.chunk_by(|a, b| a.pending.target().parent() == b.pending.target().parent()) {
             overlap.add(folder, self.format, |path| self.names.get(path) == Some(&true), self.memory)?;
         }

@@ -4,6 +4,7 @@ use std::net::IpAddr;
 
 use super::prelude::*;
 use crate::analysis::findings::episode_log::note;
+use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "broker-frozen",
@@ -137,7 +138,7 @@ impl State {
     /// The pauses of brokers that are otherwise fast, in order.
     fn pauses(&self) -> Vec<Silence> {
         let mut all: Vec<Silence> = self.silences.iter().map(|(_, silence)| silence.clone()).collect();
-        all.sort_by_key(|silence| (silence.broker, silence.start));
+        all.index_sort_by_key(|silence| (silence.broker, silence.start));
         all.dedup_by(|next, known| {
             // A client that gives up waiting needs a moment for its next request.
             let reach = if known.run.is_some() { 0 } else { SECOND };
@@ -164,7 +165,7 @@ impl State {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let pauses = state.pauses();
     let mut writes: Vec<&Write> = state.waiting.iter().map(|(_, write)| write).collect();
-    writes.sort_by_key(|write| write.times[1]);
+    writes.index_sort_by_key(|write| write.times[1]);
     for near in pauses.chunk_by(|a, b| a.broker == b.broker && between(a.end, b.start) < RECURRING) {
         near.iter().for_each(|pause| judge(&writes, report, pause, near.len() > 1));
     }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::prelude::*;
 use crate::analysis::cluster::ClusterKey;
 use crate::analysis::findings::failures::{Failure, Meaning};
+use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "error-burst",
@@ -72,7 +73,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         };
         let mut codes: Vec<_> =
             burst.facts.counts.iter().map(|(code, count)| (error_text(*code), *count)).collect();
-        codes.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
+        codes.index_sort_by_key(|(_, count)| std::cmp::Reverse(*count));
         // If one of these lasts, its own rule reports it.
         let is_move = codes.iter().all(|(name, _)| {
             ["LEADER", "COORDINATOR", "UNKNOWN_TOPIC", "OFFSET_NOT_AVAILABLE"]

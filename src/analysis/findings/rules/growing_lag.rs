@@ -9,6 +9,7 @@ use progress::{IDLE, Progress, TREND, Trend};
 
 use super::prelude::*;
 use crate::analysis::profiles::Skew;
+use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "growing-lag",
@@ -211,7 +212,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     // A partition can be known by its id and by its name. The longer history counts.
     let mut logs: Vec<_> = state.logs.iter().collect();
-    logs.sort_by_key(|(_, log)| (log.known_for(), log.end()));
+    logs.index_sort_by_key(|(_, log)| (log.known_for(), log.end()));
     let logs: BTreeMap<_, _> = logs.into_iter().map(|(key, log)| (report.named(key), log)).collect();
     let mut topics: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for ((reader, partition), position) in state.positions.iter() {
@@ -231,7 +232,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let mut unknown = BTreeSet::new();
     for ((reader, topic), mut all) in topics {
         report.too_short("growing lag", TREND);
-        all.sort_by_key(|read| read.partition);
+        all.index_sort_by_key(|read| read.partition);
         let lacks_end = |read: &Read<'_>| {
             let progress = &read.position.progress;
             read.log.known_for() < TREND / 4 && progress.has_moved() && progress.evidence.duration() >= TREND

@@ -3,6 +3,7 @@
 use super::prelude::*;
 use crate::analysis::findings::time::Periods;
 use crate::capture::tcp::EndFlag;
+use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "idle-connection-dropped",
@@ -94,7 +95,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let availability = report.availability;
     let mut all: Vec<&Lost> =
         state.lost.iter().map(|(_, lost)| lost).filter(|lost| lost.idle.is_some()).collect();
-    all.sort_by_key(|lost| (lost.route, lost.sent));
+    all.index_sort_by_key(|lost| (lost.route, lost.sent));
     for same in all.chunk_by(|a, b| a.route == b.route) {
         let route = same[0].route;
         let Some(history) = availability.at(route.1) else { continue };

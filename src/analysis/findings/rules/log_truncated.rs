@@ -1,6 +1,7 @@
 //! Offsets of a partition start again.
 
 use super::prelude::*;
+use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "log-truncated",
@@ -112,7 +113,7 @@ impl State {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let end = report.end();
     let mut falls: Vec<_> = state.falls.iter().collect();
-    falls.sort_by_key(|(partition, fall)| (partition.topic, fall.new.response.number));
+    falls.index_sort_by_key(|(partition, fall)| (partition.topic, fall.new.response.number));
     for falls in falls.chunk_by(|(a, _), (b, _)| a.topic == b.topic) {
         let (partition, Fall { old, new, .. }) = falls[0];
         let involved = falls.iter().flat_map(|(partition, fall)| {

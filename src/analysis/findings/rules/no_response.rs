@@ -4,6 +4,7 @@ use super::prelude::*;
 use crate::analysis::api_versions::is_removed;
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::episode_log::EpisodeLog;
+use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "no-response",
@@ -116,7 +117,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             Part { route, client, api, evidence, facts, answered: state.answered.get(operation), accepted }
         });
     let mut parts: Vec<_> = parts.collect();
-    parts.sort_by_key(|part| (part.route, part.facts.first_end));
+    parts.index_sort_by_key(|part| (part.route, part.facts.first_end));
     let pause = |a: &Part<'_>, b: &Part<'_>| between(a.facts.last_end, b.facts.first_end);
     for near in parts.chunk_by(|a, b| a.route == b.route && pause(a, b) <= RECURRING) {
         let last = near.iter().filter_map(|part| part.facts.last_end).max();

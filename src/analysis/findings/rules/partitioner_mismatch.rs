@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::prelude::*;
 use crate::analysis::events::keys;
 use crate::analysis::settings::{KeyHash, Library};
+use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "partitioner-mismatch",
@@ -249,11 +250,11 @@ fn conflicts<'p>(producers: &'p [KeyedProducer], cluster: &Cluster) -> Vec<Confl
     }
     let (mut conflicts, mut sizes) = (Vec::<Conflict<'_>>::new(), BTreeMap::new());
     for mut all in by_key.into_values() {
-        all.sort_by_key(|(index, place)| (!producers[*index].is_certain(), place.request.number));
+        all.index_sort_by_key(|(index, place)| (!producers[*index].is_certain(), place.request.number));
         let of_key = conflicts.len();
         for other in all.iter().filter(|(_, place)| place.partition != all[0].1.partition) {
             let mut both = [all[0], *other];
-            both.sort_by_key(|(_, place)| place.request.number);
+            both.index_sort_by_key(|(_, place)| place.request.number);
             let pair = both.map(|(index, _)| &producers[index]);
             let resized = *sizes.entry(both.map(|(index, _)| index)).or_insert_with(|| resized(pair));
             let is_counted = conflicts[of_key..].iter().any(|one| one.resized.is_some() == resized.is_some());
@@ -262,13 +263,13 @@ fn conflicts<'p>(producers: &'p [KeyedProducer], cluster: &Cluster) -> Vec<Confl
             }
         }
     }
-    conflicts.sort_by_key(|conflict| conflict.places[1].request.number);
+    conflicts.index_sort_by_key(|conflict| conflict.places[1].request.number);
     conflicts
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let mut all: Vec<_> = state.placements.iter().collect();
-    all.sort_by_key(|(placement, _)| (placement.sender, placement.connection));
+    all.index_sort_by_key(|(placement, _)| (placement.sender, placement.connection));
     for of_topic in all.chunk_by(|(one, _), (other, _)| one.sender.topic == other.sender.topic) {
         let senders = of_topic.chunk_by(|(one, _), (other, _)| one.sender == other.sender);
         let producers: Vec<_> = senders.flat_map(producers).collect();

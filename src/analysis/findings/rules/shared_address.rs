@@ -2,6 +2,7 @@
 
 use super::prelude::*;
 use crate::analysis::findings::episode_log::note;
+use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "shared-address",
@@ -51,7 +52,7 @@ impl Observer for State {
 
     fn advertised(&mut self, exchange: &Exchange, metadata: &Metadata) {
         let mut nodes: Vec<_> = metadata.brokers.iter().collect();
-        nodes.sort_by_key(|node| (node.port, &node.host, node.id));
+        nodes.index_sort_by_key(|node| (node.port, &node.host, node.id));
         nodes.dedup();
         for same in
             nodes.chunk_by(|a, b| (a.port, &a.host) == (b.port, &b.host)).filter(|same| same.len() > 1)

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::prelude::*;
 use crate::analysis::Protocol;
 use crate::analysis::findings::members::{MemberKey, Members, Presence, session_timeout_config};
+use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "slow-rebalance",
@@ -157,7 +158,7 @@ impl State {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     let mut members: Vec<_> = state.members.0.iter().map(|(key, member)| (key.group, member)).collect();
-    members.sort_by_key(|(group, member)| (*group, member.seen.time));
+    members.index_sort_by_key(|(group, member)| (*group, member.seen.time));
     let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for wait in state.waits.iter().map(|(_, wait)| wait).chain(state.unassigned.iter().map(|(_, wait)| wait))
     {

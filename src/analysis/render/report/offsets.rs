@@ -11,6 +11,7 @@ use crate::analysis::findings::{Finding, Subject};
 use crate::analysis::history::{Level, Progress};
 use crate::analysis::render::findings::proof;
 use crate::capture::Time;
+use crate::support::sort::IndexSort;
 
 /// The number of steps of a curve.
 const COLUMNS: usize = 400;
@@ -23,7 +24,7 @@ pub fn section(report: &Report<'_>) -> Markup {
     let Some(ends) = report.history.times.filter(|_| !all.is_empty()) else { return html! {} };
     let findings = report.findings.list.iter().filter(|finding| proof::topic(finding).is_some()).take(top);
     let mut ranked: Vec<&Progress> = all.iter().collect();
-    ranked.sort_by_cached_key(|progress| {
+    ranked.index_sort_by_key(|progress| {
         findings.clone().position(|finding| concerns(finding, progress)).unwrap_or(usize::MAX)
     });
     ranked.truncate(top);

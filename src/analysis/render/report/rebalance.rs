@@ -8,6 +8,7 @@ use super::{Escaped, Messages};
 use crate::analysis::history::{Exchange, Group, History, Rebalance};
 use crate::capture::{Time, duration};
 use crate::protocol::layout::Catalogue;
+use crate::support::sort::IndexSort;
 
 /// The distance of two lanes, and of two arrows.
 const LANE: usize = 220;
@@ -54,7 +55,7 @@ pub fn diagram(group: &Group, rebalance: &Rebalance, evidence: &Messages, catalo
     let shown = rebalance.exchanges.iter().filter(|exchange| lane(exchange.member).is_some());
     let mut arrows: Vec<Arrow<'_>> =
         shown.flat_map(|exchange| [false, true].map(|is_response| Arrow { exchange, is_response })).collect();
-    arrows.sort_by_key(|arrow| (arrow.time(), arrow.exchange.messages[usize::from(arrow.is_response)]));
+    arrows.index_sort_by_key(|arrow| (arrow.time(), arrow.exchange.messages[usize::from(arrow.is_response)]));
     let about =
         format!("generation {} of {}, {}", rebalance.generation, group.name, duration(rebalance.duration()));
     let middle = |lane: usize| FIRST + lane * LANE;

@@ -12,6 +12,7 @@ use crate::protocol::layout::compiled::{Body, Step};
 use crate::protocol::layout::value::{Struct, TaggedValue, Value};
 use crate::protocol::layout::{Kind, Layout};
 use crate::protocol::schema::Role;
+use crate::support::sort::IndexSort;
 
 const MALFORMED: &str = "Only a well-formed request or response can be converted to another version.";
 
@@ -132,7 +133,7 @@ impl Converter<'_> {
                 new.tagged.push((field.tag, TaggedValue::Known(self.value(known, &field.step, value))));
             }
         }
-        new.tagged.sort_by_key(|(tag, _)| *tag);
+        new.tagged.index_sort_by_key(|(tag, _)| *tag);
         self.losses.dropped.extend(old.iter().map(|(step, _)| name(old_layout, step).to_owned()));
         new
     }

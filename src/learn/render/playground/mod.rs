@@ -19,6 +19,7 @@ use crate::render::message::html::{Words, write_data};
 use crate::render::message::page::title;
 use crate::render::message::repair::Hints;
 use crate::render::{Options, View};
+use crate::support::sort::IndexSort;
 
 /// The maximum number of bytes of explanations for a frame. Only very large frames lack some.
 const EXPLAINED: usize = 1 << 20;
@@ -74,7 +75,7 @@ fn menus(samples: Samples<'_>) -> Json {
         ("SASL token of a broker", Reading::Token { sender: Direction::Response }),
     ];
     let mut responses = Vec::from_iter(responses);
-    responses.sort_by_key(|(name, _)| name.split(' ').next().map(str::to_owned));
+    responses.index_sort_by_key(|(name, _)| name.split(' ').next().map(str::to_owned));
     json!({
         "samples": Vec::from_iter(samples.iter().map(|(name, _)| name)),
         "exercises": Exercise::all(),
