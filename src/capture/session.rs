@@ -43,7 +43,7 @@ use super::dropped::Dropped;
 use super::file::Packet;
 use super::layers::LayerNote;
 use super::tcp::{Limits as TcpLimits, Tcp};
-use super::{CaptureNote, Layers, Segment, Sink};
+use super::{CaptureNote, Layers, Segment, Sink, TopicNames};
 use crate::protocol::layout::Catalogue;
 use crate::support::budget::Share;
 
@@ -148,6 +148,11 @@ impl<'c> Session<'c> {
                 messages: self.state.current.count,
             });
         }
+    }
+
+    /// The names of the topic ids so far.
+    pub(crate) fn topic_names(&self) -> &TopicNames {
+        &self.state.current.names
     }
 
     /// The number of messages so far.

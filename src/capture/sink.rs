@@ -27,12 +27,6 @@ pub trait Sink {
 
     // The hooks below are internal: they show connections, segments and gaps in the types of a session.
 
-    /// Takes part in reading files again. Returns whether it wants them from the start.
-    #[doc(hidden)]
-    fn reread(&mut self, _step: Reread) -> bool {
-        false
-    }
-
     /// Sees each message that does not match the filter.
     #[doc(hidden)]
     fn skip(&mut self, _message: &Message<'_>, _names: &TopicNames) {}
@@ -87,22 +81,6 @@ pub trait Sink {
     fn is_done(&self) -> bool {
         false
     }
-}
-
-/// The steps by which a sink gets files again, once it knows what it should have known at their start.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Reread {
-    /// An offer, at the end and a few times near the start, where it costs little.
-    Offer {
-        /// The number of messages so far.
-        messages: u64,
-        /// Whether these are all.
-        is_end: bool,
-    },
-    /// The files start again.
-    Rewound,
-    /// What follows is new to the sink.
-    CaughtUp,
 }
 
 /// Something to say about the input that does not belong to one message: lost packets, TLS without its secrets, a

@@ -4,6 +4,8 @@
 use std::borrow::Cow;
 use std::collections::HashMap;
 
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use foldhash::fast::RandomState;
 
 use crate::protocol::codec::text;
@@ -12,6 +14,18 @@ use crate::protocol::layout::{Catalogue, Kind, Node};
 use crate::protocol::schema::Topic;
 use crate::protocol::tree::{Data, Tree};
 use crate::support::budget::{Budget, Share};
+
+/// The UUID of a topic.
+pub(super) type TopicId = [u8; 16];
+
+/// The id that a text stands for, if it has the form in which Kafka writes ids.
+pub(super) fn parse_topic_id(text: &str) -> Option<TopicId> {
+    // Nearly all names have another length, and this is asked for each message.
+    if text.len() != 22 {
+        return None;
+    }
+    URL_SAFE_NO_PAD.decode(text).ok()?.try_into().ok()
+}
 
 /// Known topic names.
 #[derive(Clone, Debug)]
@@ -84,9 +98,8 @@ impl TopicNames {
     /// The name of a topic, or its id if the name is unknown.
     #[doc(hidden)]
     pub fn name_or_id(&self, id: &[u8]) -> Cow<'_, str> {
-        use base64::Engine;
         // As Kafka formats it.
-        let text = || Cow::Owned(base64::engine::general_purpose::URL_SAFE_NO_PAD.encode(id));
+        let text = || Cow::Owned(URL_SAFE_NO_PAD.encode(id));
         self.name(id).map_or_else(text, Cow::Borrowed)
     }
 
@@ -136,7 +149,18 @@ impl TopicNames {
         found
     }
 
-    fn insert(&mut self, id: [u8; 16], name: &str) {
+    /// The ids that have one of these names.
+    pub(super) fn ids_of(&self, wanted: &[String]) -> Vec<(TopicId, String)> {
+        let mut found = Vec::new();
+        for (id, name) in self.names.by_id.iter().chain(&self.older.by_id) {
+            if wanted.iter().any(|wanted| **wanted == **name) {
+                found.push((*id, name.to_string()));
+            }
+        }
+        found
+    }
+
+    pub(super) fn insert(&mut self, id: [u8; 16], name: &str) {
         if self.names.by_id.contains_key(&id) {
             return;
         }

@@ -79,7 +79,7 @@ impl Read for Counted {
             if bar.is_hidden() && bar.elapsed() > PATIENCE {
                 bar.set_draw_target(ProgressDrawTarget::stderr_with_hz(DRAWN));
             }
-            // Some captures are read twice.
+            // A filter by topic name reads captures twice.
             if let Some(whole) = bar.length().filter(|whole| bar.position() > whole + whole / 50) {
                 bar.inc_length(whole);
             }

@@ -4,7 +4,6 @@ use std::io;
 use std::net::{IpAddr, SocketAddr};
 
 use etherparse::{IpNumber, Ipv4Header, Ipv6Header, TcpHeader};
-use serde::{Deserialize, Serialize};
 
 /// The link type of the packets, which begin with their IP header.
 pub(crate) const LINKTYPE_RAW: u16 = 101;
@@ -13,7 +12,7 @@ const HOP_LIMIT: u8 = 64;
 /// Says that the plain text of a connection was not what went over the network. It is the first TCP option of each
 /// packet from the time that this is known, of the kind for experiments (RFC 6994). Unlike a comment, it stays with
 /// the packet in all formats and excerpts.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum TlsMark {
     /// The connection had TLS.
     Used,

@@ -2,15 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use serde::{Deserialize, Serialize};
-
 use crate::protocol::codec::frame::response_header;
 use crate::protocol::decode::{Decoder, Frame, Heading};
 use crate::protocol::schema::{Direction, Rules};
 use crate::protocol::tree::Tree;
 
 /// A request that waits for its response.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Pending<Info = (), Time = ()> {
     /// The number of the message, from 1.
     pub number: u64,

@@ -15,4 +15,5 @@ mod large_messages;
 mod recorded_captures;
 mod tls_captures;
 mod tls_secrets;
+mod topic_ids;
 mod wire;

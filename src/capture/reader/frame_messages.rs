@@ -6,10 +6,10 @@ use std::io::{self, Read};
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-use super::selected::{Selection, reread};
+use super::selected::Selection;
 use super::{Frames, Identified, LOST, Note, Outcome, Reader, Sink};
 use crate::capture::tcp::PacketRef;
-use crate::capture::{Endpoint, Identity, Message, PendingRequest, RequestInfo, Reread, Summary, TopicNames};
+use crate::capture::{Endpoint, Identity, Message, PendingRequest, RequestInfo, Summary, TopicNames};
 use crate::input::conversation::{Reason, Wanted};
 use crate::input::frame_stream::FrameStream;
 use crate::input::titles::Title;
@@ -196,7 +196,6 @@ impl<'d> Reader<'d> {
             selected.tell(&Note::failure(&name, text));
         }
         let result = selected.finish();
-        reread(sink, Reread::CaughtUp);
         (Outcome { failed_inputs, ..selection.outcome(messages) }, result)
     }
 

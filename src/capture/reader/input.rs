@@ -61,6 +61,11 @@ impl CaptureInput {
         CaptureInput { name: name.to_owned(), size: None, source: Source::Once(Box::new(bytes)) }
     }
 
+    /// The names of captures, for notes.
+    pub(super) fn names(inputs: &[CaptureInput]) -> Vec<String> {
+        inputs.iter().map(|input| input.name.clone()).collect()
+    }
+
     /// The same capture, unless it can be read only once.
     pub(super) fn again(&self) -> Option<CaptureInput> {
         let Source::Repeatable(open) = &self.source else { return None };

@@ -2,10 +2,13 @@
 //!
 //! A [`Reader`] passes the messages and notes of captures to a [`Sink`]. Large files take up to three threads: one
 //! reads packets up to their TCP segments (`read_ahead`), one decodes messages, and one runs the sink (`relay`).
-//! Streams take one, so that their messages are not delayed. Frames outside of captures have no connections and no
-//! times; [`Frames`] identifies them one by one.
+//! Streams take one, so that their messages are not delayed. A capture is read once, except that a filter by topic
+//! name first looks through files for the ids of its topics (`topic_ids`).
+//!
+//! Frames outside of captures have no connections and no times; [`Frames`] identifies them one by one.
 
 mod connection;
+mod decoding;
 mod frame_messages;
 mod frames;
 mod input;
@@ -17,6 +20,7 @@ mod reading;
 mod relay;
 mod selected;
 mod sieve;
+mod topic_ids;
 pub mod workers;
 
 use std::io::{self, Read};
@@ -37,9 +41,9 @@ pub(crate) use reading::Reading;
 #[doc(hidden)]
 pub use sieve::{Sieve, Surplus};
 
-use self::selected::reread;
+use self::reading::FileThreads;
 use crate::capture::tls::KeyLog;
-use crate::capture::{Filter, KeptSummaries, Reread, Settings};
+use crate::capture::{Filter, KeptSummaries, Settings};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::tree::Limits;
 use crate::support::budget::{Budget, Incomplete};
@@ -174,62 +178,25 @@ impl<'d> Reader<'d> {
     /// Reads captures as [`Reader::read`] does. If the sink fails, the outcome is that of the part before.
     #[doc(hidden)]
     pub fn read_until_error(
-        self,
-        mut inputs: Vec<CaptureInput>,
+        mut self,
+        inputs: Vec<CaptureInput>,
         sink: &mut (dyn Sink + Send),
     ) -> (Outcome, io::Result<()>) {
-        let again =
-            |inputs: &[CaptureInput]| inputs.iter().map(CaptureInput::again).collect::<Option<Vec<_>>>();
-        let (mut reader, mut repeated, mut is_malformed) = (self, Some(0), false);
-        loop {
-            let (next, next_inputs) = (reader.without_keys(), repeated.and_then(|_| again(&inputs)));
-            let mut reading = reader.read_once(inputs, next_inputs.as_ref().and(repeated), sink);
-            // A key log is only read once.
-            reading.selection.is_malformed |= is_malformed;
-            let result = reading.finish(sink).map(drop);
-            let (messages, is_interrupted) = (reading.selection.seen, reading.selection.is_interrupted);
-            let is_wanted = |_: &Vec<_>| {
-                result.is_ok() && (is_interrupted || reread(sink, Reread::Offer { messages, is_end: true }))
-            };
-            let Some(next_inputs) = next_inputs.filter(is_wanted) else {
-                reread(sink, Reread::CaughtUp);
-                return (reading.outcome(), result);
-            };
-            reread(sink, Reread::Rewound);
-            (repeated, is_malformed) = (is_interrupted.then_some(messages), reading.selection.is_malformed);
-            (reader, inputs) = (Reader { keys: reading.into_keys(), ..next }, next_inputs);
-            // The sink has had the violations of all messages. Only an expression can still depend on the notes.
-            reader.settings.limits.rules &= is_interrupted || reader.filter.query.is_some();
-        }
-    }
+        self.look_up_topic_ids(&inputs);
+        let is_live = inputs.iter().any(|input| input.size.is_none());
+        let threads = self.file_threads(&inputs);
+        let stop = self.stop.take();
 
-    /// A copy of all that can be copied.
-    fn without_keys(&self) -> Reader<'d> {
-        let (settings, filter, stop) = (self.settings.clone(), self.filter.clone(), self.stop.clone());
-        Reader { settings, filter, stop, keys: None, key_logs: Vec::new(), ..*self }
-    }
-
-    fn read_once(
-        self,
-        inputs: Vec<CaptureInput>,
-        repeated: Option<u64>,
-        sink: &mut (dyn Sink + Send),
-    ) -> Reading<'d> {
-        // Streams have no size. Their messages must not wait until a batch for another thread is full.
-        let size: Option<u64> = inputs.iter().map(|input| input.size).sum();
-        let has_threads = size.is_some_and(|size| self.threads.unwrap_or_else(|| workers::are_useful(size)));
-        // The relay runs ahead of the sink, and decoded records cost more to copy than the thread saves.
-        let has_relay = has_threads && self.first.is_none() && !self.settings.limits.records;
-        let (stop, topics) = (self.stop.clone(), self.settings.topic_names());
-        let names = inputs.iter().map(|input| input.name.clone()).collect();
-        let mut reading = Reading::new(self, names, size.is_none(), sink);
-        reading.selection.repeated = repeated;
-        match size {
-            None => reading.streams(inputs, stop.as_deref(), sink),
-            Some(_) if has_relay => reading.relayed_files(inputs, topics, sink),
-            Some(_) => reading.files(inputs, has_threads, sink),
+        let mut reading = Reading::new(self, CaptureInput::names(&inputs), is_live, sink);
+        if is_live {
+            reading.streams(inputs, stop.as_deref(), sink);
+        } else {
+            reading.files(inputs, threads, sink);
         }
-        reading
+        match reading.finish(sink) {
+            Ok(outcome) => (outcome, Ok(())),
+            Err(error) => (reading.outcome(), Err(error)),
+        }
     }
 
     /// Reads a capture that is in memory, in the calling thread. `name` is its name in notes.
@@ -253,12 +220,50 @@ impl<'d> Reader<'d> {
     }
 }
 
+impl Reader<'_> {
+    /// Whether files are read by more than the calling thread.
+    fn uses_threads(&self, files: &[CaptureInput]) -> bool {
+        let size = files.iter().filter_map(|file| file.size).sum();
+        self.threads.unwrap_or_else(|| workers::are_useful(size))
+    }
+
+    fn file_threads(&self, files: &[CaptureInput]) -> FileThreads {
+        if !self.uses_threads(files) {
+            FileThreads::One
+        } else if self.first.is_some() || self.settings.limits.records {
+            // The relay would read beyond the last message that is wanted, and decoded records cost more to copy than
+            // its thread saves.
+            FileThreads::ReadAhead
+        } else {
+            FileThreads::ReadAheadAndRelay
+        }
+    }
+
+    /// Reads the key logs, and takes all secrets. Returns `None` if none were given.
+    fn take_keys(&mut self) -> Option<KeyLog> {
+        let mut keys = self.keys.take().unwrap_or_else(|| KeyLog::new(&self.settings.budget));
+        for (name, log) in self.key_logs.drain(..) {
+            keys.add(name, log);
+        }
+        if keys.is_empty() { None } else { Some(keys) }
+    }
+}
+
 /// The settings that take internal types.
 #[doc(hidden)]
 impl<'d> Reader<'d> {
     pub fn with_catalogue(catalogue: &'d Catalogue) -> Self {
-        let (settings, filter, first, keys, key_logs, threads, is_undivided, stop) = Default::default();
-        Reader { catalogue, settings, filter, first, keys, key_logs, threads, is_undivided, stop }
+        Reader {
+            catalogue,
+            settings: Settings::default(),
+            filter: Filter::default(),
+            first: None,
+            keys: None,
+            key_logs: Vec::new(),
+            threads: None,
+            is_undivided: false,
+            stop: None,
+        }
     }
 
     pub fn budget(self, budget: &Budget) -> Self {

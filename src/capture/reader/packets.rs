@@ -33,7 +33,7 @@ impl Reader<'_> {
         inputs: Vec<CaptureInput>,
         mut receive: impl FnMut(PacketItem<'_>) -> io::Result<()>,
     ) -> io::Result<()> {
-        let names = Vec::from_iter(inputs.iter().map(|input| input.name.clone()));
+        let names = CaptureInput::names(&inputs);
         let damage = |file: usize, text| PacketItem::Damage(Note::failure(&names[file], text));
         let mut result = Ok(());
         Items::of_files(inputs).for_each(|item| {

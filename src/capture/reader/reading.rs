@@ -1,73 +1,77 @@
 //! A reader at work: takes the items of captures through a session and the filter to a sink.
+//!
+//! ```text
+//! items --> CaptureDecoder --> (relay) --> Selection --> sink
+//! ```
 
 use std::cell::{Cell, RefCell};
-use std::io::{self};
+use std::io;
 use std::sync::atomic::AtomicBool;
 
+use super::decoding::CaptureDecoder;
 use super::items::{Item, Items, Other};
 use super::live::{Live, Watcher};
-use super::read_ahead::ReadAhead;
 use super::relay::relayed;
 use super::selected::Selection;
 use super::{CaptureInput, Note, Outcome, Reader, Sink};
-use crate::capture::file::Merged;
-use crate::capture::tls::KeyLog;
-use crate::capture::{CaptureNote, KeptSummaries, Session, TopicNames};
+use crate::capture::KeptSummaries;
 
 /// The state of reading. The sink is passed to each step, so that its owner can use it in between.
 pub(crate) struct Reading<'d> {
-    decoding: Decoding<'d>,
-    pub(super) selection: Selection,
+    decoder: CaptureDecoder<'d>,
+    selection: Selection,
 }
 
-/// The part of the state that stays in the decoding thread.
-struct Decoding<'d> {
-    session: Session<'d>,
-    /// The names of the inputs.
-    names: Vec<String>,
-    failed_inputs: usize,
-    has_secrets: bool,
-    has_segments: bool,
+/// The threads that read files.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum FileThreads {
+    /// The calling thread does everything.
+    One,
+    /// Another thread reads the packets.
+    ReadAhead,
+    /// A third one runs the filter and the sink.
+    ReadAheadAndRelay,
 }
 
 impl<'d> Reading<'d> {
-    pub fn new(reader: Reader<'d>, names: Vec<String>, is_live: bool, sink: &mut (dyn Sink + Send)) -> Self {
-        let Reader { catalogue, mut settings, mut filter, first, keys, key_logs, .. } = reader;
+    /// Prepares to read inputs with these names. `is_live` is whether they, and so the key logs, can still grow.
+    pub fn new(
+        mut reader: Reader<'d>,
+        names: Vec<String>,
+        is_live: bool,
+        sink: &mut (dyn Sink + Send),
+    ) -> Self {
+        let keys = reader.take_keys();
+        let Reader { catalogue, mut settings, mut filter, first, is_undivided, .. } = reader;
         let budget = settings.budget.clone();
-        let is_undivided = reader.is_undivided && settings.limits.records;
+        let is_undivided = is_undivided && settings.limits.records;
         if is_undivided {
             settings.limits = settings.limits.undivided(&budget);
         }
-        filter.query = filter.query.map(|query| query.with_budget(&budget));
         if filter.needs_requests() {
             settings.kept_summaries = KeptSummaries::All;
         }
-        let (mut session, mut selection) =
-            (Session::new(catalogue, settings), Selection::new(filter, first, budget));
+        filter.query = filter.query.map(|query| query.with_budget(&budget));
+
+        let mut decoder = CaptureDecoder::new(catalogue, settings, names);
+        let mut selection = Selection::new(filter, first, budget);
         selection.is_undivided = is_undivided;
-        let mut keys = keys.unwrap_or_else(|| KeyLog::new(&selection.budget));
-        for (name, log) in key_logs {
-            keys.add(name, log);
-        }
-        if !keys.is_empty() {
+        if let Some(mut keys) = keys {
             keys.is_growing = is_live;
-            session.set_key_log(keys, &mut selection.before(sink));
+            decoder.session.set_key_log(keys, &mut selection.before(sink));
         }
-        Reading {
-            decoding: Decoding { session, names, failed_inputs: 0, has_secrets: false, has_segments: false },
-            selection,
-        }
+        Reading { decoder, selection }
     }
 
     /// Processes an item. Returns whether more are wanted.
     pub fn item(&mut self, item: Item<'_>, sink: &mut (dyn Sink + Send)) -> bool {
-        self.decoding.item(item, &mut self.selection.before(sink))
+        self.decoder.item(item, &mut self.selection.before(sink))
     }
 
     /// Passes on the messages that wait for other connections to be recognized.
     pub(super) fn pause(&mut self, sink: &mut (dyn Sink + Send)) {
         let mut selected = self.selection.before(sink);
-        self.decoding.session.pause(&mut selected);
+        self.decoder.session.pause(&mut selected);
         selected.flush_news();
     }
 
@@ -76,76 +80,59 @@ impl<'d> Reading<'d> {
         self.selection.before(sink).check()
     }
 
+    /// Reads inputs that are complete.
     pub(super) fn files(
         &mut self,
         inputs: Vec<CaptureInput>,
-        has_thread: bool,
+        threads: FileThreads,
         sink: &mut (dyn Sink + Send),
     ) {
-        self.decoding.files(inputs, has_thread, &mut self.selection.before(sink));
+        let mut selected = self.selection.before(sink);
+        match threads {
+            FileThreads::One => self.decoder.files(inputs, false, &mut selected),
+            FileThreads::ReadAhead => self.decoder.files(inputs, true, &mut selected),
+            FileThreads::ReadAheadAndRelay => {
+                let names = self.decoder.session.topic_names().clone();
+                relayed(selected, names, |relay| self.decoder.files(inputs, true, relay));
+            }
+        }
     }
 
-    /// Reads files, with the filter and the sink in a thread of their own.
-    pub(super) fn relayed_files(
-        &mut self,
-        inputs: Vec<CaptureInput>,
-        topics: TopicNames,
-        sink: &mut (dyn Sink + Send),
-    ) {
-        relayed(self.selection.before(sink), topics, |relay| self.decoding.files(inputs, true, relay));
-    }
-
-    /// Reads inputs that may still be growing.
+    /// Reads inputs that may still be growing, until they end or `stop` is set.
     pub(super) fn streams(
         &mut self,
         inputs: Vec<CaptureInput>,
         stop: Option<&AtomicBool>,
         sink: &mut (dyn Sink + Send),
     ) {
-        let shared = RefCell::new((self, sink));
+        // A pause is detected inside a read of the input, between two items. So both need the reading, but never at
+        // the same time.
+        let shared = RefCell::new(LiveReading { reading: self, sink });
         let watcher = Watcher {
-            is_waiting: &|| shared.borrow().0.decoding.session.is_waiting(),
-            pause: &|| {
-                let (reading, sink) = &mut *shared.borrow_mut();
-                reading.pause(*sink);
-            },
+            is_waiting: &|| shared.borrow().is_waiting(),
+            pause: &|| shared.borrow_mut().pause(),
             stop,
             was_stopped: Cell::new(false),
         };
-        Items::new(CaptureInput::merge(inputs, &|bytes| Box::new(Live::new(bytes, &watcher)))).for_each(
-            |item| {
-                // A stream that is stopped within a packet is not damaged.
-                if watcher.was_stopped.get()
-                    && matches!(item, Item::Other(Other::Error(_) | Other::FileNote(_)))
-                {
-                    return true;
-                }
-                let (reading, sink) = &mut *shared.borrow_mut();
-                let is_packet_over = matches!(item, Item::ReadUpTo(_));
-                let mut selected = reading.selection.before(*sink);
-                reading.decoding.item(item, &mut selected);
-                if is_packet_over {
-                    selected.flush_news();
-                }
-                !selected.is_done()
-            },
-        );
-    }
-
-    /// The secrets, for another reading.
-    pub(super) fn into_keys(mut self) -> Option<KeyLog> {
-        self.decoding.session.take_key_log()
+        let packets = CaptureInput::merge(inputs, &|bytes| Box::new(Live::new(bytes, &watcher)));
+        Items::new(packets).for_each(|item| {
+            let is_damage = matches!(item, Item::Other(Other::Error(_) | Other::FileNote(_)));
+            // A stream that is stopped within a packet is not damaged.
+            if is_damage && watcher.was_stopped.get() {
+                return true;
+            }
+            shared.borrow_mut().item(item)
+        });
     }
 
     /// Processes the end of the inputs.
     pub fn finish(&mut self, sink: &mut (dyn Sink + Send)) -> io::Result<Outcome> {
-        let Decoding { session, names, .. } = &mut self.decoding;
         let mut selected = self.selection.before(sink);
         if !selected.is_done() {
-            session.finish(&mut selected);
-            if session.messages() == 0 {
-                selected
-                    .tell(&Note::failure(&names.join(", "), "there is no Kafka message in it".to_owned()));
+            self.decoder.session.finish(&mut selected);
+            if self.decoder.session.messages() == 0 {
+                let inputs = self.decoder.input_names.join(", ");
+                selected.tell(&Note::failure(&inputs, "there is no Kafka message in it".to_owned()));
             }
         }
         selected.finish()?;
@@ -154,45 +141,34 @@ impl<'d> Reading<'d> {
 
     /// The result so far.
     pub(super) fn outcome(&self) -> Outcome {
-        let Reading { decoding, selection } = self;
-        let Decoding { session, failed_inputs, has_secrets, has_segments, .. } = decoding;
-        let (failed_inputs, has_secrets, has_segments) = (*failed_inputs, *has_secrets, *has_segments);
-        Outcome { failed_inputs, has_secrets, has_segments, ..selection.outcome(session.messages()) }
+        let CaptureDecoder { ref session, failed_inputs, has_secrets, has_segments, .. } = self.decoder;
+        Outcome { failed_inputs, has_secrets, has_segments, ..self.selection.outcome(session.messages()) }
     }
 }
 
-impl Decoding<'_> {
-    fn files(&mut self, inputs: Vec<CaptureInput>, has_thread: bool, output: &mut dyn Sink) {
-        let receive = |item: Item<'_>| self.item(item, output);
-        match if has_thread { ReadAhead::start(inputs) } else { Err(inputs) } {
-            Ok(items) => items.for_each(receive),
-            Err(inputs) => Items::of_files(inputs).for_each(receive),
-        }
+/// A reading of streams, with its sink.
+struct LiveReading<'r, 'd> {
+    reading: &'r mut Reading<'d>,
+    sink: &'r mut (dyn Sink + Send),
+}
+
+impl LiveReading<'_, '_> {
+    fn is_waiting(&self) -> bool {
+        self.reading.decoder.session.is_waiting()
     }
 
-    #[inline]
-    fn item(&mut self, item: Item<'_>, output: &mut dyn Sink) -> bool {
-        let Decoding { session, names, failed_inputs, has_secrets, has_segments } = self;
-        match item {
-            Item::Segment(segment) => {
-                *has_segments = true;
-                session.segment(&segment, output);
-            }
-            Item::Packet { .. } => return true,
-            Item::ReadUpTo(packet) => session.advance_to(packet),
-            Item::Other(Other::LayerNote(packet, note)) => session.layer_note(packet, note, output),
-            Item::Other(Other::Secrets(Merged { file, item: secrets })) => {
-                *has_secrets = true;
-                session.add_secrets(&names[file], &secrets, output);
-            }
-            Item::Other(Other::Error(Merged { file, item: error })) => {
-                *failed_inputs += 1;
-                _ = output.note(&Note::failure(&names[file], error.to_string()));
-            }
-            Item::Other(Other::FileNote(Merged { file, item: note })) => {
-                output.see_note(&CaptureNote::File { file, note });
-            }
+    fn pause(&mut self) {
+        self.reading.pause(self.sink);
+    }
+
+    /// Processes an item, and shows the result of each packet at once. Returns whether more are wanted.
+    fn item(&mut self, item: Item<'_>) -> bool {
+        let is_end_of_packet = matches!(item, Item::ReadUpTo(_));
+        let mut selected = self.reading.selection.before(self.sink);
+        self.reading.decoder.item(item, &mut selected);
+        if is_end_of_packet {
+            selected.flush_news();
         }
-        !output.is_done()
+        !selected.is_done()
     }
 }

@@ -2,11 +2,11 @@
 
 use std::io;
 
+use super::topic_ids::LateNames;
 use super::{Note, Outcome, Sieve, Sink};
 use crate::capture::tcp::Opening;
 use crate::capture::{
-    CaptureNote, CaptureNoteKind, ClosedConnection, Filter, Gap, Identity, Message, Reread, Segment,
-    TopicNames,
+    CaptureNote, CaptureNoteKind, ClosedConnection, Filter, Gap, Identity, Message, Segment, TopicNames,
 };
 use crate::support::budget::Budget;
 
@@ -14,25 +14,18 @@ use crate::support::budget::Budget;
 /// are counted in a last note, and [`Sink::see_note`] gets all of them.
 const MAX_NOTES_PER_KIND: u64 = 10;
 
-/// The numbers of messages after which a sink may start again.
-const OFFERS: [u64; 3] = [1 << 11, 1 << 14, 1 << 17];
-
 /// The filter, and what has passed it so far.
 #[derive(Default)]
 pub(super) struct Selection {
     /// `None` if it has no conditions.
     pub sieve: Option<Sieve>,
+    late_names: Option<LateNames>,
     /// The number of messages after which reading ends.
     first: Option<u64>,
     pub budget: Budget,
     /// Whether the sink uses only the first section of each message.
     pub is_undivided: bool,
     pub matched: u64,
-    pub seen: u64,
-    /// The number of messages that the sink has had in an earlier reading; `None` if there will be no further one.
-    pub repeated: Option<u64>,
-    /// Whether the sink has asked to start again.
-    pub is_interrupted: bool,
     pub is_malformed: bool,
     /// The first error of the sink.
     error: Option<io::Error>,
@@ -55,6 +48,7 @@ struct NoteCount {
 impl Selection {
     pub fn new(filter: Filter, first: Option<u64>, budget: Budget) -> Selection {
         Selection {
+            late_names: LateNames::of(&filter),
             sieve: (filter != Filter::default()).then(|| Sieve::new(filter)),
             first,
             budget,
@@ -75,7 +69,13 @@ impl Selection {
     /// The result after this number of messages, without what depends on the kind of input.
     pub fn outcome(&self, messages: u64) -> Outcome {
         let sieve = self.sieve.as_ref();
-        let beyond = sieve.filter(|_| !self.has_enough()).and_then(|sieve| sieve.beyond(messages));
+        let mut filter_notes = sieve.map(Sieve::notes).unwrap_or_default();
+        if !self.has_enough() {
+            filter_notes.extend(sieve.and_then(|sieve| sieve.beyond(messages)));
+        }
+        if let Some(late_names) = &self.late_names {
+            filter_notes.extend_from_slice(late_names.notes());
+        }
         Outcome {
             messages,
             matched: self.matched,
@@ -85,7 +85,7 @@ impl Selection {
             incomplete: self.budget.incomplete(),
             has_segments: false,
             is_filtered_out: self.is_empty(),
-            filter_notes: sieve.into_iter().flat_map(Sieve::notes).chain(beyond).collect(),
+            filter_notes,
             looseness: sieve.and_then(Sieve::looseness),
             surplus: sieve.map(Sieve::surplus).unwrap_or_default(),
         }
@@ -120,11 +120,6 @@ impl Selection {
             self.error.get_or_insert(error);
         }
     }
-}
-
-/// Takes a step of reading files again. Returns whether the sink wants them from the start.
-pub(super) fn reread(sink: &mut dyn Sink, step: Reread) -> bool {
-    sink.reread(step)
 }
 
 fn describe(note: &CaptureNote) -> Note {
@@ -176,18 +171,6 @@ impl Selected<'_> {
         self.sink.flush()
     }
 
-    /// Counts a message that the sink has had.
-    fn count(&mut self) {
-        let Some(repeated) = self.state.repeated.filter(|_| !self.state.is_interrupted) else { return };
-        self.state.seen += 1;
-        let messages = self.state.seen;
-        if messages == repeated {
-            reread(self.sink, Reread::CaughtUp);
-        } else if messages > repeated && OFFERS.contains(&messages) {
-            self.state.is_interrupted = reread(self.sink, Reread::Offer { messages, is_end: false });
-        }
-    }
-
     /// Passes on a note.
     pub fn tell(&mut self, note: &Note) {
         self.state.is_malformed |= note.is_error;
@@ -208,9 +191,11 @@ impl Sink for Selected<'_> {
             _ => None,
         };
         self.sink.see(message, names);
+        if let Some(late_names) = &mut self.state.late_names {
+            late_names.see(message, request, names);
+        }
         if self.is_done() || self.state.sieve.as_mut().is_some_and(|sieve| !sieve.wants(message, request)) {
             self.sink.skip(message, names);
-            self.count();
             return Ok(());
         }
         message.tree.report_limits(&self.state.budget);
@@ -221,7 +206,6 @@ impl Sink for Selected<'_> {
         self.state.has_news = true;
         self.state.is_malformed |= message.is_malformed();
         self.state.keep(self.sink.message(message, names));
-        self.count();
         Ok(())
     }
 
@@ -269,6 +253,6 @@ impl Sink for Selected<'_> {
     }
 
     fn is_done(&self) -> bool {
-        self.state.has_enough() || self.state.error.is_some() || self.state.is_interrupted
+        self.state.has_enough() || self.state.error.is_some()
     }
 }

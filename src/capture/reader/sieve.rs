@@ -3,9 +3,7 @@
 //! Until a message matches, the conditions are applied one after the other. The last condition that any message
 //! reaches is the one to explain.
 
-use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-
+use crate::capture::topic_names::parse_topic_id;
 use crate::capture::{Filter, Message, Summary, duration};
 use crate::inspect::query::Query;
 use crate::protocol::codec::dates::nanoseconds;
@@ -209,7 +207,9 @@ impl Sieve {
         }
         text.extend(self.rejected.values(stage.subject).map(|values| format!("; {values}")));
         let mut notes = vec![text];
-        if stage.subject == Subject::Topic && self.rejected.names.iter().any(|name| is_topic_id(name)) {
+        if stage.subject == Subject::Topic
+            && self.rejected.names.iter().any(|name| parse_topic_id(name).is_some())
+        {
             notes.push("a topic has only its id until a Metadata response in the capture names it; the id works as a name".to_owned());
         }
         notes.extend(stage.filter.query.iter().flat_map(Query::absences));
@@ -285,11 +285,6 @@ impl Rejected {
             Subject::Error | Subject::Other => None,
         }
     }
-}
-
-/// Whether a name has the form of a topic id.
-fn is_topic_id(name: &str) -> bool {
-    URL_SAFE_NO_PAD.decode(name).is_ok_and(|id| id.len() == 16)
 }
 
 /// Splits a filter into its conditions, from the general to the specific.

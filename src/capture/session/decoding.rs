@@ -50,7 +50,7 @@ impl<'c> MessageDecoder<'c> {
             decoder,
             tree: Tree::new(),
             summary: Summary::default(),
-            names: TopicNames::within(&settings.budget),
+            names: settings.topic_names(),
             count: 0,
         }
     }

@@ -13,6 +13,8 @@ pub struct Settings {
     pub ports: Vec<u16>,
     /// The requests whose summaries are kept until their responses arrive.
     pub kept_summaries: KeptSummaries,
+    /// The names of topic ids that are known before the first message.
+    pub known_topics: Vec<([u8; 16], String)>,
     /// The memory budget. If the connections exceed their share, data of those idle for longest is dropped, which is
     /// reported to the budget.
     pub budget: Budget,
@@ -39,6 +41,7 @@ impl Default for Settings {
             limits: Limits::default(),
             ports: Vec::new(),
             kept_summaries: KeptSummaries::None,
+            known_topics: Vec::new(),
             budget: Budget::default(),
             short_cuts: true,
         }
@@ -46,8 +49,12 @@ impl Default for Settings {
 }
 
 impl Settings {
-    /// An empty list of topic names with the memory limit that sessions have for it.
+    /// The topic names with which a session begins.
     pub fn topic_names(&self) -> TopicNames {
-        TopicNames::within(&self.budget)
+        let mut names = TopicNames::within(&self.budget);
+        for (id, name) in &self.known_topics {
+            names.insert(*id, name);
+        }
+        names
     }
 }

@@ -40,9 +40,9 @@ impl Session<'_> {
         self.state.report_key_log(output);
     }
 
-    /// Takes the secrets at the end of a capture, as if no connection had used them.
+    /// Takes the secrets at the end of a capture.
     pub(crate) fn take_key_log(&mut self) -> Option<KeyLog> {
-        self.state.tls.take().map(|tls| tls.log.rewound())
+        self.state.tls.take().map(|tls| tls.log)
     }
 
     /// Adds secrets in the format of key logs, such as those in pcapng files. `name` is the name for notes.

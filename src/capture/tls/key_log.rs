@@ -207,10 +207,10 @@ impl KeyLog {
         self.sessions.get(random, kind)
     }
 
-    /// The same secrets, as if no connection had used them.
-    pub(crate) fn rewound(mut self) -> KeyLog {
+    /// The same secrets, as if no connection had used them, and with notes that are still to be reported.
+    pub(crate) fn rewound(mut self, notes: Vec<KeyLogNote>) -> KeyLog {
         self.sessions.set_unused();
-        KeyLog { sources: self.sources, sessions: self.sessions, ..KeyLog::new(&self.budget) }
+        KeyLog { notes, search: protection::Budget(self.budget.bytes() as u64), ..self }
     }
 
     /// Records that a connection has the secrets of a session.

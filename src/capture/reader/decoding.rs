@@ -1,0 +1,67 @@
+//! Passes the items of captures to a session. This is the part of a reading that stays in the decoding thread.
+
+use super::items::{Item, Items, Other};
+use super::read_ahead::ReadAhead;
+use super::{CaptureInput, Note, Sink};
+use crate::capture::file::Merged;
+use crate::capture::{CaptureNote, Session, Settings};
+use crate::protocol::layout::Catalogue;
+
+/// A session, and what its inputs have had so far.
+pub(super) struct CaptureDecoder<'d> {
+    pub session: Session<'d>,
+    /// The names of the inputs, for notes.
+    pub input_names: Vec<String>,
+    /// The number of inputs that could not be read to their end.
+    pub failed_inputs: usize,
+    /// Whether an input contains secrets of TLS sessions.
+    pub has_secrets: bool,
+    /// Whether an input contains a TCP segment.
+    pub has_segments: bool,
+}
+
+impl<'d> CaptureDecoder<'d> {
+    pub fn new(catalogue: &'d Catalogue, settings: Settings, input_names: Vec<String>) -> Self {
+        let session = Session::new(catalogue, settings);
+        CaptureDecoder { session, input_names, failed_inputs: 0, has_secrets: false, has_segments: false }
+    }
+
+    /// Reads files until they end or the output is done. With `has_thread`, another thread reads their packets.
+    pub fn files(&mut self, mut inputs: Vec<CaptureInput>, has_thread: bool, output: &mut dyn Sink) {
+        if has_thread {
+            match ReadAhead::start(inputs) {
+                Ok(items) => return items.for_each(|item| self.item(item, output)),
+                // The system has no resources for a thread.
+                Err(returned) => inputs = returned,
+            }
+        }
+        Items::of_files(inputs).for_each(|item| self.item(item, output));
+    }
+
+    /// Processes an item. Returns whether more are wanted.
+    #[inline]
+    pub fn item(&mut self, item: Item<'_>, output: &mut dyn Sink) -> bool {
+        match item {
+            Item::Segment(segment) => {
+                self.has_segments = true;
+                self.session.segment(&segment, output);
+            }
+            Item::Packet { .. } => return true,
+            Item::ReadUpTo(packet) => self.session.advance_to(packet),
+            Item::Other(Other::LayerNote(packet, note)) => self.session.layer_note(packet, note, output),
+            Item::Other(Other::Secrets(Merged { file, item: secrets })) => {
+                self.has_secrets = true;
+                self.session.add_secrets(&self.input_names[file], &secrets, output);
+            }
+            Item::Other(Other::Error(Merged { file, item: error })) => {
+                self.failed_inputs += 1;
+                // A sink that fails says so with `is_done`.
+                _ = output.note(&Note::failure(&self.input_names[file], error.to_string()));
+            }
+            Item::Other(Other::FileNote(Merged { file, item: note })) => {
+                output.see_note(&CaptureNote::File { file, note });
+            }
+        }
+        !output.is_done()
+    }
+}
