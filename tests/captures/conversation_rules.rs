@@ -150,6 +150,43 @@ fn wrong_sizes_are_named_and_lose_no_message() {
     check(&Wire::open().client(&asked).broker(&answer[..answer.len() - 4]).reset(Broker), &[]);
 }
 
+#[test]
+fn a_size_that_is_too_large_is_a_mistake_if_nothing_is_missing() {
+    let enlarged = |frame: &[u8]| [&(frame.len() as u32 + 36).to_be_bytes(), &frame[4..]].concat();
+    let begun = Wire::open().exchange(heartbeat(1));
+    let [asked, answer] = produce(2, 1, &[0], &[0]);
+    let text = format!("size field is {}, expected {}", asked.len() + 36, asked.len() - 4);
+    let waiting = begun.clone().client(&enlarged(&asked));
+    for wire in [waiting.clone(), waiting.clone().reset(Client), waiting.clone().client(&heartbeat(3)[0])] {
+        check(&wire, &[("wrong-size", Client, &text)]);
+    }
+    check(
+        &begun.clone().client(&asked).broker(&enlarged(&answer)),
+        &[("wrong-size", Broker, "size field is")],
+    );
+    // The rest was sent, the message is not whole, or its layout is unknown.
+    check(&waiting.client(&[0; 40]).lost().broker(&answer), &[]);
+    check(&begun.clone().client(&asked[..asked.len() - 1]), &[]);
+    let mut newer = enlarged(&asked);
+    newer[7] = 19;
+    check(&begun.client(&newer), &[]);
+}
+
+#[test]
+fn frames_that_never_end_are_no_evidence_of_kafka() {
+    let mut random = fastrand::Rng::with_seed(common::seed());
+    for _ in 0..40 {
+        // Small little-endian numbers, as many protocols have them.
+        let mut message = || {
+            let mut bytes = vec![random.u8(1..6), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, random.u8(..60)];
+            bytes.extend((0..random.usize(100..600)).map(|_| [0, 0, 0, 1, 2, 3, 16][random.usize(..7)]));
+            bytes
+        };
+        let found = Wire::joined(40000).to(7305).client(&message()).broker(&message()).read();
+        assert_eq!(found.requests, [], "{}", found.text());
+    }
+}
+
 fn has_no_violation(folder: &Path) {
     for path in common::files(folder, "pcap") {
         let ran = kdissect(["list"]).arg(&path).run();

@@ -284,6 +284,10 @@ impl Framer {
                 let is_size = |size: u32| size as usize <= self.limits.gathered;
                 if self.whole.is_none() && !size_field(&self.buffer.bytes).is_none_or(is_size) {
                     self.report_partial_header(receiver);
+                } else if self.holds_whole_message(receiver) {
+                    // The size field is too large, and the other side has waited for the rest in vain.
+                    self.whole = Some(self.buffer.at);
+                    self.emit(Completeness::Whole, receiver);
                 } else {
                     self.emit(Completeness::Truncated, receiver);
                 }
@@ -318,8 +322,12 @@ impl Framer {
     fn ends_early<R: FrameReceiver>(&self, whole: u64, receiver: &R) -> bool {
         let (size, at) = ((whole - 4) as u32, self.buffer.at);
         (at == u64::from(size) || at == 4 + u64::from(size.swap_bytes()))
-            && self.buffer.bytes.len() as u64 == at
-            && receiver.is_whole_message(&self.buffer.bytes)
+            && self.holds_whole_message(receiver)
+    }
+
+    /// Whether the frame so far lacks no byte and is exactly one message, whatever its size field says.
+    fn holds_whole_message<R: FrameReceiver>(&self, receiver: &R) -> bool {
+        self.buffer.bytes.len() as u64 == self.buffer.at && receiver.is_whole_message(&self.buffer.bytes)
     }
 
     fn beginning<'b, R: FrameReceiver>(

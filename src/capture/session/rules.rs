@@ -169,6 +169,12 @@ impl SessionState<'_> {
             && !conn.may_be_mispaired()
             && let Some((at, inner)) = abandoned::next_request(self.catalogue, frame)
         {
+            conn.doubts.is_garbled = true;
+            if abandoned::is_whole_request(self.catalogue, &frame.bytes[..at]) {
+                let text =
+                    format!("in the client's message #{number}, the {}", size_hint(should, at as i32 - 4));
+                return self.rules.violations.push((ConversationRule::WrongSize, text));
+            }
             let api = self.api(inner.api_key);
             let id = inner.correlation_id;
             let size = extent.size;
@@ -177,7 +183,6 @@ impl SessionState<'_> {
                  ({api}, correlation id {id}) begins inside it"
             );
             self.rules.violations.push((ConversationRule::RequestAbandoned, text));
-            conn.doubts.is_garbled = true;
         }
     }
 
