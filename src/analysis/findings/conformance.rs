@@ -16,7 +16,7 @@ use crate::capture::reader::Identified;
 use crate::capture::{CaptureNote, ConversationRule, Endpoint, Identity, Message, Side, Time};
 use crate::input::conversation::Reason;
 use crate::input::log::{self, Found, LogFile, LogFileKind};
-use crate::inspect::matching::repair::{Change, ChangeKind, Repair, repairs};
+use crate::inspect::matching::repair;
 use crate::protocol::api_keys::{FETCH, SHARE_FETCH};
 use crate::protocol::decode::{Decoder, Frame, Heading};
 use crate::protocol::layout::{self, Catalogue};
@@ -487,19 +487,7 @@ impl<'c> Conformance<'c> {
             return self.paddings.get(&key) == Some(&true);
         }
         *self.paddings.entry(key).or_insert_with(|| {
-            let found = repairs(
-                self.catalogue,
-                request.frame.bytes,
-                request.frame,
-                (Direction::Request, api, version),
-            );
-            found.iter().any(|repair| {
-                matches!(
-                    repair,
-                    Repair::Version(_)
-                        | Repair::Layout { change: Change { kind: ChangeKind::ExtraField { .. }, .. }, .. }
-                )
-            })
+            repair::is_of_other_version(self.catalogue, request.frame, (Direction::Request, api, version))
         })
     }
 
