@@ -95,6 +95,10 @@ pub fn of(entry: &str, random: &mut Rng) -> Vec<Vec<u8>> {
             samples(&["log", "index", "timeindex", "txnindex", "snapshot", "checkpoint", "metadata"])
         }
         "diff" => messages(random).into_iter().map(|frame| frame.repeat(2)).collect(),
+        "repairs" => {
+            let seed = |frame: Vec<u8>| [&[0, 0, 0][..], &frame, &[0]].concat();
+            messages(random).into_iter().map(seed).collect()
+        }
         "parts" => parts(&catalogue, random),
         "record_schemas" => {
             let schemas = [
