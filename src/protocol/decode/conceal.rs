@@ -1,13 +1,17 @@
 //! Secrets in frames that were misidentified. For example, a damaged header can make a request with a
 //! password look like a different message.
 
+use std::ops::Range;
+
 use super::cursor::{Cursor, Scope};
 use super::decoder::{Decoder, Heading};
 use super::fields::{FieldDecoder, Route};
+use super::fragment::whole_entries;
 use super::frame::Frame;
 use super::interpretation::Interpretation;
 use super::message::layout_ids;
-use crate::protocol::layout::{Flags, Node, builtin};
+use crate::protocol::codec::record_batch::has_valid_checksum;
+use crate::protocol::layout::{Flags, Kind, Node, builtin};
 use crate::protocol::schema::{Bindings, Direction, Rules, Secrecy, Versions};
 use crate::protocol::tree::{DiagnosticKind, Limit, Limits, ReadAs, Severity, Tree};
 
@@ -194,8 +198,10 @@ impl Decoder<'_> {
         tree: &mut Tree,
     ) {
         let shapes = Bindings::get().shapes();
-        conceal_after(shapes.token_at(frame.bytes), tree);
-        conceal_after(self.misplaced_request_at(frame, tree), tree);
+        conceal_token(frame, &|bytes| shapes.token_at(bytes), tree);
+        if let Some(start) = self.misplaced_request_at(frame, tree) {
+            conceal_suspected(frame, std::slice::from_ref(&(start..frame.bytes.len())), tree);
+        }
         if frame.bytes.len() > MAX_DISGUISED {
             return;
         }
@@ -227,14 +233,14 @@ impl Decoder<'_> {
         let heading = self.request(frame, &mut other);
         self.limits.records = records;
         if self.catalogue().is_sensitive_api(heading.api_key) {
-            tree.conceal_ranges(&other.secret_ranges(frame.bytes));
+            conceal_suspected(frame, &other.secret_ranges(frame.bytes), tree);
         }
         self.conceal_disguised(frame, &[Direction::Request], Form::Whole, tree);
     }
 
     /// Conceals what is certainly part of a SASL token in a frame that can be interpreted in several ways.
     pub(crate) fn conceal_marked(&mut self, frame: Frame<'_>, tree: &mut Tree) {
-        conceal_after(Bindings::get().shapes().marked_token_at(frame.bytes), tree);
+        conceal_token(frame, &|bytes| Bindings::get().shapes().marked_token_at(bytes), tree);
     }
 
     /// Conceals what would be secret if the frame were a particular message, provided that it matches that
@@ -267,7 +273,7 @@ impl Decoder<'_> {
             .all(|(layout, id, flags)| fields.message(&Route { layout, id: *id, flags: *flags }).is_ok());
         if fits && fields.cursor.left() == 0 && other.is_sound() {
             other.conceal_from(0, frame.bytes, 0);
-            tree.conceal_ranges(&other.secret_ranges(frame.bytes));
+            conceal_suspected(frame, &other.secret_ranges(frame.bytes), tree);
         } else if let Form::Beginning { reach } = form
             && let Some(first) = other.first_secret(frame.bytes)
             // A message that is only truncated is well-formed up to its end.
@@ -275,7 +281,7 @@ impl Decoder<'_> {
                 misfit.kind.is_end() || misfit.offset as usize >= reach
             })
         {
-            tree.conceal_ranges(std::slice::from_ref(&(first..frame.bytes.len())));
+            conceal_suspected(frame, std::slice::from_ref(&(first..frame.bytes.len())), tree);
         }
     }
 }
@@ -301,6 +307,70 @@ fn conceal_after(start: Option<usize>, tree: &mut Tree) {
     if let Some(start) = start {
         tree.conceal_ranges(std::slice::from_ref(&(start..usize::MAX)));
     }
+}
+
+/// Conceals a frame from the first token on that `token_at` finds in its bytes of uncertain meaning.
+fn conceal_token(frame: Frame<'_>, token_at: &dyn Fn(&[u8]) -> Option<usize>, tree: &mut Tree) {
+    // Most frames have nothing like a token, and need no second look at their checksums.
+    if token_at(frame.bytes).is_none() {
+        return;
+    }
+    let mut uncertain = uncertain_ranges(frame, tree).into_iter();
+    if let Some(start) = uncertain.find_map(|range| Some(range.start + token_at(&frame.bytes[range])?)) {
+        conceal_suspected(frame, std::slice::from_ref(&(start..frame.bytes.len())), tree);
+    }
+}
+
+/// Conceals ranges, in ascending order, that would be secret if the frame were something else. Bytes that are
+/// certainly what the tree says stay visible.
+fn conceal_suspected(frame: Frame<'_>, suspected: &[Range<usize>], tree: &mut Tree) {
+    if suspected.is_empty() {
+        return;
+    }
+    let mut ranges = Vec::new();
+    for uncertain in uncertain_ranges(frame, tree) {
+        let first = suspected.partition_point(|range| range.end <= uncertain.start);
+        for range in suspected[first..].iter().take_while(|range| range.start < uncertain.end) {
+            ranges.push(range.start.max(uncertain.start)..range.end.min(uncertain.end));
+        }
+    }
+    tree.conceal_ranges(&ranges);
+}
+
+/// The ranges of a frame that may have been misread. That is all but the batches and messages with a valid
+/// checksum, and the header fields of those with a fitting length and a known magic byte.
+fn uncertain_ranges(frame: Frame<'_>, tree: &Tree) -> Vec<Range<usize>> {
+    let mut ranges = Vec::new();
+    let mut done = 0;
+    for (index, node) in tree.nodes.iter().enumerate() {
+        let start = node.start() as usize;
+        if node.kind() != Kind::Batch || !node.is_in_frame() || start < done {
+            continue;
+        }
+        let Some(entry) = frame.bytes.get(start..node.stop() as usize) else { continue };
+        if whole_entries(entry) != entry.len() {
+            continue;
+        }
+        if start > done {
+            ranges.push(done..start);
+        }
+        done = if has_valid_checksum(entry) == Some(true) {
+            start + entry.len()
+        } else {
+            header_end(tree, index)
+        };
+    }
+    if done < frame.bytes.len() {
+        ranges.push(done..frame.bytes.len());
+    }
+    ranges
+}
+
+/// The offset after the numbers that a batch or message begins with.
+fn header_end(tree: &Tree, batch: usize) -> usize {
+    let fields = tree.parts(batch).map(|part| &tree.nodes[part]);
+    let numbers = fields.take_while(|field| matches!(field.kind(), Kind::Int | Kind::Uint));
+    numbers.last().map_or(tree.nodes[batch].start(), Node::stop) as usize
 }
 
 /// Removes the values that are concealed in the tree from a heading.

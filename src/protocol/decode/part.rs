@@ -11,7 +11,7 @@ use super::payload::token_sender;
 use super::receiver::Receiver;
 use super::records::{self, Ending};
 use crate::protocol::codec::primitive;
-use crate::protocol::layout::{Catalogue, Flags, Kind, NodeType, builtin};
+use crate::protocol::layout::{Catalogue, Flags, Kind, NodeType};
 use crate::protocol::schema::{self, Direction, Payload, Rules};
 use crate::protocol::tree::{DiagnosticKind, ReadAs, Severity, Tree};
 
@@ -146,21 +146,13 @@ impl Decoder<'_> {
     /// Conceals what would be secret if the bytes were of another type than stated, if there are signs of
     /// that.
     fn conceal_doubtful(&mut self, frame: Frame<'_>, tree: &mut Tree) {
-        let is_doubtful =
-            !tree.is_sound() || tree.diagnostics.iter().any(|diagnostic| diagnostic.kind.doubts_message());
-        if !self.is_shown || !is_doubtful {
-            return;
-        }
-        // Other bytes around intact batches cast no doubt on these.
-        let mut faults = tree.diagnostics.iter().filter(|found| found.severity() == Severity::Malformed);
-        let are_intact =
-            !tree.is_sound() && faults.all(|found| matches!(found.kind, DiagnosticKind::Outside { .. }));
-        let before = if are_intact { tree.nodes.to_vec() } else { Vec::new() };
-        self.conceal_disguised(frame, &[Direction::Request, Direction::Response], Form::Whole, tree);
-        for (index, node) in
-            before.into_iter().enumerate().filter(|(_, node)| !node.is_builtin(builtin::UNDECODED))
-        {
-            tree.nodes[index] = node;
+        // A wrong checksum is only reported for bytes that have the form of a batch.
+        let is_doubt = |kind: &DiagnosticKind| {
+            kind.doubts_message()
+                || kind.severity() == Severity::Malformed && !matches!(kind, DiagnosticKind::Checksum { .. })
+        };
+        if self.is_shown && tree.diagnostics.iter().any(|diagnostic| is_doubt(&diagnostic.kind)) {
+            self.conceal_disguised(frame, &[Direction::Request, Direction::Response], Form::Whole, tree);
         }
     }
 
