@@ -483,3 +483,21 @@ fn messages_of_captures() {
         assert!(status == 2 && errors.contains(error), "{errors}");
     }
 }
+
+#[test]
+fn a_changed_count_or_length_is_shown_if_it_makes_a_message_malformed() {
+    let sound = b"\0\0\0\x15\0\x03\0\x01\0\0\0\x01\0\x01c\0\0\0\x01\0\x04figs";
+    let folder = folder("counts");
+    fs::write(folder.join("a.bin"), sound).unwrap();
+    for (at, byte, expected) in [(18, 9, "~ Topics = 1 element -> 9 elements"), (20, 7, "-> length 7")] {
+        let mut malformed = sound.to_vec();
+        malformed[at] = byte;
+        fs::write(folder.join("b.bin"), malformed).unwrap();
+        let printed = common::folded(&diff(&folder, &["--request", "a.bin", "b.bin"]).0);
+        assert!(printed.contains(expected), "{printed}");
+    }
+    // Between valid messages, the elements say it all.
+    fs::write(folder.join("b.bin"), b"\0\0\0\x0f\0\x03\0\x01\0\0\0\x01\0\x01c\0\0\0\0").unwrap();
+    let printed = diff(&folder, &["a.bin", "b.bin"]).0;
+    assert!(printed.contains("- Topics[0]") && !printed.contains('~'), "{printed}");
+}

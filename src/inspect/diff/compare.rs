@@ -2,7 +2,7 @@
 
 use super::align::{Aligned, by_key, by_order};
 use super::content::{MapKeys, content, digest, map_keys, plain};
-use super::fields::{Field, elements, fields};
+use super::fields::{Field, elements, fields, wrong_length};
 use super::records::{record_digest, records, root};
 use super::shared::Shared;
 use super::{Change, Comparison, Difference, NotComparable, Note, Side};
@@ -31,6 +31,7 @@ pub fn compare(a: Side<'_>, b: Side<'_>, ignored: &[String]) -> Result<Compariso
         a: Half::new(a, b),
         b: Half::new(b, a),
         ignored,
+        is_malformed: !a.tree.is_sound() || !b.tree.is_sound(),
         path: FieldPath::new(),
         found: Comparison::default(),
     };
@@ -95,6 +96,8 @@ struct Comparer<'c> {
     a: Half<'c>,
     b: Half<'c>,
     ignored: &'c [String],
+    /// Whether one of the messages is.
+    is_malformed: bool,
     path: FieldPath,
     found: Comparison,
 }
@@ -132,7 +135,9 @@ impl Comparer<'_> {
     fn arrays(&mut self, a: usize, b: usize) {
         let a_elements = elements(self.a.side.tree, a);
         let b_elements = elements(self.b.side.tree, b);
-        if a_elements.is_empty() && b_elements.is_empty() {
+        if self.has_other_count(a, b) {
+            self.differ(Change::Value(a, b), None);
+        } else if a_elements.is_empty() && b_elements.is_empty() {
             self.found.equal += 1;
         }
         let a_keys = self.a.keys(&a_elements);
@@ -151,6 +156,13 @@ impl Comparer<'_> {
         self.elements(&aligned, &a_elements, &b_elements);
         // Bytes that could not be decoded.
         self.structures(a, b);
+    }
+
+    /// Whether two arrays or fields of records state different counts or lengths, and this may be why one of the
+    /// messages is malformed. Otherwise the difference is that of their content.
+    fn has_other_count(&self, a: usize, b: usize) -> bool {
+        let (a_side, b_side) = (self.a.side, self.b.side);
+        self.is_malformed && a_side.tree.count(a, a_side.data) != b_side.tree.count(b, b_side.data)
     }
 
     /// Compares elements that have been paired.
@@ -198,6 +210,17 @@ impl Comparer<'_> {
     fn values(&mut self, a: usize, b: usize) {
         if let (Some(a_root), Some(b_root)) = (root(self.a.side.tree, a), root(self.b.side.tree, b)) {
             return self.payloads((a, a_root), (b, b_root));
+        }
+        let kinds = [self.a.node(a).kind(), self.b.node(b).kind()];
+        let has_other_length = match kinds {
+            [Kind::Records, Kind::Records] => self.has_other_count(a, b),
+            [Kind::Diagnostic, _] | [_, Kind::Diagnostic] => {
+                wrong_length(self.a.side.tree, a) != wrong_length(self.b.side.tree, b)
+            }
+            _ => false,
+        };
+        if has_other_length {
+            return self.differ(Change::Value(a, b), None);
         }
         match (plain(self.a.side, a), plain(self.b.side, b)) {
             (None, None) => match (self.a.node(a).kind(), self.b.node(b).kind()) {

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::protocol::layout::{Flags, Kind, LayoutId, builtin};
-use crate::protocol::tree::{Data, Tree};
+use crate::protocol::tree::{Data, DiagnosticKind, Tree};
 
 /// The identity of a field within its structure.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -45,13 +45,38 @@ fn collect<'t>(found: &mut Vec<Field<'t>>, tree: &'t Tree, data: Data<'_>, paren
     for index in tree.children(parent) {
         let node = &tree.nodes[index];
         match node.kind() {
-            Kind::Frame | Kind::Diagnostic => {}
+            Kind::Frame => {}
+            // A value whose length is wrong has no node but the error.
+            Kind::Diagnostic => {
+                if let Some(error) = tree.diagnostic(index)
+                    && wrong_length(tree, index).is_some()
+                {
+                    found.push(Field {
+                        name: Name::Known(&tree.field(error.layout, error.field).name),
+                        node: index,
+                    });
+                }
+            }
             _ if node.flags().contains(Flags::ELEMENT) => {}
             Kind::Header | Kind::Body | Kind::TaggedFields | Kind::Tag => collect(found, tree, data, index),
             Kind::UnknownTag => found.push(Field { name: Name::Tag(node.uvarint(data)), node: index }),
             _ if is_encoding_detail(tree, index) => {}
             _ => found.push(Field { name: Name::Known(&tree.field_of(node).name), node: index }),
         }
+    }
+}
+
+/// Returns the stated length if a node is the error that a string or bytes are longer than the rest of the frame.
+pub fn wrong_length(tree: &Tree, index: usize) -> Option<u64> {
+    let error = tree.diagnostic(index)?;
+    match error.kind {
+        // The length of a value that is cut off is right.
+        DiagnosticKind::Length { stated, .. }
+            if error.layout != LayoutId::BUILTIN && !error.kind.is_end() =>
+        {
+            Some(stated)
+        }
+        _ => None,
     }
 }
 

@@ -2,8 +2,8 @@
 //!
 //! Fields are compared by name and value. The messages may therefore have different versions, and a different
 //! encoding of a length is not a difference. Array elements are paired by their map keys if the definition
-//! has any, otherwise by equality. Lengths, counts and the size of the frame follow from the other values and
-//! are not compared.
+//! has any, otherwise by equality. Lengths, counts and the size of the frame follow from the other values, so
+//! lengths and counts are only compared if a message is malformed.
 //!
 //! Records are compared as bytes, unless a key or value was decoded with a user's schema.
 
@@ -18,6 +18,7 @@ use thiserror::Error;
 
 pub use compare::compare;
 pub use content::content;
+pub use fields::wrong_length;
 
 use crate::protocol::decode::Heading;
 use crate::protocol::schema::Direction;

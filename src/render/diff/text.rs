@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use crate::inspect::diff::{Change, Comparison, Difference, Note, content};
+use crate::inspect::diff::{Change, Comparison, Difference, Note, content, wrong_length};
 use crate::protocol::layout::{Kind, Node, builtin};
 use crate::protocol::tree::Tree;
 use crate::render::View;
@@ -194,6 +194,9 @@ pub(crate) fn value_text(view: View<'_>, index: usize, full: bool) -> String {
     let (tree, data) = (view.tree, view.data());
     let node = &tree.nodes[index];
     let mut text = Vec::new();
+    if let Some(length) = wrong_length(tree, index) {
+        return format!("length {length}");
+    }
     match node.kind() {
         _ if node.is_secret() && !view.show_secrets => {
             value(&mut text, &view, data, node, tree.field_of(node), full)
