@@ -83,6 +83,13 @@ fn subscription(count: usize) -> Vec<u8> {
     request(11, 0, 7, false, &body.concat())
 }
 
+/// Returns a frame with one more byte, at a distance from its end.
+fn with_stray_byte(sound: &[u8], distance: usize) -> Vec<u8> {
+    let mut content = sound[4..].to_vec();
+    content.insert(content.len() - distance, 0x55);
+    frame(&content)
+}
+
 /// Valid messages.
 pub fn valid() -> Vec<Case> {
     vec![
@@ -113,6 +120,15 @@ pub fn malformed() -> Vec<Case> {
         request(3, 1, 7, false, &array(count, |_| vec![0xff, 0xff]))
     }
     vec![
+        case!("the hint for a stray byte at the end", ["--request"], "a.bin", |n| {
+            with_stray_byte(&list_offsets(n, 1), 10)
+        }),
+        case!("the hint for a stray byte among numbers", ["--request"], "a.bin", |n| {
+            with_stray_byte(&list_offsets(1, n), n * 6)
+        }),
+        case!("the hint for nothing but zeros", ["--request"], "a.bin", |n: usize| {
+            request(2, 1, 7, false, &[vec![0; 4], array(n, |_| vec![0; 6]), vec![0]].concat())
+        }),
         case!("null names", ["--request"], "a.bin", null_names),
         case!("null names as JSON", ["--request", "--format", "json"], "a.bin", null_names),
         case!("null names as nodes", ["--request", "--format", "nodes"], "a.bin", null_names),

@@ -19,6 +19,7 @@ mod parts;
 mod playground;
 mod queries;
 mod record_schemas;
+mod repairs;
 mod secrets;
 mod structures;
 pub mod system;
@@ -53,6 +54,7 @@ pub const ENTRIES: &[(&str, Entry)] = &[
     ("proxy", network::check_proxy),
     ("queries", queries::check),
     ("record_schemas", record_schemas::check),
+    ("repairs", repairs::check),
     ("secrets", secrets::check),
     #[cfg(feature = "export")]
     ("stored_csv", exports::check_csv),

@@ -1,6 +1,5 @@
 //! The interface between the decoder and its output.
 
-use crate::protocol::layout::compiled::{Body, Step};
 use crate::protocol::layout::{LayoutId, Node, NodeType};
 use crate::protocol::tree::{Diagnostic, Skip, Tree};
 
@@ -15,33 +14,6 @@ pub struct Elements<'e> {
     pub start: usize,
     /// The number of elements.
     pub count: usize,
-}
-
-/// The next part of a layout, as passed to [`Receiver::deviation`].
-#[derive(Clone, Copy, Debug)]
-pub enum Next<'p> {
-    /// A field.
-    Field(&'p Step),
-    /// The length prefix or count of a field or element.
-    Length(&'p Step),
-    /// The end of a structure, with its tagged fields if it is flexible.
-    End(&'p Body),
-}
-
-/// How bytes deviate from the layout.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Deviation {
-    /// The part is missing.
-    Missing,
-    /// There are this many extra bytes before it.
-    Extra(usize),
-    /// A length is encoded differently.
-    Length {
-        /// The length; `None` for null.
-        length: Option<usize>,
-        /// The size of the length prefix in bytes.
-        prefix: usize,
-    },
 }
 
 /// Receives the decoded nodes in the order of their bytes. Nodes are closed in the reverse order in which
@@ -72,15 +44,6 @@ pub trait Receiver {
     /// `start`.
     #[inline]
     fn skip(&mut self, _index: usize, _bytes: usize, _start: usize) -> Option<Skip> {
-        None
-    }
-
-    /// Whether [`Receiver::deviation`] is called. This slows down decoding, so it is off by default.
-    const DEVIATES: bool = false;
-
-    /// Returns how the bytes `rest`, at offset `at`, deviate from the layout, or `None` if they do not.
-    #[inline]
-    fn deviation(&mut self, _next: Next<'_>, _rest: &[u8], _at: usize) -> Option<Deviation> {
         None
     }
 

@@ -9,7 +9,7 @@ mod tags;
 use super::cursor::{COMPACT_LENGTH, Cursor, INT32_LENGTH, Stopped};
 use super::fast::shape::Shape;
 use super::payload::Context;
-use super::receiver::{Deviation, Next, Receiver};
+use super::receiver::Receiver;
 use super::records;
 use crate::protocol::codec::primitive::{self, PrimitiveError};
 use crate::protocol::layout::compiled::{ArrayLayout, Body, Op, Segment, SegmentKind, Step};
@@ -58,8 +58,7 @@ impl<'b, R: Receiver> FieldDecoder<'b, R> {
         let layout = route.layout;
         for segment in layout.segments_of(body) {
             let done = match segment.kind {
-                // The fast paths do not check for deviations.
-                _ if R::DEVIATES || !self.cursor.scope.fast_paths => false,
+                _ if !self.cursor.scope.fast_paths => false,
                 SegmentKind::Run => self.run(route, segment),
                 SegmentKind::Bool => self.sound_bool(route, segment),
                 SegmentKind::String => self.short_string(route, segment),
@@ -72,35 +71,14 @@ impl<'b, R: Receiver> FieldDecoder<'b, R> {
                 self.steps(route, segment)?;
             }
         }
-        if R::DEVIATES && self.deviates(Next::End(body))? {
-            return Ok(());
-        }
         if body.flexible { self.tagged_fields(route, body) } else { Ok(()) }
-    }
-
-    /// Asks the receiver how the next part deviates from the layout, and skips extra bytes. Returns whether
-    /// the part is missing.
-    fn deviates(&mut self, next: Next<'_>) -> Result<bool, Stopped> {
-        match self.cursor.receiver.deviation(next, self.cursor.rest, self.cursor.pos()) {
-            Some(Deviation::Missing) => Ok(true),
-            Some(Deviation::Extra(bytes)) => {
-                self.cursor.rest = self.cursor.rest.get(bytes..).ok_or(Stopped)?;
-                Ok(false)
-            }
-            _ => Ok(false),
-        }
     }
 
     /// Decodes a segment field by field.
     #[inline(never)]
     fn steps(&mut self, route: &Route<'_>, segment: &Segment) -> Result<(), Stopped> {
         let steps = segment.first_step as usize..segment.end_step as usize;
-        route.layout.steps[steps].iter().try_for_each(|step| {
-            if R::DEVIATES && self.deviates(Next::Field(step))? {
-                return Ok(());
-            }
-            self.step(route, step, None)
-        })
+        route.layout.steps[steps].iter().try_for_each(|step| self.step(route, step, None))
     }
 
     /// Decodes a field or an element.
@@ -177,12 +155,6 @@ impl<'b, R: Receiver> FieldDecoder<'b, R> {
     #[inline]
     fn length(&mut self, step: &Step, at: FieldAt) -> Result<(Option<usize>, usize), Stopped> {
         let input = self.cursor.rest;
-        if R::DEVIATES
-            && let Some(Deviation::Length { length, prefix }) =
-                self.cursor.receiver.deviation(Next::Length(step), input, self.cursor.pos())
-        {
-            return Ok((length, prefix));
-        }
         if step.compact {
             return match primitive::uvarint(input) {
                 Ok((rest, length)) => Ok(((length as usize).checked_sub(1), input.len() - rest.len())),
@@ -322,8 +294,7 @@ impl<'b, R: Receiver> FieldDecoder<'b, R> {
         count_at: usize,
     ) -> Result<(), Stopped> {
         let wanted = count as u64 * u64::from(array.min_size);
-        // Deviating elements may be shorter than the layout allows.
-        if !self.room_for(if R::DEVIATES { count as u64 } else { wanted }) {
+        if !self.room_for(wanted) {
             let found = self.cursor.left() as u64;
             let kind =
                 DiagnosticKind::Count { stated: count as u64, wanted, found, limit: self.cursor.limit };

@@ -1,5 +1,7 @@
-//! Tests of corrections for malformed messages: a single error must be found, and there must be no result for
-//! random bytes.
+//! Tests of hints for malformed messages: mistakes must be named, and nothing may be said of bytes that have none.
+
+mod mistakes;
+mod sentences;
 
 use crate::common;
 
@@ -9,80 +11,14 @@ use common::messages::real_messages;
 use kdissect::inspect::matching::repair::{Message, Repair, repairs};
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::encode::sample::smallest;
-use kdissect::protocol::layout::{Catalogue, Flags, Kind, Node};
+use kdissect::protocol::layout::{Catalogue, Flags, Kind};
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
+use kdissect::render::message::repair::Hints;
+use mistakes::{SLIPS, Verdict, judge, mistake, places, spliced};
 
-/// Replaces some bytes of a frame, and corrects its size field.
-fn replaced(frame: &[u8], at: usize, removed: usize, inserted: &[u8]) -> Vec<u8> {
-    let mut bytes = [&frame[..at], inserted, &frame[at + removed..]].concat();
-    let size = bytes.len() as i32 - 4;
-    bytes[..4].copy_from_slice(&size.to_be_bytes());
-    bytes
-}
-
-/// Returns frames with possible errors of a sender at a node, each with a description.
-fn damage(node: &Node, frame: &[u8]) -> Vec<(&'static str, Vec<u8>)> {
-    let (at, len) = (node.start() as usize, node.len() as usize);
-    let is_compact = node.flags().contains(Flags::COMPACT);
-    let is_short =
-        |length: &[u8]| length.iter().rev().skip(1).all(|byte| *byte == 0) && length.last() < Some(&0x7f);
-    let prefix = if node.kind() == Kind::String { 2 } else { 4 };
-    let changed = |by: i8| {
-        let mut bytes = frame.to_vec();
-        let last = at + if is_compact { 0 } else { prefix - 1 };
-        bytes[last] = bytes[last].wrapping_add_signed(by);
-        bytes
-    };
-    match node.kind() {
-        Kind::TaggedFields if len == 1 => vec![
-            ("a tagged_fields byte missing", replaced(frame, at, 1, &[])),
-            ("a tagged_fields byte too many", replaced(frame, at, 0, &[0])),
-        ],
-        Kind::String | Kind::Bytes | Kind::Length if is_compact && (2..0x80).contains(&frame[at]) => {
-            let length = frame[at] - 1;
-            let fixed = [0, 0, 0, length];
-            vec![
-                ("n for n+1", replaced(frame, at, 1, &[length])),
-                ("int16 or int32 for a compact length", replaced(frame, at, 1, &fixed[4 - prefix..])),
-                ("one more", changed(1)),
-            ]
-        }
-        Kind::String | Kind::Bytes | Kind::Length if !is_compact && is_short(&frame[at..at + prefix]) => {
-            let length = frame[at + prefix - 1];
-            let mut little = frame[at..at + prefix].to_vec();
-            little.reverse();
-            vec![
-                ("a compact length for int16 or int32", replaced(frame, at, prefix, &[length + 1])),
-                ("little-endian", replaced(frame, at, prefix, &little)),
-                ("one more", changed(1)),
-                ("one less", changed(-1)),
-            ]
-        }
-        _ => Vec::new(),
-    }
-}
-
-/// Returns the nodes of a tree that belong to the layout of the message, not to records or a payload in it.
-fn fields(tree: &Tree) -> impl Iterator<Item = &Node> {
-    let mut skipped = 0;
-    tree.nodes.iter().enumerate().filter_map(move |(index, node)| {
-        let is_field = index >= skipped;
-        if is_field && matches!(node.kind(), Kind::Records | Kind::Payload) {
-            skipped = tree.end(index);
-        }
-        is_field.then_some(node)
-    })
-}
-
-/// Whether two positions are the same, or are separated only by zeros, in which case the missing one cannot
-/// be determined.
-fn is_same(bytes: &[u8], a: usize, b: usize) -> bool {
-    bytes[a.min(b)..a.max(b)].iter().all(|byte| *byte == 0)
-}
-
-/// Returns real messages, and the smallest one of each API and version.
-fn messages(catalogue: &Catalogue, corpus: bool, decoder: &mut Decoder<'_>) -> Vec<(Message, Vec<u8>)> {
+/// Returns the messages of real clients and brokers.
+fn real(catalogue: &Catalogue, corpus: bool) -> Vec<(Message, Vec<u8>)> {
     let (requests, responses) = real_messages(catalogue, corpus);
     let key = |request: &[u8], at: usize| i16::from_be_bytes([request[at], request[at + 1]]);
     let requests =
@@ -90,7 +26,12 @@ fn messages(catalogue: &Catalogue, corpus: bool, decoder: &mut Decoder<'_>) -> V
     let responses = responses
         .into_iter()
         .map(|response| ((Direction::Response, response.api_key, response.version), response.bytes));
-    let mut all: Vec<_> = requests.chain(responses).filter(|(_, bytes)| bytes.len() < 2000).collect();
+    requests.chain(responses).filter(|(_, bytes)| bytes.len() < 2000).collect()
+}
+
+/// Returns real messages, and the smallest one of each API and version.
+fn messages(catalogue: &Catalogue, corpus: bool, decoder: &mut Decoder<'_>) -> Vec<(Message, Vec<u8>)> {
+    let mut all = real(catalogue, corpus);
     for message in common::all_messages(catalogue) {
         let layout = common::layouts(decoder, message).1;
         all.push((message, common::make_frame(decoder, message, &smallest(layout), 7, "a-client")));
@@ -98,44 +39,82 @@ fn messages(catalogue: &Catalogue, corpus: bool, decoder: &mut Decoder<'_>) -> V
     all
 }
 
-fn single_faults_are_named(corpus: bool) {
+/// How much of a frame is given.
+#[derive(Clone, Copy, Debug)]
+enum Form {
+    Whole,
+    WithoutSize,
+}
+
+/// Decodes a frame into `tree`, and returns its hint.
+fn hint(
+    decoder: &mut Decoder<'_>,
+    message: Message,
+    bytes: &[u8],
+    form: Form,
+    tree: &mut Tree,
+) -> Option<String> {
+    let (input, frame) = match form {
+        Form::Whole => (bytes, Frame::split(bytes).0),
+        Form::WithoutSize => (&bytes[4..], Frame::unsized_bytes(&bytes[4..])),
+    };
+    let heading = match message.0 {
+        Direction::Request => decoder.request(frame, tree),
+        Direction::Response => decoder.response(frame, message.1, message.2, tree),
+    };
+    Hints::default().of(decoder.catalogue(), input, frame, &heading, tree)
+}
+
+fn generated_mistakes_are_named(corpus: bool) {
     let mut rng = fastrand::Rng::with_seed(common::seed());
-    let catalogue = Catalogue::embedded();
-    let mut decoder = Decoder::new(&catalogue);
+    let catalogue = common::catalogue();
+    let mut decoder = Decoder::new(catalogue);
     let mut tree = Tree::new();
-    let mut counts: BTreeMap<&str, [usize; 4]> = BTreeMap::new();
-    for (message, frame) in messages(&catalogue, corpus, &mut decoder) {
-        common::decode(&mut decoder, message, &frame, &mut tree);
-        let mut damaged: Vec<_> = fields(&tree)
-            .flat_map(|node| {
-                damage(node, &frame).into_iter().map(|(kind, bytes)| (node.start() as usize, kind, bytes))
-            })
-            .collect();
-        rng.shuffle(&mut damaged);
-        for (at, kind, bytes) in damaged.into_iter().take(2) {
-            common::decode(&mut decoder, message, &bytes, &mut tree);
+    let frames = real(catalogue, corpus);
+    let of_each_kind = if corpus { 100 } else { 20 };
+    let mut counts = BTreeMap::new();
+    for slip in SLIPS {
+        let mut verdicts = Vec::new();
+        while verdicts.len() < of_each_kind {
+            let (message, frame) = &frames[rng.usize(..frames.len())];
+            common::decode(&mut decoder, *message, frame, &mut tree);
+            let Some(mistake) = mistake(&mut rng, slip, &tree, frame) else { continue };
+            let (form, shift) = if rng.u8(..4) == 0 { (Form::WithoutSize, -4) } else { (Form::Whole, 0) };
+            let hint = hint(&mut decoder, *message, &spliced(frame, &mistake.splices), form, &mut tree);
+            // Some mistakes leave a valid message.
             if tree.is_sound() {
                 continue;
             }
-            let found = repairs(decoder.catalogue(), &bytes, Frame { bytes: &bytes, sized: true }, message);
-            let how = match &found[..] {
-                [Repair::Layout { at: found, .. }] if is_same(&bytes, *found, at) => 0,
-                [_] => 1,
-                [] => 2,
-                _ => 3,
-            };
-            counts.entry(kind).or_default()[how] += 1;
+            let verdict = judge(hint.as_deref(), &mistake, shift);
+            if verdict == Verdict::Wrong {
+                println!("{slip:?} in {} of {message:?}, {form:?}: {hint:?}", mistake.field);
+            }
+            verdicts.push(verdict);
         }
+        let count = |wanted| verdicts.iter().filter(|verdict| **verdict == wanted).count();
+        counts.insert(slip, [Verdict::Named, Verdict::Wrong, Verdict::Silent].map(count));
     }
-    println!("[named, named otherwise, nothing found, several fit]: {counts:#?}");
-    let sum = |how: usize| counts.values().map(|counts| counts[how]).sum::<usize>();
-    let single = sum(0) + sum(1) + sum(2);
-    println!("{} of {single} named; of {} more, several fit", sum(0), sum(3));
-    // Without the corpus, most messages are the smallest ones, whose faults are harder to name.
-    let least = if corpus { 95 } else { 94 };
-    assert!(sum(0) * 100 >= single * least);
+    let sum = |index: usize| counts.values().map(|counts| counts[index]).sum::<usize>();
+    let all = of_each_kind * SLIPS.len();
+    println!("[named, another place, no place]: {counts:?}; in all {} and {} of {all}", sum(0), sum(1));
+    assert!(sum(0) * 100 >= all * 85 && sum(1) * 100 <= all * 3);
+    assert!(counts.values().all(|counts| counts[0] * 2 > of_each_kind));
 }
-test_with_and_without_corpus!(single_faults_are_named);
+test_with_and_without_corpus!(generated_mistakes_are_named);
+
+#[test]
+fn a_frame_that_is_cut_off_has_no_mistake() {
+    let mut rng = fastrand::Rng::with_seed(common::seed());
+    let mut decoder = Decoder::new(common::catalogue());
+    let mut frames = real(common::catalogue(), false);
+    frames.retain(|(_, frame)| frame.len() < 200);
+    rng.shuffle(&mut frames);
+    for (message, frame) in &frames[..100] {
+        let cut = &frame[..rng.usize(8..frame.len())];
+        let hint = hint(&mut decoder, *message, cut, Form::Whole, &mut Tree::new());
+        assert_eq!(places(hint.as_deref().unwrap_or_default()), [0; 0], "{message:?} {cut:02x?}: {hint:?}");
+    }
+}
 
 fn wrong_sizes_are_named(corpus: bool) {
     let catalogue = Catalogue::embedded();
@@ -178,7 +157,7 @@ fn other_versions_are_named(corpus: bool) {
                 continue;
             }
             let found = repairs(decoder.catalogue(), &response.bytes, frame, message);
-            let is_named = |repair: &Repair| matches!(repair, Repair::Version(versions) if versions.contains(&response.version));
+            let is_named = |repair: &Repair<'_>| matches!(repair, Repair::Version(versions) if versions.contains(&response.version));
             all += 1;
             named += usize::from(found.iter().any(is_named));
         }
@@ -231,8 +210,7 @@ fn requests_with_another_version_in_their_header_are_named(corpus: bool) {
                 continue;
             }
             let found = repairs(&catalogue, &frame, Frame { bytes: &frame, sized: true }, message);
-            let is_named =
-                |repair: &Repair| matches!(repair, Repair::Version(versions) if versions.contains(&version));
+            let is_named = |repair: &Repair<'_>| matches!(repair, Repair::Version(versions) if versions.contains(&version));
             all += 1;
             named += usize::from(found.len() <= 2 && found.iter().any(is_named));
         }
@@ -261,12 +239,15 @@ fn lengths_that_are_not_those_of_the_record_batches_are_named(corpus: bool) {
                 continue;
             };
             bytes[last] = changed | bytes[last] & 0x80;
-            let found = repairs(&catalogue, &bytes, Frame { bytes: &bytes, sized: true }, message);
-            let [Repair::Layout { at, lengths: Some([says, should]), .. }] = &found[..] else {
-                panic!("{message:?} {difference}: {found:?}")
-            };
-            assert_eq!(*at, length.start() as usize);
-            assert_eq!(*says as i64 - *should as i64, i64::from(difference), "{message:?}");
+            let should = tree.count(records, tree.data(request)).unwrap() as i64;
+            let says = should + i64::from(difference);
+            let expected = format!(
+                "the length of Records at {:#06x} is {says}, but seems to be meant as {should};",
+                length.start()
+            );
+            let found =
+                hint(&mut decoder, message, &bytes, Form::Whole, &mut Tree::new()).unwrap_or_default();
+            assert!(found.starts_with(&expected), "{message:?} {difference}: {found}");
             all += 1;
         }
     }

@@ -1,0 +1,31 @@
+//! Searches the mistake in any bytes. A hint is one line without control characters, and only a malformed message
+//! has one.
+
+use kdissect::protocol::decode::Frame;
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::Tree;
+use kdissect::render::message::repair::Hints;
+
+use super::CATALOGUE;
+use super::frames::DECODER;
+use super::parts::PAYLOADS;
+
+pub fn check(input: &[u8]) {
+    // The first byte selects the form, the next two the API and the version, or the payload.
+    let [form, key, version, bytes @ ..] = input else { return };
+    let asked = (i16::from(*key), i16::from(*version));
+    let frame = if form % 8 < 2 { Frame::split(bytes).0 } else { Frame::unsized_bytes(bytes) };
+    DECODER.with_borrow_mut(|decoder| {
+        let mut tree = Tree::new();
+        let heading = match form % 8 {
+            0 | 2 => decoder.request(frame, &mut tree),
+            1 | 3 => decoder.response(frame, asked.0, asked.1, &mut tree),
+            4 => decoder.body(bytes, Direction::Request, asked, &mut tree),
+            5 => decoder.body(bytes, Direction::Response, asked, &mut tree),
+            _ => decoder.payload(bytes, &PAYLOADS[usize::from(*key) % PAYLOADS.len()], &mut tree),
+        };
+        if let Some(hint) = Hints::default().of(&CATALOGUE, bytes, frame, &heading, &tree) {
+            assert!(!tree.is_sound() && !hint.chars().any(char::is_control), "{hint:?}");
+        }
+    });
+}

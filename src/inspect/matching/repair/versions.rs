@@ -1,0 +1,84 @@
+//! The fields in which a layout differs from its other versions. Senders confuse these more often than others.
+
+use super::edit::{Site, SiteKind};
+use crate::protocol::layout::Layout;
+use crate::protocol::layout::compiled::{Body, Op, Step};
+
+/// The differences between layouts and those of adjacent versions.
+#[derive(Default)]
+pub struct Differences<'l> {
+    /// The fields that only another version has, each with the id of the site before which it would be.
+    foreign: Vec<(usize, Site<'l>)>,
+    /// The ids of the fields that another version does not have.
+    lacking: Vec<usize>,
+}
+
+/// A structure of a layout.
+#[derive(Clone, Copy)]
+struct Structure<'l> {
+    layout: &'l Layout,
+    field: u16,
+    body: &'l Body,
+}
+
+impl<'l> Structure<'l> {
+    fn fields(self) -> Vec<Site<'l>> {
+        let site =
+            |step: &Step| Site { layout: self.layout, field: step.field, kind: SiteKind::Field(*step) };
+        self.layout.steps_of(self.body).iter().map(site).collect()
+    }
+
+    /// The structure of a field or of its elements.
+    fn of(site: &Site<'l>) -> Option<Structure<'l>> {
+        let (layout, mut step) = (site.layout, site.step()?);
+        if step.op == Op::Array {
+            step = layout.arrays[usize::from(step.target)].element;
+        }
+        if step.op != Op::Struct {
+            return None;
+        }
+        Some(Structure { layout, field: step.field, body: &layout.bodies[usize::from(step.target)] })
+    }
+}
+
+impl<'l> Differences<'l> {
+    /// Adds the differences between a layout and another version of it.
+    pub fn add(&mut self, layout: &'l Layout, other: &'l Layout) {
+        let whole = |layout: &'l Layout| Structure { layout, field: 0, body: &layout.bodies[0] };
+        self.compare(whole(layout), whole(other));
+    }
+
+    /// The fields of other versions that would come directly before a site.
+    pub fn before(&self, site: &Site<'_>) -> Vec<Site<'l>> {
+        self.foreign.iter().filter(|(id, _)| *id == site.id()).map(|(_, foreign)| *foreign).collect()
+    }
+
+    /// Whether another version does not have a field.
+    pub fn lacks(&self, site: &Site<'_>) -> bool {
+        self.lacking.contains(&site.id())
+    }
+
+    fn compare(&mut self, structure: Structure<'l>, other: Structure<'l>) {
+        let (fields, other_fields) = (structure.fields(), other.fields());
+        let find = |fields: &[Site<'l>], wanted: &Site<'l>| {
+            fields.iter().copied().find(|field| field.definition().name == wanted.definition().name)
+        };
+        for field in &fields {
+            let Some(same) = find(&other_fields, field) else {
+                self.lacking.push(field.id());
+                continue;
+            };
+            if let (Some(inner), Some(other_inner)) = (Structure::of(field), Structure::of(&same)) {
+                self.compare(inner, other_inner);
+            }
+        }
+        let kind = if structure.body.flexible { SiteKind::TagCount } else { SiteKind::End };
+        let mut next = Site { layout: structure.layout, field: structure.field, kind };
+        for field in other_fields.iter().rev() {
+            match find(&fields, field) {
+                Some(same) => next = same,
+                None => self.foreign.push((next.id(), *field)),
+            }
+        }
+    }
+}
