@@ -60,9 +60,9 @@ pub fn main() -> ExitCode {
     let result = output_files::finish(result);
     // An error is shown after the pager has ended, so that it remains on the terminal.
     let shown = streams::written(pager::end());
-    exit::status(
-        result.and_then(|outcome| {
-            shown.map(|()| outcome.max(budget::report()).max(settings::report_schemas()))
-        }),
-    )
+    exit::status(result.and_then(|outcome| {
+        shown.map(|()| {
+            outcome.max(budget::report()).max(settings::report_schemas()).max(text_inputs::outcome())
+        })
+    }))
 }

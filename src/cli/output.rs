@@ -71,8 +71,9 @@ mod tests {
             for most in [0x01, 0x09, 0x10, 0xff] {
                 let bytes: Vec<u8> = (0..size).map(|_| random.u8(0..=most)).collect();
                 let hex = hex_lines(&bytes);
-                let notation = text::recognize(hex.as_bytes()).expect(&hex);
-                assert_eq!(text::decode(hex.as_bytes(), notation).expect(&hex), bytes, "{hex}");
+                let decoded = text::read(hex.as_bytes()).expect(&hex).expect(&hex);
+                let text::Content::Dumps(dumps) = decoded.content else { panic!("a capture: {hex}") };
+                assert_eq!(Vec::from_iter(dumps.into_iter().map(|dump| dump.bytes)), [bytes], "{hex}");
             }
         }
     }

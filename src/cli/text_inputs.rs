@@ -1,12 +1,22 @@
 //! Text inputs: dumps are converted to frames, and packets with their headers and logs to a capture.
 
 use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use super::args::InputArgs;
+use super::exit::Outcome;
 use super::inputs::{CaptureInput, Input, Source, by_content};
 use super::streams::say;
 use kdissect::input::text::{self, Content, Decoded, TextError, join};
 use kdissect::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
+
+/// Whether a note has said that bytes of a text are missing or left out.
+static IS_INCOMPLETE: AtomicBool = AtomicBool::new(false);
+
+/// The outcome of reading texts: a run that did not get all their bytes fails, even if the others are sound.
+pub fn outcome() -> Outcome {
+    if IS_INCOMPLETE.load(Relaxed) { Outcome::Malformed } else { Outcome::Fine }
+}
 
 /// Parses a text input. `None` for binary data. If the user `wants_bytes`, a few lines of a log are no capture.
 pub fn read_text(bytes: &[u8], wants_bytes: bool) -> Option<Result<Decoded, TextError>> {
@@ -39,8 +49,10 @@ pub fn packets_of_text(name: &str, text: &[u8], is_needed: bool) -> Option<Captu
         say(format!("{name}: {error}"));
     }
     let decoded = decoded.ok()?;
+    if matches!(decoded.content, Content::Capture(_)) {
+        say_notes(name, &decoded);
+    }
     let Content::Capture(bytes) = decoded.content else { return None };
-    say_notes(name, &decoded.notes);
     Some(CaptureInput::from_bytes(name, bytes))
 }
 
@@ -61,7 +73,7 @@ impl Input {
     /// Joins all bytes of a text to one input.
     pub fn of_text(name: String, decoded: Result<Decoded, TextError>) -> Input {
         let bytes = decoded.map(|decoded| {
-            say_notes(&name, &decoded.notes);
+            say_notes(&name, &decoded);
             match decoded.content {
                 Content::Capture(bytes) => bytes,
                 Content::Dumps(dumps) => dumps.into_iter().flat_map(|dump| dump.bytes).collect(),
@@ -82,7 +94,7 @@ pub fn text_sources(
         Ok(decoded) => decoded,
         Err(error) => return vec![Source::Frames(Input { name, bytes: Err(error) })],
     };
-    say_notes(&name, &decoded.notes);
+    say_notes(&name, &decoded);
     let dumps = match decoded.content {
         Content::Capture(bytes) => return vec![Source::Capture(CaptureInput::from_bytes(&name, bytes))],
         // Without size fields, each dump is a frame.
@@ -101,8 +113,9 @@ pub fn text_sources(
     dumps.into_iter().map(input).collect()
 }
 
-fn say_notes(name: &str, notes: &[TextError]) {
-    for note in notes {
+fn say_notes(name: &str, decoded: &Decoded) {
+    IS_INCOMPLETE.fetch_or(decoded.is_incomplete(), Relaxed);
+    for note in &decoded.notes {
         say(format!("{name}: note: {note}"));
     }
 }

@@ -7,6 +7,7 @@ mod code;
 use crate::common;
 mod debuggers;
 mod dumps;
+mod pasted;
 
 use kdissect::input::text::{self, Content, join};
 
@@ -67,6 +68,37 @@ fn every_notation_is_read_back() {
     }
 }
 
+/// The frames of the samples that are short enough to be pasted.
+fn real_frames() -> Vec<Vec<u8>> {
+    let files = common::files(&common::samples(), "bin");
+    files.iter().map(|path| std::fs::read(path).unwrap()).filter(|frame| frame.len() <= 400).collect()
+}
+
+/// The same bytes give the same tree, so the bytes are compared.
+#[test]
+fn the_notation_does_not_change_the_bytes() {
+    const ROUNDS: usize = 24;
+    let frames = real_frames();
+    let mut writer = pasted::Writer { random: fastrand::Rng::with_seed(common::seed()) };
+    let mut missed = Vec::new();
+    for notation in pasted::ALL {
+        for round in 0..ROUNDS {
+            let frame = &frames[writer.random.usize(..frames.len())];
+            let bytes = writer.extent(frame, round);
+            let text = writer.paste(notation, &bytes);
+            if read(&text).as_ref() == Ok(&bytes) {
+                continue;
+            }
+            let is_silent = text::read(text.as_bytes()).is_ok_and(|read| !read.unwrap().is_incomplete());
+            assert!(!is_silent, "{}: other bytes without a note\n{text}", notation.0);
+            missed.push(text);
+        }
+    }
+    let total = pasted::ALL.len() * ROUNDS;
+    common::report(format!("{} of {total} pasted texts give their bytes", total - missed.len()));
+    assert!(missed.len() * 50 <= total, "{} of {total}, such as\n{}", missed.len(), missed[0]);
+}
+
 #[test]
 fn two_frames_in_one_text() {
     let mut random = Random(common::seed() | 1);
@@ -124,7 +156,7 @@ fn text_without_bytes_is_an_error_with_its_place() {
         let error = text::read(text.as_bytes()).expect_err(text);
         assert!(error.to_string().starts_with(&format!("line {line}, column {column}:")), "{text}: {error}");
     }
-    for file in ["README.md", "CHANGELOG.md", "Cargo.toml", "src/lib.rs"] {
+    for file in ["README.md", "CHANGELOG.md", "Cargo.toml", "build.rs"] {
         let text = std::fs::read(file).unwrap();
         assert!(text::read(&text).is_err(), "{file}");
     }

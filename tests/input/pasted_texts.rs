@@ -1,5 +1,6 @@
 //! Texts that leave bytes out, that have both directions of a connection, and that have packets.
 
+use crate::common::program::{Run, kdissect};
 use kdissect::capture::file::PacketReader;
 use kdissect::input::text::{self, Content, Dump, join};
 
@@ -46,6 +47,17 @@ fn what_stands_before_the_dots_is_decoded() {
         assert_eq!(streams.len(), 1, "{text}\n{streams:?}");
         assert_eq!((&streams[0].bytes[..], streams[0].is_cut), (&REQUEST[..12], true), "{text}");
         assert_eq!(notes, 1, "{text}");
+    }
+}
+
+#[test]
+fn bytes_that_are_left_out_fail_the_run() {
+    let frame = format!("wire = b'{}'\n", REQUEST.escape_ascii());
+    for command in [&["-"][..], &["list", "-"]] {
+        assert_eq!(kdissect(command).run_with(frame.as_bytes()).status, 0);
+        let ran = kdissect(command).run_with(format!("{frame}tags = b'\\x00'\n").as_bytes());
+        assert!(ran.text().contains("ApiVersions") && ran.errors.contains("note: line 2"), "{}", ran.errors);
+        assert_eq!(ran.status, 1);
     }
 }
 

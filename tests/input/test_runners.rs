@@ -60,6 +60,21 @@ fn other_wordings_name_the_values_too() {
 }
 
 #[test]
+fn node_compares_strings_of_hex() {
+    let [actual, expected] = [4, 3].map(|id| format!("'0000000a00120000000000{id:02}ffff'"));
+    let marked = format!(
+        "AssertionError [ERR_ASSERTION]: Expected values to be strictly equal:\n+ actual - expected\n\n\
+         + {actual}\n- {expected}\n    at main (wire.js:2:40)"
+    );
+    let properties =
+        format!("{marked} {{\n  actual: {actual},\n  expected: {expected},\n  operator: 'strictEqual'\n}}\n");
+    for (text, change) in [(marked, "3 -> 4"), (properties, "4 -> 3")] {
+        let printed = diff(&text);
+        assert!(printed.contains("input, expected, ") && printed.contains(change), "{text}: {printed}");
+    }
+}
+
+#[test]
 fn the_value_before_to_equal_is_the_actual_one() {
     let [a, b] = [3, 4].map(|id| format!("[0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, {id}, 255, 255]"));
     for text in
@@ -159,9 +174,8 @@ fn a_constant_in_hex_is_a_body() {
     ] {
         assert!(read(line).ok().contains("\"shop\""), "{line}");
     }
-    for line in ["day = \"20260105\"", "a = \"HEX\"; b = \"HEX\""] {
-        assert!(read(line).errors.contains("no bytes found"), "{line}");
-    }
+    assert!(read("day = \"20260105\"").errors.contains("no bytes found"));
+    assert_eq!(read("a = \"HEX\"; b = \"HEX\"").ok().matches("\"shop\"").count(), 2);
 }
 
 #[test]

@@ -5,9 +5,7 @@ use kdissect::input::text::{self, Content, TextError};
 use super::output;
 
 pub fn check(input: &[u8]) {
-    if let Some(notation) = text::recognize(input) {
-        check_error(text::decode(input, notation));
-    }
+    check_accounting(input);
     match text::read(input) {
         Ok(Some(decoded)) => {
             decoded.notes.iter().for_each(|note| output::check(note.to_string().as_bytes()));
@@ -20,6 +18,33 @@ pub fn check(input: &[u8]) {
     if let Ok(argument) = str::from_utf8(input) {
         check_error(text::read_argument(argument));
         check_error(text::decode_base64(argument));
+    }
+}
+
+/// Writes the input as pieces in several notations that are joined to one value. Each byte of the input also selects
+/// how its piece is written. All bytes must be read back, unless a note says otherwise.
+fn check_accounting(input: &[u8]) {
+    let bytes = [b"\0\0\0\0", &input[..input.len().min(256)]].concat();
+    let mut pieces = Vec::new();
+    let mut rest = &bytes[..];
+    while let Some(first) = rest.first() {
+        let (piece, after) = rest.split_at(rest.len().min(usize::from(4 - first % 4)));
+        let hex: String = piece.iter().map(|byte| format!("{byte:02x}")).collect();
+        pieces.push(match first / 4 % 5 {
+            0 => format!("b'{}'", piece.escape_ascii()),
+            1 => format!("bytes({piece:?})"),
+            2 => format!("bytes.fromhex(\"{hex}\")"),
+            3 => format!("<<0x{hex}::{}>>", 8 * piece.len()),
+            _ => format!("encode(b\"{}\")", piece.escape_ascii()),
+        });
+        rest = after;
+    }
+    let source = format!("wire = ({})", pieces.join("  # a field\n  + "));
+    let decoded = text::read(source.as_bytes()).expect(&source).expect(&source);
+    let is_incomplete = decoded.is_incomplete();
+    if let Content::Dumps(dumps) = decoded.content {
+        let read: Vec<u8> = dumps.into_iter().flat_map(|dump| dump.bytes).collect();
+        assert!(read == bytes || is_incomplete, "{source}");
     }
 }
 

@@ -3,12 +3,13 @@
 //! Most test runners print each value after a label. Python prints the comparison, and some runners print
 //! only a diff. Many shorten long values, and what remains must not be taken for the bytes.
 
+pub(super) mod changes;
 mod labels;
 mod marked;
 mod python;
 
+use super::decoded::Found;
 use super::place::PlacedError;
-use super::reading::Found;
 
 /// The values of the first failed assertion, in the order of the text.
 pub(super) struct Assertion {
@@ -41,11 +42,13 @@ pub(super) fn read(text: &str) -> Result<Option<Assertion>, PlacedError> {
 fn value(text: &str, at: usize, label: &'static str) -> Option<Found> {
     /// Shorter values are counts or codes.
     const SHORTEST: usize = 5;
-    let [only] = <[Found; 1]>::try_from(super::reading::find_in(text).ok()?).ok()?;
+    let [mut only] = <[Found; 1]>::try_from(super::reading::find_in(text).ok()?).ok()?;
+    only.notes.iter_mut().for_each(|note| note.at += at);
     (only.bytes.len() >= SHORTEST).then(|| Found {
         at,
         cut: only.cut.map(|cut| at + cut),
         label: Some(label),
+        may_continue: false,
         ..only
     })
 }

@@ -1,6 +1,8 @@
 //! Decoded text.
 
 use super::TextError;
+use super::directions::Directions;
+use super::place::PlacedError;
 use super::wholeness::{frames, is_whole};
 
 /// The bytes that a text represents.
@@ -10,6 +12,19 @@ pub struct Decoded {
     pub content: Content,
     /// Notes on omitted bytes, with their positions.
     pub notes: Vec<TextError>,
+}
+
+impl Decoded {
+    /// Bytes that are all of a text.
+    pub fn of_bytes(bytes: Vec<u8>) -> Decoded {
+        let dump = Dump { line: 1, bytes, ..Dump::default() };
+        Decoded { content: Content::Dumps(vec![dump]), notes: Vec::new() }
+    }
+
+    /// Whether a note is about bytes that are missing or left out, rather than only an explanation.
+    pub fn is_incomplete(&self) -> bool {
+        self.notes.iter().any(|note| note.is_loss)
+    }
 }
 
 /// The kind of bytes in a text.
@@ -32,22 +47,53 @@ pub struct Dump {
     pub is_cut: bool,
     /// Its role in a failed assertion, such as `expected` or `actual`.
     pub label: Option<&'static str>,
+    /// Whether it may be a part of a stream, as a dump may. A constant is a message of its own.
+    pub may_continue: bool,
+}
+
+/// Bytes with their position in the text.
+#[derive(Default, Debug)]
+pub(super) struct Found {
+    pub at: usize,
+    pub bytes: Vec<u8>,
+    /// The position at which the text omits the rest.
+    pub cut: Option<usize>,
+    /// The capture time of a packet.
+    pub time: Option<u64>,
+    /// Its role in a failed assertion.
+    pub label: Option<&'static str>,
+    /// See [`Dump::may_continue`].
+    pub may_continue: bool,
+    /// Whatever could be bytes in or around it, but is left out.
+    pub notes: Vec<PlacedError>,
+}
+
+impl Found {
+    pub fn new(at: usize, bytes: Vec<u8>) -> Found {
+        Found { at, bytes, ..Found::default() }
+    }
+
+    /// The complete frames of all sides of a connection, and then the rest of each side.
+    pub fn of_directions(directions: &Directions) -> Vec<Found> {
+        let parts =
+            [&directions.frames[..]].into_iter().chain(directions.rests()).filter(|part| !part.is_empty());
+        parts.map(|bytes| Found { may_continue: true, ..Found::new(0, bytes.to_vec()) }).collect()
+    }
 }
 
 /// Joins dumps that continue in the next one. A client may, for example, log the size of a frame separately
 /// from its content.
-///
-/// A dump continues in the next one unless its end is omitted in the text, or its last frame is incomplete
-/// and the next dump consists of complete frames.
 pub fn join(dumps: Vec<Dump>) -> Vec<Dump> {
     let mut streams: Vec<Dump> = Vec::new();
     // The number of bytes of the last stream that belong to complete frames.
     let mut whole = 0;
     for dump in dumps {
         match streams.last_mut() {
-            Some(last) if !last.is_cut && (whole == last.bytes.len() || !is_whole(&dump.bytes)) => {
+            Some(last) if continues(last, whole, &dump) => {
                 last.bytes.extend(dump.bytes);
-                (last.is_cut, last.label) = (dump.is_cut, None);
+                last.is_cut = dump.is_cut;
+                last.may_continue = dump.may_continue;
+                last.label = None;
             }
             _ => {
                 streams.push(dump);
@@ -59,6 +105,25 @@ pub fn join(dumps: Vec<Dump>) -> Vec<Dump> {
     streams
 }
 
+/// Whether a dump continues a stream, of which `whole` bytes are complete frames.
+fn continues(stream: &Dump, whole: usize, next: &Dump) -> bool {
+    let rest = &stream.bytes[whole..];
+    let are_dumps = stream.may_continue && next.may_continue;
+    // Bytes without a size field begin with an API key and a version, which make a large size.
+    let begins_frame =
+        |bytes: &[u8]| bytes.len() < 4 || (bytes.starts_with(&[0, 0]) && frames(bytes).missing.is_some());
+    if stream.is_cut {
+        false
+    } else if rest.is_empty() {
+        is_whole(&next.bytes) || (are_dumps && begins_frame(&next.bytes[frames(&next.bytes).whole..]))
+    } else {
+        let is_exact = frames(rest).missing == Some(next.bytes.len());
+        let is_size = rest.len() == 4 && frames(rest).missing.is_some();
+        let is_long = frames(rest).missing.is_some() && rest.len() > 1024;
+        is_exact || (!is_whole(&next.bytes) && (is_size || (are_dumps && (begins_frame(rest) || is_long))))
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -66,7 +131,12 @@ mod tests {
     #[test]
     fn dumps_are_joined_where_one_goes_on() {
         let frame = [0, 0, 0, 4, 1, 2, 3, 4];
-        let dump = |bytes: &[u8], is_cut| Dump { line: 1, bytes: bytes.to_vec(), is_cut, label: None };
+        let dump = |bytes: &[u8], is_cut| Dump {
+            bytes: bytes.to_vec(),
+            is_cut,
+            may_continue: true,
+            ..Dump::default()
+        };
         let lengths = |dumps| join(dumps).iter().map(|stream| stream.bytes.len()).collect::<Vec<_>>();
         assert_eq!(lengths(vec![dump(&frame, false), dump(&frame, false)]), [16]);
         assert_eq!(

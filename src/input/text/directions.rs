@@ -4,7 +4,7 @@
 //! other side. The bytes of each side are therefore joined first, and messages are returned as soon as they
 //! are complete.
 
-use super::hex;
+use super::lex::{base64, hex};
 use super::place::{Piece, PlacedError};
 use super::wholeness::frames;
 
@@ -76,7 +76,7 @@ fn raw(text: &str) -> Result<Option<Directions>, PlacedError> {
             has_title |= start.text.starts_with("Follow: ") && start.text.ends_with("raw");
             continue;
         }
-        directions.push(usize::from(start.at > line.at), &hex::decode(start.text)?);
+        directions.push(usize::from(start.at > line.at), &hex::decode(start)?);
     }
     Ok((has_title || directions.are_two_and_whole()).then_some(directions))
 }
@@ -101,8 +101,7 @@ fn yaml(text: &str) -> Result<Option<Directions>, PlacedError> {
         while let Some(next) = lines.next_if(|next| is_base64(next.text.trim())) {
             encoded.push_str(next.text.trim());
         }
-        let bytes =
-            super::base64::decode(&encoded).map_err(|error| PlacedError::new(start, error.message))?;
+        let bytes = base64::decode(&encoded).map_err(|error| PlacedError::new(start, error.message))?;
         directions.push(peer, &bytes);
     }
     Ok((!directions.sides.is_empty()).then_some(directions))
@@ -120,7 +119,10 @@ mod tests {
     fn messages_are_whole_before_the_other_side_goes_on() {
         let text = "0000000401\n\t0000000811111111\n020304\n\t22222222\n";
         let directions = read(text).unwrap().unwrap();
-        assert_eq!(directions.frames, hex::decode("0000000401020304000000081111111122222222").unwrap());
+        assert_eq!(
+            directions.frames,
+            hex::decode(Piece::whole("0000000401020304000000081111111122222222")).unwrap()
+        );
         // Without a title, and with incomplete frames, the indentation does not prove two sides.
         assert!(read("0000000401\n\t020304").unwrap().is_none());
         assert!(read("0000000401020304").unwrap().is_none());
@@ -134,7 +136,10 @@ mod tests {
             "# Packet 4\npeer0_0: !!binary |\n  AAAABAECAwQ=\n# Packet 5\npeer1_0: !!binary |\n  AAAABAECAwQ=\n",
         ] {
             let directions = read(text).unwrap().unwrap();
-            assert_eq!(directions.frames, hex::decode("00000004010203040000000401020304").unwrap());
+            assert_eq!(
+                directions.frames,
+                hex::decode(Piece::whole("00000004010203040000000401020304")).unwrap()
+            );
             assert_eq!((directions.sides.len(), directions.rests().count()), (2, 0));
         }
     }

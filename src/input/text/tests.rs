@@ -1,4 +1,4 @@
-//! Tests of all notations: recognition of text and binary data, positions of errors, and absence of panics.
+//! Tests of the reader as a whole: positions of errors, and absence of panics.
 
 use super::tool_tests::run;
 use super::*;
@@ -53,124 +53,84 @@ impl Random {
     }
 }
 
+/// The messages of a text that has no notes.
+pub(super) fn messages(text: &str) -> Vec<Vec<u8>> {
+    let (messages, notes) = with_notes(text);
+    assert!(notes.is_empty(), "notes in lines {notes:?}: {text}");
+    messages
+}
+
+/// The bytes of a text that has one message and no notes.
+pub(super) fn bytes(text: &str) -> Vec<u8> {
+    let mut messages = messages(text);
+    assert_eq!(messages.len(), 1, "{text}\n{messages:?}");
+    messages.remove(0)
+}
+
+/// The messages of a text, and the lines of its notes.
+pub(super) fn with_notes(text: &str) -> (Vec<Vec<u8>>, Vec<usize>) {
+    let decoded = read(text.as_bytes()).unwrap_or_else(|error| panic!("{text}\n{error}")).expect(text);
+    assert_eq!(decoded.is_incomplete(), !decoded.notes.is_empty(), "{text}");
+    let Content::Dumps(dumps) = decoded.content else { panic!("a capture: {text}") };
+    (dumps.into_iter().map(|dump| dump.bytes).collect(), decoded.notes.iter().map(|note| note.line).collect())
+}
+
+pub(super) fn error(text: &str) -> TextError {
+    read(text.as_bytes()).expect_err(text)
+}
+
 #[test]
 fn byte_order_mark_and_windows_lines() {
-    let text = "\u{feff}\r\n00000000: 0000 000e  ....\r\n00000004: 00z1  .A\r\n";
-    assert_eq!(recognize(text.as_bytes()), Some(Notation::Xxd));
-    let error = decode(text.as_bytes(), Notation::Xxd).unwrap_err();
-    assert_eq!((error.line, error.column), (3, 13));
-    let error = decode("\u{feff}0x000".as_bytes(), Notation::Hex).unwrap_err();
-    assert_eq!((error.line, error.column), (1, 5));
+    let found = error("\u{feff}\r\n00000000: 0000 000e  ....\r\n00000004: 00z1  .A\r\n");
+    assert_eq!(found.line, 3);
+    let found = error("\u{feff}0x000");
+    assert_eq!((found.line, found.column), (1, 5));
     assert_eq!(decode_base64("\u{feff}AAAA\r\n").unwrap(), [0, 0, 0]);
 }
 
 #[test]
 fn lines_that_end_in_carriage_returns() {
     let text = "00000000: 0000 000e  ....\r00000004: 0041  .A\r";
-    let decoded = read(text.as_bytes()).unwrap().unwrap();
-    let Content::Dumps(dumps) = decoded.content else { panic!("a capture") };
-    assert_eq!(dumps.iter().map(|dump| &dump.bytes[..]).collect::<Vec<_>>(), [b"\0\0\0\x0e\0A"]);
-    let error = read(text.replace("41", "z1").as_bytes()).unwrap_err();
-    assert_eq!((error.line, error.column), (2, 13));
+    assert_eq!(bytes(text), b"\0\0\0\x0e\0A");
+    assert_eq!(error(&text.replace("41", "z1")).line, 2);
 }
 
 #[test]
 fn columns_count_characters() {
-    let text = "[0, /* größer 🦀 */ 256]";
-    let error = decode(text.as_bytes(), Notation::List).unwrap_err();
-    assert_eq!((error.line, error.column), (1, 20));
-    assert_eq!(error.to_string(), "line 1, column 20: expected a value from -128 to 255, found `256`");
+    let found = error("[0, /* größer 🦀 */ 256]");
+    assert_eq!(found.to_string(), "line 1, column 20: expected a value from -128 to 255, found `256`");
 }
 
 #[test]
 fn binary_is_left_alone() {
-    let mut inputs: Vec<&[u8]> = vec![
-        FRAME,
-        b"",
-        b"\x00",
-        b" \n",
-        b"00 00 \x00",
-        b"00 00 \xff",
-        b"\x1b[31m00 00\x1b[0m",
-        b"\xff\xd8\xff\xe0 JFIF",
-        b"# kdissect\n\nReads `00 00 00 12` and \"\\x00\".\n",
-        b"{\"size\": 14, \"list\": [1, 2, 3]}",
-        b"{\"type\": \"record\", \"fields\": []}",
-        b"key=value\nother=1, 2\n",
-        b"<html><body>0</body></html>",
-        b"2024-01-01 12:00:00,000 INFO started [main]",
-        b"fn main() { let x = [1, 2, 3]; println!(\"{x:?}\"); }",
-    ];
+    let mut inputs: Vec<&[u8]> =
+        vec![FRAME, b"", b"\x00", b"00 00 \x00", b"00 00 \xff", b"\xff\xd8\xff\xe0 JFIF"];
     let mut random = Random::new("binary");
     let frames: Vec<Vec<u8>> = (0..200).map(|_| random.frame()).collect();
     inputs.extend(frames.iter().map(Vec::as_slice));
     for input in inputs {
-        assert_eq!(recognize(input), None, "{:?}", String::from_utf8_lossy(input));
+        assert_eq!(read(input), Ok(None), "{:?}", String::from_utf8_lossy(input));
     }
 }
 
 #[test]
 fn hex_arguments() {
-    for text in [
-        "0000000e",
-        "00 00 00 0e",
-        "0x0000000e",
-        "[0, 0, 0, 14]",
-        r"\x00\x00\x00\x0e",
-        "<Buffer 00 00 00 0e>",
-    ] {
-        assert_eq!(decode_hex_argument(text).unwrap(), [0, 0, 0, 14], "{text}");
-    }
     for (text, column, word) in [
         ("", 1, "found nothing"),
         ("0000zz", 5, "`z`"),
         ("00 0", 4, "found one"),
-        ("\\y00", 1, "`y`"),
-        ("C:\\temp", 3, "`\\`"),
         ("'\\n'", 1, "expected hex"),
-        ("[1.5]", 2, "`1.5`"),
-        ("[\"a\"]", 2, "\"a\""),
         ("{\"a\": [1]}", 1, "a list of numbers"),
-        ("@frame.bin", 1, "`@`"),
+        ("@frame.bin", 1, "`@frame.bin`"),
         ("00\u{0}00", 3, "U+0000"),
     ] {
-        let error = decode_hex_argument(text).unwrap_err();
+        let error = read_argument(text).unwrap_err();
         assert!(error.column == column && error.message().contains(word), "{text:?}: {error}");
     }
 }
 
-const NOTATIONS: [Notation; 7] = [
-    Notation::Hex,
-    Notation::Xxd,
-    Notation::HexdumpC,
-    Notation::OdHex,
-    Notation::Hexdump,
-    Notation::Escapes,
-    Notation::List,
-];
-
-#[test]
-fn decode_takes_no_text_for_granted() {
-    for notation in NOTATIONS {
-        for input in
-            [&b""[..], b"\xff\xfe", b"00\xff", FRAME, b"*", b"\\", b"[", b"(", b"<<", b"<Buffer", b"0x", b"'"]
-        {
-            let _ = decode(input, notation);
-        }
-        let error = decode(b"00\n0\xff", notation).unwrap_err();
-        assert_eq!((error.line, error.column), (2, 2), "{notation:?}");
-    }
-}
-
-/// Passes the input to every function that recognizes or decodes.
+/// Passes the input to every function that reads text.
 fn poke(input: &[u8]) {
-    let recognized = recognize(input);
-    for notation in NOTATIONS {
-        let decoded = decode(input, notation);
-        if let (Ok(bytes), Some(true)) = (&decoded, recognized.map(|found| found == notation)) {
-            assert!(!bytes.is_empty());
-        }
-    }
     if let Ok(Some(Decoded { content: Content::Dumps(dumps), .. })) = read(input) {
         assert!(!dumps.is_empty() && dumps.iter().all(|dump| !dump.bytes.is_empty()));
         join(dumps);
@@ -299,8 +259,7 @@ fn hex_in_any_grouping() {
         });
         // Commas are no evidence of hex if no group begins with zero, but the size field of a frame does.
         let text = rows.collect::<Vec<_>>().join("\n");
-        assert_eq!(recognize(text.as_bytes()), Some(Notation::Hex), "{text}");
-        assert_eq!(decode(text.as_bytes(), Notation::Hex).as_deref(), Ok(&bytes[..]), "{text}");
+        assert_eq!(self::bytes(&text), bytes, "{text}");
     }
 }
 
@@ -354,6 +313,10 @@ fn long_repetitions_do_not_panic_or_overflow_the_stack() {
         "(",
         "< ",
         "0... ",
+        "\"A zzzzzzzzzzzzzzzz\" ",
+        "-",
+        "w.push(1);",
+        "a: 00\n",
     ] {
         let text = scrap.repeat(15_000 / scrap.len());
         poke(text.as_bytes());

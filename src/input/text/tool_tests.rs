@@ -3,7 +3,7 @@
 use std::io::Write as _;
 use std::process::{Command, Stdio};
 
-use super::tests::{FRAME, Random};
+use super::tests::{FRAME, Random, messages, with_notes};
 use super::*;
 
 /// Returns the output of a tool for these bytes.
@@ -23,17 +23,18 @@ pub(super) fn run(tool: &str, arguments: &[&str], input: &[u8]) -> Vec<u8> {
     output.stdout
 }
 
-fn check(command: &str, output: &[u8], notation: Notation, bytes: &[u8]) {
-    let shown = String::from_utf8_lossy(output);
-    assert_eq!(recognize(output), Some(notation), "{command}\n{shown}");
-    match decode(output, notation) {
-        Ok(decoded) => assert_eq!(decoded, bytes, "{command}\n{shown}"),
-        Err(error) => panic!("{command}: {error}\n{shown}"),
-    }
+fn check(command: &str, output: &[u8], bytes: &[u8]) {
+    let text = String::from_utf8_lossy(output);
+    assert_eq!(messages(&text), [bytes], "{command}\n{text}");
+}
+
+/// A frame whose size field shows the byte order of words.
+fn whole_frame() -> Vec<u8> {
+    [&(FRAME.len() as u32 - 4).to_be_bytes(), &FRAME[4..]].concat()
 }
 
 /// Checks that the output of a tool is decoded to its input, for the frame and for random ones.
-fn round_trip(tool: &str, arguments: &[&str], notation: Notation) {
+fn round_trip(tool: &str, arguments: &[&str]) {
     let command = format!("{tool} {arguments:?}");
     let mut random = Random::new(&command);
     let mut inputs = vec![FRAME.to_vec()];
@@ -42,7 +43,7 @@ fn round_trip(tool: &str, arguments: &[&str], notation: Notation) {
     inputs.extend((0..count).map(|_| random.frame()));
     for bytes in inputs {
         let output = run(tool, arguments, &bytes);
-        check(&command, &output, notation, &bytes);
+        check(&command, &output, &bytes);
     }
 }
 
@@ -64,31 +65,29 @@ fn xxd() {
         &["-d"],
         &["-o", "4096"],
     ] {
-        round_trip("xxd", arguments, Notation::Xxd);
+        round_trip("xxd", arguments);
     }
-    round_trip("xxd", &["-p"], Notation::Hex);
-    round_trip("xxd", &["-p", "-u", "-c", "5"], Notation::Hex);
-    round_trip("xxd", &["-i"], Notation::List);
-    round_trip("xxd", &["-i", "-u"], Notation::List);
+    round_trip("xxd", &["-p"]);
+    round_trip("xxd", &["-p", "-u", "-c", "5"]);
+    round_trip("xxd", &["-i"]);
+    round_trip("xxd", &["-i", "-u"]);
 }
 
 #[test]
 #[ignore = "needs xxd"]
 fn xxd_with_the_name_of_a_file() {
-    round_trip("sh", &["-c", "f=$(mktemp) && cat >$f && xxd -i $f && rm $f"], Notation::List);
+    round_trip("sh", &["-c", "f=$(mktemp) && cat >$f && xxd -i $f && rm $f"]);
 }
 
 #[test]
 #[ignore = "needs hexdump"]
 fn hexdump() {
-    round_trip("hexdump", &["-C"], Notation::HexdumpC);
-    round_trip("hexdump", &["-v", "-C"], Notation::HexdumpC);
-    round_trip("hexdump", &["-v", "-e", "16/1 \"%02x \" \"\\n\""], Notation::Hex);
+    round_trip("hexdump", &["-C"]);
+    round_trip("hexdump", &["-v", "-C"]);
+    round_trip("hexdump", &["-v", "-e", "16/1 \"%02x \" \"\\n\""]);
     for arguments in [&["-v"][..], &["-x"], &["-d"], &["-o"], &["-b"]] {
-        let output = run("hexdump", arguments, FRAME);
-        assert_eq!(recognize(&output), Some(Notation::Hexdump), "{arguments:?}");
-        let error = decode(&output, Notation::Hexdump).unwrap_err();
-        assert_eq!(error.line, 1);
+        let output = run("hexdump", arguments, &whole_frame());
+        check("hexdump", &output, &whole_frame());
     }
 }
 
@@ -106,12 +105,12 @@ fn od() {
         &["-tx1", "-w7"],
         &["-v", "-tx1z", "-w5"],
     ] {
-        round_trip("od", arguments, Notation::OdHex);
+        round_trip("od", arguments);
     }
-    round_trip("od", &["-v", "-An", "-tx1"], Notation::Hex);
+    round_trip("od", &["-v", "-An", "-tx1"]);
     for arguments in [&[][..], &["-x"], &["-A", "x", "-x"], &["-tx4"], &["-b"], &["-tu2"]] {
-        let output = run("od", arguments, FRAME);
-        assert_eq!(recognize(&output), Some(Notation::Hexdump), "{arguments:?}");
+        let output = run("od", arguments, &whole_frame());
+        check("od", &output, &whole_frame());
     }
 }
 
@@ -119,22 +118,22 @@ fn od() {
 #[ignore = "needs python"]
 fn python() {
     let print = |expression: &str| format!("import sys; b = sys.stdin.buffer.read(); print({expression})");
-    for (expression, notation) in [
-        ("b", Notation::Escapes),
-        ("bytearray(b)", Notation::Escapes),
-        ("list(b)", Notation::List),
-        ("b.hex()", Notation::Hex),
-        ("b.hex(':')", Notation::Hex),
-        ("b.hex(' ', 4)", Notation::Hex),
-        ("b.hex(',')", Notation::Hex),
-        ("'bytes(' + str(list(b)) + ')'", Notation::List),
-        ("__import__('array').array('b', b)", Notation::List),
-        ("', '.join('0x%02x' % x for x in b)", Notation::List),
-        ("','.join(str(x) for x in b)", Notation::List),
-        ("''.join(chr(92) + 'x%02x' % x for x in b)", Notation::Escapes),
-        ("__import__('pprint').pformat(b)", Notation::Escapes),
+    for expression in [
+        "b",
+        "bytearray(b)",
+        "list(b)",
+        "b.hex()",
+        "b.hex(':')",
+        "b.hex(' ', 4)",
+        "b.hex(',')",
+        "'bytes(' + str(list(b)) + ')'",
+        "__import__('array').array('b', b)",
+        "', '.join('0x%02x' % x for x in b)",
+        "','.join(str(x) for x in b)",
+        "''.join(chr(92) + 'x%02x' % x for x in b)",
+        "__import__('pprint').pformat(b)",
     ] {
-        round_trip("python3", &["-c", &print(expression)], notation);
+        round_trip("python3", &["-c", &print(expression)]);
     }
 }
 
@@ -148,16 +147,16 @@ fn node() {
              const b = require('fs').readFileSync(0); console.log({expression})"
         )
     };
-    for (expression, notation) in [
-        ("b", Notation::List),
-        ("new Uint8Array(b)", Notation::List),
-        ("new Int8Array(b)", Notation::List),
-        ("Array.from(b)", Notation::List),
-        ("JSON.stringify(b)", Notation::List),
-        ("JSON.stringify(b, null, 2)", Notation::List),
-        ("b.toString('hex')", Notation::Hex),
+    for expression in [
+        "b",
+        "new Uint8Array(b)",
+        "new Int8Array(b)",
+        "Array.from(b)",
+        "JSON.stringify(b)",
+        "JSON.stringify(b, null, 2)",
+        "b.toString('hex')",
     ] {
-        round_trip("node", &["-e", &log(expression)], notation);
+        round_trip("node", &["-e", &log(expression)]);
     }
 }
 
@@ -167,9 +166,8 @@ fn node_cuts_long_buffers_short() {
     for expression in ["b", "new Uint8Array(b)"] {
         let script = format!("const b = Buffer.alloc(200, 7); console.log({expression})");
         let output = run("node", &["-e", &script], &[]);
-        assert_eq!(recognize(&output), Some(Notation::List));
-        let error = decode(&output, Notation::List).unwrap_err();
-        assert!(error.message().contains("cut short"), "{error}");
+        let (messages, notes) = with_notes(&String::from_utf8_lossy(&output));
+        assert!(messages[0].len() < 200 && messages[0].iter().all(|byte| *byte == 7) && notes.len() == 1);
     }
 }
 
@@ -196,7 +194,6 @@ func main() {
 	fmt.Printf("%#v\x00%v", s, s)
 }
 "#;
-    use Notation::{Escapes, Hex, HexdumpC, List};
     let folder = std::env::temp_dir().join(format!("kdissect-text-{}", std::process::id()));
     std::fs::create_dir_all(&folder).expect("a folder for temporary files");
     let (source, program) = (folder.join("main.go"), folder.join("main"));
@@ -208,11 +205,10 @@ func main() {
     inputs.extend((0..20).map(|_| random.frame()));
     for bytes in inputs {
         let output = run(&paths[0], &[], &bytes);
-        let notations = [List, List, Escapes, Escapes, Hex, Hex, Hex, List, HexdumpC, List, List];
         let parts: Vec<&[u8]> = output.split(|byte| *byte == 0).collect();
-        assert_eq!(parts.len(), notations.len());
-        for (part, notation) in parts.into_iter().zip(notations) {
-            check("go", part, notation, &bytes);
+        assert_eq!(parts.len(), 11);
+        for part in parts {
+            check("go", part, &bytes);
         }
     }
     std::fs::remove_dir_all(&folder).expect("it was made above");
@@ -223,14 +219,14 @@ fn rust() {
     let mut random = Random::new("rust");
     for _ in 0..50 {
         let bytes = random.frame();
-        for (text, notation) in [
-            (format!("{bytes:?}"), Notation::List),
-            (format!("{bytes:#?}"), Notation::List),
-            (format!("{bytes:#x?}"), Notation::List),
-            (format!("{bytes:02x?}"), Notation::List),
-            (format!("b\"{}\"", bytes.escape_ascii()), Notation::Escapes),
+        for text in [
+            format!("{bytes:?}"),
+            format!("{bytes:#?}"),
+            format!("{bytes:#x?}"),
+            format!("{bytes:02x?}"),
+            format!("b\"{}\"", bytes.escape_ascii()),
         ] {
-            check("rust", text.as_bytes(), notation, &bytes);
+            check("rust", text.as_bytes(), &bytes);
         }
     }
 }

@@ -41,6 +41,25 @@ pub(super) fn is_whole(bytes: &[u8]) -> bool {
     !bytes.is_empty() && frames(bytes).whole == bytes.len()
 }
 
+/// Divides pieces into groups, and returns the number of pieces in each. A piece is grouped with the next ones if
+/// these have exactly the bytes that its last frame lacks.
+pub(super) fn groups(pieces: &[&[u8]]) -> Vec<usize> {
+    let mut ends = Vec::with_capacity(pieces.len());
+    for piece in pieces {
+        ends.push(ends.last().unwrap_or(&0) + piece.len());
+    }
+    let mut counts = Vec::new();
+    let mut first = 0;
+    while first < pieces.len() {
+        let missing = frames(pieces[first]).missing;
+        let last =
+            missing.and_then(|missing| ends.binary_search(&(ends[first] + missing)).ok()).unwrap_or(first);
+        counts.push(last + 1 - first);
+        first = last + 1;
+    }
+    counts
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -5,8 +5,8 @@ use std::sync::LazyLock;
 use regex::bytes::Regex;
 
 use super::{PRINT, depth, has_dots_in_middle, shortened, value};
+use crate::input::text::decoded::Found;
 use crate::input::text::place::{Piece, PlacedError};
-use crate::input::text::reading::Found;
 
 /// A label in the text, and the text from there to the next label.
 struct Labelled<'a> {

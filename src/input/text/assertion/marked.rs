@@ -1,17 +1,18 @@
-//! One value with the differences of the other, in lines that are marked with `-` and `+`, as go-cmp and Jest
-//! print them.
+//! One value with the differences of the other, in lines that are marked with `-` and `+`, as go-cmp, Jest and
+//! Node print them.
 
 use super::{PRINT, depth, shortened, value};
+use crate::input::text::decoded::Found;
 use crate::input::text::place::{Piece, PlacedError};
-use crate::input::text::reading::Found;
 
 /// The headings, with the labels of the values that have the lines with `-` and with `+`.
-const HEADINGS: [(&str, [&str; 2]); 5] = [
+const HEADINGS: [(&str, [&str; 2]); 6] = [
     ("-want +got", ["expected", "actual"]),
     ("-want, +got", ["expected", "actual"]),
     ("-got +want", ["actual", "expected"]),
     ("-expected +actual", ["expected", "actual"]),
     ("+ Received  +", ["expected", "actual"]),
+    ("+ actual - expected", ["expected", "actual"]),
 ];
 
 /// Returns the values of the first such diff.
@@ -31,13 +32,17 @@ pub(super) fn pair(text: &str) -> Result<Option<[Found; 2]>, PlacedError> {
         if line.text.starts_with("... // ") {
             return Err(shortened(line.at, "go-cmp", PRINT));
         }
+        if line.text == "..." {
+            return Err(shortened(line.at, "Node", PRINT));
+        }
         // Comments have the bytes as characters.
         let code = line.text.split("//").next().unwrap_or_default();
         open += depth(code);
         if !code.starts_with("\"type\"") {
             lines.push(code);
         }
-        if open <= 0 {
+        // Two strings are two marked lines without brackets.
+        if open <= 0 && !(lines.len() == 1 && code.starts_with(['+', '-'])) {
             break;
         }
     }

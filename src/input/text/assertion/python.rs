@@ -1,9 +1,9 @@
 //! The comparisons of pytest and unittest: `assert b'…' == b'…'` and `AssertionError: b'…' != b'…'`.
 
 use super::{PRINT, has_dots_in_middle, marked, shortened, value};
-use crate::input::text::lexeme::quoted;
+use crate::input::text::decoded::Found;
+use crate::input::text::lex::quoted::{Quoted, quoted};
 use crate::input::text::place::{Piece, PlacedError};
-use crate::input::text::reading::Found;
 
 /// Returns the pairs of values.
 pub(super) fn pairs(text: &str) -> Result<Vec<[Found; 2]>, PlacedError> {
@@ -67,8 +67,10 @@ fn operand(text: &str) -> Option<(&str, &str)> {
     let array = text.strip_prefix("bytearray(");
     let literal = array.unwrap_or(text);
     let string = literal.strip_prefix('b').unwrap_or(literal);
-    let quote = string.chars().next().filter(|quote| matches!(quote, '\'' | '"'))?;
-    let (content, length) = quoted(string, quote).ok()?;
+    if !string.starts_with(['\'', '"']) {
+        return None;
+    }
+    let Quoted { content, length, .. } = quoted(string).ok()?;
     let is_hex = content
         .split(['[', ']'])
         .step_by(2)

@@ -1,6 +1,6 @@
 //! Uses the column of characters of a row to find the end of its bytes and the byte order of its groups.
 
-use super::table_row::{BARS, Row};
+use super::row::{BARS, Row};
 
 /// Returns the number of bytes in a row without neighbors.
 pub(super) fn alone(row: &Row<'_>) -> usize {
@@ -29,6 +29,16 @@ pub(super) fn alone(row: &Row<'_>) -> usize {
         }
     }
     wide.unwrap_or(row.most)
+}
+
+/// Whether the bytes of a row are followed by their characters.
+pub(super) fn has_characters(row: &Row<'_>) -> bool {
+    let count = alone(row);
+    let Some((_, end)) = row.ends().find(|(found, _)| *found == count) else { return false };
+    let shown = row.after(end).text.trim().trim_start_matches(['|', '>']);
+    let mut bytes = Vec::new();
+    row.push(count, false, &mut bytes);
+    shown.len() * 2 > count && pictures(shown, &bytes)
 }
 
 /// Returns the position of the first text after the bytes that can be neither a byte nor the column of

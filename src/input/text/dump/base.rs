@@ -1,9 +1,8 @@
 //! Determines the base of the offsets in dumps.
 
-use super::MAX_STREAMS;
-use crate::input::text::offsets::number;
+use super::row::Row;
+use super::table::MAX_STREAMS;
 use crate::input::text::place::Piece;
-use crate::input::text::table_row::Row;
 
 /// Returns the base in which most rows begin where the previous one ends, or `None` if there are no rows.
 pub(super) fn base(text: &str) -> Option<u32> {
@@ -21,7 +20,7 @@ pub(super) fn base(text: &str) -> Option<u32> {
                 let before = std::mem::replace(&mut last[index], row);
                 for (base, score) in &mut scores {
                     let step = match (number(before.offset, *base), number(row.offset, *base)) {
-                        (Ok(start), Ok(next)) => next.saturating_sub(start) as usize,
+                        (Some(start), Some(next)) => next.saturating_sub(start) as usize,
                         _ => 0,
                     };
                     *score += match step {
@@ -36,4 +35,9 @@ pub(super) fn base(text: &str) -> Option<u32> {
     // On a tie, the first base is used.
     let best = scores.iter().map(|(_, score)| *score).max();
     scores.into_iter().find(|(_, score)| Some(*score) == best && !last.is_empty()).map(|(base, _)| base)
+}
+
+/// The value of an offset.
+pub(super) fn number(offset: Piece<'_>, base: u32) -> Option<u64> {
+    u64::from_str_radix(offset.text, base).ok()
 }

@@ -4,32 +4,30 @@
 //! offset 0 begins a new dump. Other lines are skipped, unless an offset shows that bytes are missing there.
 //! The two directions of a connection, as printed by tshark and Wireshark, differ in their indentation.
 
-mod base;
-
-use base::base;
-
-use super::offsets::number;
-use super::packets::time;
-use super::place::{Piece, PlacedError};
-use super::shown::{alone, order, stranger};
-use super::table_row::{BARS, MAX_PREFIX, Row, Shape};
-use super::wholeness::is_whole;
-
-/// The maximum number of bytes that all `*` lines may add, the same as in a separate dump.
-const REPEAT_LIMIT: u64 = 64 << 20;
+use super::base::{base, number};
+use super::row::{BARS, MAX_PREFIX, Row, Shape};
+use super::shown::{alone, has_characters, order, stranger};
+use crate::input::text::REPEAT_LIMIT;
+use crate::input::text::packets::time;
+use crate::input::text::place::{Piece, PlacedError};
+use crate::input::text::wholeness::is_whole;
 
 /// A dump found in a text.
 #[derive(Debug)]
-pub(super) struct Section {
+pub struct Section {
     /// The position of its first row.
     pub(super) at: usize,
+    /// The end of its last row.
+    pub(super) end: usize,
     /// The time at the start of a line before the first row, such as that of a packet.
     pub(super) time: Option<u64>,
     pub(super) bytes: Vec<u8>,
     /// The position at which the text omits the rest.
     pub(super) cut: Option<usize>,
-    /// Whether the bytes follow a gap, so that their context is unknown, or may not be bytes at all.
-    remainder: bool,
+    /// Whether the bytes follow an omission, so that their context is unknown.
+    pub(super) follows_omission: bool,
+    /// Whether the first offset may be part of a label, as in `part 100: 00 12`.
+    is_labelled: bool,
     /// Whether consecutive offsets or other evidence confirm the rows.
     proven: bool,
     /// The first column in which characters were found after the bytes.
@@ -40,7 +38,7 @@ pub(super) struct Section {
 
 /// All dumps of a text.
 #[derive(Debug, Default)]
-pub(super) struct Table {
+pub struct Table {
     pub(super) sections: Vec<Section>,
     /// The section and the number of bytes of each chunk, in text order.
     pub(super) chunks: Vec<(usize, usize)>,
@@ -49,7 +47,7 @@ pub(super) struct Table {
 }
 
 /// Finds the dumps in a text. Returns `None` if there are none.
-pub(super) fn read(text: &str) -> Result<Option<Table>, PlacedError> {
+pub fn read(text: &str) -> Result<Option<Table>, PlacedError> {
     let Some(base) = base(text) else {
         return Ok(None);
     };
@@ -67,15 +65,12 @@ pub(super) fn read(text: &str) -> Result<Option<Table>, PlacedError> {
     }
     match words.filter(|_| !straight.as_ref().is_some_and(Table::is_whole)) {
         None => Ok(straight),
-        Some(at) => {
-            let message = "expected single bytes, found words, whose byte order depends on the machine";
-            Err(PlacedError::new(at, message))
-        }
+        Some(at) => Err(super::words::unknown_order(at)),
     }
 }
 
 /// The maximum number of interleaved dumps, which differ in their indentation. A further one ends the oldest.
-const MAX_STREAMS: usize = 8;
+pub(super) const MAX_STREAMS: usize = 8;
 
 /// A dump whose last row is still open, as its length depends on the next row.
 struct Stream<'a> {
@@ -150,7 +145,7 @@ impl<'a> Reader<'a> {
     }
 
     fn line(&mut self, line: Piece<'a>) -> Result<(), PlacedError> {
-        let found = Row::of(line).and_then(|row| Some((row, number(row.offset, self.base).ok()?)));
+        let found = Row::of(line).and_then(|row| Some((row, number(row.offset, self.base)?)));
         let Some((row, offset)) = found else {
             return self.other(line);
         };
@@ -158,6 +153,15 @@ impl<'a> Reader<'a> {
             self.words.get_or_insert(row.body.at);
         }
         let stream = self.streams.iter().position(|stream| stream.row.indent == row.indent);
+        // A paste often lacks the indentation of its first line.
+        if stream.is_none()
+            && let Some(last) = self.streams.len().checked_sub(1)
+            && self.joins(last, &row, offset)?
+        {
+            self.table.covered += line.text.len();
+            self.gap = Gap::default();
+            return Ok(());
+        }
         if let Some(index) = stream {
             if self.joins(index, &row, offset)? {
                 self.table.covered += line.text.len();
@@ -175,6 +179,8 @@ impl<'a> Reader<'a> {
         }
         self.table.covered += line.text.len();
         if offset > 0
+            && row.is_set_off()
+            && has_characters(&row)
             && let Some(start) = self.gap.start
         {
             let message = "expected bytes in hex after the offset, as in the following rows";
@@ -232,7 +238,7 @@ impl<'a> Reader<'a> {
             };
             let expected = (0..self.streams.len()).any(|index| {
                 let stream = &self.streams[index];
-                let same = digits.len() == stream.row.offset.text.len();
+                let same = digits.len() == stream.row.offset.text.len() && stream.row.is_set_off();
                 same && found == stream.offset + self.last_count(index) as u64
             });
             if expected {
@@ -293,6 +299,7 @@ impl<'a> Reader<'a> {
         let section = self.streams[index].section;
         // Rows of one byte are the elements of an array in a debugger, with their indices.
         self.table.sections[section].proven |= offset - self.streams[index].offset > 1;
+        self.table.sections[section].end = row.body.end();
         let chunk = self.chunk(section);
         self.streams[index] = Stream { section, chunk, row, offset, star: None, count: None };
     }
@@ -308,7 +315,8 @@ impl<'a> Reader<'a> {
     fn open(&mut self, row: Row<'a>, offset: u64) {
         let gap = std::mem::take(&mut self.gap);
         // An offset of 0 or an address, followed by several bytes, is rare in other text.
-        let is_long = row.most >= 4 && (offset == 0 || offset >= 1 << 20);
+        let is_long =
+            row.most >= 4 && row.is_set_off() && (offset == 0 || offset >= 1 << 20 || has_characters(&row));
         // A shorter dump counts if it has the form of an earlier one, or the characters of its bytes.
         let form = (row.shape, row.offset.text.len());
         let has_dots = row.body.text.trim_end_matches([' ', '|']).ends_with(&".".repeat(row.most));
@@ -319,13 +327,13 @@ impl<'a> Reader<'a> {
         let section = self.table.sections.len();
         self.table.sections.push(Section {
             at: row.at,
+            end: row.body.end(),
             time: gap.time,
             bytes: Vec::new(),
             cut: None,
             proven,
-            // `part 100: 00 12` is not a row either.
-            remainder: (gap.elision.is_some() && offset != 0 && section > 0)
-                || (row.is_behind && (1..1 << 20).contains(&offset)),
+            follows_omission: gap.elision.is_some() && offset != 0 && section > 0,
+            is_labelled: row.is_behind && (1..1 << 20).contains(&offset),
             shown: None,
             bare: false,
         });
@@ -342,7 +350,8 @@ impl<'a> Reader<'a> {
         let stream = self.streams.remove(index);
         let section = &mut self.table.sections[stream.section];
         let end = stream.offset + count as u64;
-        let is_row = section.proven || (stream.offset == 0 && stream.row.offset.text.len() >= 4);
+        let is_first = stream.offset == 0 && stream.row.offset.text.len() >= 4 && stream.row.is_set_off();
+        let is_row = section.proven || is_first;
         if let Some(at) = stranger(&stream.row, count).filter(|_| is_row) {
             return Err(PlacedError::new(at, "expected a byte in hex"));
         }
@@ -428,7 +437,7 @@ impl<'a> Reader<'a> {
 
 impl Table {
     /// Whether the dumps consist of complete frames.
-    pub(super) fn is_whole(&self) -> bool {
+    fn is_whole(&self) -> bool {
         let usable = self.sections.iter().filter(|section| section.is_usable());
         is_whole(&usable.flat_map(|section| &section.bytes).copied().collect::<Vec<_>>())
     }
@@ -437,7 +446,7 @@ impl Table {
 impl Section {
     /// Whether the dump is confirmed and complete from its first byte.
     pub(super) fn is_usable(&self) -> bool {
-        self.proven && !self.remainder
+        self.proven && !self.follows_omission && !self.is_labelled
     }
 }
 

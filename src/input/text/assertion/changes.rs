@@ -2,7 +2,7 @@
 
 /// The old or the new text of a diff.
 #[derive(Default)]
-pub(super) struct Side {
+pub struct Side {
     /// Its lines, with spaces in place of everything else, so that positions remain the same.
     pub text: String,
     /// The position of its first change.
@@ -10,7 +10,7 @@ pub(super) struct Side {
 }
 
 /// Returns the old and the new text of a diff, or `None` if the text is not one.
-pub(super) fn sides(text: &str) -> Option<[Side; 2]> {
+pub fn sides(text: &str) -> Option<[Side; 2]> {
     // Tests indent the diff.
     let first = text.lines().find(|line| is_hunk(line.trim_start()))?;
     let indent = &first[..first.len() - first.trim_start().len()];
@@ -36,7 +36,7 @@ pub(super) fn sides(text: &str) -> Option<[Side; 2]> {
 }
 
 /// The position of the first heading of a diff, if more than a title is omitted before it.
-pub(super) fn late_start(text: &str) -> Option<usize> {
+pub fn late_start(text: &str) -> Option<usize> {
     let (before, rest) = text.split_once("@@ -")?;
     let line: usize = rest.split([',', ' ']).next()?.parse().ok()?;
     (line > 2).then_some(before.len())

@@ -1,12 +1,12 @@
-//! Base64 in the form accepted by `--base64`.
+//! Base64.
 
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use base64::{DecodeError, Engine as _};
 
-use super::place::{Piece, PlacedError, show_char};
+use crate::input::text::place::{PlacedError, show_char};
 
 /// Decodes the standard and the URL-safe alphabet, with or without padding.
-pub(super) fn decode(text: &str) -> Result<Vec<u8>, PlacedError> {
+pub fn decode(text: &str) -> Result<Vec<u8>, PlacedError> {
     let (symbols, last) = symbols(text)?;
     STANDARD_NO_PAD.decode(symbols).map_err(|error| {
         let message = match error {
@@ -19,20 +19,37 @@ pub(super) fn decode(text: &str) -> Result<Vec<u8>, PlacedError> {
     })
 }
 
-/// Splits the text after the lines of base64 at its start, of which all but the last have the same length.
-pub(super) fn encoded_lines(text: Piece<'_>) -> (Piece<'_>, Piece<'_>) {
-    let is_base64 = |byte: u8| byte.is_ascii_alphanumeric() || b"+/=_-".contains(&byte);
-    let (mut end, mut width) = (text.at, None);
-    for line in text.lines() {
-        if line.text.is_empty() || !line.text.bytes().all(is_base64) {
+/// Decodes base64 whose end is missing, up to its last complete group.
+pub fn decode_start(text: &str) -> Option<Vec<u8>> {
+    let (symbols, _) = symbols(text).ok()?;
+    STANDARD_NO_PAD.decode(&symbols[..symbols.len() / 4 * 4]).ok()
+}
+
+/// The length of the base64 at the start of a text. It continues on the next lines if it is wrapped: all lines
+/// but the last have the same length.
+pub fn length(text: &str) -> usize {
+    /// Shorter lines are not wrapped.
+    const NARROWEST: usize = 32;
+    let width = word_length(text);
+    let mut end = width;
+    let mut last = width;
+    while last == width && width >= NARROWEST && !text[..end].ends_with('=') {
+        let Some(next) = text[end..].trim_start_matches('\r').strip_prefix('\n') else { break };
+        let next = next.trim_start_matches([' ', '\t']);
+        last = word_length(next);
+        let ends_line = next[last..].is_empty() || next[last..].starts_with(['\r', '\n', '"', '\'', '`']);
+        if last == 0 || last > width || !ends_line || !width.is_multiple_of(4) {
             break;
         }
-        end = line.end();
-        if line.text.len() != *width.get_or_insert(line.text.len()) {
-            break;
-        }
+        end = text.len() - next.len() + last;
     }
-    text.split(end - text.at)
+    end
+}
+
+fn word_length(text: &str) -> usize {
+    let symbols =
+        text.bytes().take_while(|byte| byte.is_ascii_alphanumeric() || b"+/_-".contains(byte)).count();
+    symbols + text[symbols..].bytes().take(2).take_while(|byte| *byte == b'=').count()
 }
 
 /// Returns the characters without white space and padding, in the standard alphabet, and the position of the

@@ -3,9 +3,10 @@
 //! The byte order of words depends on the machine and is not part of the output. The size field resolves it:
 //! in one of the two orders the bytes are complete frames. Single bytes are confirmed by their offsets alone.
 
-use super::offsets::number;
-use super::place::Piece;
-use super::wholeness::is_whole;
+use super::base::number;
+use crate::input::text::lex::hex;
+use crate::input::text::place::{Piece, PlacedError};
+use crate::input::text::wholeness::is_whole;
 
 /// The notation of the values in a row.
 #[derive(Clone, Copy, PartialEq)]
@@ -29,22 +30,43 @@ const FORMS: [Form; 7] = [
 ];
 
 /// Returns the bytes of a dump of such values, if the text has no other content.
-pub(super) fn read(text: &str) -> Option<Vec<u8>> {
-    let first = text.split_whitespace().next()?;
-    if !(6..=8).contains(&first.len()) || !first.bytes().all(|byte| byte.is_ascii_digit()) {
-        return None;
+///
+/// # Errors
+/// If the text begins like one, but has a mistake, or has words that are no complete frames.
+pub(super) fn read(text: &str) -> Result<Option<Vec<u8>>, PlacedError> {
+    let mut lines = Piece::whole(text).trim().lines();
+    let mut words = lines.next().into_iter().flat_map(Piece::words);
+    let (Some(offset), Some(value)) = (words.next(), words.next()) else { return Ok(None) };
+    // Offsets of an even width may be bytes, unless the next row confirms them.
+    let is_offset = offset.text.len() == 7 || (matches!(offset.text.len(), 6 | 8) && lines.next().is_some());
+    let is_hex =
+        value.text.len() == 2 && words.take(4).all(|word| hex::is_group(word.text) && word.text.len() == 2);
+    if !is_offset
+        || !offset.text.bytes().all(|byte| byte.is_ascii_digit())
+        || (is_hex && hex::is_group(value.text))
+    {
+        return Ok(None);
     }
     // hexdump prints offsets in hex, od in octal.
     let bases = [16, 8, 10];
     let characters = |stripped| bases.into_iter().find_map(|base| cells(text, base, stripped));
-    characters(false).or_else(|| characters(true)).or_else(|| {
+    let bytes = characters(false).or_else(|| characters(true)).or_else(|| {
         FORMS.into_iter().find_map(|form| bases.into_iter().find_map(|base| values(text, base, form)))
-    })
+    });
+    match bytes {
+        None if offset.text == "0000000" && value.text.len() > 3 => Err(unknown_order(value.at)),
+        None if offset.text == "0000000" && !is_hex && value.text.len() != 2 => {
+            Err(PlacedError::new(0, "the rows of this dump are not contiguous, or contain an invalid value"))
+        }
+        bytes => Ok(bytes),
+    }
 }
 
-/// Whether the text begins like such a dump. If [`read`] returns `None` for it, the dump has an error.
-pub(super) fn begins_like_one(text: &str) -> bool {
-    text.split_whitespace().next() == Some("0000000")
+/// The error for words that are no complete frames in either order.
+pub(super) fn unknown_order(at: usize) -> PlacedError {
+    let message = "expected single bytes in hex, found words, whose byte order depends on the machine; use \
+                   `hexdump -C`, `od -tx1` or `xxd`";
+    PlacedError::new(at, message)
 }
 
 /// Returns the rows of a dump: the offset, the rest of the line, and the next offset.
@@ -53,7 +75,7 @@ fn rows(text: &str, base: u32) -> impl Iterator<Item = Option<(usize, Piece<'_>)
     let lines = Piece::whole(text).lines().filter(|line| !line.text.trim().is_empty());
     lines.map(move |line| {
         let word = line.words().next()?;
-        let offset = number(word, base).ok()?;
+        let offset = number(word, base)?;
         let first = *start.get_or_insert(offset);
         Some((offset.checked_sub(first)? as usize, line.skip(word.end() - line.at)))
     })
@@ -84,7 +106,8 @@ fn values(text: &str, base: u32, form: Form) -> Option<Vec<u8>> {
 /// Appends a value in big-endian order.
 fn push(word: &str, form: Form, bytes: &mut Vec<u8>) -> Option<()> {
     let digits = word.strip_prefix('-').unwrap_or(word);
-    if form.digits.is_some_and(|count| count != word.len()) {
+    let is_padded = digits.len() > 1 && digits.starts_with('0');
+    if form.digits.map_or(is_padded, |count| count != word.len()) {
         return None;
     }
     let value = u64::from_str_radix(digits, form.base).ok()?;
@@ -153,9 +176,9 @@ mod tests {
             "0000000 05000000 04030201 00000005\n0000011\n",
             "0000000 000000 002400 001001 002003 000005\n0000011\n",
         ] {
-            assert_eq!(read(text), Some(frame.clone()), "{text}");
+            assert_eq!(read(text), Ok(Some(frame.clone())), "{text}");
         }
-        assert_eq!(read("0000000 0000 0600 0201 0403 0005\n0000009\n"), None);
+        assert!(read("0000000 0000 0600 0201 0403 0005\n0000009\n").is_err());
     }
 
     #[test]
@@ -166,8 +189,8 @@ mod tests {
             "0000000   0   0   1 255\n0000004  10\n",
             "0000000  \\0  \\0 001 377\n0000004  \\n\n0000005\n",
         ] {
-            assert_eq!(read(text), Some(vec![0, 0, 1, 255, 10]), "{text}");
+            assert_eq!(read(text), Ok(Some(vec![0, 0, 1, 255, 10])), "{text}");
         }
-        assert_eq!(read("0000000   0   0   1\n0000004  10\n"), None);
+        assert!(read("0000000   0   0   1\n0000004  10\n").is_err());
     }
 }

@@ -3,7 +3,7 @@
 //! The end of the bytes cannot be determined from a single row, as the characters after them may look like
 //! hex. A row therefore lists the possible ends, and the offset of the next row selects one.
 
-use super::place::Piece;
+use crate::input::text::place::Piece;
 
 /// The notation of the bytes in a row.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -127,6 +127,16 @@ impl<'a> Row<'a> {
         let words = body.text.starts_with("0x") && !single;
         let most = groups(body).map(|group| group.digits.len() / 2).sum();
         Some(row(if words { Style::Words } else { Style::Hex }, most))
+    }
+
+    /// Whether the offset differs from the bytes as tools make it differ: by a sign, a wide space or a width that no
+    /// field has. In `00000000 00 12`, all digits may be bytes.
+    pub(super) fn is_set_off(&self) -> bool {
+        let width = self.offset.text.len();
+        self.shape.marked
+            || self.shape.prefixed
+            || self.body.at - self.offset.end() > 1
+            || matches!(width, 6 | 7)
     }
 
     /// Whether the row can have a column of characters after its bytes.

@@ -5,12 +5,12 @@
 //! 0000  00 00 00 32  # size int32 = 50
 //! ```
 
-use super::dump::REPEAT_LIMIT;
-use super::place::{Piece, PlacedError};
-use super::reading::Found;
+use crate::input::text::REPEAT_LIMIT;
+use crate::input::text::decoded::Found;
+use crate::input::text::place::{Piece, PlacedError};
 
 /// Returns the bytes of each frame or file, or `None` for other text.
-pub(super) fn read(text: &str) -> Result<Option<Vec<Found>>, PlacedError> {
+pub fn read(text: &str) -> Result<Option<Vec<Found>>, PlacedError> {
     if !is_listing(text) {
         return Ok(None);
     }
@@ -19,7 +19,7 @@ pub(super) fn read(text: &str) -> Result<Option<Vec<Found>>, PlacedError> {
     for row in lines(text).filter_map(Row::of).filter(|row| !row.is_decompressed) {
         let end = found.last().map_or(0, |last| last.bytes.len());
         if row.offset == 0 {
-            found.push(Found::new(row.at, Vec::new()));
+            found.push(Found { may_continue: true, ..Found::new(row.at, Vec::new()) });
         }
         let Some(Found { bytes, .. }) = found.last_mut().filter(|last| last.bytes.len() == row.offset) else {
             let message = format!("expected offset {end:04x}, found {:04x}; is a line missing?", row.offset);

@@ -1,13 +1,12 @@
 //! Bytes as terminals and editors show them: `^@^@^@&` by `cat -v` and vim, `<00><00><00>&` by less.
 //!
-//! Any text can be read in this notation, so the bytes are only accepted if they are complete frames.
+//! Any text can be read in this notation, so it must begin with a zero byte, as frames, headers and most bodies do.
 
-use super::wholeness::is_whole;
+use crate::input::text::wholeness::is_whole;
 
-/// Returns the bytes if they are complete frames.
-pub(super) fn read(text: &str) -> Option<Vec<u8>> {
-    // The size field of a frame has a zero byte.
-    if !text.starts_with("^@") && !text.starts_with("<00>") {
+/// Returns the bytes of a text in this notation.
+pub fn read(text: &str) -> Option<Vec<u8>> {
+    if !text.is_ascii() || !(text.starts_with("^@") || text.starts_with("<00>")) {
         return None;
     }
     let mut bytes = Vec::with_capacity(text.len());
@@ -18,9 +17,10 @@ pub(super) fn read(text: &str) -> Option<Vec<u8>> {
         rest = &rest[length..];
     }
     // The editor or the shell may have appended a line break.
-    let cut = bytes.strip_suffix(b"\n").filter(|bytes| is_whole(bytes)).map(<[u8]>::len);
-    bytes.truncate(cut.unwrap_or(bytes.len()));
-    is_whole(&bytes).then_some(bytes)
+    if bytes.ends_with(b"\n") && !is_whole(&bytes) {
+        bytes.pop();
+    }
+    Some(bytes)
 }
 
 /// Returns the byte that the notation at the start of the text represents, and the length of the notation.
@@ -46,7 +46,7 @@ mod tests {
         let frame = Some(vec![0, 0, 0, 6, 0, b'a', 127, 128, 255, 0xe9]);
         assert_eq!(read("^@^@^@^F^@a^?M-^@M-^?M-i\n"), frame);
         assert_eq!(read("<00><00><00><06><00>a<7F><80><FF><E9>"), frame);
-        assert_eq!(read("^@^@^@^F^@a"), None);
+        assert_eq!(read("^@^R^@a\n"), Some(vec![0, 0x12, 0, b'a']));
         assert_eq!(read("hello"), None);
     }
 }

@@ -1,0 +1,198 @@
+//! Finds the bytes in text that has no offsets: source code, commands, the output of programs, and plain hex.
+//!
+//! ```text
+//! text  --tokens-->  tokens  --scanner-->  literals  --runs-->  runs of bytes
+//! ```
+//!
+//! No step knows the language of the text, and none needs a size field: most pasted bytes have none, or a wrong
+//! one. Complete frames only decide between readings that the text leaves open.
+
+pub(super) mod base64;
+mod caret;
+mod escapes;
+pub(super) mod hex;
+mod literal;
+mod numbers;
+pub(super) mod quoted;
+mod runs;
+mod scanner;
+#[cfg(test)]
+mod tests;
+mod tokens;
+mod trivia;
+
+use self::literal::Link;
+use self::runs::{Evidence, Run};
+use self::tokens::Comments;
+use super::decoded::Found;
+use super::language::{Dialect, LANGUAGES};
+use super::place::PlacedError;
+use super::wholeness::is_whole;
+
+/// Returns the messages in a text. There are none if it has no bytes, or only examples within much other text.
+///
+/// # Errors
+/// If all its bytes have a mistake, such as a number that is too large.
+pub(super) fn read(text: &str) -> Result<Vec<Found>, PlacedError> {
+    /// The maximum number of words around bytes that are unlike the protocol.
+    const FEW_WORDS: usize = 24;
+    if let Some(bytes) = hex::plain(text).or_else(|| caret::read(text)) {
+        return Ok(vec![Found::new(0, bytes)]);
+    }
+    let mut lexed = lex(text, Comments::Skipped)?;
+    if lexed.best() < Evidence::Written {
+        let opened = lex(text, Comments::Opened)?;
+        if opened.best() == Evidence::Strong {
+            lexed = opened;
+        }
+    }
+    let best = lexed.best();
+    let length: usize = lexed.runs.iter().map(|run| run.found.bytes.len()).sum();
+    let is_meant = match best {
+        // A question has a page of prose. Documentation and programs have more.
+        Evidence::Strong => lexed.words <= 300 + 8 * length,
+        Evidence::Written | Evidence::Weak => lexed.words <= FEW_WORDS,
+        Evidence::None => lexed.words == 0,
+    };
+    let found = if is_meant { runs::select(lexed.runs, best)? } else { Vec::new() };
+    let found: Vec<Found> = found.into_iter().filter(|found| !found.bytes.is_empty()).collect();
+    if found.is_empty() {
+        return Ok(only_base64(text).into_iter().collect());
+    }
+    Ok(found)
+}
+
+/// Adds the messages in the text around dumps to these, and notes on other bytes there.
+pub(super) fn read_beside(text: &str, mut dumps: Vec<Found>) -> Vec<Found> {
+    /// Titles have shorter values, such as ids and addresses.
+    const SHORTEST: usize = 10;
+    /// Only the first dumps are compared, which keeps the time linear.
+    const COMPARED: usize = 16;
+    let between = dumps.first().map_or(0, |first| first.at)..dumps.last().map_or(0, |last| last.at);
+    let mut found = Vec::new();
+    let mut notes = Vec::new();
+    for run in lex(text, Comments::Skipped).map(|lexed| lexed.runs).unwrap_or_default() {
+        let bytes = &run.found.bytes;
+        // A command or a title may show the bytes of a dump again.
+        if dumps
+            .iter()
+            .take(COMPARED)
+            .any(|dump| dump.bytes.starts_with(bytes) || dump.bytes.ends_with(bytes))
+        {
+            continue;
+        }
+        match run.evidence() {
+            Evidence::Strong if run.error.is_none() && bytes.len() >= SHORTEST => found.push(run.found),
+            Evidence::Strong => notes.push(runs::left_out(&run)),
+            Evidence::Written if between.contains(&run.found.at) => notes.push(runs::left_out(&run)),
+            _ => {}
+        }
+    }
+    if let Some(first) = dumps.first_mut() {
+        first.notes.extend(notes);
+    }
+    dumps.extend(found);
+    dumps.sort_by_key(|found| found.at);
+    dumps
+}
+
+/// The runs of a text.
+struct Lexed {
+    runs: Vec<Run>,
+    /// The number of words that are no part of them.
+    words: usize,
+    /// Whether another dialect may give other bytes.
+    is_ambiguous: bool,
+}
+
+impl Lexed {
+    fn of(text: &str, comments: Comments, dialect: Option<Dialect>) -> Result<Lexed, PlacedError> {
+        let scan = scanner::scan(text, comments, dialect);
+        if let Some(error) = scan.error {
+            return Err(error);
+        }
+        let chains = scan.literals.iter().filter(|literal| literal.link == Link::Apart).count();
+        let mut runs = runs::complete(runs::join(scan.literals, scan.words == 0 && chains <= 1));
+        runs.iter_mut().for_each(|run| cut_at_dots(text, &mut run.found));
+        let is_ambiguous = scan.is_ambiguous || runs.iter().any(|run| run.ambiguous.is_some());
+        Ok(Lexed { words: scan.words + chains.saturating_sub(runs.len()), runs, is_ambiguous })
+    }
+
+    fn best(&self) -> Evidence {
+        self.runs.iter().map(Run::evidence).max().unwrap_or(Evidence::None)
+    }
+
+    fn is_whole(&self) -> bool {
+        let mut strong = self.runs.iter().filter(|run| run.evidence() == Evidence::Strong).peekable();
+        strong.peek().is_some() && strong.all(|run| run.error.is_none() && is_whole(&run.found.bytes))
+    }
+}
+
+/// Finds the runs of a text, in the dialect that gives complete frames if there is one.
+fn lex(text: &str, comments: Comments) -> Result<Lexed, PlacedError> {
+    let mut likely = Lexed::of(text, comments, None)?;
+    if !likely.is_ambiguous {
+        return Ok(likely);
+    }
+    let mut tried: Vec<Dialect> = Vec::new();
+    // The likely reading comes first, but has notes that a size field makes needless.
+    for dialect in
+        [super::language::COMMON].into_iter().chain(LANGUAGES.iter().map(|language| language.dialect))
+    {
+        if likely.is_whole() && likely.runs.iter().all(|run| run.found.notes.is_empty()) {
+            return Ok(likely);
+        }
+        if !tried.contains(&dialect) {
+            tried.push(dialect);
+            let other = Lexed::of(text, comments, Some(dialect))?;
+            if other.is_whole() {
+                return Ok(other);
+            }
+        }
+    }
+    for run in &mut likely.runs {
+        let message = "this number is read as decimal, but is octal in C";
+        run.found.notes.extend(run.ambiguous.map(|at| PlacedError::new(at, message)));
+    }
+    Ok(likely)
+}
+
+/// Removes dots that mark an omission within the quotes: `b"\x00\x00..."`.
+fn cut_at_dots(text: &str, found: &mut Found) {
+    let Some(dots) = ["...", "…"].into_iter().find(|dots| found.bytes.ends_with(dots.as_bytes())) else {
+        return;
+    };
+    // An escape has at most six characters for a byte.
+    let written = text.as_bytes()[found.at..].windows(dots.len()).take(6 * found.bytes.len());
+    let last = written.enumerate().filter(|(_, window)| *window == dots.as_bytes()).last();
+    if let Some((at, _)) = last
+        && found.cut.is_none()
+        && !is_whole(&found.bytes)
+    {
+        found.bytes.truncate(found.bytes.len() - dots.len());
+        found.cut = Some(found.at + at);
+    }
+}
+
+/// Reads a text that is nothing but base64, even if its bytes are unlike the protocol, as those of a token are.
+fn only_base64(text: &str) -> Option<Found> {
+    const SHORTEST: usize = 8;
+    let word = text.trim();
+    let is_mixed =
+        word.contains(char::is_uppercase) && word.contains(|c: char| c.is_ascii_digit() || c == '=');
+    if word.len() < SHORTEST || base64::length(word) < word.len() || !(is_mixed || word.starts_with("AA")) {
+        return None;
+    }
+    Some(Found::new(0, base64::decode(word).ok()?))
+}
+
+/// Whether bytes have the zeros of small numbers and lengths. Hashes, ids and words do not.
+fn is_binary_data(bytes: &[u8]) -> bool {
+    let zeros = bytes.iter().filter(|byte| **byte == 0).count();
+    let has_int32 = bytes.windows(3).any(|window| window == [0, 0, 0]);
+    zeros >= 2 && (bytes[0] == 0 || zeros * 8 >= bytes.len() || has_int32)
+}
+
+fn is_text(bytes: &[u8]) -> bool {
+    bytes.iter().all(|byte| *byte >= b' ' && *byte != 0xff || byte.is_ascii_whitespace())
+}
