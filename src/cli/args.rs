@@ -9,6 +9,7 @@ use super::budget::LimitArgs;
 use super::commands::Command;
 use super::filter::FilterArgs;
 use super::related::{Relation, relation};
+use kdissect::input::text::language::{LANGUAGES, Language};
 use kdissect::render::message::outline::Selection;
 use kdissect::render::printer::{Form, Format, MESSAGE_FORMATS};
 use kdissect::support::escape;
@@ -187,7 +188,13 @@ pub struct PartArgs {
 pub struct OutputArgs {
     /// Parts of each message to show
     #[arg(long, value_enum, default_value_t = ViewArg::Page)]
+    #[arg(default_value_if("literal", clap::builder::ArgPredicate::IsPresent, "annotated"))]
     pub view: ViewArg,
+
+    /// Write the annotated view as source code: an array of bytes with a comment for each field
+    #[arg(long, value_name = "LANGUAGE", value_parser = language())]
+    #[arg(conflicts_with_all = ["view", "format", "at", "fields", "max_depth", "max_elements", "records"])]
+    pub literal: Option<&'static Language>,
 
     /// Amount of field documentation to show
     #[arg(long, value_enum, default_value_t = DocsArg::Short)]
@@ -257,6 +264,13 @@ pub fn format(formats: &'static [Format]) -> impl TypedValueParser<Value = Form>
         let format = formats.iter().find(|format| format.name == name);
         format.expect("clap accepts only these names").form
     })
+}
+
+/// Parses the name of a language in which bytes can be written.
+fn language() -> impl TypedValueParser<Value = &'static Language> {
+    let names = LANGUAGES.iter().filter(|language| language.literal.is_some()).map(|language| language.name);
+    PossibleValuesParser::new(names)
+        .map(|name| Language::named(&name).expect("clap accepts only these names"))
 }
 
 /// Parses a size such as 500k or 64M. The units are powers of 1024.

@@ -170,7 +170,9 @@ pub fn options(output: &OutputArgs) -> Options {
         by_section: output.max_depth.is_none()
             && output.fields.is_none()
             && output.max_elements.is_none()
+            && output.literal.is_none()
             && output.records == RecordsArg::Full,
+        literal: output.literal,
     }
 }
 

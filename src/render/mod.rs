@@ -147,6 +147,8 @@ pub struct Options {
     /// Whether a message that is decoded in sections is shown section by section, so that only the lines of
     /// the current section are written. Otherwise the tree has a line about the part that is not in memory.
     pub by_section: bool,
+    /// The language in which the annotated view is written. Without one, it is a dump.
+    pub literal: Option<&'static crate::input::text::language::Language>,
 }
 
 impl Options {
@@ -170,6 +172,7 @@ impl Default for Options {
             has_fields: true,
             all_rows: false,
             by_section: false,
+            literal: None,
         }
     }
 }

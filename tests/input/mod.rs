@@ -5,6 +5,7 @@ mod encodings;
 mod filtered_rows;
 mod json;
 mod kafka_json;
+mod literals;
 mod notations;
 mod parts;
 mod pasted_reports;

@@ -78,6 +78,7 @@ impl<'p> LogPrinter<'p> {
                 write_note(self.printer, out, |out| text.part(out, part, view, base_offset))?;
                 // These bytes are not in memory.
                 match part.kind {
+                    _ if self.printer.options.literal.is_some() => Ok(()),
                     PartKind::Padding => writeln!(out, "{:04x}  00 * {}", part.start, part.len),
                     _ => writeln!(out, "{:04x}  \u{2026}", part.start),
                 }

@@ -5,13 +5,21 @@
 //! ```text
 //! 0008  00 00 00 01              #   correlation_id int32 = 1
 //! ```
+//!
+//! With a language, it is an expression of that language instead, which can be read back as well:
+//!
+//! ```text
+//!     0x00, 0x00, 0x00, 0x01,    //   correlation_id int32 = 1
+//! ```
 
+use std::borrow::Cow;
 use std::io;
 use std::ops::Range;
 
 use super::doc::shortened;
 use super::parts::Line;
 use super::{FLUSH_AT, Piece, TreeWriter};
+use crate::input::text::language::LiteralSyntax;
 use crate::protocol::layout::Kind;
 use crate::protocol::tree::Severity;
 use crate::render::fit::{columns, wrap};
@@ -49,6 +57,7 @@ pub fn draw(
     };
     let ends =
         tree.buffers.iter().map(|buffer| buffer.start + buffer.len).chain([view.frame.bytes.len() as u32]);
+    let syntax = options.literal.and_then(|language| language.literal.as_ref());
     let mut rows = Rows {
         view,
         options,
@@ -57,7 +66,11 @@ pub fn draw(
         text: Text::new(),
         secrets: if view.show_secrets { Vec::new() } else { tree.all_secret_ranges(view.frame.bytes) },
         margin: ends.map(|end| offset(view, end).len()).max().unwrap_or(0) + 2,
+        syntax,
     };
+    if let Some(syntax) = syntax {
+        rows.text.extend_from_slice(format!("{}\n", syntax.open).as_bytes());
+    }
     while index < tree.nodes.len().min(writer.end) {
         let (mut line, mut next) = writer.parts(index, true);
         if line.depth >= options.max_depth && next < tree.end(index) {
@@ -70,22 +83,35 @@ pub fn draw(
         }
         index = next;
     }
+    if let Some(syntax) = syntax {
+        rows.text.extend_from_slice(format!("{}\n", syntax.close).as_bytes());
+    }
     (rows.sink)(&rows.text)
 }
 
 /// Returns lines of text as comments.
 pub fn comments(lines: &str, role: Role, options: &Options, theme: &Theme) -> Text {
     let (mut text, mut indent) = (Text::new(), Text::new());
-    theme.paint(&mut indent, role, "#   ");
+    let mark = comment_mark(options);
+    theme.paint(&mut indent, role, &format!("{mark}   "));
     for line in lines.lines() {
         let begin = text.len();
-        theme.paint(&mut text, role, &format!("# {line}"));
+        theme.paint(&mut text, role, &format!("{mark} {}", in_comment(line, options)));
         if options.fit {
             wrap(&mut text, begin, options.width, &indent);
         }
         text.push(b'\n');
     }
     text
+}
+
+fn comment_mark(options: &Options) -> &'static str {
+    options.literal.map_or("#", |language| language.comment)
+}
+
+/// Makes text safe for a comment. Java expands `\u` even there, so a value could end the comment with `\u000a`.
+fn in_comment<'t>(text: &'t str, options: &Options) -> Cow<'t, str> {
+    if options.literal.is_some() { Cow::Owned(text.replace("\\u", "\\U")) } else { Cow::Borrowed(text) }
 }
 
 /// An offset as in the byte layout: `0004`, or `lz4+0004` in decompressed bytes.
@@ -102,14 +128,19 @@ struct Rows<'r> {
     secrets: Vec<Range<usize>>,
     /// The column of the first byte.
     margin: usize,
+    /// The syntax of bytes, if the rows are source code.
+    syntax: Option<&'static LiteralSyntax>,
 }
 
 impl Rows<'_> {
     /// Writes as many rows as the bytes or the comment of a line need.
     fn line(&mut self, line: &Line) -> io::Result<()> {
         let start = line.bytes.start as usize;
-        let bytes = if line.leaf { self.view.data().slice(start..line.bytes.end as usize) } else { &[] };
-        let shown = if self.options.full_values || bytes.len() <= WHOLE { bytes.len() } else { 2 * ROW - 1 };
+        // Source code has only the bytes on the wire, from which the decompressed ones follow.
+        let has_bytes = line.leaf && (self.syntax.is_none() || start < self.view.frame.bytes.len());
+        let bytes = if has_bytes { self.view.data().slice(start..line.bytes.end as usize) } else { &[] };
+        let is_whole = self.options.full_values || self.syntax.is_some() || bytes.len() <= WHOLE;
+        let shown = if is_whole { bytes.len() } else { 2 * ROW - 1 };
         let comment = self.comment(line);
         let (mut chunks, mut comments) =
             (bytes[..shown].chunks(ROW).zip((start..).step_by(ROW)), comment.rows());
@@ -118,7 +149,9 @@ impl Rows<'_> {
             if chunk.is_none() && row.is_none() {
                 return Ok(());
             }
-            if let Some((chunk, at)) = chunk {
+            if let Some(syntax) = self.syntax {
+                self.elements(syntax, chunk.unwrap_or_default(), Role::Region(line.region));
+            } else if let Some((chunk, at)) = chunk {
                 self.theme.paint(&mut self.text, Role::Location, &offset(self.view, at as u32));
                 self.text.resize(begin + self.margin, b' ');
                 self.hex(chunk, at, Role::Region(line.region));
@@ -127,9 +160,9 @@ impl Rows<'_> {
                 }
             }
             if let Some(row) = row {
-                let gap = self.margin + 3 * ROW + 1 - columns(&self.text[begin..]);
+                let gap = self.comment_column().saturating_sub(columns(&self.text[begin..])).max(1);
                 self.text.extend(std::iter::repeat_n(b' ', gap));
-                self.theme.paint(&mut self.text, Role::Branch, "# ");
+                self.theme.paint(&mut self.text, Role::Branch, &format!("{} ", comment_mark(self.options)));
                 self.text.copy(&comment, row);
             }
             self.text.push(b'\n');
@@ -140,13 +173,37 @@ impl Rows<'_> {
         }
     }
 
+    /// The column of the comment mark.
+    fn comment_column(&self) -> usize {
+        // Source code is aligned for an int32, since longer fields would leave little room for comments.
+        if self.syntax.is_some() { 4 + 4 * "0x00, ".len() } else { self.margin + 3 * ROW + 1 }
+    }
+
+    /// Writes bytes as the elements of an array. A secret is a name that is not defined, so that the code does not
+    /// compile with wrong bytes.
+    fn elements(&mut self, syntax: &LiteralSyntax, (bytes, start): (&[u8], usize), role: Role) {
+        let element = |(byte, at): (&u8, usize)| match byte {
+            _ if self.is_secret(at) => "HIDDEN,".to_owned(),
+            0x80.. => format!("{}{byte:#04x},", syntax.cast),
+            _ => format!("{byte:#04x},"),
+        };
+        let elements: Vec<String> = bytes.iter().zip(start..).map(element).collect();
+        self.text.extend_from_slice(syntax.indent.as_bytes());
+        self.theme.paint(&mut self.text, role, &elements.join(" "));
+    }
+
+    fn is_secret(&self, at: usize) -> bool {
+        let next = self.secrets.partition_point(|secret| secret.end <= at);
+        self.secrets.get(next).is_some_and(|secret| secret.contains(&at))
+    }
+
     fn hex(&mut self, bytes: &[u8], start: usize, role: Role) {
         self.theme.begin(&mut self.text, role);
         for (byte, at) in bytes.iter().zip(start..) {
-            let next = self.secrets.partition_point(|secret| secret.end <= at);
-            match self.secrets.get(next).is_some_and(|secret| secret.contains(&at)) {
-                true => self.text.extend_from_slice(b"**"),
-                false => hex_byte(&mut self.text, *byte),
+            if self.is_secret(at) {
+                self.text.extend_from_slice(b"**");
+            } else {
+                hex_byte(&mut self.text, *byte);
             }
             self.text.push(b' ');
         }
@@ -157,7 +214,7 @@ impl Rows<'_> {
     /// The name, value and doc of a line, in rows that fit beside the bytes.
     fn comment(&self, line: &Line) -> Text {
         let Rows { options, theme, view: View { tree, .. }, .. } = *self;
-        let room = options.width.saturating_sub(self.margin + 3 * ROW + 3);
+        let room = options.width.saturating_sub(self.comment_column() + comment_mark(options).len() + 1);
         let (width, step) = if options.fit { (room, 1 + usize::from(room > 60)) } else { (usize::MAX, 2) };
         let depth = (step * line.depth.saturating_sub(1)).min(width.saturating_sub(DOC.start + DASH.len()));
         let (mut text, mut indent) = (Text::new(), Text::new());
@@ -168,10 +225,10 @@ impl Rows<'_> {
             Some(_) => Role::Diagnostic,
             None => Role::Region(line.region),
         };
-        theme.paint(&mut text, role, &line.name);
+        theme.paint(&mut text, role, &in_comment(&line.name, options));
         if !line.value.is_empty() && tree.nodes[line.node].kind() != Kind::Struct {
             text.extend_from_slice(b" = ");
-            text.extend_from_slice(escape::line(&line.value).as_bytes());
+            text.extend_from_slice(in_comment(&escape::line(&line.value), options).as_bytes());
         }
         let beside = width.saturating_sub(columns(&text) + DASH.len()).min(DOC.end);
         wrap(&mut text, 0, width, &indent);
@@ -179,8 +236,8 @@ impl Rows<'_> {
             return text;
         }
         let (length, is_short) = (columns(line.doc.as_bytes()), options.docs == Docs::Short);
-        let cut =
-            |most| if is_short && length > most { shortened(&line.doc, most) } else { line.doc.clone() };
+        let doc = in_comment(&line.doc, options);
+        let cut = |most| if is_short && length > most { shortened(&doc, most) } else { doc.to_string() };
         if length <= beside || is_short && beside >= DOC.start {
             theme.paint(&mut text, Role::Location, &format!("{DASH}{}", cut(beside)));
             return text;
