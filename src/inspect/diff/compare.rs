@@ -15,14 +15,9 @@ use crate::protocol::tree::{FieldPath, Tree};
 /// # Errors
 /// Returns an error if the messages differ in API or direction.
 pub fn compare(a: Side<'_>, b: Side<'_>, ignored: &[String]) -> Result<Comparison, NotComparable> {
-    let (Some(a_key), Some(b_key)) = (a.heading.api_key, b.heading.api_key) else {
-        return Err(NotComparable::Unknown);
-    };
-    if a.heading.direction != b.heading.direction {
-        return Err(NotComparable::Directions { a: a.heading.direction, b: b.heading.direction });
-    }
-    if a_key != b_key {
-        return Err(NotComparable::Apis { a: a_key, b: b_key });
+    let are_payloads = a.tree.payload().is_some() && a.tree.payload() == b.tree.payload();
+    if !are_payloads {
+        check_api(a, b)?;
     }
     if let Some(side) = [a, b].iter().find(|side| side.tree.folded_fields().is_some()) {
         return Err(NotComparable::TooLarge(side.tree.limits.nodes));
@@ -37,6 +32,19 @@ pub fn compare(a: Side<'_>, b: Side<'_>, ignored: &[String]) -> Result<Compariso
     };
     comparer.structures(0, 0);
     Ok(comparer.found)
+}
+
+fn check_api(a: Side<'_>, b: Side<'_>) -> Result<(), NotComparable> {
+    let (Some(a_key), Some(b_key)) = (a.heading.api_key, b.heading.api_key) else {
+        return Err(NotComparable::Unknown);
+    };
+    if a.heading.direction != b.heading.direction {
+        return Err(NotComparable::Directions { a: a.heading.direction, b: b.heading.direction });
+    }
+    if a_key != b_key {
+        return Err(NotComparable::Apis { a: a_key, b: b_key });
+    }
+    Ok(())
 }
 
 /// One of the messages, and which of its fields also exist in the version of the other.
@@ -207,7 +215,19 @@ impl Comparer<'_> {
         self.differ(change, note);
     }
 
+    /// Compares two batches that are given alone, by their fields and their records.
+    fn batches(&mut self, a: usize, b: usize) {
+        self.structures(a, b);
+        let a_records = elements(self.a.side.tree, a);
+        let b_records = elements(self.b.side.tree, b);
+        let aligned = by_order(&self.a.digests(&a_records), &self.b.digests(&b_records));
+        self.elements(&aligned, &a_records, &b_records);
+    }
+
     fn values(&mut self, a: usize, b: usize) {
+        if self.a.node(a).kind() == Kind::Batch && self.b.node(b).kind() == Kind::Batch {
+            return self.batches(a, b);
+        }
         if let (Some(a_root), Some(b_root)) = (root(self.a.side.tree, a), root(self.b.side.tree, b)) {
             return self.payloads((a, a_root), (b, b_root));
         }
