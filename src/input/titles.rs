@@ -31,9 +31,7 @@ pub enum Extent {
 pub fn titles(text: &[u8]) -> Vec<Title> {
     let (mut titles, mut is_guess) = (Vec::new(), false);
     let lines = text.split(|byte| *byte == b'\n').filter_map(|line| str::from_utf8(line).ok());
-    for comment in
-        lines.filter_map(|line| line.trim_start_matches(['\u{feff}', ' ', '\t']).strip_prefix("# "))
-    {
+    for comment in lines.filter_map(comment) {
         is_guess |= [
             "note: the request is unknown",
             "note: no response matches",
@@ -48,6 +46,12 @@ pub fn titles(text: &[u8]) -> Vec<Title> {
         }
     }
     titles
+}
+
+/// The text of a line that is a comment, in annotated text or in a literal of a programming language.
+fn comment(line: &str) -> Option<&str> {
+    let line = line.trim_start_matches(['\u{feff}', ' ', '\t']);
+    line.strip_prefix("# ").or_else(|| line.strip_prefix("// "))
 }
 
 impl Title {
