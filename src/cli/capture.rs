@@ -8,8 +8,8 @@ use super::key_log::key_log;
 use super::progress::{self, Progress};
 use super::streams::say;
 use super::{budget, output_files, pager, signals};
-use kdissect::capture::reader::FrameInput;
 pub use kdissect::capture::reader::NODES;
+use kdissect::capture::reader::{FrameInput, Stated};
 use kdissect::capture::tls::KeyLog;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::{CaptureInput, Note, Outcome, Reader, Sink};
@@ -54,9 +54,10 @@ pub fn read(
 pub fn read_frames(
     reader: Reader<'_>,
     inputs: Vec<FrameInput>,
+    stated: Stated,
     sink: &mut (dyn Sink + Send),
 ) -> (Outcome, io::Result<()>) {
-    let (outcome, result) = reader.read_frames(inputs, sink);
+    let (outcome, result) = reader.read_frames(inputs, stated, sink);
     explain(&outcome, result.is_ok());
     (outcome, result)
 }

@@ -11,13 +11,13 @@ use super::inputs::{Source, sources};
 use super::output_files;
 use super::settings;
 use super::streams::{Output, say, written};
-use kdissect::capture::reader::{Frames, Identified, LOST};
+use kdissect::capture::reader::{Frames, Identified, LOST, NO_SIZE, Stated};
 use kdissect::capture::{Filter, Summary, TopicNames};
-use kdissect::input::conversation::{Reason, Wanted};
+use kdissect::input::conversation::Wanted;
 use kdissect::input::frame_stream::{FrameStream, Streamed};
 use kdissect::input::log::Transactions;
 use kdissect::inspect::matching::Part;
-use kdissect::inspect::matching::names::{Alternative, alternatives};
+use kdissect::inspect::matching::names::alternatives;
 use kdissect::inspect::query::{Known, Query};
 use kdissect::protocol::decode::{Decoder, Frame, Heading};
 use kdissect::protocol::layout::Catalogue;
@@ -122,7 +122,8 @@ pub fn show(
     if is_undivided {
         decoder.limits = decoder.limits.undivided(super::budget::get());
     }
-    let frames = Frames::new(wanted).within(super::budget::get());
+    let frames =
+        Frames::of(Stated { wanted, part, no_size: args.input.no_size }).within(super::budget::get());
     let mut dissector = Dissector {
         args,
         catalogue,
@@ -130,9 +131,7 @@ pub fn show(
         filter,
         live,
         printer: &printer,
-        part,
         is_undivided,
-        alternatives: Vec::new(),
         at: At::new(&args.output)?,
         frames: 0,
         decoder,
@@ -213,12 +212,8 @@ pub(super) struct Dissector<'a> {
     /// See [`Given::live`].
     pub(super) live: Option<Filter>,
     pub(super) printer: &'a Printer<'a>,
-    /// The part of a message that each input is, unless inputs are frames.
-    part: Option<Part>,
     /// Whether the format shows only the first section of a message.
     pub(super) is_undivided: bool,
-    /// Other definitions that match the last part.
-    alternatives: Vec<Alternative>,
     /// The place to explain, if only one is shown.
     pub(super) at: Option<At>,
     /// The number of frames, shown or not.
@@ -262,11 +257,6 @@ impl Dissector<'_> {
             match &input.bytes {
                 Ok(bytes) if bytes.is_empty() => self.complain(&input.name, "empty input")?,
                 Err(error) => self.complain(&input.name, &error.to_string())?,
-                Ok(bytes) if self.args.input.no_size => {
-                    let place = several.then(|| input.name.clone());
-                    let found = self.without_size(Frame::unsized_bytes(bytes));
-                    self.frame(&input.name, found, place)?;
-                }
                 Ok(_) => {
                     let bytes = input.bytes.unwrap_or_default();
                     self.frames(&input.name, FrameStream::new(bytes, io::empty()), several)?;
@@ -321,8 +311,11 @@ impl Dissector<'_> {
             self.conversation.read(&mut frames, &mut self.decoder, &mut self.tree).map_err(unreadable)?
         {
             number += 1;
-            let alone = !several && number == 1 && is_last;
-            let place = (!alone).then(|| format!("{name}: frame {number} at offset {offset:#06x}"));
+            let place = match (number, is_last) {
+                (1, true) if !several => None,
+                _ if self.args.input.no_size => Some(name.to_owned()),
+                _ => Some(format!("{name}: frame {number} at offset {offset:#06x}")),
+            };
             let is_shown = self.frame(name, found, place)?;
             if self.filter.as_ref().is_some_and(|filter| filter.has_enough() && !(is_lost && is_shown)) {
                 break;
@@ -333,16 +326,6 @@ impl Dissector<'_> {
             }
         }
         Ok(())
-    }
-
-    /// Decodes an input that has no size field: a message, or a part of one.
-    fn without_size<'f>(&mut self, frame: Frame<'f>) -> Identified<'f> {
-        let Some(part) = &self.part else {
-            return self.conversation.whole(frame, &mut self.decoder, &mut self.tree);
-        };
-        let (heading, alternatives) = part.decode(&mut self.decoder, frame, &mut self.tree);
-        self.alternatives = alternatives;
-        Identified::certain(frame, heading)
     }
 
     /// Shows the frame that was decoded last. `place` identifies it if it is not the only one. Returns whether it
@@ -359,8 +342,17 @@ impl Dissector<'_> {
             return Ok(false);
         }
         let advice = found.advice().filter(|_| self.frames == 1).map(str::to_owned);
-        let others = found.ranking.text(self.catalogue);
-        let Identified { frame, following: input, heading, reason, unmatched, is_titled, .. } = found;
+        let others = found.about_parts(self.catalogue);
+        let Identified {
+            frame,
+            following: input,
+            heading,
+            reason,
+            unmatched,
+            lacks_size,
+            alternatives: payloads,
+            ..
+        } = found;
         let hint = self.hints.of(self.catalogue, input, frame, &heading, &tree).or(advice);
         if let Some(query) = self.query.as_ref().filter(|_| self.at.is_none() && !tree.has_next_section()) {
             query.keep_shown_records(&mut tree, frame.bytes, heading.direction);
@@ -369,8 +361,8 @@ impl Dissector<'_> {
         diagnostics.add(&tree);
         let mut notes: Vec<String> = place.iter().map(|place| format!("-- {place}")).collect();
         notes.extend(doubts);
-        if !self.alternatives.is_empty() {
-            let others: Vec<&str> = self.alternatives.iter().map(|other| &*other.name).collect();
+        if !payloads.is_empty() {
+            let others: Vec<&str> = payloads.iter().map(|other| &*other.name).collect();
             let others = others.join(", ");
             notes.push(format!(
                 "note: ambiguous payload, also possible: {others} (specify one with --payload)"
@@ -378,7 +370,7 @@ impl Dissector<'_> {
         }
         let alternatives = match reason.candidates() {
             [_, others @ ..] => alternatives(self.printer.catalogue, others),
-            [] => std::mem::take(&mut self.alternatives),
+            [] => payloads,
         };
         let hints = hint.iter().chain(&unmatched).chain(&others).cloned().collect();
         let mut about = AboutFrame { is_first: false, title: None, notes, alternatives, hints };
@@ -399,9 +391,8 @@ impl Dissector<'_> {
             }
         }
         let place = place.as_deref().unwrap_or(name);
-        if !frame.sized && !self.args.input.no_size && !is_titled && reason != Reason::Part {
-            let diagnostic = "missing size field; decoded without it, as with --no-size";
-            self.complain(place, diagnostic)?;
+        if lacks_size {
+            self.complain(place, NO_SIZE)?;
         }
         self.report(place, &diagnostics, hint.as_deref())?;
         self.tree = tree;

@@ -4,6 +4,7 @@
 use std::fs::{self, File};
 use std::io::{self, Cursor, IsTerminal, Read};
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 use clap::CommandFactory;
 
@@ -20,8 +21,9 @@ use kdissect::input::log::content::{HEAD, is_segment};
 use kdissect::input::log::{LogFile, LogFileKind};
 use kdissect::input::text::{self, Content, Decoded, Dump};
 use kdissect::input::titles::{Extent, Title, titles};
-use kdissect::protocol::decode::fragment::{completed_entry, cut_batch_after_length, records_after_length};
+use kdissect::inspect::matching::ranking::as_segment;
 use kdissect::protocol::decode::{Frame, payload};
+use kdissect::protocol::layout::Catalogue;
 use kdissect::support::escape;
 
 /// The bytes of one input.
@@ -96,17 +98,21 @@ pub fn captures(files: &[PathBuf]) -> Result<Vec<CaptureInput>, Error> {
     paths(files)?.into_iter().map(only_capture).collect()
 }
 
-/// Opens inputs of any type. In contrast to [`sources`], text is read as packets wherever that is possible.
+/// Opens inputs of any type. In contrast to [`sources`], text is read as packets wherever that is possible,
+/// unless the options say what it is.
 ///
 /// # Errors
 /// If one cannot be read.
-pub fn captures_or_others(files: &[PathBuf]) -> Result<Vec<Source>, Error> {
-    let (mut sources, args) = (Vec::new(), InputArgs::default());
+pub fn captures_or_others(files: &[PathBuf], args: &InputArgs) -> Result<Vec<Source>, Error> {
+    if !matches!(specified(args), Specified::Nothing) || !args.hex.is_empty() || !args.base64.is_empty() {
+        return sources(files, args);
+    }
+    let mut sources = Vec::new();
     for path in paths(files)? {
         match (!path.is_dir()).then(|| capture(path, false)).transpose()? {
             Some(Recognized::Capture(capture)) => sources.push(Source::Capture(capture)),
-            Some(Recognized::Other(open, size)) => sources.extend(detect(path, open, size, &args)?),
-            None => sources.extend(folder(path, &args)?),
+            Some(Recognized::Other(open, size)) => sources.extend(detect(path, open, size, args)?),
+            None => sources.extend(folder(path, args)?),
         }
     }
     Ok(sources)
@@ -436,44 +442,38 @@ fn folder(path: &Path, args: &InputArgs) -> Result<Vec<Source>, Error> {
 }
 
 /// Detects the type of an input that is in memory.
-pub(super) fn by_content(mut input: Input, path: &Path, args: &InputArgs) -> Source {
-    if let (Specified::Nothing, Ok(bytes)) = (specified(args), &mut input.bytes)
-        && let Some((entries, note)) = entries(bytes, args)
-    {
-        say(format!("{}: note: {note}", input.name));
-        *bytes = entries;
-    }
-    let kind = match (specified(args), &input.bytes) {
-        (Specified::Log(kind), Ok(_)) => kind,
-        (Specified::Nothing, Ok(bytes)) if is_segment(&bytes[..bytes.len().min(HEAD)]) => {
-            LogFileKind::Segment
+pub(super) fn by_content(input: Input, path: &Path, args: &InputArgs) -> Source {
+    let Input { name, bytes: Ok(mut bytes) } = input else { return Source::Frames(input) };
+    let kind = match specified(args) {
+        Specified::Log(kind) => Some(kind),
+        Specified::Nothing if is_segment(&bytes[..bytes.len().min(HEAD)]) => Some(LogFileKind::Segment),
+        Specified::Nothing => {
+            make_segment(&name, &mut bytes, args.shows_parts).then_some(LogFileKind::Segment)
         }
-        _ => return Source::Frames(input),
+        Specified::Frames | Specified::Capture => None,
     };
-    let bytes = input.bytes.unwrap_or_default();
+    let Some(kind) = kind else { return Source::Frames(Input { name, bytes: Ok(bytes) }) };
     Source::Log(LogInput {
-        name: input.name,
+        name,
         file: with_topic(named(path, kind), args),
         size: Some(bytes.len() as u64),
         bytes: LogBytes::Open(Box::new(Cursor::new(bytes))),
     })
 }
 
-/// Converts batches or messages that have bytes too many or too few at their start to a segment. Also says how.
-fn entries(bytes: &[u8], args: &InputArgs) -> Option<(Vec<u8>, String)> {
-    if let Some(records) = records_after_length(bytes) {
-        let note = "not a frame, but record batches after their length; offsets count from the first batch";
-        return (!args.shows_parts && is_segment(records)).then(|| (records.to_vec(), note.to_owned()));
+/// Replaces an input that is batches or old messages by these alone, and says how. Returns whether it has done so.
+/// If the caller `keeps_field`, a records field stays as it is.
+pub fn make_segment(name: &str, bytes: &mut Vec<u8>, keeps_field: bool) -> bool {
+    static EMBEDDED: LazyLock<Catalogue> = LazyLock::new(Catalogue::embedded);
+    let Some(segment) = as_segment(bytes, || &EMBEDDED) else { return false };
+    if keeps_field && segment.is_field {
+        return false;
     }
-    if let Some(batch) = cut_batch_after_length(bytes).filter(|batch| is_segment(batch)) {
-        let note = "not a frame, but the start of a batch after its length; offsets count from the batch";
-        return Some((batch.to_vec(), note.to_owned()));
+    if let Some(note) = segment.note {
+        say(format!("{name}: note: {note}"));
     }
-    let entry = completed_entry(bytes).filter(|entry| is_segment(entry))?;
-    let (added, kind) = (entry.len() - bytes.len(), "a batch or message with a valid checksum");
-    let note =
-        format!("not a frame, but {kind} without its first {added} bytes; they are added, with offset 0");
-    Some((entry, note))
+    *bytes = segment.bytes;
+    true
 }
 
 /// Creates a log file of a kind, with the topic and partition if its name has them.

@@ -1,18 +1,94 @@
-//! Inputs that are a part of a message: a body, or a payload embedded in other bytes.
+//! Inputs that are a part of a message: a frame without its size field, a body, or a payload embedded in other bytes.
 
 use std::io::{BufWriter, Write};
 
 use super::args::{Args, InputArgs, PartArgs};
 use super::exit::{Error, Outcome};
+use super::filter::MessageArgs;
 use super::settings;
 use super::streams::{Output, written};
 use super::suggestions::did_you_mean;
-pub use kdissect::inspect::matching::Part;
+use kdissect::capture::reader::Stated;
+use kdissect::input::conversation::Wanted;
+use kdissect::inspect::matching::Part;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::{Direction, Payload, Topic, payload_names};
 use kdissect::support::escape;
 
+/// Options that say what the inputs are, for commands whose `--api` and `--response` otherwise select messages.
+#[derive(clap::Args, Clone, Default, Debug)]
+#[command(next_help_heading = "Input")]
+pub struct ExtentArgs {
+    /// Input bytes as text: hex, a hex dump, a string with \x escapes, or a list of numbers
+    #[arg(long, value_name = "TEXT")]
+    pub hex: Vec<String>,
+
+    /// Input bytes as base64
+    #[arg(long, value_name = "TEXT")]
+    pub base64: Vec<String>,
+
+    /// Treat each input as one frame without its size field
+    #[arg(long)]
+    pub no_size: bool,
+
+    /// Treat each input as a request body without size field and header; with --response, as a response body
+    #[arg(long, requires = "api", requires = "api_version", conflicts_with = "payload")]
+    pub body: bool,
+
+    /// Treat each input as a payload of this format, such as subscription or records
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["api", "api_version", "requests", "responses"])]
+    pub payload: Option<String>,
+}
+
+impl ExtentArgs {
+    /// Whether any of the options is given.
+    pub fn is_given(&self) -> bool {
+        self.input().no_size || !self.hex.is_empty() || !self.base64.is_empty()
+    }
+
+    /// The options with which the inputs are opened.
+    pub fn input(&self) -> InputArgs {
+        InputArgs {
+            hex: self.hex.clone(),
+            base64: self.base64.clone(),
+            no_size: self.no_size || self.body || self.payload.is_some(),
+            takes_tokens: self.payload.is_some(),
+            ..InputArgs::default()
+        }
+    }
+
+    /// What the frames of the inputs are, according to these options and those for `messages`.
+    ///
+    /// # Errors
+    /// If the options name several messages, or an API, version or payload is unknown.
+    pub fn stated(&self, messages: &MessageArgs, catalogue: &Catalogue) -> Result<Stated, Error> {
+        if messages.api.len() > 1 || messages.api_version.len() > 1 {
+            return Err(Error(
+                "more than one --api or --api-version only applies to packet captures".to_owned(),
+            ));
+        }
+        let input = InputArgs {
+            request: messages.requests,
+            response: messages.responses,
+            api: messages.api.first().cloned(),
+            api_version: messages.api_version.first().copied(),
+            ..self.input()
+        };
+        PartArgs { body: self.body, payload: self.payload.clone() }.stated(&input, catalogue)
+    }
+}
+
 impl PartArgs {
+    /// What the frames of the inputs are.
+    ///
+    /// # Errors
+    /// If the API, version or payload is unknown.
+    pub fn stated(&self, input: &InputArgs, catalogue: &Catalogue) -> Result<Stated, Error> {
+        let part = self.part(input, catalogue)?;
+        let wanted = if part.is_some() { Wanted::Any } else { settings::wanted(input, catalogue)? };
+        Ok(Stated { wanted, part, no_size: input.no_size })
+    }
+
     /// Whether inputs are parts of messages.
     pub fn is_some(&self) -> bool {
         self.body || self.payload.is_some()

@@ -2,15 +2,17 @@
 
 use std::io;
 
+use super::args::InputArg;
 use super::capture::{read, read_frames, reader_with, say_notes};
 use super::exit::{Error, Outcome};
 use super::filter::CaptureArgs;
 use super::inputs::{self, CaptureInput, Input, LogInput, captures_or_others};
 use super::key_log::key_log;
+use super::parts::ExtentArgs;
 use super::streams::say;
 use super::{output_files, settings, signals};
 use kdissect::Sink;
-use kdissect::capture::reader::FrameInput;
+use kdissect::capture::reader::{FrameInput, Stated};
 use kdissect::capture::tls::KeyLog;
 use kdissect::capture::{Filter, KeptSummaries};
 use kdissect::inspect::matching::begins_with_messages;
@@ -39,9 +41,16 @@ impl Opened {
     ///
     /// # Errors
     /// If one cannot be read, they are of different kinds, or an option does not apply to them.
-    pub fn new(args: &CaptureArgs, catalogue: &Catalogue) -> Result<Opened, Error> {
+    pub fn new(args: &CaptureArgs, extent: &ExtentArgs, catalogue: &Catalogue) -> Result<Opened, Error> {
+        let mut input = extent.input();
+        // Unless each input is one message, the options for messages select among them.
+        let stated =
+            if input.no_size { extent.stated(&args.messages, catalogue)? } else { Stated::default() };
+        if extent.payload.as_deref() == Some("records") {
+            input.input = InputArg::Segment;
+        }
         let (mut captures, mut frames, mut logs) = (Vec::new(), Vec::new(), Vec::new());
-        for source in captures_or_others(&args.files)? {
+        for source in captures_or_others(&args.files, &input)? {
             match source {
                 inputs::Source::Capture(input) => captures.push(input),
                 inputs::Source::Log(input) => logs.push(input),
@@ -53,6 +62,9 @@ impl Opened {
             }
         }
         for FrameInput { name, begun, .. } in &frames {
+            if stated.no_size {
+                break;
+            }
             if let Some(Some(other)) = bad_size(begun, MIN_RESPONSE_SIZE) {
                 return Err(Error(format!("{name}: {NEITHER}: it looks like {other}")));
             }
@@ -81,7 +93,7 @@ impl Opened {
             return Err(Error(format!("{option} is for packet captures, and the input has none")));
         }
         let is_piped = args.files.is_empty() || !args.files.iter().all(|path| path.is_file());
-        Ok(Opened::Messages(Box::new(Source { frames, is_piped, ..Source::of(args, captures)? })))
+        Ok(Opened::Messages(Box::new(Source { frames, stated, is_piped, ..Source::of(args, captures)? })))
     }
 }
 
@@ -91,6 +103,8 @@ const NEITHER: &str = "not a packet capture (expected pcap or pcapng), and not f
 pub struct Source {
     inputs: Vec<CaptureInput>,
     frames: Vec<FrameInput>,
+    /// What the user says that the frames are.
+    stated: Stated,
     /// Whether the frames can only be read once.
     is_piped: bool,
     keys: KeyLog,
@@ -122,7 +136,7 @@ impl Source {
     /// # Errors
     /// If an input or the secrets cannot be read, or an input has no messages.
     pub fn open(args: &CaptureArgs, catalogue: &Catalogue) -> Result<Source, Error> {
-        match Opened::new(args, catalogue)? {
+        match Opened::new(args, &ExtentArgs::default(), catalogue)? {
             Opened::Messages(source) => Ok(*source),
             Opened::Logs(logs) => Err(Error(format!(
                 "{}: log files have records but no messages; use kdissect list, export or check",
@@ -140,6 +154,7 @@ impl Source {
         Ok(Source {
             inputs,
             frames: Vec::new(),
+            stated: Stated::default(),
             is_piped: false,
             keys,
             ports: args.filter.port.clone(),
@@ -180,7 +195,7 @@ impl Source {
         }
         let (read, result) = match has_packets {
             true => read(reader, self.inputs, sink),
-            false => read_frames(reader, self.frames, sink),
+            false => read_frames(reader, self.frames, self.stated, sink),
         };
         if self.product == Product::Messages && read.messages == 0 {
             output_files::keep_existing();

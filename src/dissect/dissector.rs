@@ -56,7 +56,7 @@ impl Dissector {
     pub fn dissect(&mut self, bytes: &[u8]) -> Result<Message> {
         let mut decoder = self.definitions.decoder();
         let mut tree = Tree::new();
-        let found = self.frames.whole(Frame { bytes, sized: true }, &mut decoder, &mut tree);
+        let found = self.frames.whole(bytes, &mut decoder, &mut tree);
         self.message(found, tree)
     }
 

@@ -1,38 +1,23 @@
 //! Identifies the frames of an input: requests by their header, responses by their request.
 
+use std::borrow::Cow;
+
 pub(crate) use super::pending::Pending;
 pub(crate) use super::pending::{PendingRequests, response_id};
 use crate::inspect::matching::guess::{decode_response, decode_unrecognized};
-use crate::inspect::matching::ranking::{Ranking, is_convincing, rank, without_header};
-use crate::inspect::matching::{
-    Candidate, Fit, Grade, Verdict, judge, names_client, nearly, request, response, responses,
-};
+pub use crate::inspect::matching::ranking::Wanted;
+use crate::inspect::matching::ranking::{Choices, Clues, Ranking, Subject, rank};
+use crate::inspect::matching::{Candidate, Grade, names_client};
 use crate::protocol::decode::conceal::Suspicion;
-use crate::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
+use crate::protocol::decode::frame::MIN_RESPONSE_SIZE;
 use crate::protocol::decode::{Decoder, Frame, Heading, payload};
 use crate::protocol::layout::Kind;
 use crate::protocol::schema::{Direction, Rules};
 use crate::protocol::tree::Tree;
 use crate::support::budget::{Budget, Share};
 
-/// The maximum length of an input that is compared with all messages to find out whether its size field is missing,
-/// in bytes. If its first bytes are the header of a request, they can look like the size of a short frame.
-const MAX_WITHOUT_SIZE: usize = 256 << 10;
-
 /// The number of malformed responses without a request in which mistakes are searched at all positions.
 const THOROUGH_SEARCHES: usize = 20;
-
-/// The kind of frames that the user specified.
-#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
-pub enum Wanted {
-    /// Any frames.
-    #[default]
-    Any,
-    /// Requests.
-    Requests,
-    /// Responses, of this API key and version if specified.
-    Responses(Option<(i16, i16)>),
-}
 
 /// The way a frame was identified.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -116,39 +101,53 @@ impl Conversation {
         Conversation { searches: THOROUGH_SEARCHES, ..self }
     }
 
-    /// Ranks the readings of a whole input other than as frames, unless its first frame is convincing.
-    pub(crate) fn rank(&self, decoder: &mut Decoder<'_>, input: &[u8]) -> Ranking {
-        let (first, rest) = Frame::split(input);
-        // Bytes that may continue a secret must stay frames, which conceal it.
-        let is_continued =
-            self.token_from.is_some() || self.may_continue || self.suspicion != Suspicion::None;
-        let is_other_format = bad_size(input, MIN_RESPONSE_SIZE).flatten().is_some();
-        let is_token = are_frames(first.bytes) && payload::is_sasl_token(first.content());
-        let has_header = |frame: Frame<'_>| {
-            let has_request = || {
-                let found = request(decoder.catalogue(), frame).filter(|found| found.is_known);
-                found.is_some_and(|found| found.api_key != 0 || found.fit.grade >= Grade::Cut)
-            };
-            self.expected(frame).is_some()
-                || decoder.has_sensitive_header(frame)
-                || names_client(frame) && has_request()
-        };
-        if is_continued
-            || is_other_format
-            || is_token
-            || !rest.is_empty() && are_frames(input)
-            || [first, Frame::unsized_bytes(input)].into_iter().any(has_header)
-        {
-            return Ranking::default();
+    /// Whether no frame has been decoded yet.
+    pub(crate) fn is_fresh(&self) -> bool {
+        self.is_fresh
+    }
+
+    /// Ranks the readings of the next bytes, unless they can only be `frame`. `input` has all bytes of the input
+    /// if the frame is its first. They can be a part of a message if the caller `takes_parts`.
+    pub(crate) fn rank_extents(
+        &mut self,
+        decoder: &Decoder<'_>,
+        frame: Frame<'_>,
+        input: Option<&[u8]>,
+        takes_parts: bool,
+    ) -> Option<Ranking> {
+        let whole = input.unwrap_or(frame.bytes);
+        let takes_parts =
+            takes_parts && input.is_some() && !self.may_continue && self.suspicion == Suspicion::None;
+        let is_alone = whole.len() == frame.bytes.len();
+        if !frame.sized || are_frames(whole) && !(is_alone && takes_parts) {
+            return None;
         }
-        let frame = self.without_size(decoder, first, input);
-        let best = self.best_match(decoder, frame);
-        if let Some(best) = best.as_ref().filter(|best| is_convincing(frame, best.fit)) {
-            return without_header(decoder.catalogue(), frame, best);
+        if self.hides_secret(decoder, frame, whole) {
+            return None;
         }
-        let ranking = rank(decoder.catalogue(), input, frame, best.as_ref());
-        // What the user has specified is not overruled.
-        Ranking { is_part: ranking.is_part && self.wanted == Wanted::Any, ..ranking }
+        let takes_parts = takes_parts && !decoder.has_sensitive_header(Frame::unsized_bytes(whole));
+        Some(self.rank(decoder, Choices { frame, whole: Some(whole), takes_parts }))
+    }
+
+    /// Whether bytes must stay a frame since that conceals a secret which another reading could show.
+    fn hides_secret(&self, decoder: &Decoder<'_>, frame: Frame<'_>, whole: &[u8]) -> bool {
+        let is_token =
+            self.token_from.is_some() || are_frames(frame.bytes) && payload::is_sasl_token(frame.content());
+        // Almost any bytes match some message, and so does the rest of a secret.
+        let bare = Frame::unsized_bytes(whole);
+        let is_rest = (self.may_continue || self.suspicion == Suspicion::Overrun)
+            && !names_client(bare)
+            && self.expected(bare).is_none();
+        is_token || is_rest || decoder.has_sensitive_header(frame)
+    }
+
+    fn rank(&mut self, decoder: &Decoder<'_>, choices: Choices<'_>) -> Ranking {
+        let request_of =
+            |frame: Frame<'_>| self.expected(frame).map(|found| (found.api_key, found.api_version));
+        let clues = Clues { wanted: self.wanted, request_of: &request_of, is_thorough: self.searches > 0 };
+        let ranking = rank(decoder.catalogue(), choices, &clues);
+        self.searches -= usize::from(ranking.has_searched);
+        ranking
     }
 
     /// Counts a part of a message, which has a number like a frame.
@@ -193,71 +192,22 @@ impl Conversation {
         if self.token_from.is_some() { 0 } else { MIN_RESPONSE_SIZE }
     }
 
-    /// Checks whether the size field of a frame is missing. Returns the frame, or bytes without a size field: those of
-    /// the frame if its size is invalid, or all of `input`. `input` starts with the frame.
-    pub fn without_size<'f>(
-        &self,
-        decoder: &mut Decoder<'_>,
-        frame: Frame<'f>,
-        input: &'f [u8],
-    ) -> Frame<'f> {
-        if !frame.sized || self.token_from.is_some() {
-            return frame;
-        }
-        let whole = Frame::unsized_bytes(input);
-        if self.is_fresh && input.len() <= MAX_WITHOUT_SIZE && !are_frames(input) {
-            let is_sound = |fit: Fit| fit.grade == Grade::Sound && fit.is_significant();
-            if self.best_fit(decoder, whole).is_some_and(is_sound) {
-                return whole;
-            }
-        }
-        if frame.size().is_none_or(|size| usize::try_from(size) == Ok(frame.content().len())) {
-            return frame;
-        }
-        let bare = Frame::unsized_bytes(frame.bytes);
-        // Almost any bytes match some message, and so does the rest of a secret.
-        if (self.may_continue || self.suspicion == Suspicion::Overrun)
-            && !names_client(bare)
-            && self.expected(bare).is_none()
-        {
-            return frame;
-        }
-        match self.best_fit(decoder, bare) {
-            Some(fit) if fit.grade >= Grade::Flawed && fit.is_significant() => {
-                let sized = self.best_fit(decoder, frame);
-                if Some(fit.rank()) > sized.map(|sized| sized.rank()) { bare } else { frame }
-            }
-            _ => frame,
-        }
-    }
-
-    /// Rates the best match for a frame.
-    fn best_fit(&self, decoder: &mut Decoder<'_>, frame: Frame<'_>) -> Option<Fit> {
-        self.best_match(decoder, frame).map(|best| best.fit)
-    }
-
-    fn best_match(&self, decoder: &mut Decoder<'_>, frame: Frame<'_>) -> Option<Candidate> {
-        let expected = self.expected(frame);
-        let response = match (self.wanted, expected) {
-            (Wanted::Requests, _) => None,
-            (Wanted::Responses(Some((key, version))), _) => {
-                response(decoder.catalogue(), frame, key, version)
-            }
-            (_, Some(request)) => response(decoder.catalogue(), frame, request.api_key, request.api_version),
-            _ => responses(decoder.catalogue(), frame).into_iter().next(),
-        };
-        let request = match self.wanted {
-            Wanted::Responses(_) => None,
-            _ => request(decoder.catalogue(), frame).filter(|request| request.is_known),
-        };
-        [response, request].into_iter().flatten().max_by_key(|candidate| candidate.fit.rank())
-    }
-
     /// Identifies a frame and decodes it into `tree`.
     pub fn decode(
         &mut self,
         decoder: &mut Decoder<'_>,
         frame: Frame<'_>,
+        tree: &mut Tree,
+    ) -> (Heading, Reason) {
+        self.decode_ranked(decoder, frame, None, tree)
+    }
+
+    /// Like [`Conversation::decode`], for a frame that has the extent of the best reading if there is a `ranking`.
+    pub(crate) fn decode_ranked(
+        &mut self,
+        decoder: &mut Decoder<'_>,
+        frame: Frame<'_>,
+        ranking: Option<&Ranking>,
         tree: &mut Tree,
     ) -> (Heading, Reason) {
         self.response_to = None;
@@ -272,12 +222,11 @@ impl Conversation {
                     (decoder.token(frame, Direction::Response, tree), Reason::Certain)
                 }
                 None => {
-                    let candidates = responses(decoder.catalogue(), frame);
-                    let candidates = self.nearer(decoder, frame, candidates.first()).unwrap_or(candidates);
-                    guessed(decoder, frame, candidates, tree)
+                    let ranking = self.ranking_of(decoder, frame, ranking);
+                    guessed(decoder, frame, ranking.responses(), tree)
                 }
             },
-            Wanted::Any => self.any(decoder, frame, tree),
+            Wanted::Any => self.any(decoder, frame, ranking, tree),
         };
         let awaited = self.pending.apis().map(|(key, _)| key);
         let is_guess = !reason.candidates().is_empty();
@@ -302,7 +251,27 @@ impl Conversation {
         (heading, reason)
     }
 
-    fn any(&mut self, decoder: &mut Decoder<'_>, frame: Frame<'_>, tree: &mut Tree) -> (Heading, Reason) {
+    fn ranking_of<'r>(
+        &mut self,
+        decoder: &Decoder<'_>,
+        frame: Frame<'_>,
+        known: Option<&'r Ranking>,
+    ) -> Cow<'r, Ranking> {
+        match known {
+            Some(ranking) => Cow::Borrowed(ranking),
+            None => Cow::Owned(self.rank(decoder, Choices::only(frame))),
+        }
+    }
+
+    /// Decodes a frame that can be anything. Most are a valid request or the valid response to one, and need no
+    /// ranking.
+    fn any(
+        &mut self,
+        decoder: &mut Decoder<'_>,
+        frame: Frame<'_>,
+        ranking: Option<&Ranking>,
+        tree: &mut Tree,
+    ) -> (Heading, Reason) {
         let expected = self.expected(frame);
         if let Some(request) = expected {
             let heading = request.response(decoder, frame, tree);
@@ -321,89 +290,29 @@ impl Conversation {
         if is_surely_request(&heading, frame, tree) {
             return (heading, Reason::Certain);
         }
-        if let Some(Pending { api_key, api_version, .. }) = expected {
-            // It is no coincidence that a request is pending with this correlation id, unless the frame matches a request
-            // as well.
-            let is_plausible = |candidate: &Candidate| {
-                candidate.is_known && names_client(frame)
-                    || candidate.fit.grade == Grade::Sound && candidate.fit.is_significant()
-            };
-            let as_request = request(decoder.catalogue(), frame).filter(is_plausible).map(|found| found.fit);
-            let as_response =
-                response(decoder.catalogue(), frame, api_key, api_version).map(|candidate| candidate.fit);
-            // Even if the response is malformed, its request shows whether it may contain a secret.
-            let is_sensitive = decoder.catalogue().is_sensitive_api(Some(api_key));
-            if (is_sensitive || as_response.map(|fit| fit.rank()) >= as_request.map(|fit| fit.rank()))
-                && let Some(heading) = self.paired(decoder, frame, tree)
-            {
-                return (heading, Reason::Paired);
-            }
+        let ranking = self.ranking_of(decoder, frame, ranking);
+        let best = ranking.best();
+        // Even if a response is malformed, its request shows whether it may contain a secret.
+        let is_answer = best.is_some_and(|best| best.subject == Subject::Answer)
+            || expected.is_some_and(|request| decoder.catalogue().is_sensitive_api(Some(request.api_key)));
+        if is_answer && let Some(heading) = self.paired(decoder, frame, tree) {
+            return (heading, Reason::Paired);
         }
-        if heading.header_version.is_some() && decoder.has_sensitive_header(frame) {
+        // A request that can carry a secret hides it, however little of it can be decoded.
+        let is_sensitive = heading.header_version.is_some()
+            && (decoder.has_sensitive_header(frame)
+                || best.is_none() && decoder.catalogue().is_sensitive_api(heading.api_key));
+        if is_sensitive || best.is_some_and(|best| best.direction() == Some(Direction::Request)) {
+            // `tree` still has the decoded request.
             return (heading, Reason::Certain);
         }
-        let verdict = judge(decoder.catalogue(), frame);
-        let best = match &verdict {
-            Verdict::Request => request(decoder.catalogue(), frame),
-            Verdict::Response(candidates) => candidates.first().cloned(),
-            Verdict::Unknown => None,
-        };
-        let is_known_api = heading.api_key.and_then(|key| decoder.catalogue().api(key)).is_some();
-        if !(is_known_api && has_request_header(&heading, frame))
-            && let Some(mut candidates) = self.nearer(decoder, frame, best.as_ref())
-        {
-            self.prefer_awaited(&mut candidates);
-            let guessed = guessed(decoder, frame, candidates, tree);
+        let mut candidates = ranking.responses();
+        self.prefer_awaited(&mut candidates);
+        let guessed = guessed(decoder, frame, candidates, tree);
+        if best.is_some() {
             decoder.conceal_as_request(frame, tree);
-            return guessed;
         }
-        match verdict {
-            // `tree` still has the decoded request.
-            Verdict::Request => (heading, Reason::Certain),
-            Verdict::Response(candidates)
-                if has_request_header(&heading, frame)
-                    && (names_client(frame) || is_known_api)
-                    && candidates
-                        .first()
-                        .is_none_or(|best| best.fit.grade == Grade::Partial || best.fit.evidence < 0) =>
-            {
-                (heading, Reason::Certain)
-            }
-            Verdict::Response(mut candidates) => {
-                self.prefer_awaited(&mut candidates);
-                let guessed = guessed(decoder, frame, candidates, tree);
-                decoder.conceal_as_request(frame, tree);
-                guessed
-            }
-            // A partly decoded frame is more useful than none, and the rest is hidden.
-            Verdict::Unknown
-                if heading.header_version.is_some()
-                    && (decoder.catalogue().is_sensitive_api(heading.api_key)
-                        || has_request_header(&heading, frame)) =>
-            {
-                (heading, Reason::Certain)
-            }
-            Verdict::Unknown => (decode_unrecognized(decoder, frame, tree), Reason::Nothing),
-        }
-    }
-
-    /// Returns the responses that a frame matches but for one mistake, if they are more plausible than `best`.
-    fn nearer(
-        &mut self,
-        decoder: &Decoder<'_>,
-        frame: Frame<'_>,
-        best: Option<&Candidate>,
-    ) -> Option<Vec<Candidate>> {
-        let (best, len) = (best.map(|best| best.fit), frame.content().len());
-        let is_good = best.is_some_and(|best| best.grade >= Grade::Flawed && !best.is_weak(len));
-        if is_good || frame.sized && !are_frames(frame.bytes) {
-            return None;
-        }
-        let found = nearly(decoder.catalogue(), frame, self.searches > 0);
-        self.searches = self.searches.saturating_sub(1);
-        best.is_none_or(|best| found.first().is_some_and(|first| first.fit.outweighs(best)))
-            .then_some(found)
-            .filter(|found| !found.is_empty())
+        guessed
     }
 
     /// Decodes a frame as a SASL token without a header, if it is one. The frame has already been decoded as
@@ -525,13 +434,6 @@ fn is_surely_request(heading: &Heading, frame: Frame<'_>, tree: &Tree) -> bool {
     (tree.is_sound() || is_padded())
         && names_its_client(heading, frame)
         && (heading.api_key != Some(0) || has_batch())
-}
-
-/// Whether a malformed frame that no message matches begins with the API key and version of a request. Other data has
-/// these 4 bytes by chance in one of several million frames, unless they are low numbers, which look like Produce.
-fn has_request_header(heading: &Heading, frame: Frame<'_>) -> bool {
-    let is_whole = frame.size().is_none_or(|size| usize::try_from(size) == Ok(frame.content().len()));
-    is_whole && heading.api_key != Some(0)
 }
 
 /// Whether a frame decoded as a request has a known API and version and a readable client id.

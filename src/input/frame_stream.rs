@@ -3,11 +3,10 @@
 use std::collections::VecDeque;
 use std::io::{self, Read};
 
-use super::conversation::Conversation;
 use super::titles::Title;
 use crate::protocol::codec::frame;
+use crate::protocol::decode::Frame;
 use crate::protocol::decode::frame::bad_size;
-use crate::protocol::decode::{Decoder, Frame};
 use crate::support::budget::Budget;
 
 /// The maximum number of bytes to read of a frame with any budget. The offsets in a tree have 31 bits.
@@ -29,6 +28,8 @@ pub struct FrameStream<R> {
     /// The number of bytes of the last returned frame: in the buffer, and still to be skipped in the input.
     current: usize,
     left: u64,
+    /// Whether the size field of that frame is invalid.
+    has_bad_size: bool,
     /// Whether the end of the input has been reached.
     is_over: bool,
     /// The titles of the next frames.
@@ -53,9 +54,18 @@ pub struct Streamed<'f> {
 impl<R: Read> FrameStream<R> {
     /// Creates a stream for an input whose first bytes have already been read.
     pub fn new(begun: Vec<u8>, read: R) -> FrameStream<R> {
-        let (done, start, current, left, is_over) = (0, 0, 0, 0, false);
-        let (budget, titles) = Default::default();
-        FrameStream { read, budget, buffer: begun, done, start, current, left, is_over, titles }
+        FrameStream {
+            read,
+            budget: Budget::default(),
+            buffer: begun,
+            done: 0,
+            start: 0,
+            current: 0,
+            left: 0,
+            has_bad_size: false,
+            is_over: false,
+            titles: VecDeque::new(),
+        }
     }
 
     /// Sets the titles that say what its frames are.
@@ -64,16 +74,16 @@ impl<R: Read> FrameStream<R> {
         FrameStream { titles: titles.into(), ..self }
     }
 
-    /// Returns the whole input, if no frame has been read and it has at most `most` bytes.
-    pub(crate) fn whole(&mut self, most: usize) -> io::Result<Option<&[u8]>> {
+    /// Whether no frame has been read, and the input has at most `most` bytes. They are then all in memory.
+    pub(crate) fn is_whole(&mut self, most: usize) -> io::Result<bool> {
         if self.start > 0 || self.done > 0 || self.current > 0 {
-            return Ok(None);
+            return Ok(false);
         }
-        self.fill(most + 1)?;
-        Ok(Some(&self.buffer[..]).filter(|bytes| (1..=most).contains(&bytes.len())))
+        self.fill(most.saturating_add(1))?;
+        Ok((1..=most).contains(&self.buffer.len()))
     }
 
-    /// Returns the [whole](FrameStream::whole) input as a frame without a size field.
+    /// Returns the [whole](FrameStream::is_whole) input as a frame without a size field.
     pub(crate) fn take_whole(&mut self) -> Streamed<'_> {
         self.current = self.buffer.len();
         let frame = Frame::unsized_bytes(&self.buffer);
@@ -86,24 +96,19 @@ impl<R: Read> FrameStream<R> {
         FrameStream { budget: budget.clone(), ..self }
     }
 
-    /// Returns the next frame, or `None` at the end of the input and after a frame with an [invalid
-    /// size](Streamed::is_lost). A frame whose size field is missing is [unsized](Frame::sized).
+    /// Reads the next frame, whose size is at least `least`. Returns `false` at the end of the input.
     ///
     /// # Errors
     /// If the input cannot be read.
-    pub(crate) fn next_frame(
-        &mut self,
-        conversation: &Conversation,
-        decoder: &mut Decoder<'_>,
-    ) -> io::Result<Option<Streamed<'_>>> {
+    pub(crate) fn advance(&mut self, least: u32) -> io::Result<bool> {
         self.done += std::mem::take(&mut self.current);
         self.skip_left()?;
         self.fill(4)?;
         let Some(head) = self.buffer.get(self.done..).filter(|head| !head.is_empty()) else {
-            return Ok(None);
+            return Ok(false);
         };
         // A frame with an invalid size extends to the end of the bytes read.
-        let is_bad = head.len() < 4 || bad_size(head, conversation.least_size()).is_some();
+        let is_bad = head.len() < 4 || bad_size(head, least).is_some();
         let stated = frame::size(head).map_or(0, |(_, size)| size);
         let wanted = u64::from(stated) + 4;
         let held =
@@ -115,14 +120,21 @@ impl<R: Read> FrameStream<R> {
         if self.left > 0 && there > held {
             self.budget.report("the end of a large frame was skipped");
         }
-        let offset = self.start + self.done as u64;
+        self.has_bad_size = is_bad;
+        Ok(true)
+    }
+
+    /// The frame that was read last.
+    pub(crate) fn current(&self) -> Streamed<'_> {
         let following = &self.buffer[self.done..];
-        let frame = Frame { bytes: &following[..self.current], sized: true };
-        let input = if self.is_over { following } else { frame.bytes };
-        let frame = conversation.without_size(decoder, frame, input);
-        self.current = frame.bytes.len();
-        let is_last = self.is_over && self.current == there;
-        Ok(Some(Streamed { frame, following, offset, is_last, is_lost: is_bad && !is_last }))
+        let is_last = self.is_over && self.current == following.len();
+        Streamed {
+            frame: Frame { bytes: &following[..self.current], sized: true },
+            following,
+            offset: self.start + self.done as u64,
+            is_last,
+            is_lost: self.has_bad_size && !is_last,
+        }
     }
 
     /// Skips the rest of a frame that exceeded the budget.

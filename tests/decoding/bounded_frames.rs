@@ -151,7 +151,12 @@ fn every_command_refuses_a_log_beyond_its_limit() {
                 }
                 program
             };
-            for ran in [program().arg(&path).run(), program().arg("-").run_with(log.as_bytes())] {
+            let mut runs = vec![program().arg(&path).run()];
+            // These read their input twice, so they take no pipe.
+            if !matches!(command, "cut" | "decrypt") {
+                runs.push(program().arg("-").run_with(log.as_bytes()));
+            }
+            for ran in runs {
                 let names_limit =
                     ran.errors.contains("exceeds 256 KiB") && ran.errors.contains("--max-memory");
                 assert_eq!(names_limit, is_refused, "{command}: {}", ran.errors);

@@ -8,9 +8,8 @@ use kdissect::input::conversation::{Reason, Wanted};
 use kdissect::input::frame_stream::FrameStream;
 use kdissect::input::log::content::is_segment;
 use kdissect::inspect::matching::Part;
-use kdissect::inspect::matching::ranking::Ranking;
+use kdissect::inspect::matching::ranking::{Ranking, Subject, as_segment};
 use kdissect::protocol::codec::record_batch::has_valid_checksum;
-use kdissect::protocol::decode::fragment::completed_entry;
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::layout::Kind;
 use kdissect::protocol::schema::Direction;
@@ -111,6 +110,10 @@ fn cuts() -> BTreeMap<String, Cut> {
     all.into_iter().map(|(name, mut cuts)| (name, cuts.swap_remove(random.usize(..cuts.len())))).collect()
 }
 
+fn segment(bytes: &[u8]) -> Option<Vec<u8>> {
+    as_segment(bytes, catalogue).map(|segment| segment.bytes)
+}
+
 fn with_length(bytes: &[u8]) -> Vec<u8> {
     [&(bytes.len() as u32).to_be_bytes(), bytes].concat()
 }
@@ -136,7 +139,7 @@ fn no_part_is_shown_as_something_else_without_a_warning_and_checksums_are_found(
                 wrong.push(format!("{name}, {} bytes: no warning", bytes.len()));
             }
             let has_batch = shown.tree.nodes.iter().any(|node| node.kind() == Kind::Batch);
-            let names_batch = shown.ranking.guesses.iter().any(|guess| guess.fit.is_verified);
+            let names_batch = shown.ranking.parts().iter().any(|part| part.fit.is_verified);
             let is_records = matches!(cut.kind, Kind::Records | Kind::Batch);
             let is_found =
                 if is_records { has_batch && shown.tree.is_sound() } else { has_batch || names_batch };
@@ -162,8 +165,12 @@ fn most_bodies_and_payloads_are_identified() {
         if cut.kind == Kind::Body || cut.kind == Kind::Payload && has_definition {
             count += 1;
             let ranking = show(&cut.content).ranking;
-            if !ranking.guesses.iter().any(|guess| is_right(&guess.part)) {
-                missed.push(format!("{name}: {:?}", ranking.text(catalogue())));
+            if !ranking
+                .parts()
+                .iter()
+                .any(|part| matches!(&part.subject, Subject::Part(part) if is_right(part)))
+            {
+                missed.push(format!("{name}: {:?}", ranking.text(catalogue(), &cut.content)));
             }
         }
     }
@@ -174,12 +181,16 @@ fn most_bodies_and_payloads_are_identified() {
 fn frames_and_random_bytes_are_no_parts() {
     each_frame(|frame, message, _| {
         let shown = show(frame.bytes);
-        assert!(shown.reason != Reason::Part && shown.ranking.is_empty(), "{message:?}: {:?}", shown.ranking);
+        assert!(
+            shown.reason != Reason::Part && shown.ranking.parts().is_empty(),
+            "{message:?}: {:?}",
+            shown.ranking.parts()
+        );
     });
     let mut random = fastrand::Rng::with_seed(common::seed());
     for len in 1..100 {
         let bytes = Vec::from_iter(std::iter::repeat_with(|| random.u8(..)).take(len));
-        assert!(show(&bytes).reason != Reason::Part && completed_entry(&bytes).is_none(), "{bytes:?}");
+        assert!(show(&bytes).reason != Reason::Part && segment(&bytes).is_none(), "{bytes:?}");
     }
 }
 
@@ -207,16 +218,15 @@ fn entries_without_their_first_fields_are_completed() {
     assert!(batches.iter().any(|batch| batch[16] == 2) && batches.iter().any(|batch| batch[16] < 2));
     for mut batch in batches {
         batch[..8].fill(0);
-        assert_eq!(
-            [8, 12].map(|start| completed_entry(&batch[start..])),
-            [Some(batch.clone()), Some(batch.clone())]
-        );
+        assert_eq!([8, 12].map(|start| segment(&batch[start..])), [Some(batch.clone()), Some(batch.clone())]);
         if batch[16] == 2 {
             batch[12..16].fill(0xff);
-            assert!([16, 17].iter().all(|start| completed_entry(&batch[*start..]).as_ref() == Some(&batch)));
+            assert!([16, 17].iter().all(|start| segment(&batch[*start..]).as_ref() == Some(&batch)));
         }
         *batch.last_mut().unwrap() ^= 1;
-        assert_eq!(completed_entry(&batch[12..]), None);
+        assert_eq!(segment(&batch[12..]).as_ref(), Some(&batch));
+        // Without a valid checksum, nothing shows that a magic byte is missing.
+        assert_eq!(segment(&batch[17..]), None);
     }
 }
 
@@ -252,14 +262,14 @@ fn a_body_after_a_size_field_is_not_shown_as_another_body() {
     let (mut named, mut count) = (0, 0);
     for (name, cut) in cuts().into_iter().filter(|(_, cut)| cut.kind == Kind::Body && cut.bytes.len() >= 32) {
         let shown = show(&with_length(&cut.bytes));
-        let shown_part = shown.ranking.guesses.first().filter(|_| shown.ranking.is_part);
-        assert!(!shown_part.is_some_and(|guess| matches!(guess.part, Part::Body(..))), "{name}");
+        let best = shown.ranking.best().map(|best| &best.subject);
+        assert!(!matches!(best, Some(Subject::Part(Part::Body(..)))), "{name}");
         assert!(
             !cut.has_checksum || shown.tree.nodes.iter().any(|node| node.kind() == Kind::Batch),
             "{name}"
         );
-        let body = Part::Body(cut.message.0, cut.message.1, cut.message.2);
-        named += usize::from(shown.ranking.after_size.iter().any(|guess| guess.part == body));
+        let body = Subject::Headless(Part::Body(cut.message.0, cut.message.1, cut.message.2));
+        named += usize::from(shown.ranking.parts().iter().any(|part| part.subject == body));
         count += 1;
     }
     assert!(count > 30 && named * 4 >= count * 3, "{named} of {count}");
@@ -267,7 +277,7 @@ fn a_body_after_a_size_field_is_not_shown_as_another_body() {
 
 #[test]
 fn names_alone_are_a_weak_guess() {
-    let note = |bytes: &[u8]| show(bytes).ranking.text(catalogue()).unwrap();
+    let note = |bytes: &[u8]| show(bytes).ranking.text(catalogue(), bytes).unwrap();
     assert!(note(b"\0\x0ecleanup.policy\0\x07compact").starts_with("weak guess: not a frame"));
     let frame = fs::read(common::samples().join("metadata_response_v12.bin")).unwrap();
     assert!(note(&frame[9..]).starts_with("not a frame"));

@@ -31,6 +31,8 @@ mod kafka_facts;
 mod limits;
 mod log_directories;
 mod log_files;
+mod readings;
+mod readings_in_commands;
 mod real_clients;
 mod realistic;
 mod records;

@@ -6,7 +6,7 @@ use kdissect::capture::reader::Frames;
 use kdissect::input::conversation::Wanted;
 use kdissect::input::frame_stream::FrameStream;
 use kdissect::input::titles::titles;
-use kdissect::protocol::decode::fragment::completed_entry;
+use kdissect::inspect::matching::ranking::as_segment;
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::schema::{Direction, Payload, payload_names};
 use kdissect::protocol::tree::Tree;
@@ -55,5 +55,7 @@ fn unknown(decoder: &mut Decoder<'_>, bytes: &[u8]) {
         found.notes(&CATALOGUE);
         all_views(View::new(&tree, found.frame, &found.heading, &CATALOGUE));
     }
-    assert!(completed_entry(bytes).is_none_or(|entry| entry.ends_with(bytes)));
+    if let Some(segment) = as_segment(bytes, || &CATALOGUE) {
+        assert!(segment.bytes.ends_with(bytes) || bytes.ends_with(&segment.bytes));
+    }
 }

@@ -7,7 +7,7 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use super::selected::Selection;
-use super::{Frames, Identified, LOST, Note, Outcome, Reader, Sink};
+use super::{Frames, Identified, LOST, NO_SIZE, Note, Outcome, Reader, Sink, Stated};
 use crate::capture::tcp::PacketRef;
 use crate::capture::{Endpoint, Identity, Message, PendingRequest, RequestInfo, Summary, TopicNames};
 use crate::input::conversation::{Reason, Wanted};
@@ -129,7 +129,7 @@ impl FrameMessages {
         }
         let heading = &found.heading;
         match (&found.reason, heading.direction, heading.api_key.zip(heading.api_version)) {
-            (Reason::Nothing | Reason::Part, ..) => Identity::Unidentified,
+            (Reason::Nothing, ..) | (Reason::Part, _, None) => Identity::Unidentified,
             (Reason::Fits(candidates) | Reason::Nearest(candidates), ..) => {
                 Identity::Unmatched(candidates.clone())
             }
@@ -162,10 +162,12 @@ impl<'d> Reader<'d> {
     pub fn read_frames(
         self,
         inputs: Vec<FrameInput>,
+        stated: Stated,
         sink: &mut (dyn Sink + Send),
     ) -> (Outcome, io::Result<()>) {
         let mut reader = self.frame_reader();
-        reader.frames = reader.frames.with_parts();
+        reader.frames = Frames::of(stated).within(&self.settings.budget).with_parts();
+        let catalogue = self.catalogue;
         let Reader { settings, mut filter, first, .. } = self;
         let budget = settings.budget;
         filter.query = filter.query.map(|query| query.with_budget(&budget));
@@ -176,11 +178,16 @@ impl<'d> Reader<'d> {
                 break;
             }
             let (name, stream) = input.open(&budget);
-            let read = reader.read(stream, |message, names, reason, _| {
-                if *reason == Reason::Part {
-                    return Err(io::Error::other(
-                        "a part of a message, not a frame; `kdissect FILE` shows it",
-                    ));
+            let read = reader.read(stream, |message, names, found, _| {
+                let about_parts = found.about_parts(catalogue);
+                if found.reason == Reason::Part && found.heading.api_key.is_none() {
+                    let what = about_parts.unwrap_or_else(|| "a payload".to_owned());
+                    return Err(io::Error::other(format!(
+                        "{what}; it has no message, but `kdissect FILE` shows it"
+                    )));
+                }
+                if let Some(text) = about_parts.or(found.lacks_size.then(|| NO_SIZE.to_owned())) {
+                    selected.tell(&Note::new(format!("{name}: {text}")));
                 }
                 messages += 1;
                 // The selection keeps the first error.
@@ -230,12 +237,12 @@ impl FrameReader<'_> {
     pub fn read(
         &mut self,
         mut stream: FrameStream<impl Read>,
-        mut receive: impl FnMut(&mut Message<'_>, &TopicNames, &Reason, u64) -> io::Result<bool>,
+        mut receive: impl FnMut(&mut Message<'_>, &TopicNames, &Identified<'_>, u64) -> io::Result<bool>,
     ) -> io::Result<bool> {
         let FrameReader { decoder, frames, messages, tree } = self;
         while let Some((found, place)) = frames.read(&mut stream, decoder, tree)? {
             let (mut message, names) = messages.message(decoder.catalogue(), &found, tree);
-            let wants_more = receive(&mut message, names, &found.reason, place.offset)?;
+            let wants_more = receive(&mut message, names, &found, place.offset)?;
             if place.is_lost || !wants_more {
                 return Ok(place.is_lost);
             }

@@ -4,10 +4,10 @@ use std::io::{self, Read};
 
 use crate::input::conversation::{Conversation, Reason, Wanted};
 use crate::input::frame_stream::{FrameStream, Streamed};
-use crate::input::titles::{Extent, Title};
+use crate::input::titles::Extent;
 use crate::inspect::matching::guess::conceal_as_body;
-use crate::inspect::matching::names::names;
-use crate::inspect::matching::ranking::{MAX_LEN, Ranking};
+use crate::inspect::matching::names::{Alternative, names};
+use crate::inspect::matching::ranking::{EntryStart, MAX_LEN, Ranking, SizeField, Subject};
 use crate::inspect::matching::{Grade, Part, request};
 use crate::protocol::decode::conceal::forget_hidden;
 use crate::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
@@ -17,6 +17,9 @@ use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
 use crate::support::budget::Budget;
 
+/// The diagnostic for a frame that [lacks its size field](Identified::lacks_size).
+pub const NO_SIZE: &str = "missing size field; decoded without it, as with --no-size";
+
 /// The diagnostic for a frame that [is lost](Streamed::is_lost).
 pub const LOST: &str = "the start of the next frame is unknown; the rest of the input is skipped";
 
@@ -25,6 +28,21 @@ pub struct Frames {
     conversation: Conversation,
     /// Whether a stream can also be a part of a message.
     takes_parts: bool,
+    /// The part of a message that each stream is, if the user says so.
+    part: Option<Part>,
+    /// Whether the user says that each stream is one message without its size field.
+    no_size: bool,
+}
+
+/// What the user says that all inputs are.
+#[derive(Clone, Default)]
+pub struct Stated {
+    /// The kind of their frames.
+    pub wanted: Wanted,
+    /// The part of a message that each is, unless they are frames.
+    pub part: Option<Part>,
+    /// Whether each is one message without its size field.
+    pub no_size: bool,
 }
 
 /// A frame that has been decoded.
@@ -41,16 +59,23 @@ pub struct Identified<'f> {
     pub response_to: Option<u64>,
     /// For a response whose request is unknown, a hint that names a request without a response.
     pub unmatched: Option<String>,
-    /// The parts of messages that its input matches, if it is the first frame and is not convincing.
+    /// The readings of its input, if it is the first frame and the input may be a part of a message.
     pub ranking: Ranking,
-    /// Whether a title says that it has no size field.
-    pub is_titled: bool,
+    /// The other definitions that a payload matches which the user specified.
+    pub alternatives: Vec<Alternative>,
+    /// Whether its size field is missing although nothing said so.
+    pub lacks_size: bool,
 }
 
 impl Frames {
     /// Starts without earlier requests.
     pub fn new(wanted: Wanted) -> Frames {
-        Frames { conversation: Conversation::new(wanted), takes_parts: false }
+        Frames::of(Stated { wanted, ..Stated::default() })
+    }
+
+    /// Starts without earlier requests, for [streams](Frames::read) of which the user has said what they are.
+    pub fn of(Stated { wanted, part, no_size }: Stated) -> Frames {
+        Frames { conversation: Conversation::new(wanted), takes_parts: false, part, no_size }
     }
 
     /// Keeps the requests within a budget.
@@ -60,7 +85,7 @@ impl Frames {
 
     /// Also [reads](Frames::read) streams that are a part of a message, and takes more time for malformed frames.
     pub fn with_parts(self) -> Frames {
-        Frames { conversation: self.conversation.thorough(), takes_parts: true }
+        Frames { conversation: self.conversation.thorough(), takes_parts: true, ..self }
     }
 
     /// Decodes the next frame of a stream into `tree`. Returns it with its place, or `None` at the end.
@@ -73,56 +98,109 @@ impl Frames {
         decoder: &mut Decoder<'_>,
         tree: &mut Tree,
     ) -> io::Result<Option<(Identified<'f>, Streamed<'f>)>> {
-        let (catalogue, title) = (decoder.catalogue(), stream.titles.pop_front());
+        let catalogue = decoder.catalogue();
+        let title = stream.titles.pop_front();
         let titled_part = title.as_ref().and_then(|title| title.part(catalogue));
         let titled_part = titled_part.filter(|part| self.takes_parts || matches!(part, Part::Body(..)));
-        let titled = title.as_ref().filter(|title| matches!(title.extent, Extent::Frame | Extent::Unsized));
-        let message = titled.and_then(|title| title.message(catalogue));
-        let is_unsized = titled.is_some_and(|Title { extent, .. }| *extent == Extent::Unsized);
-        let whole = stream.whole(MAX_LEN)?;
-        let is_open = self.takes_parts && message.is_none() && titled_part.is_none() && !is_unsized;
-        let ranking = whole.filter(|_| is_open).map(|input| self.conversation.rank(decoder, input));
-        let ranking = ranking.unwrap_or_default();
-        let guessed = ranking.guesses.first().filter(|_| ranking.is_part).map(|guess| guess.part.clone());
-        let is_whole = whole.is_some();
-        if let Some(part) = titled_part.or(guessed).filter(|_| is_whole) {
+        let title = title.filter(|title| matches!(title.extent, Extent::Frame | Extent::Unsized));
+        let message = title.as_ref().and_then(|title| title.message(catalogue));
+        let part = self.part.clone().or(titled_part);
+        let is_unsized = self.no_size || title.is_some_and(|title| title.extent == Extent::Unsized);
+        let is_stated = part.is_some() || is_unsized;
+        let is_whole = stream.is_whole(if is_stated { usize::MAX } else { MAX_LEN })?;
+        if is_stated && is_whole {
             let place = stream.take_whole();
-            return Ok(Some((self.part(&part, place.frame, ranking, decoder, tree), place)));
+            let found = match part {
+                Some(part) => self.part(&part, place.frame, decoder, tree),
+                None => self.titled(message, &place, decoder, tree),
+            };
+            return Ok(Some((found, place)));
         }
-        let next = match is_unsized && is_whole {
-            true => Some(stream.take_whole()),
-            false => stream.next_frame(&self.conversation, decoder)?,
+        if !stream.advance(self.conversation.least_size())? {
+            return Ok(None);
+        }
+        if message.is_some() {
+            let place = stream.current();
+            return Ok(Some((self.titled(message, &place, decoder, tree), place)));
+        }
+        let first = stream.current();
+        let input = is_whole.then_some(first.following);
+        let ranking = self.conversation.rank_extents(decoder, first.frame, input, self.takes_parts);
+        let mut place =
+            if is_whole && has_no_size(ranking.as_ref()) { stream.take_whole() } else { stream.current() };
+        place.frame.sized = !has_no_size(ranking.as_ref());
+        let found = if is_whole && self.takes_parts {
+            self.frame_or_part(&place, ranking, decoder, tree)
+        } else {
+            self.decode(place.frame, place.following, ranking.as_ref(), decoder, tree)
         };
-        let Some(place) = next else { return Ok(None) };
-        let mut decoded = self.decode_as(message, place.frame, decoder, tree);
-        // The ranking does not know all rules, such as the version of a refusal.
-        let is_settled = decoded.1 == Reason::Certain && place.frame.sized && tree.is_sound();
-        let ranking = if is_settled { Ranking::default() } else { ranking };
-        let is_guess = !matches!(decoded.1, Reason::Certain | Reason::Paired);
-        if is_whole && is_open && (!ranking.is_empty() || is_guess && !tree.is_sound()) {
-            conceal_as_body(decoder, place.following, tree);
-            forget_hidden(place.frame, &mut decoded.0, tree);
-        }
-        let found = self.identified(place.frame, place.following, decoded, catalogue);
-        Ok(Some((Identified { ranking, is_titled: is_unsized, ..found }, place)))
+        Ok(Some((found, place)))
     }
 
-    /// Decodes an input as a part that a title names or that `ranking` has found.
+    /// Decodes the start of an input that can also be a part of a message.
+    fn frame_or_part<'f>(
+        &mut self,
+        place: &Streamed<'f>,
+        ranking: Option<Ranking>,
+        decoder: &mut Decoder<'_>,
+        tree: &mut Tree,
+    ) -> Identified<'f> {
+        let best = ranking.as_ref().and_then(Ranking::best);
+        if let Some(best) = best
+            && let Some(part) = best.part(decoder.catalogue())
+        {
+            let found = self.part(&part, place.frame, decoder, tree);
+            // The fields of batches are no secrets, and their values are searched when they are decoded.
+            let is_entries =
+                matches!(best.subject, Subject::Entries(EntryStart::First | EntryStart::AfterLength(_)));
+            if !best.fit.is_verified && !is_entries {
+                decoder.conceal_guessed(place.frame, tree);
+                conceal_as_body(decoder, place.frame.bytes, tree);
+            }
+            return Identified { ranking: ranking.unwrap_or_default(), alternatives: Vec::new(), ..found };
+        }
+        let mut found = self.decode(place.frame, place.following, ranking.as_ref(), decoder, tree);
+        // The ranking does not know all rules, such as the version of a refusal.
+        if found.reason == Reason::Certain && place.frame.sized && tree.is_sound() {
+            return found;
+        }
+        found.ranking = ranking.unwrap_or_default();
+        let is_guess = !matches!(found.reason, Reason::Certain | Reason::Paired);
+        if !found.ranking.parts().is_empty() || is_guess && !tree.is_sound() {
+            conceal_as_body(decoder, place.following, tree);
+            forget_hidden(place.frame, &mut found.heading, tree);
+        }
+        found
+    }
+
+    /// Decodes an input as a part of a message.
     fn part<'f>(
         &mut self,
         part: &Part,
         frame: Frame<'f>,
-        ranking: Ranking,
         decoder: &mut Decoder<'_>,
         tree: &mut Tree,
     ) -> Identified<'f> {
         self.conversation.count_part();
-        let (heading, _) = part.decode(decoder, frame, tree);
-        if ranking.guesses.first().is_some_and(|guess| !guess.fit.is_verified) {
-            decoder.conceal_guessed(frame, tree);
-            conceal_as_body(decoder, frame.bytes, tree);
-        }
-        Identified { reason: Reason::Part, ranking, ..Identified::certain(frame, heading) }
+        let (heading, alternatives) = part.decode(decoder, frame, tree);
+        Identified { reason: Reason::Part, alternatives, ..Identified::certain(frame, heading) }
+    }
+
+    /// Decodes a frame whose extent is known, as the message that its title names, if any. A request names itself.
+    fn titled<'f>(
+        &mut self,
+        message: Option<(Direction, i16, i16)>,
+        place: &Streamed<'f>,
+        decoder: &mut Decoder<'_>,
+        tree: &mut Tree,
+    ) -> Identified<'f> {
+        let decoded = match message {
+            Some((Direction::Response, key, version)) => {
+                self.conversation.decode_response(decoder, place.frame, (key, version), tree)
+            }
+            _ => self.conversation.decode(decoder, place.frame, tree),
+        };
+        self.identified(place.frame, place.following, decoded, decoder.catalogue())
     }
 
     /// Decodes the first frame of `rest` into `tree`, and removes it. Returns `None` at the end.
@@ -132,67 +210,43 @@ impl Frames {
         decoder: &mut Decoder<'_>,
         tree: &mut Tree,
     ) -> Option<Identified<'f>> {
-        let input = Some(*rest).filter(|input| !input.is_empty())?;
-        let frame = self.conversation.without_size(decoder, self.conversation.split(input).0, input);
-        *rest = &input[frame.bytes.len()..];
-        Some(self.decode(frame, input, decoder, tree))
-    }
-
-    /// Like [`Frames::split`], for a frame with a title.
-    pub fn titled<'f>(
-        &mut self,
-        rest: &mut &'f [u8],
-        title: &Title,
-        decoder: &mut Decoder<'_>,
-        tree: &mut Tree,
-    ) -> Identified<'f> {
-        let input = *rest;
-        let frame =
-            if title.extent == Extent::Frame { Frame::split(input).0 } else { Frame::unsized_bytes(input) };
-        *rest = &input[frame.bytes.len()..];
-        if let Some(part) = title.part(decoder.catalogue()) {
-            return self.part(&part, frame, Ranking::default(), decoder, tree);
+        let following = Some(*rest).filter(|input| !input.is_empty())?;
+        let mut frame = self.conversation.split(following).0;
+        let input = (self.conversation.is_fresh() && following.len() <= MAX_LEN).then_some(following);
+        let ranking = self.conversation.rank_extents(decoder, frame, input, false);
+        if has_no_size(ranking.as_ref()) {
+            frame = Frame::unsized_bytes(input.unwrap_or(frame.bytes));
         }
-        let decoded = self.decode_as(title.message(decoder.catalogue()), frame, decoder, tree);
-        self.identified(frame, input, decoded, decoder.catalogue())
-    }
-
-    /// Decodes a frame as the message that its title names, if any. A request names itself.
-    fn decode_as(
-        &mut self,
-        message: Option<(Direction, i16, i16)>,
-        frame: Frame<'_>,
-        decoder: &mut Decoder<'_>,
-        tree: &mut Tree,
-    ) -> (Heading, Reason) {
-        match message {
-            Some((Direction::Response, key, version)) => {
-                self.conversation.decode_response(decoder, frame, (key, version), tree)
-            }
-            _ => self.conversation.decode(decoder, frame, tree),
-        }
+        *rest = &following[frame.bytes.len()..];
+        Some(self.decode(frame, following, ranking.as_ref(), decoder, tree))
     }
 
     /// Decodes an input that is one frame into `tree`. Its size field may turn out to be missing.
     pub fn whole<'f>(
         &mut self,
-        frame: Frame<'f>,
+        bytes: &'f [u8],
         decoder: &mut Decoder<'_>,
         tree: &mut Tree,
     ) -> Identified<'f> {
-        let frame = self.conversation.without_size(decoder, frame, frame.bytes);
-        self.decode(frame, frame.bytes, decoder, tree)
+        let first = self.conversation.split(bytes).0;
+        let ranking = self.conversation.rank_extents(decoder, first, Some(bytes), false);
+        let frame = Frame { bytes, sized: !has_no_size(ranking.as_ref()) };
+        self.decode(frame, bytes, ranking.as_ref(), decoder, tree)
     }
 
     fn decode<'f>(
         &mut self,
         frame: Frame<'f>,
         following: &'f [u8],
+        ranking: Option<&Ranking>,
         decoder: &mut Decoder<'_>,
         tree: &mut Tree,
     ) -> Identified<'f> {
-        let decoded = self.conversation.decode(decoder, frame, tree);
-        self.identified(frame, following, decoded, decoder.catalogue())
+        let decoded = self.conversation.decode_ranked(decoder, frame, ranking, tree);
+        Identified {
+            lacks_size: !frame.sized,
+            ..self.identified(frame, following, decoded, decoder.catalogue())
+        }
     }
 
     fn identified<'f>(
@@ -214,9 +268,14 @@ impl Frames {
     }
 }
 
+/// Whether the best reading of some bytes does not begin with the size field of a frame.
+fn has_no_size(ranking: Option<&Ranking>) -> bool {
+    ranking.and_then(Ranking::best).is_some_and(|best| best.size == SizeField::Missing)
+}
+
 impl<'f> Identified<'f> {
-    /// A frame that the caller has decoded as what it is known to be.
-    pub fn certain(frame: Frame<'f>, heading: Heading) -> Self {
+    /// A frame that is decoded as what it is known to be.
+    pub(crate) fn certain(frame: Frame<'f>, heading: Heading) -> Self {
         Identified {
             frame,
             following: frame.bytes,
@@ -225,7 +284,8 @@ impl<'f> Identified<'f> {
             response_to: None,
             unmatched: None,
             ranking: Ranking::default(),
-            is_titled: false,
+            alternatives: Vec::new(),
+            lacks_size: false,
         }
     }
 
@@ -264,8 +324,13 @@ impl<'f> Identified<'f> {
             )),
             _ => None,
         };
-        let others = self.ranking.text(catalogue);
+        let others = self.about_parts(catalogue);
         self.unmatched.iter().chain(&doubt).chain(&others).map(|note| format!("note: {note}")).collect()
+    }
+
+    /// Says which part of a message its input was taken for, or can be.
+    pub fn about_parts(&self, catalogue: &Catalogue) -> Option<String> {
+        self.ranking.text(catalogue, self.following)
     }
 
     /// Whether it is a well-formed Produce request of numbers alone. Any small int32 looks like its key and version.
@@ -282,8 +347,8 @@ impl<'f> Identified<'f> {
         let is_whole =
             self.frame.size().is_some_and(|size| usize::try_from(size) == Ok(self.frame.content().len()));
         let is_named = bad_size(self.frame.bytes, MIN_RESPONSE_SIZE).flatten().is_some();
-        (self.reason == Reason::Nothing && !is_whole && !is_named && self.ranking.is_empty()).then_some(
-            "if the bytes are a part of a message, use --body --api NAME --api-version N, or --payload NAME",
+        (self.reason == Reason::Nothing && !is_whole && !is_named && self.ranking.parts().is_empty()).then_some(
+            "if the bytes are a part of a message, use --no-size, --body --api NAME --api-version N, or --payload NAME",
         )
     }
 }

@@ -32,7 +32,7 @@ pub use crate::capture::{Note, Sink};
 pub use connection::Connection;
 #[doc(hidden)]
 pub use frame_messages::{FrameInput, FrameMessages, FrameReader};
-pub use frames::{Frames, Identified, LOST};
+pub use frames::{Frames, Identified, LOST, NO_SIZE, Stated};
 pub use input::CaptureInput;
 pub(crate) use items::{Item, Items, Other};
 #[doc(hidden)]

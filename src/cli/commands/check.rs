@@ -12,6 +12,7 @@ use crate::cli::budget;
 use crate::cli::capture::tell;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::filter::CaptureArgs;
+use crate::cli::parts::ExtentArgs;
 use crate::cli::report::{self, ReportArgs};
 use crate::cli::settings;
 use crate::cli::source::definitions;
@@ -46,10 +47,6 @@ Exit status: 0 on success, 1 if the input is malformed, the result is incomplete
 #[command(after_help = EXAMPLES, mut_arg("time", |time| time.default_value("relative")))]
 #[command(mut_arg("files", |files| files.help(FILES)))]
 pub struct CheckArgs {
-    /// Check these bytes: hex, a hex dump, a string with \x escapes, or a list of numbers
-    #[arg(long, value_name = "TEXT")]
-    pub hex: Vec<String>,
-
     /// Exit with status 1 if a finding is at least this serious
     #[arg(long, value_enum, value_name = "SEVERITY")]
     pub fail_on: Option<SeverityArg>,
@@ -65,6 +62,9 @@ pub struct CheckArgs {
     /// Output format: text, JSON (an object with an array of findings), or a report with charts as HTML
     #[arg(long, value_parser = format(REPORT_FORMATS), default_value = "text", help_heading = "Output")]
     pub format: Form,
+
+    #[command(flatten)]
+    pub extent: ExtentArgs,
 
     #[command(flatten)]
     pub report: ReportArgs,
@@ -107,7 +107,7 @@ pub fn run(args: &CheckArgs) -> Result<Outcome, Error> {
             "--time delta: findings are not in order of time; use absolute or relative".to_owned(),
         ));
     }
-    let inputs = Inputs::open(&args.capture, &args.hex)?;
+    let inputs = Inputs::open(&args.capture, &args.extent)?;
     let (findings, outcome) = match args.format {
         Form::Html => report::write_of(
             inputs,

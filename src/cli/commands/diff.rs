@@ -7,15 +7,15 @@ use crate::cli::args::{ColorArgs, InputArg, InputArgs, PartArgs, RecordSchemaArg
 use crate::cli::budget;
 use crate::cli::capture::{read, reader_with, tell};
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::inputs::{Input, Source, captures, sources, titled_inputs};
+use crate::cli::inputs::{Input, Source, captures, make_segment, sources, titled_inputs};
 use crate::cli::key_log::key_log;
-use crate::cli::parts::Part;
 use crate::cli::settings;
 use crate::cli::streams::{Output, say, write_error, written};
 use kdissect::capture::file::is_capture;
-use kdissect::capture::reader::Frames;
+use kdissect::capture::reader::{Frames, NO_SIZE, Stated};
 use kdissect::capture::{self, Identity, TopicNames};
-use kdissect::input::conversation::{Reason, Wanted};
+use kdissect::input::conversation::Reason;
+use kdissect::input::frame_stream::FrameStream;
 use kdissect::input::same_api::of_same_api;
 use kdissect::input::titles::Title;
 use kdissect::inspect::diff::{Comparison, NotComparable, Side, compare};
@@ -152,6 +152,9 @@ pub fn run(args: &DiffArgs) -> Result<Outcome, Error> {
         }
     };
     let mut notes: Vec<String> = [&a, &b].iter().filter_map(|message| message.frames_note()).collect();
+    for message in [&a, &b] {
+        notes.extend(message.note.iter().map(|note| format!("{}: {note}", message.name)));
+    }
     if a.is_guess() || b.is_guess() {
         notes.push(
             "the API of a response is a guess, and others match too; specify it with --response --api NAME \
@@ -176,36 +179,33 @@ fn of_frames(args: &DiffArgs, decoder: &mut Decoder<'_>) -> Result<[Message; 2],
     if args.files.iter().filter(|file| file.as_os_str() == "-").count() == 2 {
         return Err(Error("standard input can only be used for one of the two inputs".to_owned()));
     }
-    let (inputs, titles) = match given {
+    let (mut inputs, titles) = match given {
         1 => dumps(args)?,
         2 => titled_inputs(&args.files, &args.input)?,
         _ => return Err(miscounted()),
     };
-    if let Some(part) = args.part.part(&args.input, catalogue)? {
-        let [a, b] = &inputs[..] else { return Err(miscounted()) };
-        let (api, api_version) = (args.input.api.clone(), args.api_version_b.or(args.input.api_version));
-        let of_b = InputArgs { api, api_version, response: args.input.response, ..InputArgs::default() };
-        let part_b = args.part.part(&of_b, catalogue)?.filter(|_| args.part.body);
-        return Ok([of_part(decoder, a, &part)?, of_part(decoder, b, part_b.as_ref().unwrap_or(&part))?]);
-    }
-    let wanted = settings::wanted(&args.input, catalogue)?;
-    let wanted_b = match (wanted, args.api_version_b) {
-        (Wanted::Responses(Some((key, _))), Some(version)) => {
-            if let Some(api) = catalogue.api(key) {
-                settings::known_version(api, version)?;
+    if args.input.input == InputArg::Auto && !args.part.is_some() {
+        for input in &mut inputs {
+            if let Ok(bytes) = &mut input.bytes {
+                make_segment(&input.name, bytes, true);
             }
-            Wanted::Responses(Some((key, version)))
         }
-        _ => wanted,
-    };
-    let (FrameNumbers { a: first, b: second }, no_size) = (args.frame, args.input.no_size);
+    }
+    let stated = args.part.stated(&args.input, catalogue)?;
+    let mut stated_b = stated.clone();
+    if let Some(version) = args.api_version_b {
+        let (api, response) = (args.input.api.clone(), args.input.response);
+        let of_b = InputArgs { api, api_version: Some(version), response, ..InputArgs::default() };
+        stated_b = Stated { no_size: stated.no_size, ..args.part.stated(&of_b, catalogue)? };
+    }
+    let FrameNumbers { a: first, b: second } = args.frame;
     match &inputs[..] {
         [a, b] => Ok([
-            message(decoder, a, &titles[0], wanted, first, no_size)?,
-            message(decoder, b, &titles[1], wanted_b, second, no_size)?,
+            message(decoder, a, &titles[0], stated, first)?,
+            message(decoder, b, &titles[1], stated_b, second)?,
         ]),
         [both] => {
-            let a = message(decoder, both, &titles[0], wanted, first, no_size)?;
+            let a = message(decoder, both, &titles[0], stated, first)?;
             if first == second && (first, a.frames) != (1, 2) {
                 return Err(match a.frames {
                     ..=2 => miscounted(),
@@ -214,14 +214,7 @@ fn of_frames(args: &DiffArgs, decoder: &mut Decoder<'_>) -> Result<[Message; 2],
                     }
                 });
             }
-            let b = message(
-                decoder,
-                both,
-                &titles[0],
-                wanted_b,
-                if first == second { 2 } else { second },
-                no_size,
-            )?;
+            let b = message(decoder, both, &titles[0], stated_b, if first == second { 2 } else { second })?;
             Ok([a, b].map(|one| Message {
                 name: format!("{}, frame {}", one.name, one.number),
                 frames: 1,
@@ -277,12 +270,6 @@ fn bytes_of(Input { name, bytes }: &Input) -> Result<&[u8], Error> {
         Ok(bytes) => Ok(bytes),
         Err(error) => Err(Error(format!("{name}: {error}"))),
     }
-}
-
-fn of_part(decoder: &mut Decoder<'_>, input: &Input, part: &Part) -> Result<Message, Error> {
-    let (frame, mut tree) = (Frame::unsized_bytes(bytes_of(input)?), Tree::new());
-    let heading = part.decode(decoder, frame, &mut tree).0;
-    Ok(Message::new(input.name.clone(), frame, tree, heading))
 }
 
 /// Reads the two messages from one capture or from two.
@@ -359,6 +346,8 @@ struct Message {
     tree: Tree,
     heading: Heading,
     reason: Reason,
+    /// Says what the input was taken for, if that is not a frame.
+    note: Option<String>,
 }
 
 /// Decodes a frame of an input and those before it, which may include the request of a response.
@@ -366,38 +355,47 @@ fn message(
     decoder: &mut Decoder<'_>,
     input: &Input,
     titles: &[Title],
-    wanted: Wanted,
+    stated: Stated,
     number: usize,
-    no_size: bool,
 ) -> Result<Message, Error> {
     let name = &input.name;
-    let mut conversation = Frames::new(wanted);
-    let (mut rest, mut frames, mut found) = (bytes_of(input)?, 0, None);
-    while !rest.is_empty() {
-        let mut tree = Tree::new();
-        let next = match titles.get(frames) {
-            _ if no_size => {
-                Some(conversation.whole(Frame::unsized_bytes(std::mem::take(&mut rest)), decoder, &mut tree))
-            }
-            Some(title) => Some(conversation.titled(&mut rest, title, decoder, &mut tree)),
-            None => conversation.split(&mut rest, decoder, &mut tree),
-        };
+    let mut conversation = Frames::of(stated).within(budget::get()).with_parts();
+    let stream = FrameStream::new(bytes_of(input)?.to_vec(), io::empty());
+    let mut stream = stream.with_budget(budget::get()).with_titles(titles.to_vec());
+    let mut tree = Tree::new();
+    let mut frames = 0;
+    let mut message = None;
+    let unreadable = |error| Error(format!("{name}: {error}"));
+    while let Some((found, _)) = conversation.read(&mut stream, decoder, &mut tree).map_err(unreadable)? {
         frames += 1;
         if frames == number {
-            found = next.map(|next| (next.frame, tree, next.heading, next.reason));
+            let note =
+                found.about_parts(decoder.catalogue()).or(found.lacks_size.then(|| NO_SIZE.to_owned()));
+            let decoded = Message::new(name.clone(), found.frame, std::mem::take(&mut tree), found.heading);
+            message = Some(Message { reason: found.reason, note, ..decoded });
         }
     }
-    let Some((frame, tree, heading, reason)) = found else {
+    let Some(message) = message else {
         let holds = if frames == 1 { "1 frame".to_owned() } else { format!("{frames} frames") };
         return Err(Error(format!("{name}: no frame {number}: the input has {holds}")));
     };
-    Ok(Message { number, frames, reason, ..Message::new(name.clone(), frame, tree, heading) })
+    Ok(Message { number, frames, ..message })
 }
 
 impl Message {
     fn new(name: String, frame: Frame<'_>, tree: Tree, heading: Heading) -> Message {
         let (bytes, is_sized) = (frame.bytes.to_vec(), frame.sized);
-        Message { name, bytes, is_sized, number: 1, frames: 1, tree, heading, reason: Reason::Certain }
+        Message {
+            name,
+            bytes,
+            is_sized,
+            number: 1,
+            frames: 1,
+            tree,
+            heading,
+            reason: Reason::Certain,
+            note: None,
+        }
     }
 
     fn side(&self) -> Side<'_> {

@@ -7,6 +7,7 @@ use crate::cli::capture::tell;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::filter::CaptureArgs;
 use crate::cli::output_files;
+use crate::cli::parts::ExtentArgs;
 use crate::cli::report::ReportArgs;
 use crate::cli::rows::{RecordListArgs, RowSource};
 use crate::cli::source::{Product, definitions};
@@ -41,6 +42,9 @@ Exit status: 0 on success, 1 if the input is malformed or the result incomplete,
 pub struct ListArgs {
     #[command(flatten)]
     pub capture: CaptureArgs,
+
+    #[command(flatten)]
+    pub extent: ExtentArgs,
 
     #[command(flatten)]
     pub report: ReportArgs,
@@ -91,7 +95,7 @@ impl ColumnArg {
 /// If an input cannot be read or is not a capture, or an argument is invalid.
 pub fn run(args: &ListArgs) -> Result<Outcome, Error> {
     let (catalogue, filter) = definitions(&args.capture)?;
-    let source = RowSource::open(&args.capture, (catalogue, &filter))?;
+    let source = RowSource::open_as(&args.capture, &args.extent, (catalogue, &filter))?;
     show(source, &args.capture, (catalogue, &filter), &args.lines, &args.report)
 }
 

@@ -13,6 +13,7 @@ use super::budget;
 use super::capture::{say_notes, tell};
 use super::exit::{Error, Outcome};
 use super::filter::CaptureArgs;
+use super::parts::ExtentArgs;
 use super::source::{Opened, Product, Source};
 use super::streams::say;
 use kdissect::capture::{Filter, Message, TopicNames};
@@ -32,10 +33,20 @@ impl RowSource {
     ///
     /// # Errors
     /// If an input cannot be read, they are of different kinds, or a filter does not apply to them.
-    pub fn open(args: &CaptureArgs, (catalogue, filter): (&Catalogue, &Filter)) -> Result<RowSource, Error> {
-        let logs = match Segments::find(args)? {
+    pub fn open(args: &CaptureArgs, definitions: (&Catalogue, &Filter)) -> Result<RowSource, Error> {
+        RowSource::open_as(args, &ExtentArgs::default(), definitions)
+    }
+
+    /// Like [`RowSource::open`], for inputs of which the user may have said what they are.
+    pub fn open_as(
+        args: &CaptureArgs,
+        extent: &ExtentArgs,
+        (catalogue, filter): (&Catalogue, &Filter),
+    ) -> Result<RowSource, Error> {
+        let found = if extent.is_given() { None } else { Segments::find(args)? };
+        let logs = match found {
             Some(logs) => logs,
-            None => match Opened::new(args, catalogue)? {
+            None => match Opened::new(args, extent, catalogue)? {
                 Opened::Messages(source) => return Ok(RowSource::Captures(source)),
                 Opened::Logs(logs) => logs,
             },

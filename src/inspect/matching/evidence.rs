@@ -7,13 +7,13 @@
 
 use std::ops::Range;
 
-use crate::protocol::codec::record_batch::{MAGIC_OFFSET, SMALLEST_SIZES, entry_start};
 use crate::protocol::decode::cursor::{Cursor, Scope};
 use crate::protocol::decode::fields::{FieldDecoder, Route};
 use crate::protocol::decode::frame::Frame;
 use crate::protocol::decode::receiver::Receiver;
-use crate::protocol::layout::{Field, Flags, Kind, Layout, LayoutId, Node, NodeType, builtin};
-use crate::protocol::schema::{Meaning, MeaningKind, Role, Secrecy};
+use crate::protocol::decode::records;
+use crate::protocol::layout::{Catalogue, Field, Flags, Kind, Layout, LayoutId, Node, NodeType, builtin};
+use crate::protocol::schema::{Direction, Meaning, MeaningKind, Role, Secrecy};
 use crate::protocol::tree::{Diagnostic, DiagnosticKind, Limit, Severity, Tree};
 
 /// How completely bytes can be decoded with a layout. Higher is better.
@@ -29,16 +29,33 @@ pub enum Grade {
     Sound,
 }
 
+/// Where a layout ends in relation to the bytes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum End {
+    /// With the last byte.
+    Exact,
+    /// This many bytes are left after it.
+    Extra(u64),
+    /// The bytes end first. The next field lacks this many.
+    Short(u64),
+    /// Another error stopped the decoder.
+    Error,
+}
+
 /// How well bytes match a layout.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Fit {
     /// How completely they can be decoded.
     pub grade: Grade,
+    /// Where the layout ends.
+    pub end: End,
     /// The evidence from the values, in quarters of a bit. A negative value means that random bytes are more
     /// likely.
     pub evidence: i32,
     /// The part of the evidence that does not come from zeros, since other data contains many zeros too.
     pub structure: i32,
+    /// The part of that which comes from bytes that are not decoded further.
+    pub opaque: i32,
     /// The offset at which decoding stopped.
     pub stop: usize,
     /// Whether a checksum was found to be valid.
@@ -59,12 +76,6 @@ impl Fit {
         (self.grade, self.evidence)
     }
 
-    /// Whether this fit, which reaches the end after a correction, is more plausible than another one.
-    pub(crate) fn outweighs(&self, other: Fit) -> bool {
-        let end = if other.grade == Grade::Partial { 32 * BIT } else { -16 * BIT };
-        self.evidence.saturating_add(end) > other.evidence
-    }
-
     /// Whether the evidence is too little to rely on, for a message of this length.
     pub fn is_weak(&self, len: usize) -> bool {
         let is_little = !self.is_significant() && i64::from(self.evidence) < 3 * i64::from(BIT) * len as i64;
@@ -80,12 +91,21 @@ impl Fit {
 /// Decodes a frame as a message with a header and a body, or as a header followed by an unknown body.
 pub fn fit(frame: Frame<'_>, header: &Layout, body: Option<&Layout>) -> Fit {
     let fit = fit_of(frame, header, body);
-    if body.is_none() { Fit { grade: Grade::Partial, ..fit } } else { fit }
+    if body.is_none() { Fit { grade: Grade::Partial, end: End::Error, ..fit } } else { fit }
 }
 
 /// Decodes bytes as a body without a header.
 pub(super) fn body_fit(bytes: &[u8], body: &Layout) -> Fit {
     fit_of(Frame::unsized_bytes(bytes), body, None)
+}
+
+/// Decodes bytes as record batches or old messages, of which the last may be cut.
+pub(super) fn entries_fit(catalogue: &Catalogue, bytes: &[u8]) -> Option<Fit> {
+    // Entries have only built-in fields, so any layout will do.
+    let mut scorer =
+        Scorer::new(Frame::unsized_bytes(bytes), catalogue.header_layout(Direction::Response, 0)?);
+    records::entries(&mut Cursor::new(bytes, 0, &Scope::FIELDS, &mut scorer), records::Ending::Cut);
+    Some(scorer.finish(bytes.len(), 0, false))
 }
 
 /// Weighs the values of a well-formed tree. Returns `None` if it has no layout.
@@ -111,6 +131,9 @@ fn fit_of(frame: Frame<'_>, first: &Layout, second: Option<&Layout>) -> Fit {
     if frame.sized {
         let is_cut = size as usize > fields.cursor.left();
         fields.cursor.limit = if is_cut { Limit::Cut { size } } else { Limit::Frame { size } };
+    } else {
+        // Nothing says that the bytes are complete, so the elements of an array count even if not all are there.
+        fields.cursor.limit = Limit::Cut { size: (frame.bytes.len() as u32).saturating_add(MAX_CUT) };
     }
     let mut stopped = false;
     for layout in [Some(first), second].into_iter().flatten() {
@@ -121,6 +144,9 @@ fn fit_of(frame: Frame<'_>, first: &Layout, second: Option<&Layout>) -> Fit {
     let (end, left) = (fields.cursor.pos(), fields.cursor.left());
     scorer.finish(end, left, stopped)
 }
+
+/// The number of bytes that the elements of an array may lack in a message without a size field.
+const MAX_CUT: u32 = 16 << 10;
 
 /// One bit, in the unit of weights (quarters of a bit).
 pub(super) const BIT: i32 = 4;
@@ -135,10 +161,14 @@ pub(super) struct Scorer<'s> {
     evidence: i64,
     /// The part of the evidence from zeros and nulls.
     zeros: i64,
+    /// The part of the evidence from bytes that are not decoded further.
+    opaque: i64,
     /// The offset of the first error.
     wrong_at: Option<usize>,
     /// Whether decoding stopped only because the input ends.
     is_cut: bool,
+    /// The number of bytes that a field lacks, if the last error is that they end within it.
+    lacking: Option<u64>,
     /// The value of the previous field, if it is an error code.
     error_code: Option<i64>,
     /// The field whose length prefix comes next.
@@ -179,8 +209,10 @@ impl<'s> Scorer<'s> {
             missing: u64::try_from(missing).unwrap_or(0),
             evidence: 0,
             zeros: 0,
+            opaque: 0,
             wrong_at: None,
             is_cut: false,
+            lacking: None,
             error_code: None,
             container: NodeType::new(Kind::Message, Flags::empty(), 0),
             letters: COUNTED_IN_ALL,
@@ -188,16 +220,6 @@ impl<'s> Scorer<'s> {
             has_misread_text: false,
             has_strings: false,
         }
-    }
-
-    /// For a complete frame. The size field is ignored.
-    pub(super) fn of_whole(frame: Frame<'s>, header: &'s Layout) -> Scorer<'s> {
-        Scorer { missing: 0, ..Scorer::new(frame, header) }
-    }
-
-    /// Whether there have been no errors so far.
-    pub(super) fn is_sound(&self) -> bool {
-        self.wrong_at.is_none()
     }
 
     pub(super) fn finish(self, end: usize, left: usize, stopped: bool) -> Fit {
@@ -213,10 +235,18 @@ impl<'s> Scorer<'s> {
         };
         let limited = |sum: i64| sum.clamp(i32::MIN.into(), i32::MAX.into()) as i32;
         let (evidence, structure) = (limited(self.evidence), limited(self.evidence - self.zeros));
+        let end = match (stopped, self.lacking) {
+            (false, _) if left == 0 => End::Exact,
+            (false, _) => End::Extra(left as u64),
+            (true, Some(bytes)) => End::Short(bytes),
+            (true, None) => End::Error,
+        };
         let fit = Fit {
             grade,
+            end,
             evidence,
             structure,
+            opaque: limited(self.opaque),
             stop,
             is_verified: self.checksums > 0,
             has_misread_text: self.has_misread_text,
@@ -263,36 +293,6 @@ impl<'s> Scorer<'s> {
         }
     }
 
-    /// Weighs a value whose length is not encoded according to the layout, given the length (`None` for null)
-    /// and the total size in bytes.
-    pub(super) fn value(
-        &mut self,
-        node_type: NodeType,
-        start: usize,
-        len: usize,
-        length: Option<usize>,
-        prefix: usize,
-    ) {
-        let node = Node::new(start, len, 1, node_type);
-        let number = length.map_or(-1, |length| length as i64);
-        match node.kind() {
-            kind @ (Kind::String | Kind::Bytes) if node.layout() != LayoutId::BUILTIN => {
-                let layout = self.layout;
-                let field = &layout.fields[usize::from(node.field())];
-                self.content(kind, field, start + prefix..start + len, prefix, false);
-            }
-            Kind::Length => self.count(number, prefix as i32),
-            _ => self.length(number, prefix as i32),
-        }
-    }
-
-    /// Weighs bytes that should start with a batch, by its length and magic byte.
-    pub(super) fn batch(&mut self, bytes: &[u8]) {
-        let fits = entry_start(bytes).ok().is_none_or(|(_, (_, length))| length >= SMALLEST_SIZES[0] as i32);
-        let is_known = bytes.get(MAGIC_OFFSET).is_none_or(|magic| *magic <= 2);
-        self.weigh(if fits && is_known { 8 } else { -40 });
-    }
-
     /// Weighs a string or bytes.
     fn content(
         &mut self,
@@ -307,7 +307,9 @@ impl<'s> Scorer<'s> {
             return self.text(field, bytes, prefix, is_no_error);
         }
         self.length(bytes.len() as i64, prefix as i32);
-        self.evidence += bytes_weight(field, bytes);
+        let weight = bytes_weight(field, bytes);
+        self.evidence += weight;
+        self.opaque += weight;
     }
 
     /// Weighs the count of an array or the length of records.
@@ -479,8 +481,13 @@ impl Receiver for Scorer<'_> {
         if matches!(diagnostic.kind, DiagnosticKind::Checksum { .. } | DiagnosticKind::Unchecked) {
             self.checksums -= 1;
         }
+        if diagnostic.severity() == Severity::Malformed {
+            self.lacking = lacking(&diagnostic);
+        }
         match diagnostic.severity() {
-            Severity::Malformed if self.is_because_of_cut(&diagnostic) => self.is_cut = true,
+            Severity::Malformed if self.lacking.is_some_and(|bytes| bytes <= self.missing) => {
+                self.is_cut = true
+            }
             Severity::Malformed => {
                 self.wrong_at.get_or_insert(diagnostic.offset as usize);
                 self.weigh(match diagnostic.kind {
@@ -496,14 +503,12 @@ impl Receiver for Scorer<'_> {
     }
 }
 
-impl Scorer<'_> {
-    /// Whether an error is only due to the truncation of the frame.
-    fn is_because_of_cut(&self, diagnostic: &Diagnostic) -> bool {
-        let (stated, found, limit) = match &diagnostic.kind {
-            DiagnosticKind::Short { wanted, found, limit } => (*wanted, *found, limit),
-            DiagnosticKind::Length { stated, found, limit } => (*stated, *found, limit),
-            _ => return false,
-        };
-        matches!(limit, Limit::Cut { .. }) && stated <= found + self.missing
-    }
+/// The number of bytes that a field lacks, if the error is that the frame or the input ends within it.
+fn lacking(diagnostic: &Diagnostic) -> Option<u64> {
+    let (stated, found, limit) = match &diagnostic.kind {
+        DiagnosticKind::Short { wanted, found, limit } => (*wanted, *found, limit),
+        DiagnosticKind::Length { stated, found, limit } => (*stated, *found, limit),
+        _ => return None,
+    };
+    matches!(limit, Limit::Cut { .. } | Limit::Frame { .. }).then(|| stated.saturating_sub(found).max(1))
 }

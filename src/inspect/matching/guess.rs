@@ -1,6 +1,7 @@
 //! Decodes unidentified frames as their most likely message. Anything that would be secret in another
 //! possible message is concealed.
 
+use super::evidence::End;
 use super::judge::is_whole;
 use super::ranking::{MAX_LEN, bodies};
 use super::{Candidate, Grade, responses};
@@ -59,8 +60,11 @@ pub fn conceal_as_body(decoder: &mut Decoder<'_>, input: &[u8], tree: &mut Tree)
     let after_size = (is_whole(frame) && frame.bytes.len() == input.len()).then(|| frame.content());
     for bytes in [input].into_iter().chain(after_size).filter(|bytes| bytes.len() <= MAX_LEN) {
         let apis = catalogue.sensitive_apis().iter().filter_map(|key| catalogue.api(*key));
-        for body in bodies(catalogue, apis, bytes) {
-            body.part.decode(decoder, Frame::unsized_bytes(bytes), &mut other);
+        for (body, fit) in bodies(catalogue, apis, bytes) {
+            if fit.end != End::Exact {
+                continue;
+            }
+            body.decode(decoder, Frame::unsized_bytes(bytes), &mut other);
             let start = input.len() - bytes.len();
             let ranges =
                 other.secret_ranges(bytes).into_iter().map(|range| range.start + start..range.end + start);

@@ -1,8 +1,9 @@
 //! Says what bytes are that do not match the body or payload that the user specified.
 
-use super::{Fit, Grade, Part, Verdict, judge, ranking, request};
-use crate::protocol::decode::Frame;
+use super::Part;
+use super::ranking::{EntryStart, Flaw, SizeField, Subject, of_input, suggestion};
 use crate::protocol::layout::Catalogue;
+use crate::protocol::schema::Direction;
 use crate::protocol::tree::{ReadAs, Tree};
 
 /// Another reading of bytes that were given as a part of a message.
@@ -15,36 +16,31 @@ pub(crate) struct Instead {
 
 /// Returns a valid reading of bytes that are malformed as the body or payload in `tree`.
 pub(crate) fn instead(catalogue: &Catalogue, bytes: &[u8], tree: &Tree) -> Option<Instead> {
-    let is_valid = |frame: Frame<'_>| {
-        let is_good = |fit: Fit| fit.grade == Grade::Sound && (frame.sized || fit.is_significant());
-        match judge(catalogue, frame) {
-            Verdict::Request => request(catalogue, frame).is_some_and(|found| is_good(found.fit)),
-            // With its correlation id, the header of a response looks like any number.
-            Verdict::Response(found) => found.first().is_some_and(|best| {
-                let is_named = matches!(tree.read_as, ReadAs::Body(_, key, _) if key == best.api_key);
-                is_good(best.fit) && (is_named || frame.sized && best.fit.is_significant())
-            }),
-            Verdict::Unknown => false,
+    let mut ranking = of_input(catalogue, bytes);
+    let given = Part::of(tree);
+    ranking.readings.retain(|reading| match reading.subject {
+        _ if reading.flaw != Flaw::None => false,
+        // With its correlation id, the header of a response looks like any number.
+        Subject::Message { direction: Direction::Response, api_key, .. } => {
+            matches!(tree.read_as, ReadAs::Body(_, key, _) if key == api_key)
+                || reading.size.is_present() && reading.fit.is_significant()
         }
-    };
-    let option = if tree.is_body() { "--body" } else { "--payload" };
-    let first = Frame::split(bytes).0;
-    if first.size().is_some_and(|size| usize::try_from(size) == Ok(first.content().len())) && is_valid(first)
-    {
-        let hint = format!("the bytes are a whole frame, with size field and header; omit {option}");
-        return Some(Instead { hint, is_whole_frame: true });
-    }
-    if is_valid(Frame::unsized_bytes(bytes)) {
-        let hint = format!("the bytes begin with a header; use --no-size instead of {option}");
-        return Some(Instead { hint, is_whole_frame: false });
-    }
-    let mut guesses = ranking::guesses(catalogue, bytes);
-    // Records that are damaged or among other bytes are shown as well as they can be.
-    guesses.retain(|guess| {
-        guess.fit.grade == Grade::Sound
-            && guess.embedded_at.is_none()
-            && Part::of(tree).as_ref() != Some(&guess.part)
+        Subject::Message { .. } | Subject::Answer => true,
+        // Records among other bytes are shown as well as they can be.
+        Subject::Headless(_) | Subject::Entries(EntryStart::Among(_) | EntryStart::Before(_)) => false,
+        Subject::Part(_) | Subject::Entries(_) => reading.part(catalogue) != given,
     });
-    let hint = ranking::Ranking { guesses, ..Default::default() }.text(catalogue)?;
-    Some(Instead { hint, is_whole_frame: false })
+    let option = if tree.is_body() { "--body" } else { "--payload" };
+    let message =
+        ranking.readings.iter().find(|reading| reading.is_credible && reading.direction().is_some());
+    let (hint, is_whole_frame) = match message.map(|message| message.size) {
+        Some(SizeField::Exact | SizeField::Smaller(_)) => {
+            (format!("the bytes are a whole frame, with size field and header; omit {option}"), true)
+        }
+        Some(SizeField::Missing) => {
+            (format!("the bytes begin with a header; use --no-size instead of {option}"), false)
+        }
+        _ => (suggestion(catalogue, &ranking.parts())?, false),
+    };
+    Some(Instead { hint, is_whole_frame })
 }

@@ -1,4 +1,4 @@
-//! Identifies a frame by its bytes, and ranks the possible messages.
+//! The messages that a frame can be if its direction and its extent are known, as they are in a capture.
 
 use std::cmp::Reverse;
 
@@ -6,7 +6,6 @@ use super::evidence::{BIT, Fit, Grade, fit};
 use super::layouts::{filling, possible};
 use crate::protocol::codec::{self, primitive};
 use crate::protocol::decode::Frame;
-use crate::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
 use crate::protocol::layout::responses::Responses;
 use crate::protocol::layout::{Catalogue, Layout};
 use crate::protocol::schema::{Direction, Rules};
@@ -30,11 +29,6 @@ impl Candidate {
     fn new(direction: Direction, api_key: i16, version: i16, mut fit: Fit) -> Candidate {
         fit.evidence = fit.evidence.saturating_sub(rarity(api_key));
         Candidate { direction, api_key, version, is_known: true, fit }
-    }
-
-    /// Whether the evidence is sufficient to show the message even if it is truncated or contains errors.
-    fn is_likely(&self) -> bool {
-        self.fit.grade >= Grade::Flawed || self.fit.is_significant()
     }
 
     /// The key for comparing candidates. If all else is equal, a newer version is more likely.
@@ -79,87 +73,6 @@ pub fn identify(catalogue: &Catalogue, frame: Frame<'_>, direction: Direction) -
     }
 }
 
-/// The result of identifying a frame in an unknown direction.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Verdict {
-    /// A request. Its API and version may be unknown.
-    Request,
-    /// A response, with the candidates that match best, most plausible first. If their grade is
-    /// [`Grade::Partial`], none of them matches completely.
-    Response(Vec<Candidate>),
-    /// Not identified.
-    Unknown,
-}
-
-/// Identifies a frame among all requests and responses. The better [`Grade`] wins, so that a request with
-/// errors is never preferred to a response that matches. If the grades are equal, the evidence decides.
-pub fn judge(catalogue: &Catalogue, frame: Frame<'_>) -> Verdict {
-    if frame.sized && bad_size(frame.bytes, MIN_RESPONSE_SIZE).flatten().is_some() {
-        return Verdict::Unknown;
-    }
-    let frame = with_right_size(frame);
-    let request = request(catalogue, frame);
-    let mut responses = responses(catalogue, frame);
-    if responses.first().is_some_and(|best| best.fit.grade == Grade::Partial) {
-        let others = other_headers(catalogue, frame);
-        if !others.is_empty() {
-            responses = others;
-        }
-    }
-    let best = responses.first();
-    // Only one in 16,000 correlation ids looks like the API key and version of a request, unless they are low numbers,
-    // which look like Produce.
-    let names_sender = |request: &Candidate| names_client(frame) && request.is_known && request.api_key != 0;
-    if request.as_ref().is_some_and(|request| is_of_unknown_version(catalogue, frame, request, best)) {
-        return Verdict::Request;
-    }
-    let beats = |request: &Candidate| match best {
-        // For an unknown request, only the header can be decoded, so the grades are not comparable.
-        Some(best) if !request.is_known => request.fit.evidence > best.fit.evidence,
-        // Few responses have text where a request has its client id. Those that are malformed or match by chance do not
-        // outweigh it.
-        Some(best)
-            if names_client(frame)
-                && (best.fit.grade == Grade::Partial || !best.fit.is_significant())
-                && (names_sender(request) || request.fit.is_significant()) =>
-        {
-            true
-        }
-        // Apart from the API key and version, both say nothing.
-        Some(_) if request.fit.grade == Grade::Sound && request.api_key != 0 && has_only_defaults(frame) => {
-            true
-        }
-        Some(best) => request.fit.rank() > best.fit.rank(),
-        None => true,
-    };
-    match request.filter(|request| (request.is_likely() || names_sender(request)) && beats(request)) {
-        Some(_) => Verdict::Request,
-        None if best.is_some_and(Candidate::is_likely) => Verdict::Response(responses),
-        _ => Verdict::Unknown,
-    }
-}
-
-/// Whether a frame has a plausible header of a known API in an unknown version. `response` is its best match as one.
-fn is_of_unknown_version(
-    catalogue: &Catalogue,
-    frame: Frame<'_>,
-    request: &Candidate,
-    response: Option<&Candidate>,
-) -> bool {
-    let is_plausible = match names_client(frame) {
-        true => response.is_none_or(|best| best.fit.grade == Grade::Partial || !best.fit.is_significant()),
-        false => {
-            request.api_key != 0
-                && is_whole(frame)
-                && codec::frame::client_id(frame.content()).is_ok()
-                && !response.is_some_and(Candidate::is_likely)
-        }
-    };
-    // The low correlation ids of responses look like versions of Produce.
-    let is_other = request.api_key == 0 && response.is_some_and(Candidate::is_likely);
-    !request.is_known && catalogue.api(request.api_key).is_some() && is_plausible && !is_other
-}
-
 /// Whether a frame has as many bytes as its size field says, if it has one.
 pub(super) fn is_whole(frame: Frame<'_>) -> bool {
     frame.size().is_none_or(|size| usize::try_from(size) == Ok(frame.content().len()))
@@ -192,31 +105,6 @@ pub fn request(catalogue: &Catalogue, frame: Frame<'_>) -> Option<Candidate> {
     })
 }
 
-/// Returns a frame without its size field if the size is invalid or little-endian.
-fn with_right_size(frame: Frame<'_>) -> Frame<'_> {
-    let is_wrong = frame.size().is_some_and(|size| {
-        size < MIN_RESPONSE_SIZE as i32 || usize::try_from(size.swap_bytes()) == Ok(frame.content().len())
-    });
-    if is_wrong { Frame::unsized_bytes(frame.content()) } else { frame }
-}
-
-/// Returns the responses that a frame would match with the other header version, since many brokers confuse
-/// the two. Their grade is set to [`Grade::Partial`], because the frame does not match as it is.
-fn other_headers(catalogue: &Catalogue, frame: Frame<'_>) -> Vec<Candidate> {
-    let mut found: Vec<Candidate> = Vec::new();
-    let headers = [0, 1].map(|version| catalogue.header_layout(Direction::Response, version));
-    for responses in possible(catalogue, frame) {
-        let other = headers.iter().flatten().find(|other| other.version != responses.header.version);
-        let Some(other) = other else { continue };
-        let fit = fit(frame, other, Some(&responses.body));
-        if fit.grade == Grade::Sound && fit.is_significant() {
-            found.extend(candidates(responses, Fit { grade: Grade::Partial, ..fit }));
-        }
-    }
-    found.sort_by_cached_key(|candidate| Reverse(candidate.rank()));
-    found
-}
-
 /// Returns the client id of a frame that is decoded as a request, unless it is absent or null.
 fn client_id(frame: Frame<'_>) -> Option<&[u8]> {
     primitive::parsed(codec::frame::client_id(frame.content()))?
@@ -225,12 +113,6 @@ fn client_id(frame: Frame<'_>) -> Option<&[u8]> {
 /// Whether a frame that is decoded as a request has a client id of printable text.
 pub fn names_client(frame: Frame<'_>) -> bool {
     client_id(frame).is_some_and(|id| id.len() > 1 && id.iter().all(|byte| matches!(byte, b' '..=b'~')))
-}
-
-/// Whether all bytes after the API key and version of a request are those of zeros, nulls, empty strings, and
-/// arrays with one element.
-fn has_only_defaults(frame: Frame<'_>) -> bool {
-    frame.content().iter().skip(4).all(|byte| matches!(byte, 0..=2 | 0xff))
 }
 
 /// Returns how well a frame matches the response of an API and version, or `None` if there is no such
@@ -274,7 +156,7 @@ pub fn responses(catalogue: &Catalogue, frame: Frame<'_>) -> Vec<Candidate> {
     found
 }
 
-pub(super) fn candidates(responses: &Responses, fit: Fit) -> impl Iterator<Item = Candidate> {
+fn candidates(responses: &Responses, fit: Fit) -> impl Iterator<Item = Candidate> {
     responses
         .versions
         .clone()

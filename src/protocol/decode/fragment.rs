@@ -1,12 +1,12 @@
-//! The edges of bytes that were cut out of a message: a length before them, other fields around batches, or a
-//! missing start.
+//! The edges of bytes that were cut out of a message: a length before them, or other fields around batches.
 
 use super::cursor::{COMPACT_LENGTH, Cursor, INT32_LENGTH};
 use super::receiver::Receiver;
 use super::records::{self, Ending};
 use crate::protocol::codec::primitive::{self, parsed};
 use crate::protocol::codec::record_batch::{
-    LOG_OVERHEAD, MAGIC_OFFSET, SIZE_OFFSET, SMALLEST_SIZES, entry, entry_start, has_valid_checksum,
+    LOG_OVERHEAD, MAGIC_OFFSET, MESSAGE_KEY_OFFSET_V0, MESSAGE_KEY_OFFSET_V1, SMALLEST_SIZES, entry,
+    entry_start, has_valid_checksum,
 };
 use crate::protocol::layout::{Flags, Kind, NodeType, builtin};
 use crate::protocol::tree::DiagnosticKind;
@@ -61,7 +61,7 @@ fn find_entry_within(bytes: &[u8], work: &mut usize) -> Option<usize> {
 }
 
 /// Returns the entries of a records field that is given with its length.
-pub fn records_after_length(bytes: &[u8]) -> Option<&[u8]> {
+pub(crate) fn records_after_length(bytes: &[u8]) -> Option<&[u8]> {
     let records = &bytes[length_prefix(bytes)?.1..];
     // A wrong checksum is a reason to look at a batch.
     let is_entry = |entry: &[u8]| entry[MAGIC_OFFSET] == 2 || has_key_and_value(entry);
@@ -69,41 +69,19 @@ pub fn records_after_length(bytes: &[u8]) -> Option<&[u8]> {
     (are_entries || has_valid_checksum(records) == Some(true)).then_some(records)
 }
 
-/// Whether a whole message of magic 0 or 1 ends with its key and its value.
-fn has_key_and_value(message: &[u8]) -> bool {
-    fn after_bytes(bytes: &[u8]) -> Option<&[u8]> {
-        match primitive::int32(bytes).ok()? {
-            (rest, -1) => Some(rest),
-            (rest, length) => rest.get(usize::try_from(length).ok()?..),
+/// Whether the key and the value of a message of magic 0 or 1 add up to its length. The value may be cut.
+pub(crate) fn has_key_and_value(message: &[u8]) -> bool {
+    fn content_len(bytes: &[u8]) -> Option<usize> {
+        match parsed(primitive::int32(bytes))? {
+            -1 => Some(0),
+            length => usize::try_from(length).ok(),
         }
     }
-    let timestamp = if message[MAGIC_OFFSET] == 0 { 0 } else { 8 };
-    let key = message.get(MAGIC_OFFSET + 2 + timestamp..);
-    key.and_then(after_bytes).and_then(after_bytes).is_some_and(<[u8]>::is_empty)
-}
-
-/// Returns the start of a truncated batch that comes after the int32 length of its records field.
-pub fn cut_batch_after_length(bytes: &[u8]) -> Option<&[u8]> {
-    let (batch, size) = primitive::int32(bytes).ok()?;
-    let (_, (_, length)) = entry_start(batch).ok()?;
-    let is_cut = usize::try_from(size).is_ok_and(|size| size > batch.len());
-    (is_cut && length == size - LOG_OVERHEAD as i32 && batch.get(MAGIC_OFFSET) == Some(&2)).then_some(batch)
-}
-
-/// Completes a batch or message with a valid checksum that lacks fields before that checksum. Its offset becomes 0,
-/// and a missing leader epoch -1.
-pub fn completed_entry(bytes: &[u8]) -> Option<Vec<u8>> {
-    let completed = |missing: usize| {
-        let length = i32::try_from((bytes.len() + missing).checked_sub(LOG_OVERHEAD)?).ok()?.to_be_bytes();
-        let start = [&[0; SIZE_OFFSET][..], &length, &[0xff; 4], &[2]].concat();
-        Some([&start[..missing], bytes].concat())
-    };
-    let is_valid =
-        |entry: &Vec<u8>| whole_entries(entry) == entry.len() && has_valid_checksum(entry) == Some(true);
-    [SIZE_OFFSET, LOG_OVERHEAD, MAGIC_OFFSET, MAGIC_OFFSET + 1]
-        .into_iter()
-        .filter_map(completed)
-        .find(is_valid)
+    let key = if message[MAGIC_OFFSET] == 0 { MESSAGE_KEY_OFFSET_V0 } else { MESSAGE_KEY_OFFSET_V1 };
+    let after =
+        |at: usize| (at + 4).checked_add(content_len(message.get(at..)?)?).filter(|end| *end < 1 << 31);
+    let stated = parsed(entry_start(message)).and_then(|(_, length)| usize::try_from(length).ok());
+    stated.is_some_and(|length| after(key).and_then(after) == Some(LOG_OVERHEAD + length))
 }
 
 /// Decodes all remaining bytes as the entries of a records field. If they begin with other data, decodes the entries

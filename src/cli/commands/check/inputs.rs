@@ -4,17 +4,16 @@ use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
-use crate::cli::args::InputArgs;
-
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::filter::CaptureArgs;
 use crate::cli::inputs::{Input, LogBytes, LogInput, Source, sources};
+use crate::cli::parts::ExtentArgs;
 use crate::cli::streams::{say, written};
-use crate::cli::{budget, settings, source};
+use crate::cli::{budget, source};
 use kdissect::analysis::findings::{Check, Conformance, Listener};
 use kdissect::analysis::render::findings::Origin;
 use kdissect::capture::Filter;
-use kdissect::capture::reader::{FrameInput, Frames, LOST};
+use kdissect::capture::reader::{FrameInput, Frames, LOST, NO_SIZE};
 use kdissect::protocol::codec::hex;
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::layout::Catalogue;
@@ -26,18 +25,17 @@ pub enum Inputs {
     /// Captures.
     Captures(Box<source::Source>),
     /// Frames and log files, and what the user says they are.
-    Others(Vec<Source>, Box<InputArgs>),
+    Others(Vec<Source>, ExtentArgs),
 }
 
 impl Inputs {
-    /// Opens the files and the texts of `--hex`.
+    /// Opens the files and the texts of `--hex` and `--base64`.
     ///
     /// # Errors
     /// If one cannot be read, or only some are captures.
-    pub fn open(args: &CaptureArgs, hex: &[String]) -> Result<Inputs, Error> {
-        let mut input = InputArgs { hex: hex.to_vec(), ..InputArgs::default() };
+    pub fn open(args: &CaptureArgs, extent: &ExtentArgs) -> Result<Inputs, Error> {
         let (mut captures, mut others) = (Vec::new(), Vec::new());
-        for source in sources(&args.files, &input)? {
+        for source in sources(&args.files, &extent.input())? {
             match source {
                 Source::Capture(capture) => captures.push(capture),
                 other => others.push(other),
@@ -52,20 +50,13 @@ impl Inputs {
                 "some inputs are packet captures and some are not; check them separately".to_owned(),
             ));
         }
-        let messages = &args.messages;
-        let filters = [
-            ("--topic", !messages.topic.is_empty()),
-            ("--where", args.filter.expression.is_some()),
-            ("more than one --api or --api-version", messages.api.len().max(messages.api_version.len()) > 1),
-        ];
+        let filters =
+            [("--topic", !args.messages.topic.is_empty()), ("--where", args.filter.expression.is_some())];
         let filter = filters.into_iter().find_map(|(name, is_given)| is_given.then_some(name));
         if let Some(option) = filter.or(args.filter.for_captures()) {
             return Err(Error(format!("{option} only applies to packet captures")));
         }
-        (input.request, input.response) = (messages.requests, messages.responses);
-        (input.api, input.api_version) =
-            (messages.api.first().cloned(), messages.api_version.first().copied());
-        Ok(Inputs::Others(others, Box::new(input)))
+        Ok(Inputs::Others(others, extent.clone()))
     }
 
     /// The arguments that show the same messages with the same numbers. Filters do not change these.
@@ -82,22 +73,26 @@ impl Inputs {
             ..Origin::default()
         };
         let mut is_piped = args.files.is_empty();
-        if let Inputs::Others(sources, input) = self {
-            words.extend(
-                [("--request", input.request), ("--response", input.response)]
-                    .iter()
-                    .filter(|flag| flag.1)
-                    .map(|flag| Some(flag.0.to_owned())),
-            );
-            words.extend(input.api.iter().flat_map(|api| option("--api", Some(api.clone()))));
-            words.extend(
-                input
-                    .api_version
-                    .iter()
-                    .flat_map(|version| option("--api-version", Some(version.to_string()))),
-            );
+        if let Inputs::Others(sources, extent) = self {
+            let messages = &args.messages;
+            let flags = [
+                ("--request", messages.requests),
+                ("--response", messages.responses),
+                ("--no-size", extent.no_size),
+                ("--body", extent.body),
+            ];
+            for (flag, is_given) in flags {
+                if is_given {
+                    words.push(Some(flag.to_owned()));
+                }
+            }
+            words.extend(extent.payload.iter().flat_map(|name| option("--payload", Some(name.clone()))));
+            words.extend(messages.api.iter().flat_map(|api| option("--api", Some(api.clone()))));
+            for version in &messages.api_version {
+                words.extend(option("--api-version", Some(version.to_string())));
+            }
             words.extend(sources.iter().filter(|source| is_pasted(source)).map(hex_argument));
-            is_piped &= input.hex.is_empty();
+            is_piped &= extent.hex.is_empty() && extent.base64.is_empty();
             for source in sources {
                 if let Source::Log(log) = source {
                     origin.log_files.extend(word(Path::new(&log.name)).map(|path| (log.name.clone(), path)));
@@ -128,8 +123,9 @@ impl Inputs {
                 let has_bad_records = outcome == Outcome::Fine && check.conformance.is_malformed();
                 written(result).map(|()| (if has_bad_records { Outcome::Malformed } else { outcome }, origin))
             }
-            Inputs::Others(sources, input) => {
-                let has_pasted_secret = read_others(sources, &input, definitions.0, &mut check.conformance)?;
+            Inputs::Others(sources, extent) => {
+                let frames = Frames::of(extent.stated(&args.messages, definitions.0)?);
+                let has_pasted_secret = read_others(sources, frames, definitions.0, &mut check.conformance)?;
                 if has_pasted_secret {
                     origin.arguments.clear();
                 }
@@ -167,7 +163,7 @@ fn word(path: &Path) -> Option<String> {
 
 /// Whether the bytes of an input are on the command line.
 fn is_pasted(source: &Source) -> bool {
-    matches!(source, Source::Frames(Input { name, .. }) | Source::Log(LogInput { name, .. }) if name.starts_with("--hex"))
+    matches!(source, Source::Frames(Input { name, .. }) | Source::Log(LogInput { name, .. }) if name.starts_with("--hex") || name.starts_with("--base64"))
 }
 
 /// Pasted frames as an argument. It has only their bytes, since the text around these is not searched for secrets.
@@ -179,7 +175,7 @@ fn hex_argument(source: &Source) -> Option<String> {
 /// Returns whether a pasted frame may have a secret.
 fn read_others(
     sources: Vec<Source>,
-    input: &InputArgs,
+    frames: Frames,
     catalogue: &Catalogue,
     found: &mut Conformance<'_>,
 ) -> Result<bool, Error> {
@@ -189,7 +185,7 @@ fn read_others(
     let mut logs = kdissect::input::log::Check::new(catalogue)
         .within(Limits { records: true, ..decoder.limits }, budget::get());
     // A response can be in another file than its request.
-    let mut frames = Frames::new(settings::wanted(input, catalogue)?).within(budget::get()).with_parts();
+    let mut frames = frames.within(budget::get()).with_parts();
     let mut has_secret = false;
     for source in sources {
         let is_pasted = is_pasted(&source);
@@ -214,8 +210,11 @@ fn read_others(
         while let Some((frame, place)) =
             frames.read(&mut stream, &mut decoder, &mut tree).map_err(|error| failed(&name, error))?
         {
-            if let Some(note) = frame.ranking.text(catalogue) {
+            if let Some(note) = frame.about_parts(catalogue) {
                 say(format!("{name}: note: {note}"));
+            }
+            if frame.lacks_size {
+                say(format!("{name}: note: {NO_SIZE}"));
             }
             found.frame(&name, &frame, &tree);
             has_secret |= is_pasted

@@ -41,10 +41,10 @@ impl Reader<'_> {
         file: Option<usize>,
     ) -> Result<(), Error> {
         let Reader { shared, frame_indexes, .. } = self;
-        let read = self.frames.read(frames, |message, _, reason, offset| {
+        let read = self.frames.read(frames, |message, _, found, offset| {
             let mut entry = Entry::of_frame(message.frame, message.heading, message.tree, message.summary);
             entry.place = BytesPlace { file, at: offset, len: message.frame.bytes.len() };
-            entry.identified = identified(message.heading, reason);
+            entry.identified = identified(message.heading, &found.reason);
             let request = message.response_to.map(|number| frame_indexes[number as usize - 1]);
             frame_indexes.push(shared.lock().len());
             add(shared, message, entry, request).map(|()| true)

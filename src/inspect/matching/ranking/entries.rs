@@ -1,0 +1,134 @@
+//! The readings of bytes as record batches or messages of the old formats. Both are called entries.
+
+use std::borrow::Cow;
+
+use super::reading::{EntryStart, Flaw, LENGTH, Reading, SizeField, Subject};
+use crate::inspect::matching::evidence::{BIT, Fit, entries_fit};
+use crate::protocol::codec::primitive::int32;
+use crate::protocol::codec::record_batch::{
+    ATTRIBUTES_OFFSET, LOG_OVERHEAD, MAGIC_OFFSET, SIZE_OFFSET, SMALLEST_SIZES, entry_start,
+};
+use crate::protocol::decode::fragment::{find_entry, has_key_and_value, length_prefix, whole_entries};
+use crate::protocol::layout::Catalogue;
+
+/// The numbers of bytes that are cut off an entry: up to its length, after that, up to its magic byte, and after that.
+const LACKING: [usize; 4] = [SIZE_OFFSET, LOG_OVERHEAD, MAGIC_OFFSET, MAGIC_OFFSET + 1];
+/// The evidence from a key and a value that fill their message. Their lengths are not weighed as values.
+const KEY_AND_VALUE: i32 = 88 * BIT;
+/// The maximum number of bytes of a key and a value that count as evidence.
+const MAX_TEXT: usize = 256;
+/// The evidence from a batch that is as long as it says. Its times and its records are hardly weighed as values.
+const WHOLE_BATCH: i32 = 64 * BIT;
+/// The evidence against other data around entries.
+const AMONG: i32 = 22 * BIT;
+/// The evidence without zeros that entries need if no checksum is valid.
+const MIN_STRUCTURE: i32 = 28 * BIT;
+
+impl EntryStart {
+    /// The entries in an input, from the first byte of the first one. If that is lacking, its offset becomes 0 and its
+    /// leader epoch -1.
+    pub(super) fn entries(self, input: &[u8]) -> Cow<'_, [u8]> {
+        match self {
+            EntryStart::First => Cow::Borrowed(input),
+            EntryStart::AfterLength(at) | EntryStart::Among(at) => Cow::Borrowed(&input[at..]),
+            EntryStart::Before(lacking) => {
+                let length = (input.len() + lacking).saturating_sub(LOG_OVERHEAD) as u32;
+                let start = [&[0; SIZE_OFFSET][..], &length.to_be_bytes(), &[0xff; 4], &[2]].concat();
+                Cow::Owned([&start[..lacking], input].concat())
+            }
+        }
+    }
+}
+
+/// The places at which an entry seems to begin. This takes little time compared with weighing it.
+pub(super) fn starts(input: &[u8]) -> Vec<EntryStart> {
+    let mut starts = vec![EntryStart::First];
+    if let Some((_, len)) = length_prefix(input) {
+        starts.push(EntryStart::AfterLength(len));
+    } else if is_cut_after_length(input) {
+        starts.push(EntryStart::AfterLength(4));
+    }
+    starts.extend(LACKING.map(EntryStart::Before));
+    starts.retain(|start| has_shape(&start.entries(input), *start));
+    if let Some(at @ 1..) = find_entry(input)
+        && !starts.contains(&EntryStart::AfterLength(at))
+    {
+        starts.push(EntryStart::Among(at));
+    }
+    starts
+}
+
+/// Whether the input begins with the int32 length of a records field that it lacks the end of.
+fn is_cut_after_length(input: &[u8]) -> bool {
+    let Ok((rest, size)) = int32(input) else { return false };
+    let Ok((_, (_, length))) = entry_start(rest) else { return false };
+    i64::from(size) > rest.len() as i64 && i64::from(size) >= i64::from(length) + LOG_OVERHEAD as i64
+}
+
+/// Whether bytes begin with an offset, a length, a magic byte and attributes that an entry can have.
+fn has_shape(bytes: &[u8], start: EntryStart) -> bool {
+    let Ok((_, (offset, length))) = entry_start(bytes) else { return false };
+    let attributes = match bytes.get(MAGIC_OFFSET..) {
+        Some([0 | 1, attributes, ..]) => *attributes >> 4,
+        Some([2, ..]) => bytes.get(ATTRIBUTES_OFFSET).copied().unwrap_or(0),
+        _ => return false,
+    };
+    let least = SMALLEST_SIZES[usize::from(bytes[MAGIC_OFFSET])];
+    if offset < -1 || i64::from(length) < i64::from(least) || attributes != 0 {
+        return false;
+    }
+    bytes[MAGIC_OFFSET] == 2 || has_own_length(start) || has_key_and_value(bytes)
+}
+
+/// Whether the length of the first entry is in the input. One that was made up confirms nothing.
+fn has_own_length(start: EntryStart) -> bool {
+    !matches!(start, EntryStart::Before(LOG_OVERHEAD..))
+}
+
+/// Weighs the entries from the [`starts`] of an input.
+pub(super) fn readings(catalogue: &Catalogue, input: &[u8], starts: &[EntryStart]) -> Vec<Reading> {
+    let mut found: Vec<Reading> = Vec::new();
+    for start in starts {
+        // An entry among other bytes can be inside another one, if that is hardly compressed.
+        if !matches!(start, EntryStart::Among(_)) || !found.iter().any(|reading| reading.is_credible) {
+            found.extend(reading(catalogue, input, *start));
+        }
+    }
+    found
+}
+
+fn reading(catalogue: &Catalogue, input: &[u8], start: EntryStart) -> Option<Reading> {
+    let all = start.entries(input);
+    let whole = whole_entries(&all);
+    let bytes = if let EntryStart::Among(_) = start { &all[..whole] } else { &all };
+    let mut fit = entries_fit(catalogue, bytes)?;
+    let is_old = bytes[MAGIC_OFFSET] < 2;
+    // Zeros alone are an empty key and an empty value.
+    let has_content = bytes[MAGIC_OFFSET..].iter().any(|byte| *byte != 0);
+    let is_filled = is_old && has_content && has_key_and_value(bytes);
+    // The magic byte is the only sign of a batch without a valid checksum, so it must not be made up.
+    let has_magic = !matches!(start, EntryStart::Before(MAGIC_OFFSET..));
+    let has_values = Fit { structure: fit.structure - MIN_STRUCTURE, ..fit }.is_significant();
+    let is_batch = !is_old && (has_values || has_own_length(start) && whole == bytes.len());
+    let is_credible = fit.is_verified || has_magic && (is_filled || is_batch);
+    if is_filled {
+        // They may be text, which other readings count as names.
+        fit.evidence += KEY_AND_VALUE + bytes.len().min(MAX_TEXT) as i32 * 3 * BIT;
+    } else if !is_old && whole > 0 {
+        fit.evidence += WHOLE_BATCH;
+    }
+    let around = match start {
+        EntryStart::First => 0,
+        EntryStart::AfterLength(len) => len as i32 * LENGTH,
+        EntryStart::Among(_) => -AMONG,
+        EntryStart::Before(lacking) => -(lacking as i32) * 7 * BIT,
+    };
+    let flaw = match bytes.len() - whole {
+        0 if fit.is_verified => Flaw::None,
+        0 => Flaw::Inside,
+        // The length of the entry says that it is cut.
+        _ => Flaw::Cut,
+    };
+    let reading = Reading::new(Subject::Entries(start), SizeField::Missing, flaw, fit).plus(around);
+    Some(Reading { is_credible, ..reading })
+}

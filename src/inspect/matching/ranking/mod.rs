@@ -1,0 +1,329 @@
+//! One ranking of all readings of bytes.
+//!
+//! A [`Reading`] says what the bytes are (a request, a response, a body, a payload, record batches) together with their
+//! extent (with or without a size field, whole, cut, too long). Its score is the [evidence](super::evidence) from its
+//! values, its size field and its end, less the cost of its flaw. So a flaw lowers a reading, but does not remove it.
+//!
+//! The best reading is only shown if it is also credible: some layout matches the first bytes of any data, so the
+//! more liberties a reading takes, the more evidence it needs.
+
+mod entries;
+mod messages;
+mod notes;
+mod parts;
+mod reading;
+
+use std::cmp::Reverse;
+
+pub(super) use notes::suggestion;
+pub(super) use parts::bodies;
+pub use reading::{EntryStart, Flaw, Reading, SizeField, Subject};
+
+use super::evidence::BIT;
+use super::{Candidate, names_client};
+use crate::protocol::decode::Frame;
+use crate::protocol::decode::fragment::records_after_length;
+use crate::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
+use crate::protocol::layout::Catalogue;
+use crate::protocol::schema::{Direction, Rules};
+use messages::{Extent, Search};
+
+/// Longer inputs are only read as frames.
+pub(crate) const MAX_LEN: usize = 1 << 20;
+/// Longer inputs are not compared with all bodies and payloads, unless they have a batch.
+const MAX_WITHOUT_BATCH: usize = 256 << 10;
+/// The number of frames after the first that count as evidence for its size field.
+const FOLLOWING: usize = 4;
+/// Responses with a flaw whose scores differ by no more are all possible.
+const NEAR: i32 = 2 * BIT;
+
+/// The kind of frames that the user specified.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub enum Wanted {
+    /// Any frames.
+    #[default]
+    Any,
+    /// Requests.
+    Requests,
+    /// Responses, of this API key and version if specified.
+    Responses(Option<(i16, i16)>),
+}
+
+/// What is known apart from the bytes.
+pub(crate) struct Clues<'c> {
+    pub wanted: Wanted,
+    /// Returns the API key and version of the request that waits for the correlation id of a frame.
+    pub request_of: &'c dyn Fn(Frame<'_>) -> Option<(i16, i16)>,
+    /// Whether to search for a mistake in the middle of a response, which takes much longer than all else.
+    pub is_thorough: bool,
+}
+
+impl Clues<'_> {
+    const NONE: Clues<'static> = Clues { wanted: Wanted::Any, request_of: &|_| None, is_thorough: false };
+}
+
+/// The bytes to rank, and the ways in which they may be taken.
+#[derive(Clone, Copy)]
+pub(crate) struct Choices<'f> {
+    /// The first frame, as its size field or the user delimits it.
+    pub frame: Frame<'f>,
+    /// The bytes from the start of that frame that may be one message without a size field instead.
+    pub whole: Option<&'f [u8]>,
+    /// Whether these may also be a part of a message.
+    pub takes_parts: bool,
+}
+
+impl<'f> Choices<'f> {
+    /// A frame whose extent is settled.
+    pub fn only(frame: Frame<'f>) -> Choices<'f> {
+        Choices { frame, whole: None, takes_parts: false }
+    }
+
+    /// A whole input, which may be anything.
+    fn any(input: &'f [u8]) -> Choices<'f> {
+        Choices { frame: Frame::split(input).0, whole: Some(input), takes_parts: true }
+    }
+
+    fn extents(&self, catalogue: &Catalogue) -> Vec<Extent<'f>> {
+        let rest = self.whole.map_or(&[][..], |whole| &whole[self.frame.bytes.len()..]);
+        let size = SizeField::of(self.frame, rest.is_empty());
+        let mut extents =
+            vec![Extent { frame: self.frame, size, following: frames_evidence(catalogue, rest) }];
+        // A number that counts all bytes after it is a size, not a field that has this value by chance.
+        if let (Some(whole), false) = (self.whole, size == SizeField::Exact) {
+            extents.push(Extent {
+                frame: Frame::unsized_bytes(whole),
+                size: SizeField::Missing,
+                following: 0,
+            });
+        }
+        // The API key and version of a request look like the size of a long frame that is cut.
+        if !size.delimits() && extents.get(1).is_some_and(|bare| bare.names_request(catalogue)) {
+            extents.remove(0);
+        }
+        extents
+    }
+}
+
+/// The readings of bytes.
+#[derive(Clone, PartialEq, Eq, Default, Debug)]
+pub struct Ranking {
+    /// All that were weighed, the highest score first.
+    pub readings: Vec<Reading>,
+    /// Whether mistakes were searched for.
+    pub(crate) has_searched: bool,
+}
+
+/// Ranks the readings of a whole input of which nothing else is known.
+pub fn of_input(catalogue: &Catalogue, input: &[u8]) -> Ranking {
+    rank(catalogue, Choices::any(input), &Clues::NONE)
+}
+
+/// Batches or old messages from an input, as they would be in a log segment.
+pub struct Segment {
+    /// The entries.
+    pub bytes: Vec<u8>,
+    /// Says how they differ from the input, if they do.
+    pub note: Option<String>,
+    /// Whether the input can also be decoded as it is, as a records field.
+    pub is_field: bool,
+}
+
+/// Returns the entries of an input that is more likely these than anything else. The `catalogue` is only asked for if
+/// it has the shape of one.
+pub fn as_segment(input: &[u8], catalogue: fn() -> &'static Catalogue) -> Option<Segment> {
+    let is_at_start = |start: &EntryStart| !matches!(start, EntryStart::Among(_));
+    if input.len() > MAX_LEN || !entries::starts(input).iter().any(is_at_start) {
+        return None;
+    }
+    let Subject::Entries(start) = of_input(catalogue(), input).best()?.subject else { return None };
+    let (note, is_field) = match start {
+        EntryStart::First => (None, true),
+        EntryStart::AfterLength(_) => {
+            let note =
+                "not a frame, but record batches after their length; offsets count from the first batch";
+            (Some(note.to_owned()), records_after_length(input).is_some())
+        }
+        EntryStart::Before(lacking) => {
+            let what = format!("a batch or message without its first {lacking} bytes");
+            (Some(format!("not a frame, but {what}; they are added, with offset 0")), false)
+        }
+        EntryStart::Among(_) => return None,
+    };
+    Some(Segment { bytes: start.entries(input).into_owned(), note, is_field })
+}
+
+/// Ranks the readings of bytes. There are none if they begin like another protocol or a file format.
+pub(crate) fn rank(catalogue: &Catalogue, choices: Choices<'_>, clues: &Clues<'_>) -> Ranking {
+    let mut ranking = Ranking::default();
+    if choices.frame.sized && bad_size(choices.frame.bytes, MIN_RESPONSE_SIZE).flatten().is_some() {
+        return ranking;
+    }
+    let extents = choices.extents(catalogue);
+    let may_be_part =
+        choices.takes_parts && !extents.iter().any(|one| one.has_plain_header(catalogue, clues));
+    let part = choices.whole.filter(|whole| may_be_part && whole.len() <= MAX_LEN);
+    let starts = part.map(entries::starts).unwrap_or_default();
+    if extents[0].size.delimits() {
+        ranking.add(extents[0].readings(catalogue, clues, Search::Filling));
+        if ranking.best().is_some_and(|best| is_convincing(best, &extents[0], &starts)) {
+            return ranking;
+        }
+        ranking.readings.clear();
+    }
+    for extent in &extents {
+        ranking.add(extent.readings(catalogue, clues, Search::All));
+    }
+    if let Some(input) = part {
+        ranking.add_parts(catalogue, input, &extents, &starts);
+        // What the user has specified is not overruled.
+        for reading in &mut ranking.readings {
+            reading.is_credible &= clues.wanted == Wanted::Any || reading.direction().is_some();
+        }
+    }
+    if let Some(extent) = ranking.extent_to_repair(&extents, clues) {
+        ranking.has_searched = true;
+        ranking.add(extent.repaired(catalogue));
+    }
+    ranking
+}
+
+/// Whether a frame is a message so clearly that no other reading has to be weighed. `starts` are those of the entries
+/// that it seems to have.
+fn is_convincing(best: &Reading, extent: &Extent<'_>, starts: &[EntryStart]) -> bool {
+    let Reading { fit, .. } = best;
+    let is_doubtful = match best.subject {
+        Subject::Message { direction: Direction::Response, api_key, .. } => extent.has_doubtful_id(api_key),
+        _ => false,
+    };
+    let is_delimited = !matches!(best.size, SizeField::Smaller(_)) || fit.has_strings && fit.is_significant();
+    best.flaw == Flaw::None
+        && !fit.is_weak(extent.frame.content().len())
+        && (starts.is_empty() || fit.is_verified)
+        && is_delimited
+        && !is_doubtful
+}
+
+/// The evidence that the bytes after a frame are further frames.
+fn frames_evidence(catalogue: &Catalogue, mut rest: &[u8]) -> i32 {
+    let mut evidence = 0_i32;
+    for _ in 0..FOLLOWING {
+        if rest.is_empty() {
+            break;
+        }
+        let (frame, after) = Frame::split(rest);
+        let ranking = rank(catalogue, Choices::only(frame), &Clues::NONE);
+        let Some(best) = ranking.best() else { break };
+        evidence = evidence.saturating_add(best.score.max(0));
+        rest = after;
+    }
+    evidence
+}
+
+impl Ranking {
+    /// The reading to show: the best credible one that has a tree.
+    pub fn best(&self) -> Option<&Reading> {
+        self.readings
+            .iter()
+            .find(|reading| reading.is_credible && !matches!(reading.subject, Subject::Headless(_)))
+    }
+
+    /// The responses that are about as plausible as the best reading, if that is one. The most plausible is first.
+    pub(crate) fn responses(&self) -> Vec<Candidate> {
+        let mut found: Vec<Candidate> = Vec::new();
+        let Some(best) = self.best() else { return found };
+        for reading in
+            self.readings.iter().filter(|reading| reading.size == best.size && reading.score <= best.score)
+        {
+            let Subject::Message { direction: direction @ Direction::Response, api_key, ref versions } =
+                reading.subject
+            else {
+                continue;
+            };
+            let is_possible = if best.flaw.keeps_layout() {
+                reading.flaw == best.flaw
+            } else {
+                !reading.flaw.keeps_layout() && reading.score + NEAR >= best.score
+            };
+            if !is_possible {
+                continue;
+            }
+            for version in versions.clone().rev() {
+                if !found.iter().any(|other| (other.api_key, other.version) == (api_key, version)) {
+                    found.push(Candidate { direction, api_key, version, is_known: true, fit: reading.fit });
+                }
+            }
+        }
+        found
+    }
+
+    fn add(&mut self, readings: Vec<Reading>) {
+        self.readings.extend(readings);
+        // If all else is equal, a frequent API and a newer version are more likely.
+        self.readings.sort_by_cached_key(|reading| {
+            let (api_key, version) = match &reading.subject {
+                Subject::Message { api_key, versions, .. } => (*api_key, *versions.end()),
+                Subject::Part(super::Part::Body(_, api_key, version))
+                | Subject::Headless(super::Part::Body(_, api_key, version)) => (*api_key, *version),
+                _ => (-1, 0),
+            };
+            Reverse((reading.score, Rules::get().frequency(api_key), version))
+        });
+    }
+
+    fn add_parts(
+        &mut self,
+        catalogue: &Catalogue,
+        input: &[u8],
+        extents: &[Extent<'_>],
+        starts: &[EntryStart],
+    ) {
+        let mut found = entries::readings(catalogue, input, starts);
+        if input.len() <= MAX_WITHOUT_BATCH || !found.is_empty() {
+            let after_size = (extents[0].size == SizeField::Exact).then(|| extents[0].frame.content());
+            found.extend(parts::readings(catalogue, input, after_size));
+        }
+        let mut verified = found.iter().filter(|part| part.fit.is_verified);
+        if let (Some(only), None) = (verified.next(), verified.next())
+            && let Subject::Entries(EntryStart::Among(at)) = only.subject
+        {
+            self.credit_entries(catalogue, extents, at, only.score);
+        }
+        self.add(found);
+    }
+
+    /// A message that is damaged before its batches has these too, and is more than they are.
+    fn credit_entries(&mut self, catalogue: &Catalogue, extents: &[Extent<'_>], at: usize, evidence: i32) {
+        for reading in
+            self.readings.iter_mut().filter(|reading| reading.is_credible && !reading.fit.is_verified)
+        {
+            let extent = extents.iter().find(|extent| extent.size == reading.size);
+            if extent.is_some_and(|extent| extent.is_identified_before(catalogue, reading, at)) {
+                reading.score = reading.score.saturating_add(evidence);
+            }
+        }
+    }
+
+    /// The extent of the best response, if a mistake in its middle may explain the bytes better than any reading.
+    fn extent_to_repair<'e, 'f>(
+        &self,
+        extents: &'e [Extent<'f>],
+        clues: &Clues<'_>,
+    ) -> Option<&'e Extent<'f>> {
+        if !clues.is_thorough || matches!(clues.wanted, Wanted::Requests | Wanted::Responses(Some(_))) {
+            return None;
+        }
+        let is_response = |reading: &&Reading| {
+            matches!(reading.subject, Subject::Message { direction: Direction::Response, .. })
+        };
+        let response = self.readings.iter().find(is_response)?;
+        let extent = extents.iter().find(|extent| extent.size == response.size)?;
+        let is_settled = self.best().is_some_and(|best| {
+            let is_good = best.flaw.keeps_layout() && !best.fit.is_weak(extent.frame.content().len());
+            is_good || best.subject == Subject::Answer || names_client(extent.frame) && !is_response(&best)
+        });
+        let is_whole =
+            extent.size.delimits() || extent.size == SizeField::Missing && response.fit.is_significant();
+        (is_whole && !is_settled).then_some(extent)
+    }
+}

@@ -1,0 +1,148 @@
+//! The readings of bytes as a body or a payload.
+
+use super::reading::{Flaw, LENGTH, Reading, SizeField, Subject};
+use crate::inspect::matching::Part;
+use crate::inspect::matching::evidence::{BIT, End, Fit, Grade, body_fit, tree_fit};
+use crate::inspect::matching::judge::rarity;
+use crate::protocol::decode::Decoder;
+use crate::protocol::decode::fragment::length_prefix;
+use crate::protocol::decode::payload::token_sender;
+use crate::protocol::layout::compiled::Op;
+use crate::protocol::layout::{Catalogue, Kind, builtin};
+use crate::protocol::schema::{Api, Direction, Form, Payload, payload_names};
+use crate::protocol::tree::{Limits, Tree};
+
+/// The evidence against a part, since most inputs are frames.
+const PART: i32 = 6 * BIT;
+/// The evidence against a payload, as against an API that is not frequent.
+const PAYLOAD: i32 = 7 * BIT;
+/// Inputs up to this length match too many parts to be shown as one.
+const TINY: usize = 12;
+/// The maximum number of bytes after a body that has no valid checksum.
+const MAX_EXTRA: u64 = 8;
+
+/// Returns the readings of bytes as a part. If they begin with a size that counts all others, `after_size` has these.
+pub(super) fn readings(catalogue: &Catalogue, bytes: &[u8], after_size: Option<&[u8]>) -> Vec<Reading> {
+    let mut found = payloads(catalogue, bytes, after_size.is_some());
+    for (part, fit) in bodies(catalogue, catalogue.apis(), after_size.unwrap_or(bytes)) {
+        let flaw = Flaw::of(fit, SizeField::Absent);
+        let mut reading = Reading::new(Subject::Part(part.clone()), SizeField::Missing, flaw, fit);
+        // Neither a header nor its end confirms a body that is not whole, and any text is the start of some.
+        let is_nearly_whole =
+            matches!(flaw, Flaw::Extra(..=MAX_EXTRA)) && fit.has_strings && !fit.has_misread_text;
+        if !(flaw.keeps_layout() || fit.is_verified || is_nearly_whole && bytes.contains(&0)) {
+            continue;
+        }
+        if after_size.is_some() {
+            if !flaw.keeps_layout() {
+                continue;
+            }
+            let is_credible = reading.is_credible;
+            reading =
+                Reading { is_credible, ..Reading::new(Subject::Headless(part), SizeField::Exact, flaw, fit) };
+        }
+        found.push(reading);
+    }
+    // Among a thousand bodies, some make more of the first bytes than the right one makes of its opaque content.
+    if found.iter().any(|reading| reading.is_credible && reading.flaw.keeps_layout()) {
+        found.retain(|reading| reading.flaw.keeps_layout());
+    }
+    for reading in &mut found {
+        reading.score -= PART;
+        reading.is_credible &= bytes.len() > TINY;
+    }
+    found
+}
+
+/// Returns the bodies of these APIs that bytes match up to their end, or to that of the body.
+pub(in crate::inspect::matching) fn bodies<'c>(
+    catalogue: &Catalogue,
+    apis: impl IntoIterator<Item = &'c Api>,
+    bytes: &[u8],
+) -> Vec<(Part, Fit)> {
+    let mut found = Vec::new();
+    // A body that consists of one bytes field matches any frame.
+    let is_opaque = length_prefix(bytes).is_some_and(|(_, len)| token_sender(&bytes[len..]).is_none());
+    for api in apis {
+        for version in api.versions.iter() {
+            for direction in [Direction::Request, Direction::Response] {
+                let Some(body) = catalogue.body_layout(direction, api.key, version) else { continue };
+                if is_opaque && matches!(body.steps_of(&body.bodies[0]), [only] if only.op == Op::Bytes) {
+                    continue;
+                }
+                let mut fit = body_fit(bytes, body);
+                fit.evidence = fit.evidence.saturating_sub(rarity(api.key));
+                if fit.grade == Grade::Sound || fit.end != End::Error && fit.is_significant() {
+                    found.push((Part::Body(direction, api.key, version), fit));
+                }
+            }
+        }
+    }
+    found
+}
+
+/// Returns the payloads that bytes match without an error. A number that counts all bytes after it is not a field
+/// that has this value by chance, so with `has_size` only payloads after their length are of interest.
+fn payloads(catalogue: &Catalogue, bytes: &[u8], has_size: bool) -> Vec<Reading> {
+    let mut decoder = Decoder::for_judging(catalogue);
+    decoder.limits = Limits { rules: false, ..Limits::default() };
+    let mut tree = Tree::new();
+    let prefix = length_prefix(bytes).map_or(0, |(_, len)| len);
+    let mut found = Vec::new();
+    for named in payload_names().iter().filter_map(|known| Payload::named(&known.name, catalogue)) {
+        for payload in named.candidates_after_length(bytes, catalogue) {
+            let is_possible = match payload.form {
+                Form::Records | Form::Metrics => false,
+                Form::SaslToken => token_sender(bytes).or(token_sender(&bytes[prefix..])).is_some(),
+                _ => true,
+            };
+            if !is_possible {
+                continue;
+            }
+            decoder.payload(bytes, &payload, &mut tree);
+            let has_length = tree.length_of_payload().is_some();
+            if !tree.diagnostics.is_empty() || !tree.folds().is_empty() || has_size && !has_length {
+                continue;
+            }
+            let fit = match payload.form {
+                Form::SaslToken => Some(unmistakable(bytes)),
+                Form::Record => are_records(&tree, bytes).then(|| unmistakable(bytes)),
+                _ => tree_fit(&tree, bytes).map(|fit| Fit { evidence: fit.evidence - PAYLOAD, ..fit }),
+            };
+            let Some(mut fit) = fit else { continue };
+            if has_length {
+                fit.evidence += prefix as i32 * LENGTH;
+                fit.structure += prefix as i32 * LENGTH;
+            }
+            found.push(Reading::new(
+                Subject::Part(Part::Payload(payload, None)),
+                SizeField::Missing,
+                Flaw::None,
+                fit,
+            ));
+        }
+    }
+    found
+}
+
+/// The fit of bytes whose format leaves no doubt.
+fn unmistakable(bytes: &[u8]) -> Fit {
+    let evidence = (bytes.len() as i32).saturating_mul(4 * BIT).max(48 * BIT);
+    Fit {
+        grade: Grade::Sound,
+        end: End::Exact,
+        evidence,
+        structure: evidence,
+        opaque: 0,
+        stop: bytes.len(),
+        is_verified: false,
+        has_misread_text: false,
+        has_strings: false,
+    }
+}
+
+/// Whether a tree has records with the only attributes that clients write. Their lengths have all been confirmed.
+fn are_records(tree: &Tree, bytes: &[u8]) -> bool {
+    let mut attributes = tree.nodes.iter().filter(|node| node.is_builtin(builtin::RECORD_ATTRIBUTES));
+    tree.nodes.iter().any(|node| node.kind() == Kind::Record) && attributes.all(|node| node.int(bytes) == 0)
+}
