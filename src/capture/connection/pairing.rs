@@ -28,8 +28,11 @@ impl SessionConnection {
             self.doubts.has_late_requests = false;
             return;
         }
-        // What the client's stream has skipped since this packet will not arrive any more.
-        self.doubts.has_late_requests = is_ahead && packet.number > self.flows[flow.other()].skipped_at;
+        // What the client's stream has skipped since this packet will not arrive any more. But data that was buffered
+        // for recognition is processed before that gap, which ends the first request.
+        let requests = &self.flows[flow.other()];
+        self.doubts.has_late_requests =
+            is_ahead && (packet.number > requests.skipped_at || !requests.has_gap);
         // The first response in the capture need not be the first since it began.
         self.doubts.lacks_response |= self.flows[flow].is_midway();
     }
