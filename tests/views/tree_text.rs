@@ -153,3 +153,16 @@ fn collect(folder: &Path, files: &mut Vec<std::path::PathBuf>) {
         }
     }
 }
+
+#[test]
+fn max_elements_limits_the_batches_of_a_records_field() {
+    use program::Run;
+    let shown = |limit| {
+        let arguments = ["--view", "tree", "--docs", "none", "--max-elements", limit];
+        program::kdissect(arguments).arg("samples/clients/java_0_10_fetch_none.bin").run().ok()
+    };
+    let limited = shown("2");
+    assert_eq!(limited.matches("Message v").count(), 2);
+    assert!(limited.contains("... 2 more batches, 237 bytes (--max-elements)"), "{limited}");
+    assert!(!shown("4").contains("--max-elements"));
+}
