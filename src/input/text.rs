@@ -31,6 +31,7 @@ mod reading;
 mod tests;
 #[cfg(test)]
 mod tool_tests;
+mod unwrap;
 mod wholeness;
 
 use std::borrow::Cow;

@@ -12,14 +12,12 @@ mod literal;
 mod python;
 mod strace;
 mod traffic;
-#[path = "unwrap/mod.rs"]
-pub(super) mod unwrap;
 mod without_bytes;
 
 pub use self::strace::NO_SOCKETS;
 pub(super) use self::traffic::Traffic;
-use self::unwrap::{Line, unwrap};
 pub(super) use self::without_bytes::{is_like_log, without_bytes};
+use super::unwrap::{Line, unwrap};
 
 /// A format of logs.
 struct Format {
@@ -48,10 +46,24 @@ pub(super) fn may_have_literals(text: &str) -> bool {
 
 /// Reads a log. Returns `None` for other text.
 pub(super) fn read(text: &str) -> Option<Traffic> {
-    let mut formats = FORMATS.iter().filter(|format| (format.is_possible)(text)).peekable();
-    formats.peek()?;
-    let unwrapped = unwrap(text);
-    let mut logs: Vec<Traffic> = formats.filter_map(|format| (format.read)(&unwrapped.lines)).collect();
+    let formats: Vec<&Format> = FORMATS.iter().filter(|format| (format.is_possible)(text)).collect();
+    if formats.is_empty() {
+        return None;
+    }
+    let mut unwrapped = unwrap(text);
+    let mut log = read_lines(&unwrapped.lines, &formats)?;
+    if log.counts_down() {
+        unwrapped.reverse();
+        log = read_lines(&unwrapped.lines, &formats)?;
+    }
+    gaps::mark(&mut log);
+    log.place_in(unwrapped);
+    Some(log)
+}
+
+/// Reads lines in the first of the formats in which they have any traffic.
+fn read_lines(lines: &[Line<'_>], formats: &[&Format]) -> Option<Traffic> {
+    let mut logs: Vec<Traffic> = formats.iter().filter_map(|format| (format.read)(lines)).collect();
     let first = logs.iter().position(|log| !log.is_empty()).unwrap_or(0);
     let others = logs.iter().skip(first + 1).find_map(Traffic::start);
     let mut log = (!logs.is_empty()).then(|| logs.swap_remove(first))?;
@@ -61,7 +73,5 @@ pub(super) fn read(text: &str) -> Option<Traffic> {
             "this line and others of its format also have bytes; put them into a file of their own",
         );
     }
-    gaps::mark(&mut log);
-    log.place_in(unwrapped);
     Some(log)
 }

@@ -4,10 +4,10 @@ use super::assertion::changes::{self, Side};
 use super::assertion::{self, Assertion};
 use super::decoded::{Content, Decoded, Dump, Found};
 use super::dump::{self, listing, table};
-use super::logs::unwrap::unwrap;
 use super::logs::{self, Traffic, without_bytes};
 use super::packets::{Packet, capture, link_type, split};
 use super::place::{Piece, PlacedError, Places};
+use super::unwrap::unwrap;
 use super::wholeness::{frames, is_whole};
 use super::{TextError, directions, lex};
 

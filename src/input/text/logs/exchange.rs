@@ -63,7 +63,8 @@ pub(super) fn are_frames(mut bytes: &[u8]) -> bool {
     bytes.is_empty()
 }
 
-/// The bytes that can be trusted if a line was changed at an unknown place: the header of a request or a response.
+/// The bytes that can be trusted if a line was changed at an unknown place: the header of a request or a
+/// response.
 pub(super) fn header_length(bytes: &[u8]) -> usize {
     match Request::of(bytes) {
         Some(request) if !request.client_id.is_empty() => 14 + request.client_id.len(),

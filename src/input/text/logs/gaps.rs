@@ -1,17 +1,14 @@
 //! Turns what a log has lost into gaps, so that neither the client nor the broker is blamed for it.
 //!
-//! A reader knows where a line is cut, but often not how many bytes it had. Of a line that is missing it knows nothing.
-//! Both show when the frames of each socket are followed from their size fields.
+//! A reader knows where a line is cut, but often not how many bytes it had. Of a line that is missing it
+//! knows nothing. Both show when the frames of each socket are followed from their size fields.
 
 use std::collections::{HashMap, HashSet, VecDeque};
 
 use super::exchange::{Request, length, response_id};
-use super::traffic::{Data, Event, Kind, Moment, SMALLEST_GAP, Traffic};
+use super::traffic::{Data, Event, Kind, MISSING, Moment, SMALLEST_GAP, Traffic};
 use crate::protocol::api_keys::PRODUCE;
 use crate::protocol::codec::frame::request_header;
-
-pub(super) const MISSING: &str =
-    "lines with bytes are missing or out of order before this one, and maybe before later ones";
 
 /// The maximum number of requests of a socket that are remembered.
 const MAX_WAITING: usize = 256;
@@ -81,8 +78,8 @@ struct Conversation {
     all_requests: Vec<(usize, i32)>,
     /// The correlation ids that the broker's events begin with, and the index of the last such event.
     all_responses: HashMap<i32, usize>,
-    /// The ids that were reported as overtaken already.
-    reported: HashSet<i32>,
+    /// The correlation ids of all requests so far.
+    sent: HashSet<i32>,
     /// The number of lines that could not be read before the last event.
     unread: Option<usize>,
 }
@@ -91,6 +88,13 @@ struct Conversation {
 struct Waiting {
     id: i32,
     api_key: i16,
+}
+
+impl Waiting {
+    /// Whether it is a token of SASL, which has no header.
+    fn is_token(&self) -> bool {
+        u8::try_from(self.api_key).is_err()
+    }
 }
 
 /// The position of a direction within its frames.
@@ -135,8 +139,8 @@ fn conversations(traffic: &Traffic) -> Vec<Conversation> {
 impl Conversation {
     /// What must be missing before the event with an index.
     ///
-    /// A client that reads something wrong closes the connection. So if it sends further requests, the mistake is in the
-    /// log. Otherwise it can be real, and is left to the analysis.
+    /// Only what a lost line explains counts. A wrong correlation id while a request waits, or a response
+    /// that comes late, can be the broker's mistake and is left to the analysis.
     fn lost_before(&mut self, index: usize, is_request: bool, data: &Data) -> Lost {
         if is_request || data.bytes.is_empty() {
             return Lost::default();
@@ -153,12 +157,9 @@ impl Conversation {
             return Lost { requests: false, responses: is_new };
         }
         let start: Vec<u8> = frames.begun.iter().chain(&data.bytes).take(RESPONSE_START).copied().collect();
-        let is_midway = !self.has_start && self.last_id.is_none();
-        // The tokens of SASL have no correlation ids.
-        if start.len() < RESPONSE_START
-            || is_midway
-            || self.all_requests.first().is_some_and(|(at, _)| *at > index && !self.has_start)
-        {
+        let first_request = self.all_requests.first().copied();
+        let is_midway = !self.has_start && first_request.is_some_and(|(at, _)| at > index);
+        if start.len() < RESPONSE_START || is_midway {
             return Lost::default();
         }
         let id = response_id(&start);
@@ -166,40 +167,35 @@ impl Conversation {
             let is_unfinished = place + 1 == self.waiting.len() && self.requests.missing > 0;
             return Lost { requests: is_unfinished, responses: self.lacks_response_before(place, index) };
         }
-        if frames.is_lost || self.requests.is_lost || self.is_after_token() {
+        // The answer to a token has no correlation id.
+        let is_after_token = self.waiting.back().is_some_and(Waiting::is_token);
+        if frames.is_lost || self.requests.is_lost || is_after_token {
             return Lost::default();
         }
-        match id {
-            // The requests of earlier responses precede the log.
-            Some(id)
-                if !self.has_start && self.all_requests.first().is_some_and(|(_, first)| id < *first) =>
-            {
-                Lost::default()
-            }
-            Some(id) if self.waiting.is_empty() || (Some(id) > self.last_id && Some(id) <= next_id) => {
-                Lost { requests: true, responses: !self.waiting.is_empty() }
-            }
-            None if next_id.is_some() => Lost { requests: false, responses: true },
-            _ => Lost::default(),
+        let Some(id) = id else { return Lost { requests: false, responses: next_id.is_some() } };
+        let first_id = first_request.map(|(_, id)| id);
+        if !self.has_start && Some(id) < first_id {
+            // Its request precedes the log.
+            return Lost::default();
         }
+        // Clients count their requests.
+        let is_skipped = !self.sent.contains(&id) && Some(id) <= next_id.max(self.last_id);
+        Lost { requests: self.waiting.is_empty() || is_skipped, responses: false }
     }
 
-    /// Whether the client has sent a token of SASL without a header, whose answer has none either.
-    fn is_after_token(&self) -> bool {
-        self.waiting.back().is_some_and(|request| !(0..=i16::from(u8::MAX)).contains(&request.api_key))
-    }
-
-    /// Whether one of the first requests that wait is never answered after the event with an index.
+    /// Forgets those of the first waiting requests that are not answered after the event with an index.
+    /// Returns whether any of them must have had a response.
     fn lacks_response_before(&mut self, count: usize, index: usize) -> bool {
         let mut is_lacking = false;
-        for request in self.waiting.iter().take(count) {
-            let is_due = (request.api_key != PRODUCE || self.has_produce_responses)
-                && (0..=i16::from(u8::MAX)).contains(&request.api_key);
-            let is_answered = self.all_responses.get(&request.id).is_some_and(|at| *at > index);
-            is_lacking |=
-                is_due && !is_answered && !self.responses.is_lost && self.reported.insert(request.id);
+        for place in (0..count).rev() {
+            let request = self.waiting[place];
+            if self.all_responses.get(&request.id).is_none_or(|at| *at < index) {
+                is_lacking |=
+                    !request.is_token() && (request.api_key != PRODUCE || self.has_produce_responses);
+                self.waiting.remove(place);
+            }
         }
-        is_lacking
+        is_lacking && !self.responses.is_lost
     }
 
     /// An event for lost lines.
@@ -219,6 +215,7 @@ impl Conversation {
                     self.waiting.pop_front();
                 }
                 self.waiting.push_back(Waiting { id: header.correlation_id, api_key: header.api_key });
+                self.sent.insert(header.correlation_id);
                 self.last_id = Some(header.correlation_id);
             }
         } else {
@@ -245,7 +242,8 @@ impl Conversation {
 }
 
 impl Frames {
-    /// Returns the first `start` bytes of each frame that begins in data. Gives the data a length if it is cut.
+    /// Returns the first `start` bytes of each frame that begins in data. Gives the data a length if it is
+    /// cut.
     fn follow(&mut self, data: &mut Data, start: usize) -> Vec<Vec<u8>> {
         let mut starts = Vec::new();
         let mut bytes = &data.bytes[..];

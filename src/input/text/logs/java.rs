@@ -11,7 +11,7 @@ mod records;
 use super::traffic::Traffic;
 use crate::input::made_up::TlsMark;
 use crate::input::text::directions::Directions;
-use crate::input::text::logs::unwrap::Line;
+use crate::input::text::unwrap::Line;
 
 const GUESSED: &str = "this log of Java does not name sockets: the messages are real, but their connections \
                        are a guess, without addresses and ends";

@@ -10,7 +10,7 @@ use std::collections::HashMap;
 use super::bodies::{Bodies, Body};
 use super::exchange::Request;
 use super::traffic::{Data, Moment, Traffic};
-use crate::input::text::logs::unwrap::{Field, Line};
+use crate::input::text::unwrap::{Field, Line};
 
 const NOTE: &str = "kafkajs logs only the bodies of responses that failed, first here; their headers, those \
                     of their requests and the connections are made from the fields of the log, and all else \

@@ -1,6 +1,6 @@
 //! The strings in which Python and strace print bytes. Both write only ASCII, with the escapes of C.
 
-use crate::input::text::logs::unwrap::Line;
+use crate::input::text::unwrap::Line;
 
 /// What loggers and collectors put in place of the middle of a long line.
 const ELISIONS: [&str; 4] = ["...", "truncated", "TRUNCATED", "omitted"];
@@ -15,7 +15,8 @@ pub(super) struct Literal<'t> {
 }
 
 impl<'t> Literal<'t> {
-    /// Reads the string that a text begins with. `guessed_at` is the position of a line break that was removed.
+    /// Reads the string that a text begins with. `guessed_at` is the position of a line break that was
+    /// removed.
     pub fn read(text: &'t str, guessed_at: Option<usize>) -> Option<Literal<'t>> {
         let quote = *text.as_bytes().first().filter(|quote| matches!(quote, b'\'' | b'"'))?;
         let mut bytes = Vec::new();

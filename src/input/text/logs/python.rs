@@ -6,16 +6,15 @@
 
 mod line;
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::{HashMap, HashSet, VecDeque};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use self::line::{Remark, Transfer};
 use super::bodies::{Bodies, Body};
 use super::exchange::{Request, are_frames, header_length, length, prefer, response_id};
-use super::gaps::MISSING;
 use super::traffic::{CUT, Data, Kind, Moment, Socket, Traffic};
 use crate::input::made_up::TlsMark;
-use crate::input::text::logs::unwrap::{Line, head};
+use crate::input::text::unwrap::{Line, head};
 
 /// The maximum number of connections to a broker that are told apart, and of requests that wait on each.
 const MOST: usize = 256;
@@ -45,6 +44,8 @@ pub(super) fn read(lines: &[Line<'_>]) -> Option<Traffic> {
             log.failure(&line.source, moment(start), &line.text[start..]);
         } else if let Some((start, request, data)) = line::undecoded(line) {
             bodies.push(Body { moment: moment(start), broker: "", request, sent: None, data });
+        } else if let Some(node) = line::sending(&line.text) {
+            log.sending.insert((&line.source, node));
         } else if line::has_bytes(&line.text) || head(&line.text).contains("[ResponseType: ") {
             log.traffic.skip_line(index);
         }
@@ -97,6 +98,8 @@ struct Log<'a> {
     traffic: Traffic,
     /// The open connections by source and broker, the one that was used last at the end.
     open: HashMap<(&'a str, SocketAddr), Vec<Connection>>,
+    /// The sources and nodes with a request that the parser has announced, and whose bytes follow.
+    sending: HashSet<(&'a str, &'a str)>,
     /// The attempts to connect that have no result yet, by source.
     attempts: HashMap<&'a str, Vec<(Moment, SocketAddr)>>,
 }
@@ -152,10 +155,9 @@ impl<'a> Log<'a> {
             }
         }
         connection.announced = connection.announced.or(announced);
-        // The line with the bytes of the last announcement has not come.
-        if received.is_some() && connection.received.is_some() && connection.last_request.is_some() {
-            self.traffic.push(moment, connection.socket, false, Kind::Data(Data::cut(Vec::new())));
-            self.traffic.note_loss(moment.line, MISSING);
+        // The received bytes are logged before anything else about their connection.
+        if connection.last_request.is_some() && connection.received.take().is_some() {
+            self.traffic.miss_lines(moment, connection.socket, false);
         }
         connection.received = received.or(connection.received);
         let mut end = |is_local, kind| self.traffic.push(moment, connection.socket, is_local, kind);
@@ -195,7 +197,7 @@ impl<'a> Log<'a> {
         }
     }
 
-    fn transfer(&mut self, source: &'a str, moment: Moment, transfer: Transfer<'_>) {
+    fn transfer(&mut self, source: &'a str, moment: Moment, transfer: Transfer<'a>) {
         let open = self.open.entry((source, transfer.remote)).or_default();
         let is_to_node =
             |index: &usize| open[*index].node.as_deref().is_none_or(|node| node == transfer.node);
@@ -224,9 +226,10 @@ impl<'a> Log<'a> {
             Connection { socket, ..Connection::default() }
         });
         connection.node.get_or_insert_with(|| transfer.node.to_owned());
-        let Transfer { mut data, doubtful_from, is_sent, .. } = transfer;
+        let Transfer { mut data, doubtful_from, is_sent, node, .. } = transfer;
         let socket = connection.socket;
         let announced = if is_sent { None } else { connection.received.take() };
+        let was_sending = self.sending.remove(&(source, node));
         let is_intact = if is_sent {
             // The client counts its requests, and sends only whole ones.
             let first = if connection.has_start { Some(0) } else { None };
@@ -235,12 +238,14 @@ impl<'a> Log<'a> {
                 .zip(last)
                 .is_some_and(|(request, last)| request.correlation_id > last.saturating_add(1))
             {
-                self.traffic.push(moment, socket, true, Kind::Data(Data::cut(Vec::new())));
-                self.traffic.note_loss(moment.line, MISSING);
+                self.traffic.miss_lines(moment, socket, true);
             }
             connection.send(&data.bytes);
             are_frames(&data.bytes)
         } else {
+            if was_sending && connection.last_request.is_none() && response_id(&data.bytes) == Some(1) {
+                self.traffic.miss_lines(moment, socket, true);
+            }
             if connection.is_whole_answer(&data.bytes) {
                 connection.missing = 0;
             }

@@ -8,7 +8,7 @@ use std::net::SocketAddr;
 
 use self::call::{Call, calls, number};
 use super::traffic::{CUT, Event, Kind, Moment, Socket, Traffic};
-use crate::input::text::logs::unwrap::Line;
+use crate::input::text::unwrap::Line;
 
 /// The time in microseconds after which a program that closes a connecting socket has given up on it.
 const PATIENCE: u64 = 1_000_000;

@@ -2,19 +2,26 @@
 //!
 //! Unknown addresses are 0.0.0.0, with the number of the socket as the local port.
 
+use std::collections::HashMap;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 
+use super::exchange::Request;
 use crate::input::made_up::{Connection, Content, Flags, TlsMark};
 use crate::input::text::directions::Directions;
-use crate::input::text::logs::unwrap::Unwrapped;
 use crate::input::text::packets::Packet;
 use crate::input::text::place::PlacedError;
+use crate::input::text::unwrap::Unwrapped;
 
 /// The data in one packet, in bytes. An IP packet has less than 64 KiB.
 const SEGMENT: usize = 32 << 10;
 
-/// The length that is made up for a gap, in bytes. A single one would look like a FIN that the capture has missed.
+/// The length that is made up for a gap, in bytes. A single one would look like a FIN that the capture has
+/// missed.
 pub(super) const SMALLEST_GAP: usize = 2;
+
+/// The note for lines that a log must have had.
+pub(super) const MISSING: &str =
+    "lines with bytes are missing or out of order before this one, and maybe before later ones";
 
 /// The note for a line of which only the start can be read.
 pub(super) const CUT: &str =
@@ -142,6 +149,12 @@ impl Traffic {
         self.note(line, message);
     }
 
+    /// Records that lines of a socket are missing before a moment.
+    pub(super) fn miss_lines(&mut self, moment: Moment, socket: usize, is_local: bool) {
+        self.push(moment, socket, is_local, Kind::Data(Data::cut(Vec::new())));
+        self.note_loss(moment.line, MISSING);
+    }
+
     /// Records a line with bytes that cannot be assigned to a socket.
     pub(super) fn skip_line(&mut self, line: usize) {
         self.unread.push(line);
@@ -161,6 +174,27 @@ impl Traffic {
 
     pub fn is_empty(&self) -> bool {
         self.events.is_empty()
+    }
+
+    /// Whether the correlation ids of requests show that the newest line is first. Not every log has times.
+    pub(super) fn counts_down(&self) -> bool {
+        /// A single step down can be the first request of another connection.
+        const MIN_STEPS: usize = 2;
+        let mut last_ids = HashMap::new();
+        let mut up = 0;
+        let mut down = 0;
+        for event in &self.events {
+            let Kind::Data(data) = &event.kind else { continue };
+            let Some(request) = Request::of(&data.bytes).filter(|request| !request.client_id.is_empty())
+            else {
+                continue;
+            };
+            if let Some(last) = last_ids.insert(request.client_id, request.correlation_id) {
+                up += usize::from(request.correlation_id == last.wrapping_add(1));
+                down += usize::from(request.correlation_id == last.wrapping_sub(1));
+            }
+        }
+        down >= MIN_STEPS && down > 2 * up
     }
 
     /// The line of the first event.

@@ -1,7 +1,7 @@
 //! Logs that describe messages but do not have their bytes. They are named, with the way to get the bytes.
 
-use crate::input::text::logs::unwrap::head;
 use crate::input::text::place::{Piece, PlacedError};
+use crate::input::text::unwrap::head;
 
 /// A kind of log.
 struct Known {

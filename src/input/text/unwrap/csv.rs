@@ -64,7 +64,7 @@ fn begins_row(text: &str, separator: char) -> bool {
 impl Header {
     /// Reads names, of which one is usual for a message.
     fn of(text: &str) -> Option<Header> {
-        let is_name = |name: &String| name.chars().all(|c| c.is_alphanumeric() || " _@.-()".contains(c));
+        let is_name = |name: &String| name.chars().all(|c| c.is_alphanumeric() || " _@.-()[]".contains(c));
         let is_message =
             |name: &String| record::is_message_name(name.trim().rsplit('.').next().unwrap_or(name));
         if head(text) != text {

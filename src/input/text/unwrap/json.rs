@@ -1,7 +1,8 @@
 //! Logs in JSON and in logfmt (`level=debug msg="…"`): a record in each line, or a document with many.
 //!
-//! Services nest their records in many ways. Here, each element of an array is a record, and all objects within it
-//! are its fields. serde_json cannot do this job: records need their positions, and lines that are cut still count.
+//! Services nest their records in many ways. Here, each element of an array is a record, and all objects
+//! within it are its fields. serde_json cannot do this job: records need their positions, and lines that are
+//! cut still count.
 
 use super::record::{self, Field};
 use super::{Line, head};
@@ -104,16 +105,16 @@ fn unquote_document<'a>(
     let mut before = before;
     for (Record { at, fields }, message) in parser.records.into_iter().zip(messages) {
         if fields.iter().any(|field| field.path == "MESSAGE" && field.literal == "null") {
-            let note = "journalctl has left out this long line; export the log again with --all";
-            notes.push(PlacedError::new(place(at, "").at, note));
+            let note = "journalctl has left out long lines, first this one; export the log again with --all";
+            add_note(notes, place(at, "").at, note);
         } else if message.is_some() || !before.is_empty() || fields.iter().any(Field::may_be_bytes) {
             record::push_lines(place(at, std::mem::take(&mut before)), fields, message, lines);
         }
     }
     let end = text.len() - parser.rest.len();
-    if is_export && !is_complete && text.trim_start().starts_with(['[', '{']) && !has_only_one_level(text) {
+    if is_export && !is_complete && text.trim_start().starts_with(['[', '{']) && !is_single_record(text) {
         let note = "this export is cut off or is not valid JSON from here on, so later lines may be missing";
-        notes.push(PlacedError::new(place(end, "").at, note));
+        add_note(notes, place(end, "").at, note);
     }
     for rest in parser.rest.trim_start_matches([',', ' ']).lines() {
         lines.push(place(end, rest));
@@ -121,13 +122,21 @@ fn unquote_document<'a>(
     true
 }
 
+/// Adds a note, unless an earlier line has it.
+fn add_note(notes: &mut Vec<PlacedError>, at: usize, message: &str) {
+    if notes.iter().all(|note| note.message != message) {
+        notes.push(PlacedError::new(at, message));
+    }
+}
+
 /// Whether a text is a single record, whatever it has in its arrays.
-fn has_only_one_level(text: &str) -> bool {
+fn is_single_record(text: &str) -> bool {
     let outer = head(text).split('[').next().unwrap_or_default();
     outer.split('"').any(record::is_message_name)
 }
 
-/// Parses the structure in a text. Returns the text before it, the result, and whether it has reached its end.
+/// Parses the structure in a text. Returns the text before it, the result, and whether it has reached its
+/// end.
 fn parse(text: &str) -> Option<(&str, Parser<'_>, bool)> {
     /// After other text, a shorter object can be the characters of a dump.
     const MIN_OBJECT: usize = 40;
@@ -187,7 +196,8 @@ fn quoted_length(text: &str) -> Option<usize> {
     Some(at + 1)
 }
 
-/// The text in a string, given without its quotes. `None` if it has binary data, which is a notation of its own.
+/// The text in a string, given without its quotes. `None` if it has binary data, which is a notation of its
+/// own.
 fn unescape(content: &str, is_cut: bool) -> Option<String> {
     let mut text = String::with_capacity(content.len());
     let mut rest = content;
@@ -214,7 +224,8 @@ fn unescape(content: &str, is_cut: bool) -> Option<String> {
     Some(text + rest)
 }
 
-/// The methods return `None` where the text ends or is invalid. `record` is the index of the one that gets the fields.
+/// The methods return `None` where the text ends or is invalid. `record` is the index of the one that gets
+/// the fields.
 impl Parser<'_> {
     fn skip(&mut self, sign: char) -> bool {
         let rest = self.rest.trim_start().strip_prefix(sign);
@@ -253,7 +264,7 @@ impl Parser<'_> {
             }
             let (key, rest) = self.rest.split_at(quoted_length(self.rest)?);
             self.rest = rest.trim_start().strip_prefix(':')?;
-            let name = &key[1..key.len() - 1];
+            let name = head(&key[1..key.len() - 1]);
             self.value(
                 &if outer.is_empty() { name.to_owned() } else { format!("{outer}.{name}") },
                 record,
@@ -265,7 +276,8 @@ impl Parser<'_> {
 
     fn elements(&mut self, path: &str, record: usize, depth: usize) -> Option<()> {
         self.skip('[');
-        // The strings in an element are its fields, such as Loki's pair of a time and a line. So are those of a field.
+        // The strings in an element are its fields, such as Loki's pair of a time and a line. So are those of
+        // a field.
         let has_fields = depth > 1 && self.rest.trim_start().starts_with('"');
         while !self.skip(']') {
             self.rest = self.rest.trim_start();

@@ -17,7 +17,8 @@ pub(super) fn by_collector(lines: &mut [Line<'_>]) {
     if !Steps::of(lines, |line| line.time).is_backward() {
         return;
     }
-    // Some services keep lines with the same time in their order. The more precise times of the program show that.
+    // Some services keep lines with the same time in their order. The more precise times of the program show
+    // that.
     let mut within = Steps::default();
     for same in lines.chunk_by(|one, other| one.time == other.time) {
         let steps = Steps::of(same, own_time);
@@ -73,7 +74,7 @@ impl Steps {
 }
 
 /// Reverses the order of lines, except where a line `stays_after` the one before it.
-fn reverse(lines: &mut [Line<'_>], stays_after: &dyn Fn(&Line<'_>, &Line<'_>) -> bool) {
+pub(super) fn reverse(lines: &mut [Line<'_>], stays_after: &dyn Fn(&Line<'_>, &Line<'_>) -> bool) {
     for group in lines.chunk_by_mut(|before, line| stays_after(before, line)) {
         group.reverse();
     }

@@ -50,7 +50,8 @@ fn length_of_mark(text: &str, mark: &str) -> Option<usize> {
 pub(super) fn remove_collectors(lines: &mut [Line<'_>]) -> bool {
     let mut is_changed = false;
     for line in lines {
-        let start = head(&line.text);
+        // What follows a quote can be the prefix of a line within a record.
+        let start = head(&line.text).split(['"', '{']).next().unwrap_or_default();
         let Some(prefix) = container(start).or_else(|| syslog(start)).or_else(|| timestamp(start)) else {
             continue;
         };
@@ -113,7 +114,8 @@ fn container(text: &str) -> Option<Prefix> {
     Some(Prefix { length: text.len() - rest.len(), source: Some(0..name.len()), ..Prefix::default() })
 }
 
-/// syslog and journalctl: a time in any format, a host and a process, as in `Jan 05 10:00:03 host shop[812]: `.
+/// syslog and journalctl: a time in any format, a host and a process, as in `Jan 05 10:00:03 host shop[812]:
+/// `.
 fn syslog(text: &str) -> Option<Prefix> {
     const MAX_WORDS: usize = 6;
     let before = text.split_once(": ").map(|(before, _)| before).or_else(|| text.strip_suffix(':'))?;
@@ -126,7 +128,11 @@ fn syslog(text: &str) -> Option<Prefix> {
     let is_classic =
         matches!(words[..], [month, _, clock, _] if month.len() == 3 && has_shape(clock, "00:00:00"));
     // A logger can have a number in brackets too, after its level.
-    if !(has_number || is_classic) || words.len() == MAX_WORDS || level(before).is_some() {
+    if !(has_number || is_classic)
+        || words.len() == MAX_WORDS
+        || level(before).is_some()
+        || before.contains([',', ';'])
+    {
         return None;
     }
     let time = time::last(start).or_else(|| time::of_number(words.first()?))?;
@@ -137,10 +143,9 @@ fn syslog(text: &str) -> Option<Prefix> {
 /// A time as in RFC 3339, which Docker, Kubernetes and CI systems add, with the words that belong to it.
 fn timestamp(text: &str) -> Option<Prefix> {
     // GitHub's client prints the job and the step first, and Jenkins has brackets.
-    let stamp = text.splitn(3, '\t').nth(2).unwrap_or(text).trim_start_matches(['\u{feff}', '[']);
-    if !has_shape(stamp, "0000-00-00T") {
-        return None;
-    }
+    let stamps = [text, text.splitn(3, '\t').nth(2).unwrap_or_default()];
+    let stamps = stamps.map(|stamp| stamp.trim_start_matches(['\u{feff}', '[']));
+    let stamp = stamps.into_iter().find(|stamp| has_shape(stamp, "0000-00-00T"))?;
     let (time, length) = time::at_start(stamp)?;
     let rest = stamp[length..].trim_start_matches(']');
     let mut rest = if rest.is_empty() { rest } else { rest.strip_prefix(' ')? };
@@ -158,8 +163,8 @@ fn timestamp(text: &str) -> Option<Prefix> {
     Some(Prefix { length: text.len() - rest.len(), source: None, time: Some(time), is_partial })
 }
 
-/// Docker stores a long line in parts, and `docker logs -t` puts a timestamp before each. Returns the line without any
-/// of them if it has several. `length` is that of its prefix.
+/// Docker stores a long line in parts, and `docker logs -t` puts a timestamp before each. Returns the line
+/// without any of them if it has several. `length` is that of its prefix.
 fn without_repeated_timestamps(line: &str, length: usize) -> Option<String> {
     const PART: usize = 16 << 10;
     const SHAPE: &str = "0000-00-00T00:00:00.000000000Z ";

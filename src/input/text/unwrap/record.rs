@@ -1,10 +1,10 @@
 //! The records of structured logs, whatever their format: a message, a time and other fields.
 
-use super::Line;
 use super::time::{self, LogTime};
+use super::{Line, head};
 
 /// The names of the field with the message, in lower case. The first that a record has counts.
-const MESSAGES: [&str; 14] = [
+const MESSAGES: [&str; 15] = [
     "message",
     "msg",
     "@message",
@@ -17,6 +17,7 @@ const MESSAGES: [&str; 14] = [
     "content",
     "text",
     "logmessage",
+    "logentry",
     "short_message",
     "stringvalue",
 ];
@@ -73,8 +74,11 @@ impl Field {
         if let Some((time, _)) = whole {
             return Some(time);
         }
-        let is_time = name.contains("time") || matches!(&*name, "ts" | "date" | "");
-        if is_time { time::of_number(value) } else { None }
+        if name.contains("time") || matches!(&*name, "ts" | "date") {
+            // Of a date in words, as in `Jan 5, 2026 @ 10:00:03.500`, the time of day gives the order.
+            return time::of_number(value).or_else(|| time::last(head(value)));
+        }
+        if name.is_empty() { time::of_number(value) } else { None }
     }
 }
 

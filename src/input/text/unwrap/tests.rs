@@ -36,6 +36,7 @@ fn notations_are_not_wrapping() {
         r#"{"msg":"\u0000\u0000\u0000\n"}"#,
         r#"frames = {"the first request of all": b"\x00\x00\x00\x0e"}"#,
         r#"["00 00", "00 0e"]"#,
+        &"DEBUG client.go:80: sending a request of 4 bytes\n0000000e\n".repeat(4),
         &row.repeat(4),
         &piece.repeat(4),
     ] {

@@ -60,14 +60,15 @@ pub(super) fn last(prefix: &str) -> Option<LogTime> {
     last
 }
 
-/// Reads a number of seconds, milliseconds, microseconds or nanoseconds since 1970. Its length says which it is.
+/// Reads a number of seconds, milliseconds, microseconds or nanoseconds since 1970. Its length says which it
+/// is.
 pub(super) fn of_number(text: &str) -> Option<LogTime> {
     let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
-    if !matches!(whole.len(), 10 | 13 | 16 | 19) || digits(whole) != whole {
+    if !matches!(whole.len(), 10 | 13 | 16 | 19) || digits(whole) != whole || digits(fraction) != fraction {
         return None;
     }
     let (seconds, finer) = whole.split_at(10);
-    let fraction = if finer.is_empty() { digits(fraction) } else { finer };
+    let fraction = if finer.is_empty() { fraction } else { finer };
     let micros = number(seconds)? * SECOND + micros_of(fraction).unwrap_or(0);
     Some(LogTime { micros, has_fraction: !fraction.is_empty() })
 }

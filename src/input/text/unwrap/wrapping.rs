@@ -1,8 +1,8 @@
-//! Long lines that were broken at a width: by a terminal, by `fold`, by a collector with a limit, or by a logger that
-//! prints its messages in a column, such as that of Python's Rich.
+//! Long lines that were broken at a width: by a terminal, by `fold`, by a collector with a limit, or by a
+//! logger that prints its messages in a column, such as that of Python's Rich.
 //!
-//! Rows of dumps also have one width, and so have lines that were cut off. So lines are only joined in a text that
-//! shows signs of wrapping, and never to a line that looks like the start of another.
+//! Rows of dumps also have one width, and so have lines that were cut off. So lines are only joined in a text
+//! that shows signs of wrapping, and never to a line that looks like the start of another.
 
 use std::collections::HashSet;
 
@@ -69,8 +69,8 @@ fn has_sign_of_log(text: &str) -> bool {
     text.contains(['\\', '"']) || (text.contains(':') && prefix::level(text).is_some())
 }
 
-/// Whether a line ends at the margin within a string of bytes or an object, or several entries of a log do, and the
-/// next line is not the start of another.
+/// Whether a line ends at the margin within a string of bytes or an object, or several entries of a log do,
+/// and the next line is not the start of another.
 fn is_wrapped(lines: &[Line<'_>], margin: usize, starts: &Starts) -> bool {
     const MIN_ENTRIES: usize = 3;
     const MIN_ESCAPES: usize = 3;
@@ -88,7 +88,9 @@ fn is_wrapped(lines: &[Line<'_>], margin: usize, starts: &Starts) -> bool {
         // In source code, a backslash at the end continues a string.
         let is_in_bytes = string.quote.is_some() && string.escapes >= MIN_ESCAPES && !string.is_escaping;
         let is_in_object = line.text.starts_with("{\"") && !line.text.trim_end().ends_with(['}', ',']);
-        entries += usize::from(prefix::level(&line.text).is_some() && line.text.contains(':'));
+        // A line of bytes can follow its heading.
+        let has_words = next.text.contains(' ') && next.text.contains(|c| matches!(c, 'g'..='w' | 'G'..='W'));
+        entries += usize::from(has_words && prefix::level(&line.text).is_some());
         if is_in_bytes || is_in_object || entries >= MIN_ENTRIES {
             return true;
         }

@@ -10,9 +10,9 @@
 
 use std::collections::HashMap;
 
-use crate::input::text::logs::exchange::length;
+use crate::input::text::logs::exchange::{length, response_id};
 use crate::input::text::logs::traffic::{Data, Moment, Traffic};
-use crate::input::text::logs::unwrap::{Line, head};
+use crate::input::text::unwrap::{Line, head};
 use crate::protocol::codec::primitive;
 
 /// The headings of written and of read records, without their first letter, whose case varies.
@@ -81,7 +81,7 @@ pub(super) fn read<'a>(lines: &'a [Line<'_>], traffic: &mut Traffic) -> Option<V
                 // This is another dump. Those of keys and of encrypted records do not begin like a message.
                 _ => {
                     current.remove(source);
-                    if offset == 0 && bytes.starts_with(&[0, 0]) && length(&bytes).is_some() {
+                    if offset == 0 && bytes.starts_with(&[0, 0]) && response_id(&bytes).is_some() {
                         unread.push(number);
                     }
                 }

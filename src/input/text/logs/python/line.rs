@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use crate::input::text::logs::exchange::{CATALOGUE, Request, header_length};
 use crate::input::text::logs::literal::{Literal, guessed_in};
 use crate::input::text::logs::traffic::Data;
-use crate::input::text::logs::unwrap::{Line, head};
+use crate::input::text::unwrap::{Line, head};
 use crate::protocol::codec::primitive;
 
 /// The texts before bytes, and whether these are sent.
@@ -46,6 +46,12 @@ impl<'t> Transfer<'t> {
         let (data, doubtful_from) = literal(line, &text[end + LABELS[0].0.len()..]);
         Some(Transfer { start, node, remote: address(remote)?, is_sent, data, doubtful_from })
     }
+}
+
+/// The node of `node=1[192.0.2.1:9092] Sending request 1 …`.
+pub(super) fn sending(line: &str) -> Option<&str> {
+    let (before, _) = head(line).split_once("] Sending request ")?;
+    Some(before.rsplit_once("node=")?.1.split_once('[')?.0)
 }
 
 /// A line that names a socket: `<KafkaTCPTransport [192.0.2.1:9092<-40000]>: received 8 bytes`.

@@ -7,7 +7,7 @@ use super::prefix::Prefix;
 use crate::input::text::logs::exchange::header_length;
 use crate::input::text::logs::literal::{Literal, guessed_in};
 use crate::input::text::logs::traffic::Data;
-use crate::input::text::logs::unwrap::Line;
+use crate::input::text::unwrap::Line;
 
 /// A system call that has returned, or whose line is cut.
 pub(super) struct Call<'a> {
@@ -26,8 +26,8 @@ pub(super) struct Call<'a> {
     pub result: &'a str,
 }
 
-/// Returns the calls of a log, and the indexes of lines with data whose start is missing. Sent data counts at the start
-/// of its call, and all else at the end.
+/// Returns the calls of a log, and the indexes of lines with data whose start is missing. Sent data counts at
+/// the start of its call, and all else at the end.
 pub(super) fn calls<'a>(lines: &'a [Line<'a>]) -> (Vec<Call<'a>>, Vec<usize>) {
     let mut calls = Vec::new();
     let mut unfinished = HashMap::new();
@@ -166,7 +166,8 @@ impl<'a> Call<'a> {
         Some(SocketAddr::new(str::from_utf8(&address).ok()?.parse().ok()?, port.try_into().ok()?))
     }
 
-    /// The data of a call that has returned `length`, if the line has that. Also returns whether the line is damaged.
+    /// The data of a call that has returned `length`, if the line has that. Also returns whether the line is
+    /// damaged.
     pub fn data(&self, length: Option<usize>) -> (Data, bool) {
         let is_vector = self.name.ends_with('v') || self.name.ends_with("msg");
         let start = self.after(if self.name.ends_with("msg") { "msg_iov" } else { "" });

@@ -4,9 +4,9 @@
 //! (`-i`). `grep` adds the name of the file, which for `-ff` ends in the thread.
 
 use super::call::number;
-use crate::input::text::logs::unwrap::head;
 use crate::input::text::packets::time;
 use crate::input::text::place::Piece;
+use crate::input::text::unwrap::head;
 
 pub(super) struct Prefix {
     /// The thread; 0 if the line has none.

@@ -1,8 +1,9 @@
 //! Takes off what was put around a text on its way from a program to the user.
 //!
-//! Each tool on that way adds a layer: a container runtime splits long lines and adds a prefix, a log service quotes
-//! them in JSON or CSV and puts the newest first, a terminal wraps them, and a mail program adds marks. The layers come
-//! in any order, so they are removed one at a time until none is left. Nothing here knows a client or a notation.
+//! Each tool on that way adds a layer: a container runtime splits long lines and adds a prefix, a log service
+//! quotes them in JSON or CSV and puts the newest first, a terminal wraps them, and a mail program adds
+//! marks. The layers come in any order, so they are removed one at a time until none is left. Nothing here
+//! knows a client or a notation.
 
 mod csv;
 mod json;
@@ -16,9 +17,9 @@ use std::borrow::Cow;
 use std::collections::HashMap;
 use std::ops::Range;
 
-pub(in crate::input::text) use self::record::Field;
+pub(super) use self::record::Field;
 use self::time::LogTime;
-use crate::input::text::place::{Piece, PlacedError};
+use super::place::{Piece, PlacedError};
 
 /// The maximum length of all prefixes of a line, in bytes.
 const LONGEST_PREFIX: usize = 400;
@@ -27,7 +28,7 @@ const LONGEST_PREFIX: usize = 400;
 const MAX_LAYERS: usize = 8;
 
 /// A text without its wrapping.
-pub(in crate::input::text) struct Unwrapped<'a> {
+pub(super) struct Unwrapped<'a> {
     original: &'a str,
     is_changed: bool,
     /// The lines, oldest first.
@@ -38,7 +39,7 @@ pub(in crate::input::text) struct Unwrapped<'a> {
 
 /// A line as the program wrote it.
 #[derive(Clone, Default)]
-pub(in crate::input::text) struct Line<'a> {
+pub(super) struct Line<'a> {
     /// Its position in the original text.
     pub at: usize,
     pub text: Cow<'a, str>,
@@ -46,7 +47,8 @@ pub(in crate::input::text) struct Line<'a> {
     pub source: Cow<'a, str>,
     /// The other fields of its record in a structured log.
     pub fields: Vec<Field>,
-    /// The position in `text` of the first line break that was removed and may have stood for any number of spaces.
+    /// The position in `text` of the first line break that was removed and may have stood for any number of
+    /// spaces.
     pub guessed_at: Option<usize>,
     /// The time in the innermost layer that has one.
     time: Option<LogTime>,
@@ -57,7 +59,7 @@ pub(in crate::input::text) struct Line<'a> {
 }
 
 /// The lines as one text.
-pub(in crate::input::text) struct Joined<'a> {
+pub(super) struct Joined<'a> {
     pub text: Cow<'a, str>,
     origins: Vec<Origin>,
 }
@@ -71,7 +73,7 @@ struct Origin {
 }
 
 /// Removes the wrapping of a text. The run time is linear in its length.
-pub(in crate::input::text) fn unwrap(text: &str) -> Unwrapped<'_> {
+pub(super) fn unwrap(text: &str) -> Unwrapped<'_> {
     let mut lines: Vec<Line<'_>> = Piece::whole(text).lines().map(Line::of).collect();
     let mut is_changed = text.contains(NO_BREAK_SPACE);
     let mut notes = Vec::new();
@@ -94,12 +96,18 @@ pub(in crate::input::text) fn unwrap(text: &str) -> Unwrapped<'_> {
 }
 
 /// The part of a line that can be prefixes.
-pub(in crate::input::text) fn head(line: &str) -> &str {
+pub(super) fn head(line: &str) -> &str {
     let end = (0..=LONGEST_PREFIX.min(line.len())).rev().find(|end| line.is_char_boundary(*end));
     &line[..end.unwrap_or(0)]
 }
 
 impl<'a> Unwrapped<'a> {
+    /// Reverses the order of the records, for a reader that sees from their content that the newest is first.
+    pub fn reverse(&mut self) {
+        order::reverse(&mut self.lines, &|_, line| line.continues_record);
+        self.is_changed = true;
+    }
+
     /// Joins the lines. Each field that could be bytes becomes a line after that of its record.
     pub fn joined(&self) -> Joined<'a> {
         if !self.is_changed {
@@ -122,7 +130,8 @@ impl<'a> Unwrapped<'a> {
 }
 
 impl Joined<'_> {
-    /// Converts a position to one in the original text. In a line that was quoted or wrapped, that is its start.
+    /// Converts a position to one in the original text. In a line that was quoted or wrapped, that is its
+    /// start.
     pub fn original(&self, at: usize) -> usize {
         let following = self.origins.partition_point(|origin| origin.joined <= at);
         self.origins[..following]
@@ -143,8 +152,8 @@ impl<'a> Line<'a> {
         line
     }
 
-    /// The time in microseconds, given the position at which the message begins. The time of the program is preferred
-    /// to those of collectors. Whole seconds do not count, since they would show as latencies.
+    /// The time in microseconds, given the position at which the message begins. The time of the program is
+    /// preferred to those of collectors. Whole seconds do not count, since they would show as latencies.
     pub fn time(&self, message: usize) -> Option<u64> {
         let own = time::last(head(&self.text[..message]));
         [own, self.time].into_iter().flatten().find(|time| time.has_fraction).map(|time| time.micros)
