@@ -281,7 +281,7 @@ fn json(catalogue: &Catalogue, frames: &[Vec<u8>]) -> Vec<Vec<u8>> {
     frames.iter().map(json).collect()
 }
 
-/// Excerpts of the recorded logs of each format, some of them as a container runtime stores them.
+/// Excerpts of the recorded logs of each format, also as a container runtime, a log service and a terminal keep them.
 fn logs() -> Vec<Vec<u8>> {
     const LINES: usize = 24;
     let folder = Path::new(crate::REPOSITORY).join("tests/kafka/logs/recorded");
@@ -297,6 +297,13 @@ fn logs() -> Vec<Vec<u8>> {
         for excerpt in lines.chunks(LINES).take(12) {
             let wrapped = excerpt.iter().map(|line| format!("{}\n", serde_json::json!({ "log": line })));
             seeds.extend([excerpt.join("\n"), wrapped.collect()].map(String::into_bytes));
+            let row = |(second, line): (usize, &&str)| {
+                format!("2026-01-05T10:00:{second:02}Z,\"{}\"\n", line.replace('"', "\"\""))
+            };
+            let rows: String = excerpt.iter().enumerate().rev().map(row).collect();
+            seeds.push(format!("Date,Message\n{rows}").into_bytes());
+            let folded: Vec<&[u8]> = excerpt.iter().flat_map(|line| line.as_bytes().chunks(80)).collect();
+            seeds.push(folded.join(&b'\n'));
         }
     }
     seeds

@@ -19,3 +19,4 @@ mod serializers;
 mod spellings;
 mod test_runners;
 mod traces;
+mod wrapped_logs;
