@@ -115,6 +115,8 @@ fn a_string_is_read_as_in_the_language_that_it_is_typical_of() {
         (r"'\x00\x01é'", b"\0\x01\xe9"),
         (r#""\NUL\DC2\200""#, b"\0\x12\xc8"),
         (r#"{"message": "sent b'\\x00\\x12\\n'"}"#, b"\0\x12\n"),
+        // One byte too many is no reason to read `\01` as octal.
+        (r#"b"\0\0\0\x04\0\x12\0\01""#, b"\0\0\0\x04\0\x12\0\x001"),
         // Only the size field shows that these are decimal.
         (r#""\0\0\0\4\0\18\0\0""#, b"\0\0\0\x04\0\x12\0\0"),
     ] {
@@ -139,6 +141,7 @@ fn pieces_are_joined() {
         "00 12  18\n00 00 00 00  0 ms\n00 02  2 bytes\n61 62   ab\nff  -1",
         "| 0 | key | 00 12 | 18 |\n| 2 | id | 00 00 00 00 | 0 |\n| 6 | name | 00 02 61 62 | ab |\n| 10 | end | ff | -1 |",
         "- `00 12`: key\n- `00 00 00 00`: id\n- `00 02 61 62 ff`: the rest",
+        "00 12  => key\n00 00 00 00 00 02  => id\n61  => a\n62: b\nff  => end",
         "Header:\n  00 12 (key)\n  00 00 00 00 (id)\nBody:\n  00 02 61 62 ff",
         " 9 | [0x00, 0x12, 0, 0, 0, 0,\n10 |  0, 2, 0x61, 0x62,\n11 |  0xff,\n12 | ]",
         "{\"msg\": \"sent 00 12 00 00 00 00 00 02 61 62 ff to 1\"}",
@@ -196,6 +199,7 @@ fn what_is_left_out_has_a_note() {
         assert_eq!((messages, lines), (vec![start.to_vec()], vec![line]), "{text}");
     }
     assert_eq!(with_notes("\"\\u0000\\u0012\\u0000\\ufffd\"").1, [1]);
+    assert_eq!(with_notes(r#""\u0000\u0000\u0000\u0004ab\u00e9""#).1, [1]);
     assert_eq!(with_notes("{0, 128, 010, 1}").1, [1]);
 }
 

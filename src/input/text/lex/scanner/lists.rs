@@ -222,7 +222,8 @@ impl<'a> Scanner<'a> {
         let is_remark = match token.kind {
             // No element is followed by a number without a comma between them.
             Kind::Word if token.starts_line => {
-                let has_words = !is_last && matches!(next_kind, Some(Kind::Word | Kind::Number));
+                let has_words =
+                    !is_last && matches!(next_kind, Some(Kind::Word | Kind::Number | Kind::String { .. }));
                 meaning(token.piece.text).is_none()
                     && self.scope.bracket.is_some()
                     && self

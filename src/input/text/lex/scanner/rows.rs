@@ -126,6 +126,11 @@ impl<'a> Scanner<'a> {
         let is_before_row = || self.tokens.second().is_some_and(|second| second.kind == Kind::Number);
         let follows_bar = self.previous.is_some_and(|previous| previous.kind == Kind::Bar);
         match next.kind {
+            Kind::Assign | Kind::Colon
+                if hex::is_group(text) && !is_before_row() && (next.gap > 1 || self.follows_rows(token)) =>
+            {
+                false
+            }
             Kind::Assign => !text.starts_with('0') || is_before_row(),
             Kind::Colon => is_count(text) || (is_before_row() && text.len() <= 2 * FIELD),
             Kind::Bar => {

@@ -70,7 +70,13 @@ impl<'a> Scanner<'a> {
 
     fn unescape(&mut self, opening: &str, content: Piece<'_>) -> Unescaped {
         let read = |content: Piece<'_>| {
-            unescape(content, self.dialect.unwrap_or_else(|| dialect_of(opening, content.text)))
+            let likely = dialect_of(opening, content.text);
+            let mut dialect = self.dialect.unwrap_or(likely);
+            // The other escapes of a string are better evidence than a size field, which may be wrong.
+            if likely.digits != COMMON.digits {
+                dialect.digits = likely.digits;
+            }
+            unescape(content, dialect)
         };
         let after_backslash = content.text.split_once('\\').map_or("", |(_, rest)| rest);
         let string = if after_backslash
@@ -100,6 +106,14 @@ impl<'a> Scanner<'a> {
         let lost = content.text.find('\u{fffd}').or_else(|| content.text.find("\\ufffd"));
         if let Some(at) = lost.or_else(|| content.text.find("\\uFFFD")) {
             let message = "this character replaces bytes that are not UTF-8, so their values are lost";
+            literal.notes.push(PlacedError::new(content.at + at, message));
+        } else if let Kind::String { opening, .. } = token.kind
+            && self.dialect.is_some_and(|dialect| dialect.wide == Wide::Utf8)
+            && dialect_of(opening, content.text).wide != Wide::Utf8
+            && let Some((at, _)) =
+                content.text.match_indices("\\u00").find(|(at, _)| is_wide(&content.text[at + 4..]))
+        {
+            let message = "this escape is read as two bytes of UTF-8, as the size field suggests, but may stand for one";
             literal.notes.push(PlacedError::new(content.at + at, message));
         } else if let Kind::String { opening, .. } = token.kind
             && self.dialect.is_none()
@@ -256,6 +270,11 @@ fn decode(text: Piece<'_>, is_cut: bool, is_named: bool) -> Option<Value> {
     let bytes = if is_cut { base64::decode_start(text.text)? } else { base64::decode(text.text).ok()? };
     let is_data = is_binary_data(&bytes) && bytes.len() >= 8;
     (!text.text.contains(' ') && (is_named || is_data)).then_some(Value::Encoded(bytes))
+}
+
+/// Whether the last two digits of an escape are beyond ASCII.
+fn is_wide(digits: &str) -> bool {
+    digits.starts_with(|c: char| c.to_digit(16) >= Some(8))
 }
 
 /// The content of the string with escapes in a text, or all of the text.
