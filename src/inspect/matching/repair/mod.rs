@@ -297,11 +297,16 @@ fn explain<'l, 'b>(
     let Some(best) = evidences.max().filter(|best| *best > least) else { return Vec::new() };
     found.retain(|found| found.evidence + MARGIN > best);
     fitting.retain(|(_, evidence)| evidence + 2 * MARGIN > best);
+    let mut found = best_of_each_place(found);
     let mut repairs = Vec::new();
     if !fitting.is_empty() {
+        // A list of places would only distract from a version that is about as good as any of them.
+        if found.len() > 1 && fitting.iter().any(|(_, evidence)| evidence + MARGIN > best) {
+            found.clear();
+        }
         repairs.push(Repair::Version(fitting.into_iter().map(|(version, _)| version).collect()));
     }
-    repairs.extend(best_of_each_place(found).iter().map(|found| Repair::Edits(Explanation::of(found))));
+    repairs.extend(found.iter().map(|found| Repair::Edits(Explanation::of(found))));
     repairs
 }
 
