@@ -194,6 +194,7 @@ fn a_flaw_lowers_a_reading_but_does_not_remove_it() {
             format!("{kind}, size field {has_size}, {damage:?}: {right} right and {wrong} wrong of {all}");
         // Many responses begin alike, and only their end tells them apart.
         let least = match (kind, damage) {
+            (_, Damage::None) if has_size => 100,
             ("responses", Damage::Cut) if !has_size => 55,
             ("responses", Damage::Cut | Damage::ExtraBytes) => 75,
             ("responses", _) => 85,

@@ -103,8 +103,8 @@ fn reading(catalogue: &Catalogue, input: &[u8], start: EntryStart) -> Option<Rea
     let bytes = if let EntryStart::Among(_) = start { &all[..whole] } else { &all };
     let mut fit = entries_fit(catalogue, bytes)?;
     let is_old = bytes[MAGIC_OFFSET] < 2;
-    // Zeros alone are an empty key and an empty value.
-    let has_content = bytes[MAGIC_OFFSET..].iter().any(|byte| *byte != 0);
+    // Hardly any message has an empty key. With one, it has the layout of a SyncGroup response without an error.
+    let has_content = bytes[MAGIC_OFFSET..].iter().take(6).any(|byte| *byte != 0);
     let is_filled = is_old && has_content && has_key_and_value(bytes);
     // The magic byte is the only sign of a batch without a valid checksum, so it must not be made up.
     let has_magic = !matches!(start, EntryStart::Before(MAGIC_OFFSET..));
