@@ -12,7 +12,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use self::line::{Remark, Transfer};
 use super::bodies::{Bodies, Body};
 use super::exchange::{Request, are_frames, header_length, length, prefer, response_id};
-use super::traffic::{CUT, Data, Kind, Moment, Socket, Traffic};
+use super::traffic::{CUT, Kind, Moment, Socket, Traffic};
 use crate::input::made_up::TlsMark;
 use crate::input::text::unwrap::{Line, head};
 
