@@ -111,7 +111,8 @@ fn reading(catalogue: &Catalogue, input: &[u8], start: EntryStart) -> Option<Rea
     let has_values = Fit { structure: fit.structure - MIN_STRUCTURE, ..fit }.is_significant();
     let is_batch = !is_old && (has_values || has_own_length(start) && whole == bytes.len());
     let is_credible = fit.is_verified || has_magic && (is_filled || is_batch);
-    if is_filled {
+    // Entries among other bytes must not outweigh a body that has the same entries, and explains those bytes too.
+    if is_filled && !matches!(start, EntryStart::Among(_)) {
         // They may be text, which other readings count as names.
         fit.evidence += KEY_AND_VALUE + bytes.len().min(MAX_TEXT) as i32 * 3 * BIT;
     } else if !is_old && whole > 0 {

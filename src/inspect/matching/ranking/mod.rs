@@ -24,6 +24,7 @@ use super::{Candidate, names_client};
 use crate::protocol::decode::Frame;
 use crate::protocol::decode::fragment::records_after_length;
 use crate::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
+use crate::protocol::decode::records::begins_with_batch;
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::{Direction, Rules};
 use messages::{Extent, Search};
@@ -90,7 +91,11 @@ impl<'f> Choices<'f> {
         let mut extents =
             vec![Extent { frame: self.frame, size, following: frames_evidence(catalogue, rest) }];
         // A number that counts all bytes after it is a size, not a field that has this value by chance.
-        if let (Some(whole), false) = (self.whole, size == SizeField::Exact) {
+        // Some layout matches the start of any batch, but its checksum shows that it is no message.
+        if let Some(whole) = self.whole
+            && size != SizeField::Exact
+            && !begins_with_batch(whole)
+        {
             extents.push(Extent {
                 frame: Frame::unsized_bytes(whole),
                 size: SizeField::Missing,

@@ -66,7 +66,9 @@ impl Ranking {
         let is_headless = |reading: &Reading| matches!(reading.subject, Subject::Headless(_));
         // A body after a size field is only named if it is better than a message.
         let least = if is_headless(first) { 0 } else { -2 * MARGIN };
-        if shown.is_some_and(|shown| first.score < shown.score + least) {
+        // A valid checksum is a fact. It is worth a word whenever the reading that is shown does not reach its batch.
+        let has_other_batch = first.fit.is_verified && shown.is_some_and(|shown| !shown.fit.is_verified);
+        if !has_other_batch && shown.is_some_and(|shown| first.score < shown.score + least) {
             return Vec::new();
         }
         parts.retain(|part| part.score + MARGIN > first.score && is_headless(part) == is_headless(first));

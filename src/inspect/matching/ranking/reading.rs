@@ -15,6 +15,9 @@ const EXACT_END: i32 = 8 * BIT;
 /// The evidence from a valid checksum. It covers all bytes of its batch, so it beats any layout that merely fits them.
 const VERIFIED: i32 = 4096 * BIT;
 
+/// The number of bytes by which a layout may miss the end of a frame, and still count as ending there.
+const NEAR_END: u64 = 4;
+
 /// The default of a broker's `socket.request.max.bytes`. Responses are smaller.
 const MAX_SIZE: i32 = 100 << 20;
 /// An input of this length bears out a larger size.
@@ -189,7 +192,8 @@ impl Flaw {
             Flaw::Oversized(_) | Flaw::OtherHeader => 16,
             Flaw::Short(bytes) => 14 + amount(bytes),
             Flaw::Extra(bytes) => 22 + 2 * amount(bytes),
-            Flaw::Repairable => 30,
+            // The search bends many layouts until they fit, so a plain flaw at the end is the better explanation.
+            Flaw::Repairable => 40,
             Flaw::Broken => 44,
         };
         bits * BIT
@@ -237,7 +241,9 @@ fn suffices(fit: Fit, size: SizeField, flaw: Flaw) -> bool {
         _ => 32,
     };
     // Opaque bytes only confirm a layout by where they end.
-    let opaque = if fit.end == End::Exact { 0 } else { fit.opaque.max(0) };
+    let is_nearly_whole =
+        size.delimits() && matches!(flaw, Flaw::Short(..=NEAR_END) | Flaw::Extra(..=NEAR_END));
+    let opaque = if fit.end == End::Exact || is_nearly_whole { 0 } else { fit.opaque.max(0) };
     let structure = fit.structure.saturating_sub(opaque).saturating_sub(bits * BIT);
     fit.is_verified || Fit { structure, ..fit }.is_significant()
 }
