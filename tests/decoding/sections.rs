@@ -218,7 +218,6 @@ fn records_of_every_form() {
     }
 }
 
-/// JSON has no sections. Elements that are not in memory are written as bytes.
 #[test]
 fn a_run_of_malformed_records_ends_in_the_same_place_in_any_section() {
     let catalogue = Catalogue::embedded();
@@ -247,6 +246,39 @@ fn a_run_of_malformed_records_ends_in_the_same_place_in_any_section() {
     }
 }
 
+#[test]
+fn a_run_of_malformed_records_costs_no_sound_record_before_it_or_in_the_next_batch() {
+    let catalogue = Catalogue::embedded();
+    let mut decoder = Decoder::new(&catalogue);
+    // Forty records with a null key and a null value, then zeros.
+    let mut bytes = Vec::new();
+    for offset_delta in 0..40 {
+        bytes.extend([12, 0, 0, 2 * offset_delta, 1, 1, 0]);
+    }
+    bytes.extend([0; 1500]);
+    for (attributes, bytes) in [(4, zstd::encode_all(&bytes[..], 1).unwrap()), (0, bytes)] {
+        let damaged = Batch {
+            attributes,
+            records: Records::Compressed(bytes),
+            record_count: Some(1540),
+            last_offset_delta: 1539,
+            ..batches::batch(vec![])
+        };
+        let mut records = Vec::new();
+        for entry in [Entry::Batch(damaged), batch(0, 1100)] {
+            encode(&entry, &mut records).unwrap();
+        }
+        let frame = produce(&mut decoder, 9, records);
+        let (whole, _) = text(&mut decoder, &catalogue, &frame, None, 1 << 20);
+        assert!(whole.contains("the last 1000 records") && whole.contains("Record[1099]"));
+        for nodes in [150, 7000] {
+            let (pieces, _) = text(&mut decoder, &catalogue, &frame, None, nodes);
+            assert!(pieces == whole, "attributes {attributes}, {nodes} nodes");
+        }
+    }
+}
+
+/// JSON has no sections. Elements that are not in memory are written as bytes.
 #[test]
 fn json_has_the_rest_as_bytes() {
     let catalogue = Catalogue::embedded();

@@ -32,8 +32,9 @@ pub(super) struct Known {
     pub(super) has_tail: bool,
     /// Whether the child in which the section starts is followed by others.
     pub(super) has_more: bool,
-    /// Whether its last records were not decoded, because too many before them are malformed.
-    pub(super) is_abandoned: bool,
+    /// The number of its records after which the rest was not decoded, because too many are malformed. `end` cannot
+    /// say that, since a section that is [completed](Tree::complete) does not count the elements after it.
+    pub(super) abandoned_after: Option<u64>,
 }
 
 impl Tree {
@@ -86,12 +87,15 @@ impl Tree {
         true
     }
 
-    /// The number of records after which the first section abandoned the batch that has just been opened, if it did.
+    /// The number of records after which an earlier section abandoned the batch that has just been opened, if it did.
     /// A section that starts within a run of malformed records cannot count that run itself.
     pub(crate) fn abandoned_after(&self) -> Option<u64> {
-        let batch = self.section.open.last().filter(|batch| batch.phase == Phase::Before)?;
-        let known = self.section.known(batch.number)?;
-        known.is_abandoned.then_some(known.end.elements)
+        let batch = self.section.open.last()?;
+        // Within the section, `open` still has the containers that were closed since its start. Those have a span.
+        if batch.phase != Phase::Before || self.nodes[batch.index].span() > 0 {
+            return None;
+        }
+        self.section.known(batch.number)?.abandoned_after
     }
 
     /// Whether another section follows.
@@ -128,7 +132,7 @@ impl Tree {
         let (mut has_tail, mut has_more, mut is_begun) = (true, false, false);
         let Some(number) = self.number(container) else { return };
         let before = self.section.known(number);
-        let mut is_abandoned = before.is_some_and(|known| known.is_abandoned);
+        let mut abandoned_after = before.and_then(|known| known.abandoned_after);
         // Diagnostics just before the section may not have left a node.
         let count = |next: usize| match before {
             Some(known) if next <= self.section.first => known.begin.count,
@@ -145,9 +149,11 @@ impl Tree {
                 // is repeated with it.
                 let is_of_last = !std::mem::replace(&mut has_tail, true);
                 let is_repeated = self.diagnostic(child).is_some_and(is_repeated_diagnostic);
-                is_abandoned |= self
-                    .diagnostic(child)
-                    .is_some_and(|diagnostic| matches!(diagnostic.kind, DiagnosticKind::NoRecords { .. }));
+                if let Some(diagnostic) = self.diagnostic(child)
+                    && matches!(diagnostic.kind, DiagnosticKind::NoRecords { .. })
+                {
+                    abandoned_after.get_or_insert(all.elements);
+                }
                 let end_of_last = u64::from(origin.unwrap_or(0)) + all.bytes;
                 if is_of_last && is_repeated && u64::from(node.start()) < end_of_last {
                     all.count = count(next);
@@ -185,7 +191,7 @@ impl Tree {
             Some(known) => *known,
             None => {
                 let (len, begin) = (self.nodes[container].len(), begin.unwrap_or(all));
-                Known { number, len, begin, end: all, last_batch, has_tail, has_more, is_abandoned }
+                Known { number, len, begin, end: all, last_batch, has_tail, has_more, abandoned_after }
             }
         });
     }
