@@ -75,6 +75,31 @@ fn secrets_in_pcapng_files_are_used() {
     }
 }
 
+#[test]
+fn a_filter_by_topic_decrypts_no_more_than_a_reading_without_it() {
+    let (_, keys) = sample();
+    let order = Order::Little;
+    let section = |packets: Vec<Captured>| {
+        let blocks = packets.into_iter().map(|packet| Block::Enhanced(0, packet)).collect();
+        pcapng(&[Section { order, interfaces: vec![Interface::new(1)], blocks }])
+    };
+    let padding = vec![0; keys.len().next_multiple_of(4) - keys.len()];
+    let body = [&order.u32(0x544c_534b)[..], &order.u32(keys.len() as u32), &keys, &padding].concat();
+    let secrets = block(order, 10, &body);
+    let early = [section(Vec::new()), secrets.clone(), section(packets())].concat();
+    let late = [section(packets()), secrets].concat();
+    for (capture, is_decrypted) in [(early, true), (late, false)] {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        fs::write(&file, capture).unwrap();
+        for filter in [&[][..], &["--topic", "orders"]] {
+            // The key log is that of another capture.
+            let list = ["list", "--keylog", "kafkajs_tls.keys", file.path().to_str().unwrap()];
+            let ran = run(&[&list[..], filter].concat());
+            assert_eq!(ran.text().contains("orders"), is_decrypted, "{filter:?}: {}", ran.text());
+        }
+    }
+}
+
 fn run(arguments: &[&str]) -> Ran {
     kdissect(arguments).current_dir(common::samples().join("captures")).run()
 }

@@ -36,9 +36,11 @@ impl Reader<'_> {
             budget: Budget::new(self.settings.budget.bytes()),
             ..self.settings.clone()
         };
+        // Key logs can be pipes, so they are read once. The search works on a copy: with the secrets that it finds on
+        // its way, the main reading would decrypt more than without the filter, and number the messages differently.
+        self.keys = self.take_keys();
+        let keys = self.keys.as_ref().map(|keys| keys.copy_within(&settings.budget));
         let mut decoder = CaptureDecoder::new(self.catalogue, settings, CaptureInput::names(&files));
-        let mut keys = self.take_keys();
-        let key_notes = keys.as_mut().map(|keys| keys.take_notes());
         if let Some(keys) = keys {
             decoder.session.set_key_log(keys, &mut Discard);
         }
@@ -48,10 +50,6 @@ impl Reader<'_> {
 
         // A topic that was deleted and created again has several ids.
         self.settings.known_topics = decoder.session.topic_names().ids_of(&self.filter.topics);
-        // Key logs can be pipes, so their secrets and notes are handed on.
-        if let Some(notes) = key_notes {
-            self.keys = decoder.session.take_key_log().map(|keys| keys.rewound(notes));
-        }
     }
 }
 

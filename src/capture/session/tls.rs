@@ -40,11 +40,6 @@ impl Session<'_> {
         self.state.report_key_log(output);
     }
 
-    /// Takes the secrets at the end of a capture.
-    pub(crate) fn take_key_log(&mut self) -> Option<KeyLog> {
-        self.state.tls.take().map(|tls| tls.log)
-    }
-
     /// Adds secrets in the format of key logs, such as those in pcapng files. `name` is the name for notes.
     pub fn add_secrets(&mut self, name: &str, text: &[u8], output: &mut dyn Sink) {
         if self.state.tls.is_none() {

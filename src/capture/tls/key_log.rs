@@ -40,7 +40,7 @@ pub enum SecretKind {
 }
 
 /// The labels of the secrets that are needed.
-const LABELS: [(&str, SecretKind); 6] = [
+pub(super) const LABELS: [(&str, SecretKind); 6] = [
     ("CLIENT_RANDOM", SecretKind::Master),
     ("CLIENT_EARLY_TRAFFIC_SECRET", SecretKind::ClientEarly),
     ("CLIENT_HANDSHAKE_TRAFFIC_SECRET", SecretKind::ClientHandshake),
@@ -207,10 +207,13 @@ impl KeyLog {
         self.sessions.get(random, kind)
     }
 
-    /// The same secrets, as if no connection had used them, and with notes that are still to be reported.
-    pub(crate) fn rewound(mut self, notes: Vec<KeyLogNote>) -> KeyLog {
-        self.sessions.set_unused();
-        KeyLog { notes, search: protection::Budget(self.budget.bytes() as u64), ..self }
+    /// The secrets so far, without the logs and their notes, and charged to another budget.
+    pub(crate) fn copy_within(&self, budget: &Budget) -> KeyLog {
+        KeyLog {
+            sessions: self.sessions.copy_within(budget),
+            resumable: self.resumable.copy_within(budget),
+            ..KeyLog::new(budget)
+        }
     }
 
     /// Records that a connection has the secrets of a session.

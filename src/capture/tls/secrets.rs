@@ -1,6 +1,6 @@
 //! The secrets of many sessions in little memory: about 330 bytes for a session of TLS 1.3.
 
-use super::key_log::{Random, SecretKind};
+use super::key_log::{LABELS, Random, SecretKind};
 use crate::support::budget::{Budget, Share, Table};
 
 /// The memory of a session besides its row and its secrets: its place in the order, and the allocator's overhead.
@@ -40,6 +40,19 @@ impl Secrets {
     pub fn new(budget: &Budget) -> Secrets {
         let sessions = Table::new(budget.account(Share::Connections, INCOMPLETE));
         Secrets { sessions, order: Vec::new(), recent: None, memory: 0, budget: budget.clone() }
+    }
+
+    /// The same secrets in the same order, all unused, and charged to another budget.
+    pub fn copy_within(&self, budget: &Budget) -> Secrets {
+        let mut copy = Secrets::new(budget);
+        for random in &self.order {
+            for (_, kind) in LABELS {
+                if let Some(secret) = self.get(random, kind) {
+                    copy.set(random, kind, secret);
+                }
+            }
+        }
+        copy
     }
 
     /// The number of sessions.
@@ -85,11 +98,6 @@ impl Secrets {
             session.is_used = true;
             self.recent = Some(session.place);
         }
-    }
-
-    pub fn set_unused(&mut self) {
-        self.sessions.iter_mut().for_each(|(_, session)| session.is_used = false);
-        self.recent = None;
     }
 
     /// The unused sessions by their distance from the one that was used last, or else from an end of the log.
