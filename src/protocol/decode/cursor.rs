@@ -190,7 +190,7 @@ impl<'b, R: Receiver> Cursor<'b, R> {
     pub fn raw(&mut self, field: u16, len: usize) {
         if len > 0 {
             let is_secret = self.is_sensitive
-                || self.receiver.tree().is_some()
+                || self.receiver.tree().is_some_and(|tree| tree.takes_nodes())
                     && Bindings::get().shapes().may_have_secret(&self.rest[..len]);
             self.leaf(NodeType::new(Kind::Raw, Flags::SECRET.only_if(is_secret), field), len);
         }

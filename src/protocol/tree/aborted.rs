@@ -72,18 +72,28 @@ impl Tree {
         for child in self.children(parent) {
             match self.nodes[child].kind() {
                 Kind::Struct | Kind::Array => self.find_aborted(child, data, notes),
-                Kind::Records => {
-                    let ends = TransactionEnds::of(self, data, parent, child);
-                    let is_aborted = |batch: &usize| {
-                        let node = &self.nodes[*batch];
-                        node.kind() == Kind::Batch
-                            && node.is_builtin(builtin::BATCH)
-                            && ends.is_aborted(node.bytes(data)) == Some(true)
-                    };
-                    let aborted = self.children(child).filter(is_aborted);
-                    notes.extend(aborted.map(|batch| self.about(batch, DiagnosticKind::Aborted)));
-                }
+                Kind::Records => self.find_aborted_in(parent, child, data, notes),
                 _ => {}
+            }
+        }
+    }
+
+    /// Adds a note for each aborted batch in the field `records` of a `structure`.
+    fn find_aborted_in(&self, structure: usize, records: usize, data: Data<'_>, notes: &mut Vec<Diagnostic>) {
+        // The ends are searched for in the whole field, which is not worth it for each section without a transaction.
+        let mut ends = None;
+        for batch in self.children(records) {
+            let node = &self.nodes[batch];
+            if node.kind() != Kind::Batch || !node.is_builtin(builtin::BATCH) {
+                continue;
+            }
+            let bytes = node.bytes(data);
+            if TransactionalBatch::of(bytes).is_none() {
+                continue;
+            }
+            let ends = ends.get_or_insert_with(|| TransactionEnds::of(self, data, structure, records));
+            if ends.is_aborted(bytes) == Some(true) {
+                notes.push(self.about(batch, DiagnosticKind::Aborted));
             }
         }
     }

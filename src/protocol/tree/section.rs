@@ -186,6 +186,13 @@ impl Tree {
         self.nodes.len() + count <= self.section.room
     }
 
+    /// Whether further nodes are kept or folded. They are ignored once the rest of the message is known from the
+    /// section before, while the decoder leaves the open containers.
+    #[inline]
+    pub(crate) fn takes_nodes(&self) -> bool {
+        self.section.phase != Phase::Over
+    }
+
     /// The indices of the nodes in the section. The other nodes belong to other sections, or are the
     /// ancestors of these.
     pub fn section(&self) -> std::ops::Range<usize> {

@@ -23,7 +23,7 @@ impl<'b, R: Receiver> Cursor<'b, R> {
         let is_unread = field == builtin::SKIPPED_RECORDS
             || Codec::ALL.iter().any(|codec| builtin::compressed_by(*codec) == field);
         !is_unread
-            && self.receiver.tree().is_some()
+            && self.receiver.tree().is_some_and(|tree| tree.takes_nodes())
             && Bindings::get().shapes().may_have_secret_in_records(self.rest)
     }
 
