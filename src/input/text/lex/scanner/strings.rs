@@ -149,7 +149,15 @@ impl<'a> Scanner<'a> {
     /// Reads a string of hex or base64, with the strings that are joined to it: they may be split anywhere.
     fn encoded(&mut self, token: Token<'a>, content: Piece<'a>) -> bool {
         let last = self.scan.literals.last();
-        let is_first = self.link() == Link::Apart || last.is_none() || self.kept < self.scan.literals.len();
+        // A row in a table of tests has nothing to do with the row before it.
+        let begins_tuple = self.scope.role == Role::Tuple
+            && self.scope.is_element
+            && self.scope.start == self.scan.literals.len()
+            && self.tokens.next_is(Kind::Comma);
+        let is_first = self.link() == Link::Apart
+            || last.is_none()
+            || begins_tuple
+            || self.kept < self.scan.literals.len();
         let continues = !is_first
             && last.is_some_and(|last| matches!(last.value, Value::Encoded(_)))
             && self.scope.start < self.scan.literals.len();
