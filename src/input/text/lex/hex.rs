@@ -58,6 +58,15 @@ pub fn is_group(word: &str) -> bool {
     !word.is_empty() && word.len().is_multiple_of(2) && word.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
+/// Whether a text is several bytes with a space between them. Hashes and ids have none, and decimal numbers have
+/// neither letters nor leading zeros.
+pub fn is_spaced(text: &str) -> bool {
+    let is_only_hex = |word: &str| word.starts_with('0') || word.contains(char::is_alphabetic);
+    text.trim().contains(' ')
+        && text.split_whitespace().all(|word| word.len() == 2 && is_group(word))
+        && text.split_whitespace().any(is_only_hex)
+}
+
 pub fn is_separator(c: char) -> bool {
     c.is_whitespace() || matches!(c, ':' | '-' | ',' | '_')
 }

@@ -8,7 +8,7 @@ use super::{is_binary_data, is_text};
 use crate::input::text::decoded::Found;
 use crate::input::text::packets::link_type;
 use crate::input::text::place::PlacedError;
-use crate::input::text::wholeness::{groups, is_whole};
+use crate::input::text::wholeness::{Frames, frames, groups, is_whole};
 
 /// Adjacent bytes.
 #[derive(Default, Debug)]
@@ -186,11 +186,17 @@ pub fn select(runs: Vec<Run>, needed: Evidence) -> Result<Vec<Found>, PlacedErro
     let evidence: Vec<Evidence> = runs.iter().map(Run::evidence).collect();
     let first = evidence.iter().position(|evidence| *evidence >= needed).unwrap_or(0);
     let last = evidence.iter().rposition(|evidence| *evidence >= needed).unwrap_or(0);
+    // Whatever follows the start of a frame may be its rest.
+    let is_unfinished = runs.get(last).is_some_and(|run| {
+        let Frames { whole, missing } = frames(&run.found.bytes);
+        whole == 0 && missing.is_some() && run.found.bytes.starts_with(&[0, 0]) && run.found.cut.is_none()
+    });
+    let end = if is_unfinished { runs.len() } else { last };
     let mut selected = Vec::new();
     let mut notes = Vec::new();
     let mut errors = Vec::new();
     for (index, (run, evidence)) in runs.into_iter().zip(evidence).enumerate() {
-        let is_between = (first..last).contains(&index);
+        let is_between = (first..end).contains(&index);
         if evidence >= needed {
             match run.error {
                 Some(error) => errors.push(error),

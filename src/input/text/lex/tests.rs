@@ -169,6 +169,10 @@ fn several_constants_are_several_messages() {
         );
     }
     // Unless a size field shows that they are the pieces of one.
+    assert_eq!(
+        bytes("add(part: \"00 00 00 09 00 12\")\nadd(part: \"61 62 63 64 6e\")\nadd(part: \"66 00\")"),
+        b"\0\0\0\x09\0\x12abcdnf\0"
+    );
     assert_eq!(bytes("size = b'\\0\\0\\0\\5'\nkey = b'\\0\\x12'\nname = b'abc'"), b"\0\0\0\x05\0\x12abc");
 }
 
@@ -201,6 +205,8 @@ fn what_is_left_out_has_a_note() {
     }
     assert_eq!(with_notes("\"\\u0000\\u0012\\u0000\\ufffd\"").1, [1]);
     assert_eq!(with_notes(r#""\u0000\u0000\u0000\u0004ab\u00e9""#).1, [1]);
+    assert_eq!(with_notes("head = '000000200012'\nrest = '6162636465666768'").1, [2]);
+    assert!(with_notes("wire = '0000000400120000'\nhash = '6162636465666768'").1.is_empty());
     assert_eq!(with_notes("{0, 128, 010, 1}").1, [1]);
 }
 

@@ -190,9 +190,11 @@ impl<'a> Scanner<'a> {
         let mut literal = Literal::new(token.piece.at, value);
         /// Shorter strings of digits are dates and ids.
         const SHORTEST: usize = 6;
-        literal.is_marked = is_named;
-        literal.is_anchor =
-            is_named || continues || literal.bytes().len() >= SHORTEST || literal.bytes().starts_with(&[0]);
+        literal.is_marked = is_named || hex::is_spaced(&text);
+        literal.is_anchor = literal.is_marked
+            || continues
+            || literal.bytes().len() >= SHORTEST
+            || literal.bytes().starts_with(&[0]);
         self.push(literal);
         if is_cut {
             self.push_linked(Literal::new(content.end(), Value::Omission), Link::Joined);
