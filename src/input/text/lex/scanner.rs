@@ -421,6 +421,9 @@ impl<'a> Scanner<'a> {
                 }
             }
         }
+        if self.follows_field(token) {
+            self.between = Between::Operator;
+        }
         scope.bracket = Some(bracket);
         scope.start = self.scan.literals.len();
         scope.is_element = matches!(self.between, Between::Comma | Between::TupleComma);
@@ -430,6 +433,21 @@ impl<'a> Scanner<'a> {
         }
         self.outer.push(std::mem::replace(&mut self.scope, scope));
         self.syntax();
+    }
+
+    /// Whether a bracket follows those of a short field in its line: `[00 12] [00 04]`.
+    fn follows_field(&self, open: Token<'a>) -> bool {
+        let is_field = |literal: &Literal| match &literal.value {
+            Value::List(numbers) => {
+                literal.link == Link::Joined || (numbers.has_hex() && numbers.bytes().len() <= rows::FIELD)
+            }
+            _ => false,
+        };
+        !open.starts_line
+            && self.between == Between::Syntax
+            && self.previous.is_some_and(|previous| previous.kind == Kind::Close)
+            && self.tokens.peek().is_some_and(|first| super::hex::is_group(first.piece.text))
+            && self.scan.literals.last().is_some_and(is_field)
     }
 
     fn close(&mut self) {

@@ -364,7 +364,10 @@ impl<'a> Tokens<'a> {
         let compound = compound(text);
         let continues_groups =
             self.ahead.is_some_and(|token| token.kind == Kind::Number && token.piece.text.contains(':'));
-        let begins_groups = compound.starts_with("00:") && is_blank_line(&text[compound.len()..]);
+        // The colon that leads to the bytes of the next line belongs to these.
+        let rest = &text[compound.len()..];
+        let has_last_colon = compound.contains(':') && rest.strip_prefix(':').is_some_and(ends_line);
+        let begins_groups = compound.starts_with("00:") && (has_last_colon || ends_line(rest));
         let widths: Vec<usize> = compound.split([':', '-']).take(6).map(str::len).collect();
         let is_time = match widths[..] {
             [2, 2] | [2, 2, 2] => compound.contains(':') && !continues_groups && !begins_groups,
@@ -373,7 +376,7 @@ impl<'a> Tokens<'a> {
         };
         let is_time = is_time && !compound.contains(char::is_alphabetic);
         if compound == name || (!is_time && compound.split([':', '-']).all(hex::is_group)) {
-            return (Kind::Number, compound.len());
+            return (Kind::Number, compound.len() + usize::from(has_last_colon));
         }
         // The milliseconds of a time can follow a comma.
         let fraction = text[compound.len()..].strip_prefix(',').map_or("", trivia::name);
@@ -507,6 +510,12 @@ impl<'a> Tokens<'a> {
 
 fn is_blank_line(text: &str) -> bool {
     text.is_empty() || text.starts_with(['\r', '\n'])
+}
+
+/// Whether a line has nothing more than a comment.
+fn ends_line(text: &str) -> bool {
+    let rest = text.trim_start_matches([' ', '\t']);
+    is_blank_line(rest) || trivia::line_comment(rest, Some(' ')).is_some()
 }
 
 /// A big-endian number of `width` bytes.

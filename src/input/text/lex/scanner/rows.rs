@@ -15,7 +15,7 @@ use crate::input::text::place::{Piece, PlacedError};
 use crate::input::text::wholeness::is_whole;
 
 /// The maximum size of a field other than a string.
-const FIELD: usize = 8;
+pub(super) const FIELD: usize = 8;
 
 /// The note for characters that may be a field or a remark.
 pub(super) const TEXT_AMONG_HEX: &str = "this text is taken for a remark, not for bytes; write it in hex";
@@ -182,7 +182,9 @@ impl<'a> Scanner<'a> {
             let after = ahead.peek_in_line();
             let is_group = match word.kind {
                 Kind::Number if is_separator => {
-                    hex::is_group(word.piece.text) && !is_remark(&words, word, after, true)
+                    let prefix = if first.piece.text.starts_with("0x") { "0x" } else { "" };
+                    let digits = word.piece.text.strip_prefix(prefix).unwrap_or(word.piece.text);
+                    hex::is_group(digits) && !is_remark(&words, word, after, true)
                 }
                 Kind::Number => !is_remark(&words, word, after, word.gap > 1),
                 // A damaged byte among others is an error, not the start of a remark.
