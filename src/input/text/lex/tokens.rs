@@ -228,7 +228,9 @@ impl<'a> Tokens<'a> {
             self.comments == Comments::Opened && if starts_line { !*is_opened } else { follows_words };
         if let Some(mark) = trivia::line_comment(text, before) {
             *is_opened = true;
-            return Some(if opens { mark } else { text.find('\n').unwrap_or(text.len()) });
+            // Haskell and Lua write two dashes. More of them divide the line of a log, also after a number.
+            let is_rule = self.comments == Comments::Opened && text.starts_with("---");
+            return Some(if opens || is_rule { mark } else { text.find('\n').unwrap_or(text.len()) });
         }
         let [open, close] = trivia::block_comment(text, before)?;
         if opens || self.has_unclosed_comment {
