@@ -37,6 +37,7 @@ pub fn scan(text: &str, comments: Comments, dialect: Option<Dialect>) -> Scan {
         between: Between::Other,
         scope: Scope::default(),
         outer: Vec::new(),
+        closed: 0,
         kept: 0,
         joined: 0,
         last_data: None,
@@ -95,6 +96,8 @@ struct Scope {
     is_encoded: bool,
     /// Whether one number in it is a length, as in `bytes(4)`.
     takes_length: bool,
+    /// Whether it is a call whose result an operator joins to the value before it.
+    is_operand: bool,
 }
 
 /// The variable that the last bytes belong to.
@@ -115,6 +118,8 @@ struct Scanner<'a> {
     between: Between,
     scope: Scope,
     outer: Vec<Scope>,
+    /// The index of the first literal in the brackets that were closed last.
+    closed: usize,
     /// The number of literals that may matter. Those after them are dropped once nothing is joined to them.
     kept: usize,
     /// The number of numbers in the lists that are joined to the last literal.
@@ -165,6 +170,7 @@ impl<'a> Scanner<'a> {
             Kind::Times(times) => self.repeat(token, times, true),
             Kind::Repeats(times) => self.repeat(token, times, false),
             Kind::Method => self.forget_value(token),
+            Kind::Edit => self.edit(token),
             Kind::Omission => self.omission(token),
             Kind::Colon | Kind::Bar | Kind::Other => self.interrupt(token),
         }
@@ -335,6 +341,7 @@ impl<'a> Scanner<'a> {
             return self.append_to(self.name);
         }
         if meaning(value) != Some(Meaning::Appender)
+            && !is_writer(split_path(value).1)
             && self.owner.is_some_and(|owner| owner.name == self.name)
         {
             self.owner = None;
@@ -378,6 +385,7 @@ impl<'a> Scanner<'a> {
                 self.unknown(token);
                 self.between = Between::Other;
                 scope.role = Role::Call;
+                scope.is_operand = self.previous.is_some_and(|previous| previous.kind == Kind::Plus);
             }
         }
         self.open(open, Bracket::Round, scope);
@@ -453,8 +461,9 @@ impl<'a> Scanner<'a> {
     fn close(&mut self) {
         let scope = std::mem::replace(&mut self.scope, self.outer.pop().unwrap_or_default());
         let is_empty = self.scan.literals.len() <= scope.start;
+        self.closed = scope.start;
         if scope.role == Role::Call {
-            self.close_call(scope.start);
+            self.close_call(scope);
         } else if self.between == Between::Other || (is_empty && self.between != Between::Nothing) {
             return;
         }
@@ -463,12 +472,14 @@ impl<'a> Scanner<'a> {
 
     /// Decides between the call of an unknown function and its arguments: bytes in them are meant as they are, but
     /// numbers and names only make up its result.
-    fn close_call(&mut self, start: usize) {
+    fn close_call(&mut self, Scope { start, is_operand, .. }: Scope) {
         let Some(call) = start.checked_sub(1).and_then(|call| self.scan.literals.get_mut(call)) else {
             return;
         };
         if self.last_data.is_some_and(|data| data >= start) {
-            call.link = Link::Apart;
+            if !is_operand {
+                call.link = Link::Apart;
+            }
         } else if call.link != Link::Apart || self.kept <= start {
             self.drop_after(start);
             self.owner = self.owner.map(|owner| Owner { end: owner.end.min(start), ..owner });
@@ -510,6 +521,18 @@ impl<'a> Scanner<'a> {
         // What follows in the same list or line is the end of the same bytes.
         if self.tokens.peek_in_line().is_some_and(|next| next.kind == Kind::Number) {
             self.between = Between::Operator;
+        }
+    }
+
+    /// Notes that code changes the last literal. Its bytes are still the best guess.
+    fn edit(&mut self, token: Token<'a>) {
+        let is_attached = matches!(self.between, Between::Nothing | Between::Syntax);
+        match self.scan.literals.last_mut() {
+            Some(last) if is_attached => {
+                let message = "this is not evaluated; the bytes are decoded as they are written";
+                last.notes.push(PlacedError::new(token.piece.at, message));
+            }
+            _ => self.interrupt(token),
         }
     }
 

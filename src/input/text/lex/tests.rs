@@ -192,6 +192,14 @@ fn what_is_left_out_has_a_note() {
         ("new byte[] {(byte) (size >> 8),\n0, 18, 0, 0, 0, 0, 0, 7}", 1),
         ("[]byte{size >> 8,\n0, 18, 0, 0, 0, 0, 0, 7}", 1),
         ("struct.pack('>i', 8) +\nb'\\0\\x12\\0\\0\\0\\0\\0\\7'", 1),
+        ("b'\\0\\x12\\0\\0\\0\\0\\0\\7'[4:]", 1),
+        ("Buffer.from([0, 18, 0, 0, 0, 0, 0, 7])\n.slice(4)", 2),
+        ("w := []byte{0, 18, 0, 0, 0, 0, 0, 7}\nw = binary.BigEndian.AppendUint16(w, 3)", 2),
+        ("(b'\\0\\x12\\0\\0' + b'\\0\\0\\0\\7') * 2", 1),
+        ("'0012' . '00000000' . '0007'\n . bin2hex('cafe') . '00'", 2),
+        ("\"0012000000000007\" +\nhex(\"shop\") + \"00\"", 2),
+        ("f'0012000000000007{size:04x}ffff'", 1),
+        ("\"\\x00\\x12\\x00\\x00\\x00\\x00\\x00\\x07#{id}\\x00\"", 1),
         ("<<18:16, 0:16, 7:32,\nName/binary>>", 2),
         ("w.put_slice(&[0, 18, 0, 0, 0, 0, 0, 7]);\nw.put_i16(-1);", 2),
         ("tags = b'\\x00'\nwire = b'\\0\\x12\\0\\0\\0\\0\\0\\7'", 1),
@@ -211,6 +219,8 @@ fn what_is_left_out_has_a_note() {
     assert_eq!(with_notes(r#""\u0000\u0000\u0000\u0004ab\u00e9""#).1, [1]);
     assert_eq!(with_notes("head = '000000200012'\nrest = '6162636465666768'").1, [2]);
     assert!(with_notes("wire = '0000000400120000'\nhash = '6162636465666768'").1.is_empty());
+    assert_eq!(with_notes("b'\\0\\x12\\0\\0' +\nchecksum(b'\\0\\0\\0\\7')").1, [2]);
+    assert_eq!(bytes(r#""\x00\x00\x00\x07${HOME}""#), b"\0\0\0\x07${HOME}");
     assert_eq!(with_notes("{0, 128, 010, 1}").1, [1]);
 }
 

@@ -45,6 +45,8 @@ pub enum Kind<'a> {
     Repeats(usize),
     /// A method that gives another value.
     Method,
+    /// A slice, or a method that gives similar bytes.
+    Edit,
     /// `...`, or a count of what is left out.
     Omission,
     Other,
@@ -171,7 +173,7 @@ impl<'a> Tokens<'a> {
         self.ahead.is_some_and(|token| {
             matches!(
                 token.kind,
-                Kind::Number | Kind::String { .. } | Kind::Word | Kind::Close | Kind::Times(_)
+                Kind::Number | Kind::String { .. } | Kind::Word | Kind::Close | Kind::Times(_) | Kind::Edit
             )
         })
     }
@@ -323,7 +325,7 @@ impl<'a> Tokens<'a> {
     }
 
     fn string(&self, starts_line: bool) -> Option<(Kind<'a>, usize)> {
-        const PREFIXES: [&str; 12] = ["", "b", "B", "u", "c", "$", "r", "br", "rb", "x", "X", "u8"];
+        const PREFIXES: [&str; 13] = ["", "b", "B", "u", "c", "f", "$", "r", "br", "rb", "x", "X", "u8"];
         let text = self.rest.text;
         if let Some(length) = bare(text, starts_line) {
             return Some((
@@ -415,7 +417,10 @@ impl<'a> Tokens<'a> {
             [b'`', b'`', b'`', ..] => (Kind::Other, 3 + trivia::name(&text[3..]).len()),
             [b'[', b'|', ..] => (Kind::Open(Bracket::Square), 2),
             [b'|', b']', ..] => (Kind::Close, 2),
-            [b'[', ..] => (Kind::Open(Bracket::Square), 1),
+            [b'[', ..] => match trivia::slice(text, self.previous_char()) {
+                Some(length) => (Kind::Edit, length),
+                None => (Kind::Open(Bracket::Square), 1),
+            },
             [b'(', ..] => (Kind::Open(Bracket::Round), 1),
             [b'{', ..] => (Kind::Open(Bracket::Curly), 1),
             [b']' | b')' | b'}', ..] => (Kind::Close, 1),
@@ -442,6 +447,7 @@ impl<'a> Tokens<'a> {
             }
             [b'.', c, ..] if c.is_ascii_alphabetic() && self.follows_value() => match trivia::method(text) {
                 Method::Changes(length) => (Kind::Method, length),
+                Method::Edits(length) => (Kind::Edit, length),
                 Method::Repeats { length, times } => (Kind::Times(times), length),
                 _ => (Kind::Word, 1 + trivia::name(&text[1..]).len()),
             },

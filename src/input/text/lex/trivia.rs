@@ -61,12 +61,29 @@ pub fn dimension(text: &str, before: Option<char>) -> Option<usize> {
     (matches!(inner, "" | "..") || is_type || (is_plain && is_attached)).then_some(inner.len() + 2)
 }
 
+/// A range in square brackets after a string or a bracket: `[4:]`, `[..8]`.
+pub fn slice(text: &str, before: Option<char>) -> Option<usize> {
+    let inner = enclosed(text, '[', ']')?;
+    let is_range = (inner.contains(':') || inner.contains(".."))
+        && inner.contains(is_name)
+        && inner.chars().all(|c| is_name(c) || ":.-=".contains(c));
+    (is_range && matches!(before, Some('"' | '\'' | ')' | ']' | '}'))).then_some(inner.len() + 2)
+}
+
+/// The methods that cut, pad or reorder bytes.
+const EDITS: [&str; 16] = [
+    "slice", "subarray", "take", "drop", "skip", "Take", "Skip", "rev", "reverse", "reversed", "Reverse",
+    "ljust", "rjust", "zfill", "padStart", "padEnd",
+];
+
 /// What a method does to the value before it.
 pub enum Method {
     /// It keeps the bytes, as `.to_vec()` and `.getBytes("UTF-8")` do. The length includes its arguments.
     Keeps(usize),
     /// It gives another value, as `.len()` and `.to_be_bytes()` do.
     Changes(usize),
+    /// It gives similar bytes, as `.slice(4)` does.
+    Edits(usize),
     /// `.repeat(4)`.
     Repeats { length: usize, times: usize },
     /// Its arguments may have bytes.
@@ -88,6 +105,7 @@ pub fn method(text: &str) -> Method {
         ("len" | "length" | "size" | "bytesize" | "to_be_bytes" | "to_le_bytes" | "to_bytes", _) => {
             Method::Changes(length)
         }
+        (_, Some(_)) if EDITS.contains(&name) => Method::Edits(length),
         ("pack", Some(format)) if !format.contains(['C', 'c', 'H']) => Method::Changes(length),
         (_, None) if after.starts_with('(') => Method::Call,
         (_, Some(arguments)) if arguments.contains(['(', '[', '\\']) => Method::Call,
@@ -103,7 +121,8 @@ pub fn is_writer(name: &str) -> bool {
 
 /// Whether a function reads hex or base64.
 pub fn is_decoder(name: &str) -> bool {
-    ["hex", "Hex", "base64", "Base64", "b64", "decode16"].iter().any(|part| name.contains(part))
+    let has = |parts: &[&str]| parts.iter().any(|part| name.contains(part));
+    has(&["hex", "Hex", "base64", "Base64", "b64", "decode16"]) && !has(&["2hex", "to_hex", "toHex", "ToHex"])
 }
 
 /// The length of a path such as `bytes.fromhex`, `Vec::<u8>::from`, `$out->write` or `vec!`.

@@ -179,6 +179,11 @@ impl<'a> Scanner<'a> {
     /// Repeats all of the last literal, or its last byte.
     pub(super) fn repeat(&mut self, token: Token<'a>, times: usize, is_all: bool) {
         let is_attached = matches!(self.between, Between::Nothing | Between::Syntax);
+        let is_of_several = self.previous.is_some_and(|previous| previous.kind == Kind::Close)
+            && self.closed + 1 < self.scan.literals.len();
+        if is_attached && is_all && is_of_several {
+            return self.push_linked(Literal::new(token.piece.at, Value::Unknown), Link::Joined);
+        }
         let Some(last) = self.scan.literals.last_mut().filter(|last| !last.bytes().is_empty()) else {
             return;
         };

@@ -5,6 +5,7 @@ use crate::input::text::language::{COMMON, Wide, dialect_of};
 use crate::input::text::lex::escapes::{Unescaped, is_numeric, unescape};
 use crate::input::text::lex::literal::{Link, Literal, Value};
 use crate::input::text::lex::tokens::{Bracket, Kind, Token, Tokens};
+use crate::input::text::lex::trivia::enclosed;
 use crate::input::text::lex::{base64, hex, is_binary_data};
 use crate::input::text::place::{Piece, PlacedError};
 
@@ -38,8 +39,20 @@ impl<'a> Scanner<'a> {
         if follows_string && self.between == Between::Nothing {
             self.between = Between::Operator;
         }
+        if let Some(at) = interpolation(opening, content.text) {
+            let (before, hole) = content.split(at);
+            self.joined_until = self.tokens.peek().map_or(0, |next| next.piece.at);
+            self.string(Token { kind: Kind::String { opening, content: before, is_closed: true }, ..token });
+            return self.push_linked(Literal::new(hole.at, Value::Unknown), Link::Joined);
+        }
         if content.text.is_empty() || self.encoded(token, content) {
             return;
+        }
+        // Among strings of hex, an argument that is not hex is yet to be encoded.
+        let follows_hex =
+            self.scan.literals.last().is_some_and(|last| matches!(last.value, Value::Encoded(_)));
+        if self.scope.is_encoded && self.between == Between::Operator && follows_hex {
+            return self.unknown(token);
         }
         let string = self.unescape(opening, content);
         let has_prefix = opening.contains(['b', 'B']);
@@ -262,6 +275,26 @@ impl<'a> Scanner<'a> {
         };
         self.push(Literal { is_anchor: true, ..Literal::new(token.piece.at, value) });
     }
+}
+
+/// The position of the first variable in a string that begins with bytes: `"\x00#{id}"`, `f"0012{id:08x}"`.
+fn interpolation(opening: &str, content: &str) -> Option<usize> {
+    let brace = content.find('{')?;
+    let before = &content[..brace];
+    let before = match opening {
+        "f\"" | "f'" | "$\"" => before,
+        "\"" => before.strip_suffix(['#', '$'])?,
+        _ => return None,
+    };
+    let is_name = enclosed(&content[brace..], '{', '}')?.starts_with(char::is_alphabetic);
+    // A value that was printed may have such signs too, but then its length comes before them.
+    let is_announced = [1, 2].into_iter().any(|width| {
+        let length = enclosed(&content[brace..], '{', '}').map_or(0, str::len) + 2 + width;
+        unescape(Piece::whole(before), COMMON).bytes.last().is_some_and(|last| usize::from(*last) == length)
+    });
+    let is_hex = before.starts_with("00") && hex::decode(Piece::whole(before)).is_ok();
+    let ends_in_escape = before.rsplit_once("\\x").is_some_and(|(_, digits)| digits.len() == 2);
+    (is_name && (is_hex || (ends_in_escape && !is_announced))).then_some(before.len())
 }
 
 /// Decodes hex or base64. Base64 must look like data, unless a function or an argument `is_named` after it.
