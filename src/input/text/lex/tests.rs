@@ -141,6 +141,9 @@ fn pieces_are_joined() {
         "[00 12] [00 00 00 00] [00 02] [61 62] [ff]",
         "00:12:  # key\n00:00:00:00:  # id\n00:02:\n61:62:  # name\nff",
         "2026-01-05 10:00:00.123 DEBUG 4312 --- [main] shop.Codec : [0, 18, 0, 0, 0, 0, 0, 2, 97, 98, -1]",
+        r#""\x00\x12\x00\x00\x00\x00\x00\x02"s + "ab"s + "\xff"s"#,
+        r#""\x00\x12\x00\x00\x00\x00\x00\x02" ^ "ab" ^ "\xff""#,
+        "decode('0012' || '00000000' || '00026162ff', 'hex')",
         "concat!(\"0012\", \"00000000\", \"0002\", \"6162\", \"ff\")",
         "00 12  18\n00 00 00 00  0 ms\n00 02  2 bytes\n61 62   ab\nff  -1",
         "| 0 | key | 00 12 | 18 |\n| 2 | id | 00 00 00 00 | 0 |\n| 6 | name | 00 02 61 62 | ab |\n| 10 | end | ff | -1 |",
@@ -153,6 +156,12 @@ fn pieces_are_joined() {
     ] {
         assert_eq!(bytes(text), b"\0\x12\0\0\0\0\0\x02ab\xff", "{text}");
     }
+}
+
+#[test]
+fn a_string_after_its_length_is_no_remark() {
+    assert_eq!(bytes("[0x00, 0x12, 0x00, 0x02,   \"ab\"\n]"), b"\0\x12\0\x02ab");
+    assert_eq!(bytes("[0x00, 0x02, 0x61, 0x62,   \"ab\"\n]"), b"\0\x02ab");
 }
 
 #[test]

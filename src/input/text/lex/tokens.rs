@@ -341,7 +341,11 @@ impl<'a> Tokens<'a> {
         let quotes = if text.as_bytes()[prefix..].starts_with(&[text.as_bytes()[prefix]; 3]) { 3 } else { 1 };
         let content = Piece { at: self.rest.at + prefix + quotes, text: string.content };
         let kind = Kind::String { opening: &text[..=prefix], content, is_closed: string.is_closed };
-        Some((kind, prefix + string.length))
+        // The suffixes of C++ and C# only change the type.
+        let suffix = trivia::name(&text[prefix + string.length..]);
+        let is_type =
+            string.is_closed && text[prefix..].starts_with('"') && matches!(suffix, "s" | "sv" | "u8");
+        Some((kind, prefix + string.length + if is_type { suffix.len() } else { 0 }))
     }
 
     /// Reads a token that begins with a letter or a digit.
@@ -412,6 +416,7 @@ impl<'a> Tokens<'a> {
     fn punctuation(&mut self, starts_line: bool) -> (Kind<'a>, usize) {
         let text = self.rest.text;
         let follows_value = self.follows_value() && !starts_line;
+        let follows_string = self.ahead.is_some_and(|token| matches!(token.kind, Kind::String { .. }));
         match text.as_bytes() {
             [b',', ..] => (Kind::Comma, 1),
             [b'`', b'`', b'`', ..] => (Kind::Other, 3 + trivia::name(&text[3..]).len()),
@@ -442,6 +447,9 @@ impl<'a> Tokens<'a> {
             [b'.', b'.', b'.', ..] => self.dots(text.len() - text.trim_start_matches('.').len()),
             [b'+', b'+', ..] | [b'<', b'>', ..] | [b'.', b'.', ..] => (Kind::Plus, 2),
             [b'+', ..] => (Kind::Plus, 1),
+            // SQL and OCaml.
+            [b'|', b'|', ..] if follows_string => (Kind::Plus, 2),
+            [b'^', b' ', ..] if follows_string => (Kind::Plus, 1),
             [b'.', b' ' | b'"' | b'\'', ..] if self.previous_char().is_some_and(|c| " \t\"'".contains(c)) => {
                 (Kind::Plus, 1)
             }

@@ -243,6 +243,12 @@ impl<'a> Scanner<'a> {
                     matches!(next_kind, Some(Kind::Word | Kind::Number | Kind::Colon | Kind::Assign));
                 (is_prose || token.gap > 1) && self.line_after(token).is_some_and(is_in_list)
             }
+            // The last element needs no comma.
+            Kind::String { content, .. }
+                if next_kind == Some(Kind::Close) && self.is_announced(content.text.len()) =>
+            {
+                false
+            }
             Kind::String { .. } => {
                 is_last && token.gap > 1 && !matches!(next_kind, Some(Kind::String { .. }))
             }
