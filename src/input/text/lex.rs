@@ -26,8 +26,8 @@ use self::runs::{Evidence, Run};
 use self::tokens::Comments;
 use super::decoded::Found;
 use super::language::{Dialect, LANGUAGES};
-use super::place::PlacedError;
-use super::wholeness::is_whole;
+use super::place::{Piece, PlacedError};
+use super::wholeness::{begins_request, is_whole};
 
 /// Returns the messages in a text. There are none if it has no bytes, or only examples within much other text.
 ///
@@ -37,7 +37,8 @@ pub(super) fn read(text: &str) -> Result<Vec<Found>, PlacedError> {
     /// The maximum number of words around bytes that are unlike the protocol.
     const FEW_WORDS: usize = 24;
     if let Some(bytes) = hex::plain(text).or_else(|| caret::read(text)) {
-        return Ok(vec![Found::new(0, bytes)]);
+        let requests = if is_whole(&bytes) { None } else { request_in_each_line(text) };
+        return Ok(requests.unwrap_or_else(|| vec![Found::new(0, bytes)]));
     }
     let mut lexed = lex(text, Comments::Skipped)?;
     if lexed.best() < Evidence::Written {
@@ -60,6 +61,15 @@ pub(super) fn read(text: &str) -> Result<Vec<Found>, PlacedError> {
         return Ok(only_base64(text).into_iter().collect());
     }
     Ok(found)
+}
+
+/// Reads plain hex in which each line is a request without its size field.
+fn request_in_each_line(text: &str) -> Option<Vec<Found>> {
+    let mut requests = Vec::new();
+    for line in Piece::whole(text).lines().filter(|line| !line.text.trim().is_empty()) {
+        requests.push(Found::new(line.at, hex::plain(line.text).filter(|bytes| begins_request(bytes))?));
+    }
+    Some(requests)
 }
 
 /// Adds the messages in the text around dumps to these, and notes on other bytes there.

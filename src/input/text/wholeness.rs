@@ -41,6 +41,18 @@ pub(super) fn is_whole(bytes: &[u8]) -> bool {
     !bytes.is_empty() && frames(bytes).whole == bytes.len()
 }
 
+/// Whether bytes begin with the header of a request that has a client id or a null one, without a size field.
+pub(super) fn begins_request(bytes: &[u8]) -> bool {
+    // A Produce request begins with zeros, as counts and sizes do. Its client id tells it from those.
+    match bytes {
+        [0, 1..=127, 0, 0..=31, _, _, _, _, 0xff, 0xff, ..] => true,
+        [0, 0..=127, 0, 0..=31, _, _, _, _, 0, length @ 1..=255, rest @ ..] => rest
+            .get(..usize::from(*length))
+            .is_some_and(|client_id| client_id.iter().all(|byte| (b' '..=b'~').contains(byte))),
+        _ => false,
+    }
+}
+
 /// Divides pieces into groups, and returns the number of pieces in each. A piece is grouped with the next ones if
 /// these have exactly the bytes that its last frame lacks.
 pub(super) fn groups(pieces: &[&[u8]]) -> Vec<usize> {

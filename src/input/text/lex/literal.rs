@@ -2,6 +2,7 @@
 
 use super::numbers::Numbers;
 use crate::input::text::place::PlacedError;
+use crate::input::text::wholeness::begins_request;
 
 /// A list of numbers, rows of hex, a string, or something else in the place of one.
 #[derive(Debug)]
@@ -50,6 +51,13 @@ pub enum Link {
 impl Literal {
     pub fn new(at: usize, value: Value) -> Literal {
         Literal { at, value, link: Link::Apart, is_anchor: false, is_marked: false, notes: Vec::new() }
+    }
+
+    pub fn begins_request(&self) -> bool {
+        match &self.value {
+            Value::List(numbers) | Value::Rows(numbers) => numbers.begins_request(),
+            _ => begins_request(self.bytes()),
+        }
     }
 
     /// The bytes so far. Those of numbers may still change their base.

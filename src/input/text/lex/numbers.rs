@@ -6,6 +6,7 @@
 use super::hex;
 use crate::input::text::language::is_suffix;
 use crate::input::text::place::{Piece, PlacedError};
+use crate::input::text::wholeness::begins_request;
 
 /// A number as source code has it: `-128`, `0x1f`, `18u8`, `16#1f`, `&H1F`, `$1f`, `1Fh`.
 #[derive(Clone, Copy, Debug)]
@@ -180,6 +181,11 @@ impl Numbers {
     /// The bytes so far, in the interpretation that has more of them.
     pub fn bytes(&self) -> &[u8] {
         if self.hex.bytes.len() > self.source.bytes.len() { &self.hex.bytes } else { &self.source.bytes }
+    }
+
+    /// Whether the header of a request begins either interpretation.
+    pub fn begins_request(&self) -> bool {
+        begins_request(&self.source.bytes) || begins_request(&self.hex.bytes)
     }
 
     /// Whether there are words that only hex has.

@@ -47,12 +47,21 @@ pub fn join(literals: Vec<Literal>, are_alone: bool) -> Vec<Run> {
         literal.is_anchor |=
             are_alone && matches!(literal.value, Value::List(_) | Value::Rows(_) | Value::Encoded(_));
         if literal.link == Link::Apart {
-            runs.extend(Run::of(std::mem::take(&mut chain)));
+            push_chain(std::mem::take(&mut chain), &mut runs);
         }
         chain.push(literal);
     }
-    runs.extend(Run::of(chain));
+    push_chain(chain, &mut runs);
     runs
+}
+
+/// Adds the run of a chain. A list has several messages instead of pieces if each element begins with a header.
+fn push_chain(chain: Vec<Literal>, runs: &mut Vec<Run>) {
+    if chain.iter().all(Literal::begins_request) {
+        runs.extend(chain.into_iter().filter_map(|literal| Run::of(vec![literal])));
+    } else {
+        runs.extend(Run::of(chain));
+    }
 }
 
 impl Run {
