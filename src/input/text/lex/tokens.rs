@@ -318,6 +318,10 @@ impl<'a> Tokens<'a> {
         match text.as_bytes() {
             [b'$' | b'?', c, b',' | b'>', ..] if self.is_in_binary => (sized((*c).into(), 1), 2),
             [b'&', b'H' | b'h', ..] => (Kind::Number, 1 + trivia::name(&text[1..]).len()),
+            // The end of a name such as `producer-1`.
+            [b'-', b'0'..=b'9', ..] if self.previous_char().is_some_and(char::is_alphabetic) => {
+                (Kind::Other, 1 + trivia::name(&text[1..]).len())
+            }
             [b'-', b'0'..=b'9', ..] => (Kind::Number, 1 + trivia::name(&text[1..]).len()),
             _ if text.starts_with(is_name) => self.word(),
             _ => self.punctuation(starts_line),
@@ -375,7 +379,8 @@ impl<'a> Tokens<'a> {
         // The colon that leads to the bytes of the next line belongs to these.
         let rest = &text[compound.len()..];
         let has_last_colon = compound.contains(':') && rest.strip_prefix(':').is_some_and(ends_line);
-        let begins_groups = compound.starts_with("00:") && (has_last_colon || ends_line(rest));
+        let is_field = compound.len() == "00:00".len() && (has_last_colon || ends_line(rest));
+        let begins_groups = compound.starts_with("00:") && (is_field || is_blank_line(rest));
         let widths: Vec<usize> = compound.split([':', '-']).take(6).map(str::len).collect();
         let is_time = match widths[..] {
             [2, 2] | [2, 2, 2] => compound.contains(':') && !continues_groups && !begins_groups,
