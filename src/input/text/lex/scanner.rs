@@ -430,7 +430,8 @@ impl<'a> Scanner<'a> {
             }
         }
         if self.follows_field(token) {
-            self.between = Between::Operator;
+            // All numbers decide together whether they are hex.
+            scope.list = Some(self.scan.literals.len() - 1);
         }
         scope.bracket = Some(bracket);
         scope.start = self.scan.literals.len();
@@ -445,9 +446,10 @@ impl<'a> Scanner<'a> {
 
     /// Whether a bracket follows those of a short field in its line: `[00 12] [00 04]`.
     fn follows_field(&self, open: Token<'a>) -> bool {
+        let has_several = self.closed == self.scan.literals.len();
         let is_field = |literal: &Literal| match &literal.value {
             Value::List(numbers) => {
-                literal.link == Link::Joined || (numbers.has_hex() && numbers.bytes().len() <= rows::FIELD)
+                numbers.has_hex() && (has_several || numbers.bytes().len() <= rows::FIELD)
             }
             _ => false,
         };
