@@ -94,6 +94,8 @@ struct Scope {
     is_typed: bool,
     /// Whether its strings are hex or base64.
     is_encoded: bool,
+    /// Whether a function says that they are hex. Almost any other word would pass as base64.
+    is_hex: bool,
     /// Whether one number in it is a length, as in `bytes(4)`.
     takes_length: bool,
     /// Whether it is a call whose result an operator joins to the value before it.
@@ -370,6 +372,7 @@ impl<'a> Scanner<'a> {
             self.append_to(target.unwrap_or(receiver));
         }
         let mut scope = Scope { role: Role::Sequence, is_encoded: is_decoder, ..Scope::default() };
+        scope.is_hex = is_decoder && token.piece.text.to_lowercase().contains("hex");
         match meaning {
             _ if is_decoder => {}
             Some(Meaning::Appender) => {
@@ -437,6 +440,7 @@ impl<'a> Scanner<'a> {
         scope.start = self.scan.literals.len();
         scope.is_element = matches!(self.between, Between::Comma | Between::TupleComma);
         scope.is_encoded |= self.scope.is_encoded && scope.role != Role::Call;
+        scope.is_hex |= self.scope.is_hex && bracket != Bracket::Round;
         if self.outer.len() == DEEPEST {
             self.outer.remove(0);
         }

@@ -180,6 +180,7 @@ impl<'a> Scanner<'a> {
             is_method || tail.trim_start_matches([',', ' ', '\'', '"']).starts_with(name)
         };
         let is_named = self.scope.is_encoded || ["hex", "base64", "h*"].into_iter().any(names_encoding);
+        let names_base64 = is_named && !self.scope.is_hex && !names_encoding("hex");
         let is_text =
             token.piece.text.starts_with(['b', 'B']) || self.scope.is_typed || self.is_converted(token);
         // PostgreSQL has one `\x` before all digits.
@@ -195,7 +196,7 @@ impl<'a> Scanner<'a> {
         let uncut = text.trim_end_matches(['.', '…']);
         let is_cut = text.ends_with("...") || text.ends_with('…');
         let Some(value) =
-            decode(Piece { at: content.at, text: if is_cut { uncut } else { &text } }, is_cut, is_named)
+            decode(Piece { at: content.at, text: if is_cut { uncut } else { &text } }, is_cut, names_base64)
         else {
             return false;
         };
@@ -297,8 +298,8 @@ fn interpolation(opening: &str, content: &str) -> Option<usize> {
     (is_name && (is_hex || (ends_in_escape && !is_announced))).then_some(before.len())
 }
 
-/// Decodes hex or base64. Base64 must look like data, unless a function or an argument `is_named` after it.
-fn decode(text: Piece<'_>, is_cut: bool, is_named: bool) -> Option<Value> {
+/// Decodes hex or base64. Base64 must look like data, unless a function or an argument `names_base64`.
+fn decode(text: Piece<'_>, is_cut: bool, names_base64: bool) -> Option<Value> {
     let digits = text.text.bytes().filter(u8::is_ascii_hexdigit).count();
     let ends_in_half = is_cut && digits % 2 == 1 && text.text.is_ascii() && !text.text.contains('x');
     let whole = if ends_in_half { text.split(text.text.len() - 1).0 } else { text };
@@ -312,7 +313,7 @@ fn decode(text: Piece<'_>, is_cut: bool, is_named: bool) -> Option<Value> {
     }
     let bytes = if is_cut { base64::decode_start(text.text)? } else { base64::decode(text.text).ok()? };
     let is_data = is_binary_data(&bytes) && bytes.len() >= 8;
-    (!text.text.contains(' ') && (is_named || is_data)).then_some(Value::Encoded(bytes))
+    (!text.text.contains(' ') && (names_base64 || is_data)).then_some(Value::Encoded(bytes))
 }
 
 /// Whether the last two digits of an escape are beyond ASCII.
