@@ -231,8 +231,8 @@ fn what_is_left_out_has_a_note() {
     }
     assert_eq!(with_notes("\"\\u0000\\u0012\\u0000\\ufffd\"").1, [1]);
     assert_eq!(with_notes(r#""\u0000\u0000\u0000\u0004ab\u00e9""#).1, [1]);
-    assert_eq!(with_notes("head = '000000200012'\nrest = '6162636465666768'").1, [2]);
-    assert!(with_notes("wire = '0000000400120000'\nhash = '6162636465666768'").1.is_empty());
+    assert_eq!(with_notes("head = '000000200012'\nrest = '73686f702d617070'").1, [2]);
+    assert!(with_notes("wire = '0000000400120000'\nhash = '73686f702d617070'").1.is_empty());
     assert_eq!(with_notes("b'\\0\\x12\\0\\0' +\nchecksum(b'\\0\\0\\0\\7')").1, [2]);
     assert_eq!(bytes(r#""\x00\x00\x00\x07${HOME}""#), b"\0\0\0\x07${HOME}");
     assert_eq!(with_notes("{0, 128, 010, 1}").1, [1]);
