@@ -258,3 +258,21 @@ fn a_size_field_that_no_frame_has_is_shown_only_before_an_unmistakable_message()
         assert!(taken.named.contains(&Truth::Response(3)) && taken.has_size, "{size:?}: {taken:?}");
     }
 }
+
+/// Puts a size field before the content of a frame.
+fn sized(content: &[u8]) -> Vec<u8> {
+    [&(content.len() as u32).to_be_bytes(), content].concat()
+}
+
+#[test]
+fn a_produce_request_stays_one_whatever_is_misread_before_its_batch() {
+    let batch = real().into_iter().find(|real| real.truth == Truth::Batch && real.content.len() < 127);
+    let batch = batch.unwrap().content;
+    // The header lacks its tagged fields, so the length of the transactional id is taken for their count.
+    let start =
+        b"\0\0\0\x09\0\0\x04\xb7\0\x10checkout-service\x0echeckout-tx-1\xff\xff\0\0\x75\x30\x02\x07orders";
+    let partition = [&[0, 0, 0, 0, batch.len() as u8 + 1], &batch[..], &[0]].concat();
+    let taken = take(&sized(&[&start[..], &[9], &partition.repeat(8), &[0, 0]].concat()));
+    assert_eq!(taken.named, [Truth::Request(0)]);
+    assert_eq!(take(&[&b"other data"[..], &batch].concat()).named, [Truth::Batch]);
+}

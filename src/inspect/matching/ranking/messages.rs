@@ -13,6 +13,7 @@ use crate::protocol::codec::frame::{client_id, response_header};
 use crate::protocol::codec::primitive::parsed;
 use crate::protocol::decode::Frame;
 use crate::protocol::layout::Catalogue;
+use crate::protocol::layout::compiled::Op;
 use crate::protocol::layout::responses::Responses;
 use crate::protocol::schema::{Direction, Rules};
 
@@ -94,6 +95,10 @@ impl<'f> Extent<'f> {
         let Some((header, body)) = catalogue.message_layout(direction, api_key, *versions.end()) else {
             return false;
         };
+        // Many responses are a few numbers, which the start of any frame matches.
+        if direction == Direction::Response && !body.steps.iter().any(|step| step.op == Op::Records) {
+            return false;
+        }
         let head = Frame { bytes: self.frame.bytes.get(..end).unwrap_or(self.frame.bytes), ..self.frame };
         // In a Produce request of version 0, the client id would be the first name of a body or an array.
         let has_header = direction == Direction::Request && *versions.end() > 0 && names_client(head);

@@ -304,7 +304,8 @@ impl Ranking {
         {
             let extent = extents.iter().find(|extent| extent.size == reading.size);
             if extent.is_some_and(|extent| extent.is_identified_before(catalogue, reading, at)) {
-                reading.score = reading.score.saturating_add(evidence);
+                // What is misread between the damage and the batches is no evidence against it.
+                reading.score = reading.score.max(BIT).saturating_add(evidence);
             }
         }
     }
