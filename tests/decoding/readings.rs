@@ -276,3 +276,9 @@ fn a_produce_request_stays_one_whatever_is_misread_before_its_batch() {
     assert_eq!(taken.named, [Truth::Request(0)]);
     assert_eq!(take(&[&b"other data"[..], &batch].concat()).named, [Truth::Batch]);
 }
+
+#[test]
+fn a_short_response_with_the_other_header_is_recognized() {
+    let taken = take(&sized(b"\x6f\x7f\xc6\x61\0\0\0\x02\0\x12\0\0\0\x04\0\0\0\0\0\0"));
+    assert!(taken.named == [Truth::Response(18); 3] && !taken.is_confident, "{taken:?}");
+}

@@ -219,11 +219,10 @@ impl<'f> Extent<'f> {
             {
                 let fit = fit(frame, other, Some(&responses.body));
                 if fit.grade == Grade::Sound {
-                    found.push(self.response(
-                        responses,
-                        Flaw::OtherHeader,
-                        Fit { grade: Grade::Partial, ..fit },
-                    ));
+                    let fit = Fit { grade: Grade::Partial, ..fit };
+                    let mut reading = self.response(responses, Flaw::OtherHeader, fit);
+                    reading.is_credible |= self.size.delimits() && self.bears_correction(&reading);
+                    found.push(reading);
                 }
             }
         }
@@ -244,6 +243,12 @@ impl<'f> Extent<'f> {
         parsed(response_header(self.frame.content())) == Some(0) && !FIRST_APIS.contains(&api_key)
     }
 
+    /// Whether a response has enough evidence after a correction. Other data matches some layout in a few of its
+    /// bytes, but not in most.
+    fn bears_correction(&self, reading: &Reading) -> bool {
+        reading.fit.evidence >= (14 + self.frame.content().len().clamp(40, 256) as i32) * BIT
+    }
+
     /// Returns the responses that it would be after one correction. Many layouts can be decoded as far as the right
     /// one, but few match all bytes after that.
     pub fn repaired(&self, catalogue: &Catalogue) -> Vec<Reading> {
@@ -256,8 +261,6 @@ impl<'f> Extent<'f> {
             Vec::from_iter(possible(catalogue, self.frame).map(|responses| (responses, weigh(responses))));
         all.retain(|(_, fit)| fit.grade == Grade::Partial);
         all.sort_by_key(|(responses, fit)| Reverse(fit.evidence.saturating_sub(rarity(responses.api_key))));
-        // Other data matches some layout in a few of its bytes, but not in most.
-        let least = (14 + len.clamp(40, 256) as i32) * BIT;
         let mut found = Vec::new();
         for (place, (responses, fit)) in all.into_iter().take(PROMISING_IF_FREQUENT).enumerate() {
             if place >= PROMISING && Rules::get().frequency(responses.api_key) == 0 {
@@ -267,7 +270,7 @@ impl<'f> Extent<'f> {
             if let Some(evidence) = repaired_evidence(catalogue, self.frame, message) {
                 let mut reading = self.response(responses, Flaw::Repairable, Fit { evidence, ..fit });
                 reading.is_credible =
-                    reading.fit.evidence >= least && (self.size.delimits() || reading.is_credible);
+                    self.bears_correction(&reading) && (self.size.delimits() || reading.is_credible);
                 found.push(reading);
             }
         }
