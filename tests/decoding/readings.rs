@@ -282,3 +282,12 @@ fn a_short_response_with_the_other_header_is_recognized() {
     let taken = take(&sized(b"\x6f\x7f\xc6\x61\0\0\0\x02\0\x12\0\0\0\x04\0\0\0\0\0\0"));
     assert!(taken.named == [Truth::Response(18); 3] && !taken.is_confident, "{taken:?}");
 }
+
+#[test]
+fn a_mistake_that_resembles_another_version_is_repaired_in_its_own() {
+    // ApiVersions v3 with an int32 as the count of its array, as v0 has it.
+    let bytes = sized(b"\x6f\x7f\xc6\x61\0\0\0\0\0\x02\0\x12\0\0\0\x04\0\0\x4b\0\0\0\0\0\0\0\0\0\0");
+    let (mut decoder, mut tree) = (Decoder::new(catalogue()), Tree::new());
+    let found = Frames::new(Wanted::Any).with_parts().whole(&bytes, &mut decoder, &mut tree);
+    assert!(found.heading.api_key == Some(18) && found.heading.api_version >= Some(3), "{:?}", found.reason);
+}

@@ -32,7 +32,8 @@ const MAX_COST_IF_NAMED: i32 = 22 * BIT;
 
 /// Longer frames have enough evidence before their mistake, so they are not repaired.
 const MAX_REPAIRED_LEN: usize = 16 << 10;
-/// The numbers of responses with the most evidence that are repaired: of any API, and of frequent ones.
+/// The numbers of responses with the most evidence that are repaired: of any API, with all its versions, and of
+/// frequent ones.
 const PROMISING: usize = 8;
 const PROMISING_IF_FREQUENT: usize = 40;
 
@@ -262,8 +263,11 @@ impl<'f> Extent<'f> {
         all.retain(|(_, fit)| fit.grade == Grade::Partial);
         all.sort_by_key(|(responses, fit)| Reverse(fit.evidence.saturating_sub(rarity(responses.api_key))));
         let mut found = Vec::new();
-        for (place, (responses, fit)) in all.into_iter().take(PROMISING_IF_FREQUENT).enumerate() {
-            if place >= PROMISING && Rules::get().frequency(responses.api_key) == 0 {
+        // A mistake often makes a message look like another version, while its own stops early.
+        let promising = Vec::from_iter(all.iter().take(PROMISING).map(|(responses, _)| responses.api_key));
+        for (place, (responses, fit)) in all.into_iter().enumerate() {
+            let is_frequent = Rules::get().frequency(responses.api_key) > 0;
+            if !(promising.contains(&responses.api_key) || is_frequent && place < PROMISING_IF_FREQUENT) {
                 continue;
             }
             let message = (Direction::Response, responses.api_key, *responses.versions.end());
