@@ -56,6 +56,7 @@ impl Opened {
                 inputs::Source::Log(input) => logs.push(input),
                 inputs::Source::Stream(input) => frames.push(input),
                 inputs::Source::Frames(Input { name, bytes }) => match bytes {
+                    Ok(bytes) if bytes.is_empty() => return Err(Error(format!("{name}: empty input"))),
                     Ok(bytes) => frames.push(FrameInput::new(name, bytes)),
                     Err(error) => return Err(Error(format!("{name}: {NEITHER}: {error}"))),
                 },

@@ -86,3 +86,13 @@ fn compressed_data_is_named_and_not_guessed_to_be_a_message() {
         assert!(ran.text().starts_with("UnknownMessage"), "{ran:?}");
     }
 }
+
+#[test]
+fn an_empty_input_is_an_error_whatever_it_is_said_to_be() {
+    for command in ["check", "list"] {
+        for options in ["--no-size", "--body --api Metadata --api-version 12"] {
+            let ran = run(&format!("{command} {options}"), b"");
+            assert!(ran.status == 2 && ran.errors.contains("empty input"), "{command} {options}: {ran:?}");
+        }
+    }
+}
