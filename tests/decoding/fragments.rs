@@ -276,6 +276,16 @@ fn a_body_after_a_size_field_is_not_shown_as_another_body() {
 }
 
 #[test]
+fn a_short_response_without_its_last_fields_is_no_other_message() {
+    // ApiVersions v3 with one API. The first has no throttle time, and the second one of two bytes.
+    for end in [&[0][..], &[0, 0, 0]] {
+        let content = [b"\x6f\x7f\xc6\x61\0\0\x02\0\x12\0\0\0\x04\0", end].concat();
+        let shown = show(&with_length(&content));
+        assert!(!shown.tree.is_sound() && shown.apis.iter().all(|key| *key == 18), "{:?}", shown.apis);
+    }
+}
+
+#[test]
 fn names_alone_are_a_weak_guess() {
     let note = |bytes: &[u8]| show(bytes).ranking.text(catalogue(), bytes).unwrap();
     assert!(note(b"\0\x0ecleanup.policy\0\x07compact").starts_with("weak guess: not a frame"));

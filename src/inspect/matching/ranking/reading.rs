@@ -17,6 +17,8 @@ const VERIFIED: i32 = 4096 * BIT;
 
 /// The number of bytes by which a layout may miss the end of a frame, and still count as ending there.
 const NEAR_END: u64 = 4;
+/// The evidence from a correlation id and a few likely numbers.
+const FEW_VALUES: i32 = 28 * BIT;
 
 /// The default of a broker's `socket.request.max.bytes`. Responses are smaller.
 const MAX_SIZE: i32 = 100 << 20;
@@ -229,6 +231,8 @@ fn suffices(fit: Fit, size: SizeField, flaw: Flaw) -> bool {
     let bits = match (size, flaw) {
         (_, Flaw::None | Flaw::Inside) if size.delimits() => return true,
         (_, Flaw::Oversized(4)) => return true,
+        // A short message has few values. With a forgotten last field, it must still beat what fits by chance.
+        (SizeField::Exact, Flaw::Short(..=NEAR_END)) if fit.evidence >= FEW_VALUES => return true,
         _ if size.delimits() => 0,
         (SizeField::Missing | SizeField::Miswritten, Flaw::None | Flaw::Inside) => 0,
         (SizeField::Larger(_), Flaw::Cut | Flaw::Oversized(_)) => 0,
