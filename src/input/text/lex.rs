@@ -174,7 +174,7 @@ fn cut_at_dots(text: &str, found: &mut Found) {
     };
     // An escape has at most six characters for a byte.
     let written = text.as_bytes()[found.at..].windows(dots.len()).take(6 * found.bytes.len());
-    let last = written.enumerate().filter(|(_, window)| *window == dots.as_bytes()).last();
+    let last = written.enumerate().rfind(|(_, window)| *window == dots.as_bytes());
     if let Some((at, _)) = last
         && found.cut.is_none()
         && !is_whole(&found.bytes)

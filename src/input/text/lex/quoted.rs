@@ -59,7 +59,8 @@ fn continues(rest: &str, quote: u8) -> bool {
 pub fn bare(text: &str, starts_line: bool) -> Option<usize> {
     let is_escape =
         |text: &str| text.strip_prefix("\\\\").or_else(|| text.strip_prefix('\\')).is_some_and(is_numeric);
-    if !is_escape(text) && !(starts_line && is_escape(&text[name(text).len()..])) {
+    let has_escape = is_escape(text) || starts_line && is_escape(&text[name(text).len()..]);
+    if !has_escape {
         return None;
     }
     let mut line = first_line(text);

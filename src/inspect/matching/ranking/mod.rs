@@ -161,7 +161,11 @@ pub fn as_segment(input: &[u8], catalogue: fn() -> &'static Catalogue) -> Option
 /// Ranks the readings of bytes. There are none if they begin like another protocol or a file format.
 pub(crate) fn rank(catalogue: &Catalogue, choices: Choices<'_>, clues: &Clues<'_>) -> Ranking {
     let mut ranking = Ranking::default();
-    if choices.frame.sized && bad_size(choices.frame.bytes, MIN_RESPONSE_SIZE).flatten().is_some() {
+    // Without a size field, these bytes can also be the correlation id of a response that the user has named.
+    let is_foreign = bad_size(choices.frame.bytes, MIN_RESPONSE_SIZE).flatten().is_some();
+    if is_foreign
+        && (choices.frame.sized || clues.wanted == Wanted::Any && (clues.request_of)(choices.frame).is_none())
+    {
         return ranking;
     }
     let extents = choices.extents(catalogue);

@@ -288,8 +288,10 @@ fn explain<'l, 'b>(
     }
     let mut found = alignments(catalogue, subjects, !fitting.is_empty());
     found.retain(|found| {
+        // Nearly any bytes fit once two arbitrary pieces are taken out of them.
+        let strays = found.edits.iter().filter(|edit| matches!(edit.change, Change::Stray(_))).count();
         let extra = if found.edits.len() > 1 { SECOND_EDIT } else { 0 };
-        is_significant(found.evidence + bits(FAMILIAR) - extra, len)
+        strays < 2 && is_significant(found.evidence + bits(FAMILIAR) - extra, len)
     });
 
     let evidences =
