@@ -286,6 +286,14 @@ fn a_short_response_without_its_last_fields_is_no_other_message() {
 }
 
 #[test]
+fn a_response_with_the_id_0_is_no_produce_request() {
+    // SyncGroup v3 with one partition. Its bytes are also a valid Produce v0 without a client id and without records.
+    let assignment = b"\0\0\0\0\0\x01\0\x05pears\0\0\0\x01\0\0\0\0\0\0\0\0";
+    let shown = show(&with_length(&[&[0; 10][..], &with_length(assignment)].concat()));
+    assert!(shown.apis.contains(&14) && !shown.apis.contains(&0), "{:?}", shown.apis);
+}
+
+#[test]
 fn names_alone_are_a_weak_guess() {
     let note = |bytes: &[u8]| show(bytes).ranking.text(catalogue(), bytes).unwrap();
     assert!(note(b"\0\x0ecleanup.policy\0\x07compact").starts_with("weak guess: not a frame"));

@@ -174,6 +174,10 @@ impl<'f> Extent<'f> {
         if api_key == PRODUCE {
             let has_values = found.is_known && found.fit.is_significant();
             reading.is_credible |= names_client(frame) && (self.size.delimits() || has_values);
+            // Version 0 begins with the same four zeros as a response with the id 0, and they count against both.
+            if version == 0 && !names_client(frame) {
+                return Some(reading.plus(-ID_ZERO));
+            }
             return Some(reading);
         }
         let has_header = found.is_known || client_id(frame.content()).is_ok();
