@@ -4,7 +4,8 @@ set -euo pipefail
 cd "$(dirname "$0")"
 
 profile=${1:-release} target=wasm32-unknown-unknown
-build=(build --quiet --profile "$profile" --target "$target" --target-dir target)
+# Cargo shows its progress on standard error, so that the path is all that standard output has.
+build=(build --profile "$profile" --target "$target" --target-dir target)
 if [ -d "$(rustc --print target-libdir --target "$target")" ]; then
     cargo "${build[@]}"
 elif [ -x /usr/bin/cargo ]; then
