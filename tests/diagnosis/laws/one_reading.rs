@@ -49,6 +49,7 @@ fn a_file_and_a_pipe_give_the_same_for_all() {
 #[test]
 fn a_full_backlog_adds_no_finding() {
     hold(impatience, SAMPLE);
+    hold(impatience, "lost/topic_recreated.java");
 }
 
 #[test]
