@@ -1,7 +1,7 @@
 //! The table of programming languages: how each one writes bytes.
 //!
 //! Pasted text does not name its language, so the lexer accepts the comment marks, words and suffixes of all
-//! rows. Only escapes and leading zeros have meanings that contradict each other; see [`Dialect`]. The annotated
+//! rows. Only escapes and leading zeros have meanings that contradict each other; see `Dialect`. The annotated
 //! view writes literals from the same rows.
 
 use std::collections::HashMap;

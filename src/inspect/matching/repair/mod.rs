@@ -1,8 +1,8 @@
 //! Explains why bytes do not match their layout, by searching for the cheapest edits with which they do. Compilers
 //! recover from syntax errors in this way.
 //!
-//! A [walk] reads the bytes along the layout and weighs the [values] with the evidence of the ranking. An [edit]
-//! says how the sender deviated, and has a [cost](costs). The [search] tries one or two edits, and the result is
+//! A `walk` reads the bytes along the layout and weighs the `values` with the evidence of the ranking. An `edit`
+//! says how the sender deviated, and has a cost. The `search` tries one or two edits, and the result is
 //! every explanation that is about as good as the best one.
 
 mod costs;
