@@ -126,6 +126,27 @@ pub fn quoted(text: &str) -> String {
     out
 }
 
+/// Quotes a word of a suggested command for a POSIX shell. `None` if it has characters that cannot be printed.
+///
+/// ```
+/// use kdissect::support::escape::shell_word;
+/// assert_eq!(shell_word("dir/a-1.pcap").unwrap(), "dir/a-1.pcap");
+/// assert_eq!(shell_word("it's $(id)").unwrap(), r"'it'\''s $(id)'");
+/// assert_eq!(shell_word("").unwrap(), "''");
+/// assert_eq!((shell_word("a\nb"), shell_word("\x1b[2J")), (None, None));
+/// ```
+pub fn shell_word(word: &str) -> Option<String> {
+    if !word.chars().all(is_printed) {
+        return None;
+    }
+    let is_plain = |letter: char| letter.is_alphanumeric() || "_-./,:+=@".contains(letter);
+    // zsh expands a word that begins with an equals sign.
+    if !word.is_empty() && !word.starts_with('=') && word.chars().all(is_plain) {
+        return Some(word.to_owned());
+    }
+    Some(format!("'{}'", word.replace('\'', r"'\''")))
+}
+
 /// Converts a file name to text. Only bytes that are not valid UTF-8 are escaped, so that the result can be
 /// escaped again for JSON.
 pub fn file_name(path: &Path) -> String {

@@ -13,6 +13,7 @@ use clap::{Command, CommandFactory};
 use super::args::Args;
 use super::versions::spelled_out;
 use super::words::{CommandLine, Role};
+use kdissect::support::escape;
 
 /// More words than this that name no file are taken for bytes without quotes. Advice must not repeat those, since they
 /// can be secret.
@@ -88,12 +89,8 @@ fn shown(command: &str, words: &[&str]) -> String {
 /// Quotes a word for a shell. A word that would need escapes is left out: secrets in messages are only hidden if
 /// they are spelled as in the arguments.
 fn quoted(word: &str) -> String {
-    if !word.is_empty() && word.chars().all(|letter| letter.is_alphanumeric() || "-_./:,+@".contains(letter))
-    {
-        word.to_owned()
-    } else if word.contains(['\'', '\\', char::REPLACEMENT_CHARACTER]) || word.contains(char::is_control) {
-        "...".to_owned()
-    } else {
-        format!("'{word}'")
+    match escape::shell_word(word) {
+        Some(quoted) if !word.contains(['\'', '\\', char::REPLACEMENT_CHARACTER]) => quoted,
+        _ => "...".to_owned(),
     }
 }

@@ -42,7 +42,7 @@ impl Origin {
             if let Subject::File(name) = &finding.subject { self.log_files.get(name) } else { None };
         let inputs = log_file.map_or(&*self.arguments, std::slice::from_ref);
         let proof = proof::arguments(finding, self.has_dates);
-        let words = proof.iter().chain(&self.schemas).chain(inputs).map(|word| quoted(word));
+        let words = proof.iter().chain(&self.schemas).chain(inputs).map(|word| escape::shell_word(word));
         let words: Vec<String> = words.collect::<Option<_>>()?;
         (!inputs.is_empty()).then(|| format!("kdissect {}", words.join(" ")))
     }
@@ -80,16 +80,6 @@ impl Timescale {
     }
 }
 
-/// A word for a POSIX shell. `None` if it has characters that cannot be printed.
-fn quoted(word: &str) -> Option<String> {
-    let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "_-./,:+=".contains(letter);
-    // zsh expands a word that begins with an equals sign.
-    if !word.is_empty() && !word.starts_with('=') && word.chars().all(is_plain) {
-        return Some(word.to_owned());
-    }
-    word.chars().all(escape::is_printed).then(|| format!("'{}'", word.replace('\'', r"'\''")))
-}
-
 /// What was checked: "3 messages".
 pub(super) fn checked(findings: &Findings) -> String {
     let counted = |count: u64, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
@@ -109,17 +99,4 @@ pub(super) fn actions(findings: &[Finding]) -> Vec<&str> {
         }
     }
     actions
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn words_stay_words_in_a_shell() {
-        assert_eq!(quoted("dir/a-1.pcap").unwrap(), "dir/a-1.pcap");
-        assert_eq!(quoted("it's $(id)").unwrap(), r"'it'\''s $(id)'");
-        assert_eq!(quoted("").unwrap(), "''");
-        assert_eq!((quoted("a\nb"), quoted("\x1b[2J")), (None, None));
-    }
 }
