@@ -6,6 +6,7 @@
 tools=(
     "Java javac default-jdk-headless"
     "Maven mvn maven"
+    "OpenSSL openssl openssl"
     "tshark tshark tshark"
     "Chromium chromium chromium"
     "Node.js node nodejs"

@@ -77,6 +77,11 @@ pub fn of(entry: &str, random: &mut Rng) -> Vec<Vec<u8>> {
         ]
         .map(Vec::from)
         .into(),
+        "stores" => {
+            let folder = Path::new(crate::REPOSITORY).join("tests/network/certificates");
+            let names = ["chained.pem", "aes.key", "pbes1.key", "keystore.jks", "truststore.jks", "open.p12"];
+            names.map(|name| fs::read(folder.join(name)).unwrap()).into()
+        }
         "proxy" => [samples(&["bin"]), exchanges(&catalogue, random)].concat(),
         "format_strings" => {
             let formats = [r"%t-%p@%o %k=%s\n", r"%K\t%S %T %d\r\n", r"#%m %c [%h] 100%% \\"];

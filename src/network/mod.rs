@@ -12,8 +12,12 @@ mod tls;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 pub use address::Address;
-pub use tls::pem::Pem;
-pub use tls::{Tls, TlsSettings, TlsVersion};
+pub use tls::{Tls, TlsSettings, TlsVersion, stores};
+
+/// The variable of the environment that overrides a setting: `KDISSECT_SASL_USERNAME` for `sasl.username`.
+fn variable_for(setting: &str) -> String {
+    format!("KDISSECT_{}", setting.to_ascii_uppercase().replace('.', "_"))
+}
 
 /// Locks a mutex. A panic in one connection must not end the others.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

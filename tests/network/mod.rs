@@ -1,4 +1,4 @@
-//! `kdissect proxy` and `kdissect send`, against scripted brokers on loopback.
+//! `kdissect proxy` and `kdissect send`, against scripted brokers and a real one on loopback.
 
 mod peer;
 mod properties;
@@ -6,4 +6,7 @@ mod proxy;
 mod rewriting;
 mod running;
 mod send;
+mod stores;
 mod tls;
+mod tls_peer;
+mod vendors;

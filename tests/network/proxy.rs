@@ -205,6 +205,26 @@ fn connections_beyond_the_limit_are_refused_until_one_ends() {
 }
 
 #[test]
+#[cfg(target_os = "linux")]
+fn a_connection_that_the_system_has_no_room_for_makes_the_result_incomplete() {
+    let port = answering(|_, _| Some(json!({})));
+    let mut proxy = Proxy::start(&[&address(port), "--quiet"]);
+    let mut first = connect(proxy.port);
+    assert_eq!(ask(&mut first, "Heartbeat", 0, json!({}))["errorCode"], 0);
+    let no_files = libc::rlimit { rlim_cur: 3, rlim_max: 3 };
+    // SAFETY: the limit outlives the call, the old one is not asked for, and the process is our child.
+    let status = unsafe {
+        libc::prlimit(proxy.child.id() as i32, libc::RLIMIT_NOFILE, &no_files, std::ptr::null_mut())
+    };
+    assert_eq!(status, 0);
+    let _second = connect(proxy.port);
+    proxy.says("cannot serve a connection");
+    assert_eq!(ask(&mut first, "Heartbeat", 0, json!({}))["errorCode"], 0);
+    assert_eq!(proxy.interrupt(), 1);
+    proxy.says("some connections were dropped");
+}
+
+#[test]
 fn traffic_goes_on_when_the_recording_fails() {
     let port = answering(|_, _| Some(json!({})));
     let mut proxy = Proxy::start(&[&address(port), "-w", "-"]);
@@ -276,7 +296,7 @@ fn a_proxy_that_cannot_start_says_why_and_keeps_the_file() {
     for (options, reason) in [
         (&["--first-port", &port.to_string()][..], "cannot listen on"),
         (&["--advertise", "0.0.0.0"], "name the host that they use with --advertise"),
-        (&["--ca-file", "Cargo.toml"], "expected certificates in the PEM format"),
+        (&["--ca-file", "Cargo.toml"], "expected a certificate or a key as PEM, PKCS #12 or JKS"),
     ] {
         let ran = kdissect(["proxy", &address(port), "-w"]).arg(file.path()).args(options).run();
         assert!(ran.status == 2 && ran.errors.contains(reason), "{}", ran.errors);

@@ -190,3 +190,22 @@ fn a_login_comes_from_a_file_or_the_environment_and_stays_secret() {
         );
     }
 }
+
+#[test]
+fn only_a_bootstrap_server_that_cannot_be_reached_is_skipped() {
+    let (closed, _taken) = closed_port();
+    let open = answering(old_broker);
+    let with = |ports: &[u16], login: &str| {
+        let servers = Vec::from_iter(ports.iter().map(|port| address(*port))).join(",");
+        let properties = file(format!("bootstrap.servers={servers}\n{login}"));
+        kdissect(["send", "--api", "Metadata", "-F"]).arg(properties.path()).run()
+    };
+    let second = with(&[closed, open], "");
+    assert!(second.errors.contains(&format!("cannot connect to {}", address(closed))), "{}", second.errors);
+    assert!(second.ok().contains("orchard"));
+    assert_eq!(with(&[open, closed], "").errors, "");
+    assert_eq!(with(&[closed, closed], "").status, 2);
+    let login = "sasl.mechanism=PLAIN\nsasl.username=ann\nsasl.password=hush";
+    let refused = with(&[answering(|_, _| None), open], login);
+    assert!(refused.status == 2 && !refused.errors.contains(&address(open)), "{}", refused.errors);
+}

@@ -1,56 +1,17 @@
 //! TLS to brokers.
 
 use std::io::{Read, Write};
-use std::sync::{Arc, mpsc};
+use std::sync::mpsc;
 use std::thread;
 
-use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
-use rustls::server::WebPkiClientVerifier;
-use rustls::{RootCertStore, ServerConfig, ServerConnection, StreamOwned};
 use serde_json::json;
 
-use super::peer::{LONG, address, answering, ask, broker, cluster, connect, read_frame, request, serve};
+use super::peer::{LONG, address, answering, ask, broker, connect, read_frame, request, serve};
 use super::running::Proxy;
+use super::tls_peer::{
+    BROKER, CA, CLIENT, SELF_SIGNED, describe, fixture, inline, properties, read, send, send_with, tls_broker,
+};
 use crate::common::program::{Run, kdissect};
-
-const CA: &str = "tests/network/certificates/ca.pem";
-const BROKER: &str = "tests/network/certificates/broker.pem";
-const CLIENT: &str = "tests/network/certificates/client.pem";
-const SELF_SIGNED: &str = "tests/network/certificates/self_signed.pem";
-
-type Stream = StreamOwned<ServerConnection, std::net::TcpStream>;
-
-fn tls_broker(
-    file: &str,
-    wants_certificate: bool,
-    script: impl Fn(Stream, u16) + Send + Sync + 'static,
-) -> u16 {
-    #[allow(deprecated, reason = "the program uses it too")]
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let mut roots = RootCertStore::empty();
-    roots.add(CertificateDer::from_pem_file(CA).unwrap()).unwrap();
-    let verifier = match wants_certificate {
-        true => {
-            WebPkiClientVerifier::builder_with_provider(roots.into(), Arc::clone(&provider)).build().unwrap()
-        }
-        false => WebPkiClientVerifier::no_client_auth(),
-    };
-    let (chain, key) =
-        (vec![CertificateDer::from_pem_file(file).unwrap()], PrivateKeyDer::from_pem_file(file).unwrap());
-    let builder =
-        ServerConfig::builder_with_provider(provider).with_safe_default_protocol_versions().unwrap();
-    let config = Arc::new(builder.with_client_cert_verifier(verifier).with_single_cert(chain, key).unwrap());
-    broker(move |stream, port| {
-        script(StreamOwned::new(ServerConnection::new(Arc::clone(&config)).unwrap(), stream), port)
-    })
-}
-
-fn describe(mut stream: Stream, port: u16) {
-    serve(&mut stream, |_| Some(cluster("localhost", &[port])));
-    // A close with unread bytes would be a reset, which can overtake an alert.
-    _ = stream.sock.read_to_end(&mut Vec::new());
-}
 
 #[test]
 fn each_broker_is_dialed_and_verified_by_its_own_name() {
@@ -133,42 +94,47 @@ fn a_certificate_must_be_trusted_and_each_failure_says_what_helps() {
     }
 }
 
-/// A properties file for a broker, and its directory with the certificate of a CA.
-fn properties(broker: &str, settings: &str) -> (tempfile::TempDir, String) {
+#[test]
+fn each_way_of_giving_trust_checks_the_authority_the_name_and_the_date() {
+    let [signed, own, expired] =
+        [BROKER, SELF_SIGNED, &fixture("expired.pem")].map(|file| tls_broker(file, false, describe));
     let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("client.properties");
     std::fs::copy(CA, folder.path().join("0a1b2c3d.0")).unwrap();
     std::fs::copy(SELF_SIGNED, folder.path().join("other.pem")).unwrap();
-    let settings = settings.replace("FOLDER", folder.path().to_str().unwrap());
-    std::fs::write(&file, format!("bootstrap.servers={broker}\nsecurity.protocol=SSL\n{settings}")).unwrap();
-    (folder, file.to_str().unwrap().to_owned())
-}
-
-/// A file as the value of a setting, in the way of Kafka's documentation.
-fn inline(file: &str) -> String {
-    std::fs::read_to_string(file).unwrap().trim().replace('\n', " \\\n  ")
-}
-
-#[test]
-fn each_way_of_giving_trust_checks_the_authority_and_the_name() {
-    let (signed, own) = (tls_broker(BROKER, false, describe), tls_broker(SELF_SIGNED, false, describe));
-    for trust in [
-        format!("ssl.ca.location={CA}"),
-        "ssl.ca.location=FOLDER".to_owned(),
-        format!("ssl.ca.pem={}", inline(CA)),
-        format!("ssl.truststore.type=PEM\nssl.truststore.location={CA}"),
-        format!("ssl.truststore.type=PEM\nssl.truststore.certificates={}", inline(CA)),
+    let [jks, pkcs12] = ["truststore.jks", "truststore.p12"].map(fixture);
+    let password = "ssl.truststore.password=trust-secret";
+    // The authorities of the system are those of the test only where they should count.
+    for (trust, options, system) in [
+        (String::new(), &[][..], CA),
+        ("ssl.ca.location=probe".to_owned(), &[], CA),
+        (format!("ssl.ca.location={SELF_SIGNED}"), &["--ca-file", CA], SELF_SIGNED),
+        (password.to_owned(), &["--ca-file", &pkcs12], SELF_SIGNED),
+        (format!("ssl.ca.location={CA}"), &[], SELF_SIGNED),
+        (format!("ssl.ca.location={}", folder.path().display()), &[], SELF_SIGNED),
+        (format!("ssl.ca.pem={}", inline(&read(CA))), &[], SELF_SIGNED),
+        (format!("ssl.truststore.type=PEM\nssl.truststore.location={CA}"), &[], SELF_SIGNED),
+        (
+            format!("ssl.truststore.type=PEM\nssl.truststore.certificates={}", inline(&read(CA))),
+            &[],
+            SELF_SIGNED,
+        ),
+        (format!("ssl.truststore.location={jks}"), &[], SELF_SIGNED),
+        (format!("ssl.truststore.location={jks}\n{password}"), &[], SELF_SIGNED),
+        (format!("ssl.truststore.location={pkcs12}\n{password}"), &[], SELF_SIGNED),
     ] {
         let any_name = "ssl.endpoint.identification.algorithm=";
         for (host, port, more, status, said) in [
             ("localhost", signed, "", 0, ""),
             ("127.0.0.1", signed, "", 2, "subject alternative names"),
             ("localhost", own, "", 2, "not signed by a trusted CA"),
+            ("localhost", expired, "", 2, "expired at 2020-01-02T00:00:00Z"),
             ("127.0.0.1", signed, any_name, 0, "turns off the check of the broker's name"),
             ("127.0.0.1", own, any_name, 2, "not signed by a trusted CA"),
+            ("127.0.0.1", expired, any_name, 2, "expired at"),
         ] {
-            let (_folder, file) = properties(&format!("{host}:{port}"), &format!("{trust}\n{more}"));
-            let ran = kdissect(["send", "-F", &file, "--api", "Metadata", "--api-version", "9"]).run();
+            let file = properties(&format!("{host}:{port}"), &format!("{trust}\n{more}"));
+            let ran =
+                send_with(&file).args(options).env("SSL_CERT_FILE", system).env_remove("SSL_CERT_DIR").run();
             assert!(
                 ran.status == status && ran.errors.contains(said),
                 "{trust} {host} {more}: {}",
@@ -179,13 +145,45 @@ fn each_way_of_giving_trust_checks_the_authority_and_the_name() {
 }
 
 #[test]
+fn a_certificate_that_is_itself_trusted_needs_no_authority_but_its_name_and_date() {
+    let expired = fixture("expired.pem");
+    for (shown, trusted, host, status, said) in [
+        (BROKER, BROKER, "localhost", 0, ""),
+        (BROKER, BROKER, "127.0.0.1", 2, "subject alternative names"),
+        (BROKER, CLIENT, "localhost", 2, "not signed by a trusted CA"),
+        (&expired, &expired, "localhost", 2, "expired at"),
+    ] {
+        let port = tls_broker(shown, false, describe);
+        let ran = send(&format!("{host}:{port}"), &format!("ssl.truststore.location={trusted}"));
+        assert!(ran.status == status && ran.errors.contains(said), "{shown} {trusted}: {}", ran.errors);
+    }
+}
+
+#[test]
+fn a_certificate_that_cannot_be_verified_is_explained_and_the_way_out_works() {
+    let any_name = "ssl.endpoint.identification.algorithm=";
+    for (name, cause, way_out, setting, options) in [
+        ("version_1.pem", "X.509 version 1", "--insecure", "", &["--insecure"][..]),
+        ("p521.pem", "P-521", "--insecure", "", &["--insecure"]),
+        ("common_name.pem", "a common name does not count", "ssl.endpoint.identification", any_name, &[]),
+    ] {
+        let broker = format!("localhost:{}", tls_broker(&fixture(name), false, describe));
+        let refused = send(&broker, &format!("ssl.ca.location={CA}"));
+        assert_eq!(refused.status, 2);
+        assert!(refused.errors.contains(cause) && refused.errors.contains(way_out), "{}", refused.errors);
+        let file = properties(&broker, &format!("ssl.ca.location={CA}\n{setting}"));
+        assert!(send_with(&file).args(options).run().ok().contains("orchard"));
+    }
+}
+
+#[test]
 fn the_proxy_needs_only_a_properties_file() {
     let port = tls_broker(BROKER, true, describe);
-    let client = inline(CLIENT);
+    let client = inline(&read(CLIENT));
     let settings =
         format!("ssl.ca.location={CA}\nssl.keystore.certificate.chain={client}\nssl.keystore.key={client}");
-    let (_folder, file) = properties(&format!("localhost:{port}"), &settings);
-    let mut proxy = Proxy::start(&["--quiet", "-F", &file]);
+    let file = properties(&format!("localhost:{port}"), &settings);
+    let mut proxy = Proxy::start(&["--quiet", "-F", file.path().to_str().unwrap()]);
     assert_eq!(ask(&mut connect(proxy.port), "Metadata", 9, json!({}))["brokers"][0]["port"], proxy.port);
     assert_eq!(proxy.interrupt(), 0);
 }

@@ -58,6 +58,8 @@ pub const ENTRIES: &[(&str, Entry)] = &[
     ("secrets", secrets::check),
     #[cfg(feature = "export")]
     ("stored_csv", exports::check_csv),
+    #[cfg(feature = "network")]
+    ("stores", network::check_store),
     ("structures", structures::check),
     ("text", text::check),
     ("tls", tls::check),

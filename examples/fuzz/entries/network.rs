@@ -5,6 +5,7 @@ use kdissect::network::client::effect;
 use kdissect::network::client::properties::Properties;
 use kdissect::network::client::scram::{Hash, Scram};
 use kdissect::network::proxy::{Pending, Pool, Requests, Responses, Router};
+use kdissect::network::stores::{Password, Store, StoreLocation, StoreRole};
 use kdissect::protocol::decode::Frame;
 
 use super::CATALOGUE;
@@ -53,4 +54,18 @@ pub fn check_login(input: &[u8]) {
     if let Ok(proof) = Scram::new(Hash::Sha256, "ann", "nonce".to_owned()).prove("secret", &text) {
         assert!(proof.verify(&text).is_err());
     }
+}
+
+/// Interprets bytes as a store of certificates and keys. Without a password, JKS is read whatever its digest. No error
+/// shows the password.
+pub fn check_store(input: &[u8]) {
+    const SECRET: &str = "key-secret";
+    let (location, password) = (StoreLocation::File("store".into()), Password::Given(SECRET.to_owned()));
+    let errors = match Store::parse(input, &location, StoreRole::Keystore, &Password::Missing) {
+        Ok(store) => vec![store.trusted().err(), store.chain().err(), store.private_key(&password).err()],
+        Err(error) => vec![Some(error)],
+    };
+    assert!(
+        errors.into_iter().flatten().all(|error| error.starts_with("store: ") && !error.contains(SECRET))
+    );
 }

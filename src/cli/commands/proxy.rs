@@ -19,7 +19,7 @@ use crate::cli::{budget, dissect, inputs, signals};
 use kdissect::CaptureInput;
 use kdissect::capture::Filter;
 use kdissect::network::proxy::{Proxy, Settings};
-use kdissect::network::{Address, Pem, TlsSettings};
+use kdissect::network::{Address, TlsSettings};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::support::escape;
 
@@ -135,10 +135,8 @@ pub fn run(args: &ProxyArgs) -> Result<Outcome, Error> {
     let failed = |error| Error(format!("{}: {error}", escape::file_name(path.unwrap_or(Path::new("")))));
     if let Some(path) = path {
         // These can come from the properties file, where the check of the arguments does not see them.
-        let mut used = tls.iter().flat_map(|tls| [&tls.trusted, &tls.certificate, &tls.key]).flatten();
-        if used
-            .any(|pem| matches!(pem, Pem::File(own) if same_file::is_same_file(own, path).unwrap_or(false)))
-        {
+        let mut used = tls.iter().flat_map(TlsSettings::files);
+        if used.any(|own| same_file::is_same_file(own, path).unwrap_or(false)) {
             return Err(Error(format!("{} is both input and output", escape::file_name(path))));
         }
         recording::create(path).and_then(|file| proxy.record(file)).map_err(failed)?;

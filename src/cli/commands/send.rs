@@ -19,7 +19,7 @@ use kdissect::input::conversation::Wanted;
 use kdissect::input::json_frame::frames_from_json_within;
 use kdissect::network::Address;
 use kdissect::network::client::properties::Properties;
-use kdissect::network::client::{self, Client, End, Mechanism, Reply, Target};
+use kdissect::network::client::{self, Client, ConnectError, End, Mechanism, Reply, Target};
 use kdissect::protocol::codec::{frame, primitive};
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::layout::Catalogue;
@@ -49,7 +49,7 @@ const REFUSAL: Duration = Duration::from_secs(1);
 #[command(after_help = EXAMPLES)]
 #[command(mut_arg("view", |view| view.default_value("tree").help("Part of the response to show")))]
 pub struct SendArgs {
-    /// The broker [default: the first in bootstrap.servers of --command-config]
+    /// The broker [default: the first in bootstrap.servers of --command-config that can be reached]
     #[arg(value_name = "HOST:PORT", required_unless_present = "command_config")]
     broker: Option<PathBuf>,
 
@@ -141,12 +141,12 @@ pub fn run(args: &SendArgs) -> Result<Outcome, Error> {
         Request::Made { api, .. } => allow(&make(catalogue, api, catalogue.newest_stable(api), None)?)?,
     }
     let properties = properties(args.command_config.as_deref())?;
-    let broker = match broker {
-        Some(broker) => broker,
-        None => properties.brokers().map_err(Error)?.swap_remove(0),
+    let brokers = match broker {
+        Some(broker) => vec![broker],
+        None => properties.brokers().map_err(Error)?,
     };
-    let target = target(args, &broker, &properties, catalogue)?;
-    let mut client = target.connect().map_err(Error)?;
+    let targets = targets(args, &brokers, &properties, catalogue)?;
+    let (target, mut client) = connect(&targets)?;
     let bytes = match request {
         Request::Bytes(bytes) => bytes,
         Request::Made { api, body } => {
@@ -154,7 +154,7 @@ pub fn run(args: &SendArgs) -> Result<Outcome, Error> {
             allow(&bytes).map(|()| bytes)?
         }
     };
-    exchange(args, catalogue, &target, client, &bytes)
+    exchange(args, catalogue, target, client, &bytes)
 }
 
 /// The broker and the file. With a properties file, a single argument can be either.
@@ -262,22 +262,47 @@ fn common_version(client: &mut Client<'_>, catalogue: &Catalogue, api: &Api) -> 
     )))
 }
 
-fn target<'t>(
+fn targets<'t>(
     args: &SendArgs,
-    broker: &'t Address,
+    brokers: &'t [Address],
     properties: &Properties,
     catalogue: &'t Catalogue,
-) -> Result<Target<'t>, Error> {
+) -> Result<Vec<Target<'t>>, Error> {
     let tls = tls(properties.tls(args.tls.settings()).map_err(Error)?.as_ref())?;
     let login = properties.login().map_err(Error)?;
     if tls.is_none()
-        && !broker.is_local()
+        && !brokers.iter().all(Address::is_local)
         && login.as_ref().is_some_and(|login| login.mechanism == Mechanism::Plain)
     {
         say("warning: without TLS, PLAIN sends the password unencrypted");
     }
     let timeout = Duration::from_nanos(args.timeout.unsigned_abs()).max(Duration::from_millis(1));
-    Ok(Target { catalogue, address: broker, tls, login, timeout, max_response: budget::get().bytes() / 4 })
+    let max_response = budget::get().bytes() / 4;
+    let target = |address| Target {
+        catalogue,
+        address,
+        tls: tls.clone(),
+        login: login.clone(),
+        timeout,
+        max_response,
+    };
+    Ok(brokers.iter().map(target).collect())
+}
+
+/// Connects to the first broker that can be reached.
+fn connect<'t>(targets: &'t [Target<'t>]) -> Result<(&'t Target<'t>, Client<'t>), Error> {
+    for (index, target) in targets.iter().enumerate() {
+        match (target.connect(), targets.get(index + 1)) {
+            (Ok(client), _) => return Ok((target, client)),
+            (Err(ConnectError::Unreachable(reason)), Some(next)) => {
+                say(format!("warning: {reason}; trying {}", next.address));
+            }
+            (Err(ConnectError::Unreachable(reason) | ConnectError::Refused(reason)), _) => {
+                return Err(Error(reason));
+            }
+        }
+    }
+    Err(Error("expected HOST:PORT".to_owned()))
 }
 
 /// Sends the request, and shows the response or says why there is none.

@@ -12,7 +12,8 @@ use super::args::{Args, ColorArgs, DocsArg, RecordSchemaArgs, SchemaArgs, ViewAr
 use super::exit::Error;
 use super::streams::say;
 use kdissect::network::client::properties::Properties;
-use kdissect::network::{Pem, Tls, TlsSettings};
+use kdissect::network::stores::StoreLocation;
+use kdissect::network::{Tls, TlsSettings};
 use kdissect::support::{escape, text_file};
 
 /// The maximum size of a properties file, in bytes.
@@ -26,16 +27,17 @@ pub struct TlsArgs {
     #[arg(long)]
     tls: bool,
 
-    /// Trust the certificates in this PEM file instead
+    /// Trust the certificates in this PEM, PKCS #12 or JKS file instead
     #[arg(long, value_name = "FILE", alias = "ca", alias = "cacert")]
     ca_file: Option<PathBuf>,
 
-    /// Log in with the client certificate in this PEM file
+    /// Log in with the client certificate in this PEM, PKCS #12 or JKS file
     #[arg(long, value_name = "FILE")]
     cert: Option<PathBuf>,
 
-    /// Its unencrypted private key, if that is not in the same file
-    #[arg(long, value_name = "FILE", requires = "cert")]
+    /// Its private key, if that is not in the same file. Passwords come from -F, or from the variables
+    /// KDISSECT_SSL_KEY_PASSWORD, KDISSECT_SSL_KEYSTORE_PASSWORD and KDISSECT_SSL_TRUSTSTORE_PASSWORD
+    #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
 
     /// Accept any certificate. Whoever is between you and the broker can then read passwords and records
@@ -46,10 +48,11 @@ pub struct TlsArgs {
 impl TlsArgs {
     /// `None` if no option asks for TLS.
     pub fn settings(&self) -> Option<TlsSettings> {
-        (self.tls || self.insecure || self.ca_file.is_some() || self.cert.is_some()).then(|| TlsSettings {
-            trusted: self.ca_file.clone().map(Pem::File),
-            certificate: self.cert.clone().map(Pem::File),
-            key: self.key.clone().map(Pem::File),
+        let has_file = self.ca_file.is_some() || self.cert.is_some() || self.key.is_some();
+        (self.tls || self.insecure || has_file).then(|| TlsSettings {
+            trusted: self.ca_file.clone().map(StoreLocation::File),
+            certificate: self.cert.clone().map(StoreLocation::File),
+            key: self.key.clone().map(StoreLocation::File),
             is_insecure: self.insecure,
             ..TlsSettings::default()
         })
@@ -75,15 +78,20 @@ pub fn properties(path: Option<&Path>) -> Result<Properties, Error> {
 /// # Errors
 /// If one cannot be used.
 pub fn tls(settings: Option<&TlsSettings>) -> Result<Option<Tls>, Error> {
-    if settings.is_some_and(|settings| settings.is_insecure) {
+    let Some(settings) = settings else { return Ok(None) };
+    if settings.is_insecure {
         say("warning: certificates are not verified, so anyone on the way can pose as the broker");
-    } else if settings.is_some_and(|settings| settings.skips_name) {
+    } else if settings.skips_name {
         say(
             "warning: ssl.endpoint.identification.algorithm turns off the check of the broker's name, so any trusted \
              certificate is accepted",
         );
     }
-    settings.map(Tls::new).transpose().map_err(Error)
+    let tls = Tls::new(settings).map_err(Error)?;
+    if settings.certificate.is_some() && !tls.has_certificate() {
+        say("warning: the keystore has no private key, so the broker gets no client certificate");
+    }
+    Ok(Some(tls))
 }
 
 /// Options for messages that are shown in full.

@@ -9,6 +9,7 @@ const UNSUPPORTED_SASL_MECHANISM: i64 = 33;
 const ILLEGAL_SASL_STATE: i64 = 34;
 
 /// Credentials. It has no `Debug`, so that the password cannot end up in a message.
+#[derive(Clone)]
 pub struct Login {
     /// How they are presented.
     pub mechanism: Mechanism,

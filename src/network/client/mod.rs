@@ -46,6 +46,15 @@ pub struct Target<'t> {
     pub max_response: usize,
 }
 
+/// Why there is no connection, with a sentence that says which step has failed.
+#[derive(Debug)]
+pub enum ConnectError {
+    /// There is no TCP connection. Another broker of the cluster may accept one.
+    Unreachable(String),
+    /// TLS or the login has failed. Other brokers are likely to do the same, and to count the failed login.
+    Refused(String),
+}
+
 /// A connection to a broker.
 pub struct Client<'t> {
     target: &'t Target<'t>,
@@ -81,24 +90,26 @@ impl Target<'_> {
     /// Connects and logs in.
     ///
     /// # Errors
-    /// Returns a sentence that says which step failed, and why.
-    pub fn connect(&self) -> Result<Client<'_>, String> {
+    /// If a step fails.
+    pub fn connect(&self) -> Result<Client<'_>, ConnectError> {
         let mut client = self.dial()?;
         if let Some(login) = &self.login {
-            login
-                .perform(&mut client)
-                .map_err(|reason| format!("login at {} failed: {reason}", self.address))?;
+            login.perform(&mut client).map_err(|reason| {
+                ConnectError::Refused(format!("login at {} failed: {reason}", self.address))
+            })?;
         }
         Ok(client)
     }
 
-    fn dial(&self) -> Result<Client<'_>, String> {
-        let mut link =
-            Link::dial(self.address, self.timeout, |_| true).map_err(|error| error.text(self.address))?;
+    fn dial(&self) -> Result<Client<'_>, ConnectError> {
+        let mut link = Link::dial(self.address, self.timeout, |_| true)
+            .map_err(|error| ConnectError::Unreachable(error.text(self.address)))?;
         if let Some(tls) = &self.tls {
-            link.secure(tls, self.address, self.timeout)?;
+            link.secure(tls, self.address, self.timeout).map_err(ConnectError::Refused)?;
         }
-        link.socket.set_write_timeout(Some(self.timeout)).map_err(|error| error.to_string())?;
+        link.socket
+            .set_write_timeout(Some(self.timeout))
+            .map_err(|error| ConnectError::Refused(error.to_string()))?;
         Ok(Client { target: self, link })
     }
 }

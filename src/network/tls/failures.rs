@@ -23,7 +23,7 @@ pub fn explain(error: &io::Error) -> Option<String> {
         }
         Error::AlertReceived(HandshakeFailure) => {
             text + "; the broker may want a client certificate or another cipher suite, or have a key on the curve \
-                    P-521, which is not supported"
+                    P-521, which needs TLS 1.3"
         }
         Error::AlertReceived(AlertDescription::DecryptError) => {
             text + "; the client's key may be of another certificate"
@@ -50,8 +50,8 @@ fn explain_certificate(fault: &CertificateError, text: String) -> String {
         }
         CertificateError::UnsupportedSignatureAlgorithmContext { .. }
         | CertificateError::UnsupportedSignatureAlgorithmForPublicKeyContext { .. } => format!(
-            "the broker's certificate has a signature that cannot be verified, such as one with SHA-1 or the curve \
-             P-521; issue it with RSA, P-256 or P-384 and SHA-256, {LAST_RESORT}"
+            "the broker's certificate has a key or a signature that cannot be verified, such as one with the curve P-521 or \
+             SHA-1; issue it with RSA, P-256 or P-384 and SHA-256, {LAST_RESORT}"
         ),
         CertificateError::Other(other)
             if other.0.downcast_ref() == Some(&webpki::Error::UnsupportedCertVersion) =>

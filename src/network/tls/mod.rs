@@ -1,42 +1,66 @@
 //! TLS to brokers: whom to trust, which certificate to show, and what a failure means.
 
 mod failures;
-pub(super) mod pem;
+pub mod stores;
+mod verifier;
 
 use std::io;
+use std::path::Path;
 use std::sync::Arc;
 
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
-use rustls::crypto::{
-    CryptoProvider, WebPkiSupportedAlgorithms, ring, verify_tls12_signature, verify_tls13_signature,
-};
-use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
-use rustls::server::ParsedCertificate;
+use rustls::crypto::{CryptoProvider, ring};
+use rustls::pki_types::ServerName;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
-use rustls::{
-    CertificateError, ClientConfig, ClientConnection, DigitallySignedStruct, Error, InconsistentKeys,
-    RootCertStore, SignatureScheme, version,
-};
+use rustls::{ClientConfig, ClientConnection, InconsistentKeys, version};
 
 pub(super) use failures::explain;
-use pem::Pem;
+use stores::{Password, Store, StoreLocation, StoreRole};
+use verifier::Verifier;
+
+pub(super) const TRUSTSTORE_PASSWORD: &str = "ssl.truststore.password";
+pub(super) const KEYSTORE_PASSWORD: &str = "ssl.keystore.password";
+pub(super) const KEY_PASSWORD: &str = "ssl.key.password";
 
 /// The settings for TLS.
 #[derive(Clone, Default)]
 pub struct TlsSettings {
     /// The certificates to trust; `None` for those of the system.
-    pub trusted: Option<Pem>,
+    pub trusted: Option<StoreLocation>,
     /// The client's certificate, followed by its chain.
-    pub certificate: Option<Pem>,
+    pub certificate: Option<StoreLocation>,
     /// Its private key; `None` if that is in the same place.
-    pub key: Option<Pem>,
+    pub key: Option<StoreLocation>,
+    /// Where the key is if it is in neither place. That is the key of a properties file whose certificate an option
+    /// has replaced.
+    pub fallback_key: Option<StoreLocation>,
+    /// The password of the store with the certificates to trust.
+    pub truststore_password: Password,
+    /// The password of the store with the client's certificate or key.
+    pub keystore_password: Password,
+    /// The password of the key, if it has one of its own.
+    pub key_password: Password,
     /// Whether any certificate of a broker is accepted.
     pub is_insecure: bool,
     /// Whether a trusted certificate is accepted whatever its name.
     pub skips_name: bool,
     /// `None` allows both versions.
     pub only_version: Option<TlsVersion>,
+}
+
+impl TlsSettings {
+    /// The password that decrypts the key: its own, or else that of its store, as in Java.
+    pub fn password_of_key(&self) -> &Password {
+        match &self.key_password {
+            Password::Missing => &self.keystore_password,
+            own => own,
+        }
+    }
+
+    /// The files that the settings name.
+    pub fn files(&self) -> impl Iterator<Item = &Path> {
+        let locations = [&self.trusted, &self.certificate, &self.key, &self.fallback_key];
+        locations.into_iter().flatten().filter_map(StoreLocation::path)
+    }
 }
 
 /// A version of TLS.
@@ -63,23 +87,8 @@ impl Tls {
             reason = "ring lacks post-quantum key exchange, but AWS-LC takes minutes to build"
         )]
         let provider = ring::default_provider();
-        let trusted = match &settings.trusted {
-            _ if settings.is_insecure => Vec::new(),
-            Some(pem) => pem.certificates()?,
-            None => rustls_native_certs::load_native_certs().certs,
-        };
-        let mut roots = RootCertStore::empty();
-        roots.add_parsable_certificates(trusted.iter().cloned());
-        if roots.is_empty() && !settings.is_insecure {
-            return Err(match &settings.trusted {
-                Some(pem) => format!("{}: no certificate in it can be used as a CA", pem.name()),
-                None => "no usable CA certificate was found; specify one with --ca-file".to_owned(),
-            });
-        }
-        let algorithms = provider.signature_verification_algorithms;
-        let TlsSettings { is_insecure, skips_name, .. } = *settings;
-        let verifier = Verifier { roots, trusted, algorithms, is_insecure, skips_name };
-        let own = settings.certificate.as_ref().map(|pem| identity(pem, settings.key.as_ref(), &provider));
+        let verifier = Verifier::new(settings, provider.signature_verification_algorithms)?;
+        let own = identity(settings, &provider)?;
         let versions = match settings.only_version {
             Some(TlsVersion::Tls12) => vec![&version::TLS12],
             Some(TlsVersion::Tls13) => vec![&version::TLS13],
@@ -90,11 +99,16 @@ impl Tls {
             .map_err(|error| error.to_string())?
             .dangerous()
             .with_custom_certificate_verifier(Arc::new(verifier));
-        let config = match own.transpose()? {
+        let config = match own {
             None => builder.with_no_client_auth(),
             Some(own) => builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(own))),
         };
         Ok(Tls(Arc::new(config)))
+    }
+
+    /// Whether the client has a certificate to show.
+    pub fn has_certificate(&self) -> bool {
+        self.0.client_auth_cert_resolver.has_certs()
     }
 
     /// Begins a session. `host` is sent as SNI unless it is an IP address, and the certificate must have it.
@@ -106,90 +120,37 @@ impl Tls {
     }
 }
 
-/// The client's certificates with its key.
-fn identity(certificate: &Pem, key: Option<&Pem>, provider: &CryptoProvider) -> Result<CertifiedKey, String> {
-    let (chain, key) = (certificate.certificates()?, key.unwrap_or(certificate));
-    let signer = provider.key_provider.load_private_key(key.private_key()?).map_err(|_| {
-        format!("{}: expected a key for RSA with at least 2048 bits, P-256, P-384 or Ed25519", key.name())
+/// The client's certificates with its key, if it has any.
+fn identity(settings: &TlsSettings, provider: &CryptoProvider) -> Result<Option<CertifiedKey>, String> {
+    let open = |location| Store::open(location, StoreRole::Keystore, &settings.keystore_password);
+    let store = match (&settings.certificate, &settings.key) {
+        (Some(location), _) => open(location)?,
+        (None, Some(_)) => {
+            return Err("there is a private key, but no certificate for it (see --cert)".to_owned());
+        }
+        (None, None) => return Ok(None),
+    };
+    let Some(chain) = store.chain()? else { return Ok(None) };
+    let name = store.name();
+    let key_store = match (&settings.key, &settings.fallback_key) {
+        (Some(location), _) => open(location)?,
+        (None, Some(location)) if !store.has_key() => open(location)?,
+        (None, _) => store,
+    };
+    let key = key_store.private_key(settings.password_of_key())?;
+    let signer = provider.key_provider.load_private_key(key).map_err(|_| {
+        format!(
+            "{}: expected a key for RSA with 2048 to 4096 bits, P-256, P-384 or Ed25519",
+            key_store.name()
+        )
     })?;
     let identity = CertifiedKey::new(chain, signer);
     // Other errors mean that rustls cannot read the certificate, as with X.509 version 1. Only the broker has to.
     if identity.keys_match() == Err(InconsistentKeys::KeyMismatch.into()) {
         return Err(format!(
-            "{}: cannot be used with this private key, which is of another certificate",
-            certificate.name()
+            "{name}: cannot be used with this private key, which is of another certificate: {}",
+            key_store.name()
         ));
     }
-    Ok(identity)
-}
-
-/// Verifies certificates as rustls does, but also accepts a self-signed one that is trusted, as Kafka's clients do.
-#[derive(Debug)]
-struct Verifier {
-    roots: RootCertStore,
-    trusted: Vec<CertificateDer<'static>>,
-    algorithms: WebPkiSupportedAlgorithms,
-    is_insecure: bool,
-    skips_name: bool,
-}
-
-impl ServerCertVerifier for Verifier {
-    fn verify_server_cert(
-        &self,
-        certificate: &CertificateDer<'_>,
-        chain: &[CertificateDer<'_>],
-        name: &ServerName<'_>,
-        _ocsp: &[u8],
-        now: UnixTime,
-    ) -> Result<ServerCertVerified, Error> {
-        if self.is_insecure {
-            return Ok(ServerCertVerified::assertion());
-        }
-        let parsed = ParsedCertificate::try_from(certificate)?;
-        match verify_server_cert_signed_by_trust_anchor(&parsed, &self.roots, chain, now, self.algorithms.all)
-        {
-            // `openssl req -x509` makes such certificates. Their validity period is checked before this error.
-            Err(Error::InvalidCertificate(CertificateError::Other(other)))
-                if other.0.downcast_ref() == Some(&webpki::Error::CaUsedAsEndEntity) =>
-            {
-                if !self.trusted.contains(certificate) {
-                    return Err(CertificateError::UnknownIssuer.into());
-                }
-            }
-            result => result?,
-        }
-        if !self.skips_name {
-            verify_server_name(&parsed, name)?;
-        }
-        Ok(ServerCertVerified::assertion())
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        // The signature of an unverified key proves nothing, and rustls cannot read the key of X.509 version 1.
-        if self.is_insecure {
-            return Ok(HandshakeSignatureValid::assertion());
-        }
-        verify_tls12_signature(message, certificate, signature, &self.algorithms)
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        if self.is_insecure {
-            return Ok(HandshakeSignatureValid::assertion());
-        }
-        verify_tls13_signature(message, certificate, signature, &self.algorithms)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.algorithms.supported_schemes()
-    }
+    Ok(Some(identity))
 }

@@ -1,13 +1,55 @@
 #!/usr/bin/env bash
-# Makes the certificates of the tests in this directory. The keys protect nothing.
+# Makes the certificates and stores of the tests in this directory. The keys protect nothing. It needs faketime, keytool,
+# and OpenSSL 3.0 or 3.1, since later releases do not write X.509 version 1.
 set -euo pipefail
 cd "$(dirname "$0")"
+rm -f ./*.pem ./*.key ./*.jks ./*.p12
 
-new=(openssl req -x509 -days 36500 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes)
-"${new[@]}" -subj /CN=test-ca -keyout ca.key -out ca.pem
-"${new[@]}" -subj /CN=self-signed -addext subjectAltName=DNS:localhost -keyout self_signed.pem -out self_signed.pem
-for name in broker client; do
-    "${new[@]}" -subj "/CN=$name" -CA ca.pem -CAkey ca.key -addext basicConstraints=CA:FALSE \
-        -addext subjectAltName=DNS:localhost -keyout "$name.pem" -out "$name.pem"
-done
-rm ca.key
+# A date in the past, so that one certificate can have expired.
+openssl() { TZ=UTC faketime -f '2020-01-01 00:00:00' openssl "$@"; }
+
+curve=(-newkey ec -pkeyopt ec_paramgen_curve:P-256)
+localhost=subjectAltName=DNS:localhost
+openssl req -x509 -days 36500 -nodes "${curve[@]}" -subj /CN=test-ca -keyout ca.key -out ca.pem
+openssl req -x509 -days 36500 -nodes "${curve[@]}" -subj /CN=self-signed -addext $localhost \
+    -keyout self_signed.pem -out self_signed.pem
+
+# Writes a key and its certificate to NAME.pem.
+issue() { # NAME COMMON-NAME EXTENSION KEY-OPTION...
+    local extension=()
+    [ -z "$3" ] || extension=(-extfile /dev/fd/3)
+    openssl req -new -nodes "${@:4}" -subj "/CN=$2" -keyout "$1.pem" |
+        openssl x509 -req -days "${days:-36500}" -CA "${issuer:-ca}.pem" -CAkey "${issuer:-ca}.key" \
+            -set_serial $RANDOM "${extension[@]}" 3<<<"$3" >issued
+    cat issued >>"$1.pem"
+    rm issued
+}
+issue broker broker $localhost "${curve[@]}"
+issue client client $localhost "${curve[@]}"
+days=1 issue expired expired $localhost "${curve[@]}"
+issue common_name localhost basicConstraints=CA:FALSE "${curve[@]}"
+issue version_1 localhost '' -newkey rsa:2048
+issue p521 p521 $localhost -newkey ec -pkeyopt ec_paramgen_curve:P-521
+issue intermediate intermediate basicConstraints=critical,CA:TRUE "${curve[@]}"
+cp intermediate.pem intermediate.key
+issuer=intermediate issue chained chained $localhost -newkey rsa:2048
+openssl x509 -in intermediate.pem >>chained.pem
+rm ca.key intermediate.*
+
+# The client's key, encrypted as by OpenSSL 3, as by `openssl req`, as for Java, and in the traditional way.
+encrypt=(-in client.pem -passout pass:key-secret)
+openssl pkcs8 -topk8 "${encrypt[@]}" -out aes.key
+openssl pkcs8 -topk8 "${encrypt[@]}" -v2 des3 -out des3.key
+openssl pkcs8 -topk8 "${encrypt[@]}" -v1 PBE-SHA1-3DES -out pbes1.key
+openssl pkey -traditional -aes128 "${encrypt[@]}" -out traditional.key
+
+export=(openssl pkcs12 -export -name client -passout pass:store-secret)
+"${export[@]}" -in chained.pem -out keystore.p12
+"${export[@]}" -in client.pem -legacy -out legacy.p12
+# For fuzzing, in which a MAC would reject each change.
+"${export[@]}" -in chained.pem -nomac -keypbe NONE -certpbe NONE -out open.p12
+keytool -importkeystore -srckeystore keystore.p12 -srcstorepass store-secret -srcalias client \
+    -destkeystore keystore.jks -deststoretype JKS -deststorepass store-secret -destkeypass key-secret
+trust=(keytool -importcert -noprompt -alias ca -file ca.pem -storepass trust-secret)
+"${trust[@]}" -keystore truststore.jks -storetype JKS
+"${trust[@]}" -keystore truststore.p12 -storetype PKCS12

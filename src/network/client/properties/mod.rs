@@ -9,7 +9,8 @@ mod tls;
 
 use std::collections::BTreeMap;
 
-use crate::network::Address;
+use crate::network::tls::{KEY_PASSWORD, KEYSTORE_PASSWORD, TRUSTSTORE_PASSWORD};
+use crate::network::{Address, variable_for};
 use crate::support::escape;
 
 /// The settings in a file. A value is an error if it has a placeholder that could not be resolved, which only matters
@@ -17,11 +18,14 @@ use crate::support::escape;
 #[derive(Default)]
 pub struct Properties(BTreeMap<String, Result<String, String>>);
 
-/// The variables that have precedence over the file, and their settings.
-const VARIABLES: [(&str, &str); 3] = [
-    ("KDISSECT_SASL_MECHANISM", "sasl.mechanism"),
-    ("KDISSECT_SASL_USERNAME", "sasl.username"),
-    ("KDISSECT_SASL_PASSWORD", "sasl.password"),
+/// The settings that a variable of the environment overrides.
+const OVERRIDDEN: [&str; 6] = [
+    "sasl.mechanism",
+    "sasl.username",
+    "sasl.password",
+    TRUSTSTORE_PASSWORD,
+    KEYSTORE_PASSWORD,
+    KEY_PASSWORD,
 ];
 
 /// The port that librdkafka assumes for a host without one.
@@ -40,8 +44,8 @@ impl Properties {
 
     /// Adds the variables of the environment.
     pub fn with_variables(mut self, variable: impl Fn(&str) -> Option<String>) -> Properties {
-        for (name, key) in VARIABLES {
-            if let Some(value) = variable(name).filter(|value| !value.is_empty()) {
+        for key in OVERRIDDEN {
+            if let Some(value) = variable(&variable_for(key)).filter(|value| !value.is_empty()) {
                 self.0.insert(key.to_owned(), Ok(value));
             }
         }

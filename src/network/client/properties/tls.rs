@@ -3,7 +3,8 @@
 use std::path::PathBuf;
 
 use super::Properties;
-use crate::network::tls::pem::{Pem, argument};
+use crate::network::stores::{Password, StoreLocation};
+use crate::network::tls::{KEY_PASSWORD, KEYSTORE_PASSWORD, TRUSTSTORE_PASSWORD};
 use crate::network::{TlsSettings, TlsVersion};
 
 const HONORED: &[&str] = &[
@@ -14,40 +15,42 @@ const HONORED: &[&str] = &[
     "ssl.enabled.protocols",
     "ssl.endpoint.identification.algorithm",
     "ssl.key.location",
+    KEY_PASSWORD,
     "ssl.key.pem",
     "ssl.keystore.certificate.chain",
     "ssl.keystore.key",
     "ssl.keystore.location",
+    KEYSTORE_PASSWORD,
     "ssl.keystore.type",
     "ssl.protocol",
     "ssl.trustmanager.algorithm",
     "ssl.truststore.certificates",
     "ssl.truststore.location",
+    TRUSTSTORE_PASSWORD,
     "ssl.truststore.type",
 ];
-/// These select an implementation, are for brokers, or unlock files that are refused anyway.
+/// These select an implementation, or are for brokers.
 const IRRELEVANT: &[&str] = &[
     "ssl.client.auth",
-    "ssl.key.password",
     "ssl.keymanager.algorithm",
-    "ssl.keystore.password",
     "ssl.principal.mapping.rules",
     "ssl.provider",
     "ssl.providers",
     "ssl.secure.random.implementation",
-    "ssl.truststore.password",
 ];
 
 impl Properties {
     /// Completes the TLS options of the command line, which are `None` if there are none.
     ///
     /// # Errors
-    /// If a setting is not supported, or a file that would be needed is a Java store.
+    /// If a setting is not supported.
     pub fn tls(&self, given: Option<TlsSettings>) -> Result<Option<TlsSettings>, String> {
         let protocol = self.protocol()?;
         if given.is_none() && !protocol.is_some_and(|protocol| protocol.ends_with("SSL")) {
-            // The protocol was probably forgotten, and a password would be sent unencrypted.
-            if protocol.is_none() && self.0.keys().any(|key| key.starts_with("ssl.")) {
+            // The protocol was probably forgotten, and a login would be sent unencrypted. The passwords of stores do
+            // not show that, since they can be left over in the environment.
+            let is_for_tls = |key: &String| key.starts_with("ssl.") && !key.ends_with(".password");
+            if protocol.is_none() && self.0.keys().any(is_for_tls) {
                 return Err(
                     "the file has settings for TLS, but no security.protocol; set that, or add --tls"
                         .to_owned(),
@@ -63,96 +66,81 @@ impl Properties {
         }
         if tls.certificate.is_none() {
             tls.certificate = self.certificate()?;
-            tls.key = self.pem(&["ssl.key.pem", "ssl.keystore.key"], "ssl.key.location")?;
+            if tls.key.is_none() {
+                tls.key = self.key()?;
+            }
+        } else {
+            // The option may come with a key, and then it does not matter if these settings cannot be used.
+            tls.fallback_key = self.key().ok().flatten().or(self.certificate().ok().flatten());
         }
+        tls.truststore_password = self.password(TRUSTSTORE_PASSWORD);
+        tls.keystore_password = self.password(KEYSTORE_PASSWORD);
+        tls.key_password = self.password(KEY_PASSWORD);
         tls.skips_name = self.skips_name()?;
         tls.only_version = self.only_version()?;
         Ok(Some(tls))
     }
 
     /// The text in the first of some settings, or else the file in another.
-    fn pem(&self, inline: &[&'static str], location: &str) -> Result<Option<Pem>, String> {
+    fn location(&self, inline: &[&'static str], file: &str) -> Result<Option<StoreLocation>, String> {
         for setting in inline {
             if let Some(text) = self.get(setting)? {
-                return Ok(Some(Pem::Inline { setting, text: text.to_owned() }));
+                return Ok(Some(StoreLocation::Inline { setting, text: text.to_owned() }));
             }
         }
-        Ok(self.path(location)?.map(Pem::File))
-    }
-
-    fn path(&self, setting: &str) -> Result<Option<PathBuf>, String> {
-        match self.get(setting)? {
+        match self.get(file)? {
             // An error would quote it as the name of a file.
             Some(text) if text.contains("-----BEGIN") => {
-                Err(format!("{setting}: expected the name of a file, found text in the PEM format"))
+                Err(format!("{file}: expected the name of a file, found text in the PEM format"))
             }
-            path => Ok(path.map(PathBuf::from)),
+            path => Ok(path.map(|path| StoreLocation::File(PathBuf::from(path)))),
         }
     }
 
-    /// The file of one of Java's stores, with its type in upper case. The type of a PEM file is often left out.
-    fn store(&self, name: &str) -> Result<Option<(PathBuf, String)>, String> {
-        let kind = self.get(&format!("ssl.{name}.type"))?.unwrap_or_default().to_ascii_uppercase();
-        match self.path(&format!("ssl.{name}.location"))? {
-            Some(path) if Pem::File(path.clone()).is_text() => Ok(Some((path, "PEM".to_owned()))),
-            Some(path) => Ok(Some((path, kind))),
-            // Such a store has no file: it is one of the system, or a device.
-            None if !matches!(&*kind, "" | "JKS" | "PKCS12" | "PEM") => {
-                Err(format!("ssl.{name}.type must be JKS, PKCS12 or PEM"))
-            }
-            None => Ok(None),
+    /// The file of one of Java's stores.
+    fn store(&self, name: &str) -> Result<Option<StoreLocation>, String> {
+        let kind = self.get(&format!("ssl.{name}.type"))?.unwrap_or("JKS").to_ascii_uppercase();
+        let file = self.location(&[], &format!("ssl.{name}.location"))?;
+        // Such a store has no file: it is one of the system, or a device.
+        if file.is_none() && !matches!(&*kind, "JKS" | "PKCS12" | "PEM") {
+            return Err(format!("ssl.{name}.type must be JKS, PKCS12 or PEM"));
         }
+        Ok(file)
     }
 
-    fn trusted(&self) -> Result<Option<Pem>, String> {
+    fn trusted(&self) -> Result<Option<StoreLocation>, String> {
         let algorithm = self.get("ssl.trustmanager.algorithm")?.unwrap_or("PKIX");
         if !["PKIX", "SunX509"].iter().any(|usual| usual.eq_ignore_ascii_case(algorithm)) {
             return Err(
                 "ssl.trustmanager.algorithm must be PKIX or SunX509, unless --ca-file is given".to_owned()
             );
         }
-        match self.pem(&["ssl.ca.pem", "ssl.truststore.certificates"], "ssl.ca.location")? {
+        match self.location(&["ssl.ca.pem", "ssl.truststore.certificates"], "ssl.ca.location")? {
             // librdkafka then looks for the authorities of the system.
-            Some(Pem::File(path)) if path.as_os_str() == "probe" => return Ok(None),
-            Some(pem) => return Ok(Some(pem)),
-            None => {}
-        }
-        match self.store("truststore")? {
-            Some((path, kind)) if kind != "PEM" => Err(format!(
-                "ssl.truststore.location is a Java store, which cannot be read; run `keytool -list -rfc -keystore {} \
-                 > kdissect-ca.pem` with the password of the store, and add --ca-file kdissect-ca.pem",
-                argument(&path)
-            )),
-            found => Ok(found.map(|(path, _)| Pem::File(path))),
+            Some(StoreLocation::File(path)) if path.as_os_str() == "probe" => Ok(None),
+            Some(location) => Ok(Some(location)),
+            None => self.store("truststore"),
         }
     }
 
-    fn certificate(&self) -> Result<Option<Pem>, String> {
-        let own =
-            self.pem(&["ssl.certificate.pem", "ssl.keystore.certificate.chain"], "ssl.certificate.location")?;
-        if own.is_some() {
-            return Ok(own);
+    fn certificate(&self) -> Result<Option<StoreLocation>, String> {
+        let inline = ["ssl.certificate.pem", "ssl.keystore.certificate.chain"];
+        match self.location(&inline, "ssl.certificate.location")? {
+            Some(location) => Ok(Some(location)),
+            None => self.store("keystore"),
         }
-        let Some((path, kind)) = self.store("keystore")? else { return Ok(None) };
-        if kind == "PEM" {
-            return Ok(Some(Pem::File(path)));
+    }
+
+    fn key(&self) -> Result<Option<StoreLocation>, String> {
+        self.location(&["ssl.key.pem", "ssl.keystore.key"], "ssl.key.location")
+    }
+
+    fn password(&self, setting: &str) -> Password {
+        match self.get(setting) {
+            Ok(Some(text)) => Password::Given(text.to_owned()),
+            Ok(None) => Password::Missing,
+            Err(reason) => Password::Unresolved(reason),
         }
-        let store = argument(&path);
-        // Users of librdkafka have PKCS #12 without a type, and may lack keytool.
-        let conversion = if kind == "PKCS12"
-            || path.extension().is_some_and(|end| end == "p12" || end == "pfx")
-        {
-            format!("openssl pkcs12 -nodes -in {store} -out kdissect-client.pem")
-        } else {
-            format!(
-                "keytool -importkeystore -srckeystore {store} -destkeystore kdissect-client.p12 -deststoretype PKCS12 && \
-                 openssl pkcs12 -nodes -in kdissect-client.p12 -out kdissect-client.pem"
-            )
-        };
-        Err(format!(
-            "ssl.keystore.location is a Java store, which cannot be read; run `{conversion}`, which writes the key \
-             unencrypted, and add --cert kdissect-client.pem. For an old store, openssl needs -legacy"
-        ))
     }
 
     fn skips_verification(&self) -> Result<bool, String> {
@@ -202,16 +190,18 @@ mod tests {
         Properties::parse(&format!("security.protocol=SSL\n{settings}")).tls(None).map(Option::unwrap)
     }
 
-    fn is_file(pem: Option<Pem>, name: &str) -> bool {
-        matches!(pem, Some(Pem::File(path)) if path.as_os_str() == name)
+    fn is_file(location: Option<StoreLocation>, name: &str) -> bool {
+        matches!(location, Some(StoreLocation::File(path)) if path.as_os_str() == name)
     }
 
     #[test]
-    fn options_have_precedence_and_java_stores_are_refused() {
+    fn options_have_precedence() {
         let java = Properties::parse("security.protocol=SSL\nssl.truststore.location=a.jks");
-        assert!(java.tls(None).err().unwrap().contains("-keystore a.jks > kdissect-ca.pem`"));
-        let given = TlsSettings { trusted: Some(Pem::File("b.pem".into())), ..TlsSettings::default() };
+        assert!(is_file(java.tls(None).unwrap().unwrap().trusted, "a.jks"));
+        let given =
+            TlsSettings { trusted: Some(StoreLocation::File("b.pem".into())), ..TlsSettings::default() };
         assert!(is_file(java.tls(Some(given)).unwrap().unwrap().trusted, "b.pem"));
+        assert!(Properties::parse("ssl.key.password=hush").tls(None).unwrap().is_none());
         assert!(Properties::parse("ssl.ca.location=c.pem").tls(None).is_err());
         assert!(
             Properties::parse("security.protocol=PLAINTEXT\nssl.ca.location=c.pem")
@@ -224,7 +214,6 @@ mod tests {
         assert!(tls("ssl.truststore.type=Windows-ROOT").is_err());
         assert!(is_file(tls("ssl.ca.location=c.pem").unwrap().trusted, "c.pem"));
         assert!(tls("ssl.ca.location=probe").unwrap().trusted.is_none());
-        assert!(!tls("ssl.keystore.location=$(reboot)").err().unwrap().contains("reboot"));
     }
 
     #[test]

@@ -1,113 +1,82 @@
-//! Certificates and keys in the PEM format (RFC 7468).
+//! Certificates and keys in the PEM format (RFC 7468). Line breaks are optional, since the value of a setting has none.
 
-use std::fs;
-use std::path::{Path, PathBuf};
-use std::sync::LazyLock;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD_PAD_INDIFFERENT;
 
-use regex::Regex;
-use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use super::{Entry, Fault, Key};
 
-use crate::support::{escape, text_file};
+pub(super) const BEGIN: &str = "-----BEGIN ";
+const END: &str = "-----END ";
+const DASHES: &str = "-----";
 
-/// The maximum size of a file of certificates, in bytes.
-const MAX_PEM: u64 = 16 << 20;
-
-/// Where certificates or a key are. It has no `Debug`, so that a key cannot end up in a message.
-#[derive(Clone)]
-pub enum Pem {
-    /// A file. Certificates can also be in the files of a directory.
-    File(PathBuf),
-    /// The value of a setting.
-    Inline {
-        /// The name of the setting.
-        setting: &'static str,
-        /// The text, whose line breaks can be missing.
-        text: String,
-    },
-}
-
-impl Pem {
-    pub(super) fn name(&self) -> String {
-        match self {
-            Pem::File(path) => escape::file_name(path),
-            Pem::Inline { setting, .. } => (*setting).to_owned(),
-        }
-    }
-
-    /// Whether it can be read, and is in this format.
-    pub(crate) fn is_text(&self) -> bool {
-        self.text().is_ok_and(|text| text.contains("-----BEGIN"))
-    }
-
-    fn text(&self) -> Result<String, String> {
-        static BOUNDARY: LazyLock<Regex> =
-            LazyLock::new(|| Regex::new("-----(BEGIN|END) [A-Z0-9 ]+-----").expect("the tests use it"));
-        match self {
-            Pem::File(path) => {
-                text_file::read(path, MAX_PEM).map_err(|error| format!("{}: {error}", self.name()))
-            }
-            Pem::Inline { text, .. } => Ok(BOUNDARY.replace_all(text, "\n$0\n").into_owned()),
-        }
-    }
-
-    pub(super) fn certificates(&self) -> Result<Vec<CertificateDer<'static>>, String> {
-        let all = match self {
-            Pem::File(path) if path.is_dir() => {
-                in_directory(path).map_err(|error| format!("{}: {error}", self.name()))?
-            }
-            _ => {
-                let all: Result<_, _> = CertificateDer::pem_slice_iter(self.text()?.as_bytes()).collect();
-                all.unwrap_or_default()
-            }
+/// Makes an entry of each certificate. The first entry also has the key, and all certificates as its chain.
+pub(super) fn entries(text: &str) -> Result<Vec<Entry>, Fault> {
+    let mut first = Entry::default();
+    for (index, section) in text.split(BEGIN).skip(1).enumerate() {
+        // No error quotes the text, which can be a key.
+        let invalid =
+            |expected: &str| Fault::Invalid(format!("PEM section {}: expected {expected}", index + 1));
+        let parts =
+            section.split_once(DASHES).and_then(|(label, rest)| Some((label, rest.split_once(END)?.0)));
+        let (label, body) = parts.ok_or_else(|| invalid("an END line"))?;
+        let decode = || {
+            let digits = String::from_iter(body.split_whitespace());
+            STANDARD_PAD_INDIFFERENT.decode(digits).map_err(|_| invalid("base64"))
         };
-        if all.is_empty() {
-            let hint = match self {
-                Pem::File(path) if path.is_dir() => ", under the names that openssl rehash gives them",
-                Pem::File(_) => "; keytool -list -rfc prints those of a Java store",
-                Pem::Inline { .. } => "",
-            };
-            return Err(format!("{}: expected certificates in the PEM format{hint}", self.name()));
-        }
-        Ok(all)
+        let key = match label {
+            "CERTIFICATE" => {
+                first.chain.push(decode()?.into());
+                continue;
+            }
+            "ENCRYPTED PRIVATE KEY" => Key::Pkcs8(decode()?),
+            _ if !label.ends_with("PRIVATE KEY") => continue,
+            _ if body.contains("4,ENCRYPTED") => Key::Traditional,
+            _ => Key::Plain(decode()?),
+        };
+        // OpenSSL takes the first of several keys too.
+        first.key.get_or_insert(key);
     }
-
-    pub(super) fn private_key(&self) -> Result<PrivateKeyDer<'static>, String> {
-        let (name, text) = (self.name(), self.text()?);
-        if text.contains("BEGIN ENCRYPTED") || text.contains("4,ENCRYPTED") {
-            let file = if let Pem::File(path) = self { argument(path) } else { "FILE".into() };
-            return Err(format!(
-                "{name}: an encrypted key cannot be read; run `openssl pkey -in {file} -out kdissect.key`, which writes it \
-                 unencrypted, and add --key kdissect.key with --cert and the file of the certificate"
-            ));
-        }
-        // The error of the parser can quote a line of the key.
-        PrivateKeyDer::from_pem_slice(text.as_bytes())
-            .map_err(|_| format!("{name}: expected an unencrypted private key in the PEM format (see --key)"))
-    }
+    let others =
+        first.chain.iter().skip(1).map(|other| Entry { chain: vec![other.clone()], ..Entry::default() });
+    let mut entries = Vec::from_iter(others);
+    entries.insert(0, first);
+    Ok(entries)
 }
 
-/// As in OpenSSL, only files with a name such as `0a1b2c3d.0` count. Others can be certificates of clients.
-fn in_directory(path: &Path) -> std::io::Result<Vec<CertificateDer<'static>>> {
-    let mut all = Vec::new();
-    for entry in fs::read_dir(path)? {
-        let path = entry?.path();
-        let name = path.file_name().and_then(|name| name.to_str()).and_then(|name| name.split_once('.'));
-        let is_hashed = name.is_some_and(|(hash, number)| {
-            hash.len() == 8 && u32::from_str_radix(hash, 16).is_ok() && number.parse::<u32>().is_ok()
-        });
-        if is_hashed {
-            all.extend(Pem::File(path).certificates().unwrap_or_default());
-        }
-    }
-    Ok(all)
-}
+#[cfg(test)]
+mod tests {
+    use super::*;
 
-/// A path for a suggested command, or `FILE` if a shell or the program would interpret it.
-pub fn argument(path: &Path) -> String {
-    let is_plain = |text: &&str| {
-        !text.starts_with('-')
-            && text.chars().all(|letter| letter.is_alphanumeric() || "/._-".contains(letter))
-    };
-    path.to_str().filter(is_plain).unwrap_or("FILE").to_owned()
+    fn section(label: &str, body: &str) -> String {
+        format!("{BEGIN}{label}{DASHES}{body}{END}{label}{DASHES}")
+    }
+
+    #[test]
+    fn sections_need_no_line_breaks_and_others_are_skipped() {
+        let text = [
+            "Bag Attributes\n".to_owned(),
+            section("CERTIFICATE", "\r\n  AQ\r\n  ID\r\n"),
+            section("EC PARAMETERS", "?"),
+            section("EC PRIVATE KEY", " BA== "),
+            section("CERTIFICATE", "BQ=="),
+        ];
+        let found = entries(&text.concat()).unwrap();
+        let chains =
+            Vec::from_iter(found.iter().map(|entry| Vec::from_iter(entry.chain.iter().map(|one| &one[..]))));
+        assert_eq!(chains, [vec![&[1, 2, 3][..], &[5]], vec![&[5]]]);
+        assert!(matches!(&found[0].key, Some(Key::Plain(key)) if *key == [4]));
+        assert!(found[1].key.is_none());
+    }
+
+    #[test]
+    fn a_broken_section_is_named_but_not_quoted() {
+        let whole = section("CERTIFICATE", "AQID");
+        let reason = |text: String| entries(&text).err();
+        let invalid = |text: &str| Some(Fault::Invalid(text.to_owned()));
+        assert_eq!(
+            reason(whole.clone() + &section("PRIVATE KEY", "hush!")),
+            invalid("PEM section 2: expected base64")
+        );
+        assert_eq!(reason(whole[..30].to_owned() + &whole), invalid("PEM section 1: expected an END line"));
+    }
 }

@@ -1,0 +1,139 @@
+//! Which certificates of brokers are accepted.
+
+use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
+use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
+use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use rustls::server::ParsedCertificate;
+use rustls::{CertificateError, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
+
+use super::TlsSettings;
+use super::stores::{Store, StoreRole};
+
+/// ring cannot verify it. It is offered last all the same, so that a broker with such a key shows its certificate:
+/// `--insecure` then works, and the error otherwise names the cause.
+const P521: SignatureScheme = SignatureScheme::ECDSA_NISTP521_SHA512;
+
+/// Verifies certificates as rustls does, but also accepts one that is itself trusted, as Java does.
+#[derive(Debug)]
+pub(super) struct Verifier {
+    roots: RootCertStore,
+    trusted: Vec<CertificateDer<'static>>,
+    algorithms: WebPkiSupportedAlgorithms,
+    is_insecure: bool,
+    skips_name: bool,
+}
+
+impl Verifier {
+    /// Reads the certificates to trust.
+    pub fn new(settings: &TlsSettings, algorithms: WebPkiSupportedAlgorithms) -> Result<Verifier, String> {
+        let TlsSettings { is_insecure, skips_name, .. } = *settings;
+        let mut verifier = Verifier {
+            roots: RootCertStore::empty(),
+            trusted: Vec::new(),
+            algorithms,
+            is_insecure,
+            skips_name,
+        };
+        if is_insecure {
+            return Ok(verifier);
+        }
+        let if_empty = match &settings.trusted {
+            Some(location) => {
+                let store = Store::open(location, StoreRole::Truststore, &settings.truststore_password)?;
+                verifier.trusted = store.trusted()?;
+                format!("{}: no certificate in it can be used as a CA", store.name())
+            }
+            None => {
+                verifier.trusted = rustls_native_certs::load_native_certs().certs;
+                "no usable CA certificate was found; specify one with --ca-file".to_owned()
+            }
+        };
+        verifier.roots.add_parsable_certificates(verifier.trusted.iter().cloned());
+        if verifier.roots.is_empty() { Err(if_empty) } else { Ok(verifier) }
+    }
+}
+
+impl ServerCertVerifier for Verifier {
+    fn verify_server_cert(
+        &self,
+        certificate: &CertificateDer<'_>,
+        chain: &[CertificateDer<'_>],
+        name: &ServerName<'_>,
+        _ocsp: &[u8],
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, Error> {
+        if self.is_insecure {
+            return Ok(ServerCertVerified::assertion());
+        }
+        let parsed = ParsedCertificate::try_from(certificate)?;
+        match verify_server_cert_signed_by_trust_anchor(&parsed, &self.roots, chain, now, self.algorithms.all)
+        {
+            Err(error) if lacks_only_an_issuer(&error) => {
+                if !self.trusted.contains(certificate) {
+                    return Err(CertificateError::UnknownIssuer.into());
+                }
+            }
+            result => result?,
+        }
+        if !self.skips_name {
+            verify_server_name(&parsed, name)?;
+        }
+        Ok(ServerCertVerified::assertion())
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        // The signature of an unverified key proves nothing, and rustls cannot read the key of X.509 version 1.
+        if self.is_insecure {
+            return Ok(HandshakeSignatureValid::assertion());
+        }
+        refuse_p521(signature)?;
+        verify_tls12_signature(message, certificate, signature, &self.algorithms)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        if self.is_insecure {
+            return Ok(HandshakeSignatureValid::assertion());
+        }
+        refuse_p521(signature)?;
+        verify_tls13_signature(message, certificate, signature, &self.algorithms)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        [self.algorithms.supported_schemes(), vec![P521]].concat()
+    }
+}
+
+/// Whether the only fault of a certificate is who has signed it. Its validity period is checked before that.
+fn lacks_only_an_issuer(error: &Error) -> bool {
+    match error {
+        Error::InvalidCertificate(CertificateError::UnknownIssuer) => true,
+        // `openssl req -x509` marks a self-signed certificate as that of a CA.
+        Error::InvalidCertificate(CertificateError::Other(other)) => {
+            other.0.downcast_ref() == Some(&webpki::Error::CaUsedAsEndEntity)
+        }
+        _ => false,
+    }
+}
+
+/// Without this, rustls would blame the broker for a scheme that was not offered.
+fn refuse_p521(signature: &DigitallySignedStruct) -> Result<(), Error> {
+    if signature.scheme == P521 {
+        let unsupported = CertificateError::UnsupportedSignatureAlgorithmContext {
+            signature_algorithm_id: Vec::new(),
+            supported_algorithms: Vec::new(),
+        };
+        return Err(unsupported.into());
+    }
+    Ok(())
+}
