@@ -122,6 +122,9 @@ fn a_file_that_works_in_kafkas_client_works_with_both_commands() {
     let clusters = java.args(["-cp", class_path.trim(), "tests/kafka/Connect.java"]).args(&files).run().ok();
     assert_eq!(Vec::from_iter(clusters.lines()), vec![CLUSTER; files.len()]);
 
+    let without_login = ["send", &broker.address("SASL_SSL"), "--api", "ApiVersions", "--ca-file", CA];
+    assert!(kdissect(without_login).run().ok().contains("ApiVersionsResponse"));
+
     for file in &files {
         let metadata = ["send", "--api", "Metadata"];
         assert!(with_file(&metadata, file).run().ok().contains(CLUSTER));

@@ -1,6 +1,7 @@
 //! `kdissect send`: sends one request to a broker, and shows the response.
 
 use std::path::{Path, PathBuf};
+use std::slice;
 use std::time::Duration;
 
 use nom::Parser;
@@ -151,7 +152,12 @@ pub fn run(args: &SendArgs) -> Result<Outcome, Error> {
         Request::Bytes(bytes) => bytes,
         Request::Made { api, body } => {
             let bytes = make(catalogue, api, common_version(&mut client, catalogue, api)?, body.as_deref())?;
-            allow(&bytes).map(|()| bytes)?
+            allow(&bytes)?;
+            // Before a login, a listener with SASL answers only one ApiVersions request on each connection.
+            if api.name == "ApiVersions" && target.login.is_none() {
+                (_, client) = connect(slice::from_ref(target))?;
+            }
+            bytes
         }
     };
     exchange(args, catalogue, target, client, &bytes)
