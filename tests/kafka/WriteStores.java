@@ -79,8 +79,8 @@ public class WriteStores {
         Properties settings = new Properties();
         settings.put("bootstrap.servers", "localhost:9092");
         settings.put("security.protocol", "SSL");
-        // In PKCS #12 it is wrong for both roles or for none. Java never decrypts the key in a truststore, so it does not
-        // notice a wrong password if nothing else is protected, while kdissect does.
+        // In PKCS #12 it is wrong for both roles or for none. Java never decrypts the key in a truststore, so
+        // it does not notice a wrong password if nothing else is protected, while kdissect does.
         String forBoth = sometimesWrong(password);
         for (String role : List.of("ssl.truststore.", "ssl.keystore.")) {
             settings.put(role + "location", path.toString());

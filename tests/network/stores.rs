@@ -14,7 +14,7 @@ use super::tls_peer::{
     send_with, tls_broker,
 };
 use crate::common;
-use crate::common::program::{Ran, Run};
+use crate::common::program::{Ran, Run, kdissect};
 use crate::input::kafka_json::class_path;
 
 const STORES: usize = 300;
@@ -51,9 +51,11 @@ fn contents(text: &str) -> Result<String, String> {
     )?;
     let trusted = BTreeSet::from_iter(truststore.trusted()?.iter().map(|certificate| hex(certificate)));
     let mut words = vec![String::from_iter(trusted)];
-    if let Some(chain) = keystore.chain()? {
-        words.extend(chain.iter().map(|certificate| hex(certificate)));
-        words.push(hex(keystore.private_key(settings.password_of_key())?.secret_der()));
+    if keystore.has_key() {
+        words.extend(keystore.chains()?.concat().iter().map(|certificate| hex(certificate)));
+        words.extend(
+            keystore.private_keys(settings.password_of_key())?.iter().map(|key| hex(key.secret_der())),
+        );
     }
     Ok(words.join(" "))
 }
@@ -86,7 +88,7 @@ fn each_form_of_a_key_logs_in_with_its_password_and_with_no_other() {
         forms.push((format!("{chain}\nssl.key.location={name}"), KEY_PASSWORD));
         forms.push((format!("{chain}\nssl.keystore.key={}", inline(&read(&name))), KEY_PASSWORD));
     }
-    for name in ["keystore.p12", "legacy.p12"] {
+    for name in ["keystore.p12", "legacy.p12", "keytool.p12"] {
         forms.push((format!("ssl.keystore.location={FOLDER}/{name}"), STORE_PASSWORD));
     }
     forms.push((format!("ssl.keystore.location={FOLDER}/keystore.jks\n{STORE_PASSWORD}"), KEY_PASSWORD));
@@ -115,6 +117,8 @@ fn a_truststore_checks_its_password_if_it_needs_or_has_one() {
     assert_refused(&with("truststore.jks", "other-secret"), "the password of the store is wrong");
     assert_refused(&with("truststore.jks", "${vault:a:b}"), "placeholder");
     assert!(with("ca.pem", "${vault:a:b}").ok().contains("orchard"));
+    assert!(with("unencrypted.p12", "").ok().contains("orchard"));
+    assert_refused(&with("unencrypted.p12", "other-secret"), "the password of the store is wrong");
     // The CA of a key's chain is not trusted, and the key is not decrypted.
     assert_refused(&with("keystore.jks", "store-secret"), "not signed by a trusted CA");
 }
@@ -136,9 +140,47 @@ fn an_option_replaces_only_its_part_of_the_identity() {
     assert_refused(&with(&format!("{other}={BROKER}"), &["--cert", certificate]), "of another certificate");
     assert_refused(&with("", &["--cert", certificate]), "expected a private key");
     assert_refused(&with(&format!("ssl.key.location={CLIENT}"), &[]), "no certificate for it");
+    let truststore = fixture("truststore.jks");
+    assert_refused(&with("", &["--cert", &truststore, "--key", CLIENT]), "(1), found 0");
     let keyless = with(&format!("ssl.keystore.location={FOLDER}/truststore.jks"), &[]);
     assert_refused(&keyless, "the keystore has no private key");
     assert_refused(&keyless, "the broker wants a client certificate");
+}
+
+#[test]
+fn a_chain_is_continued_from_the_trusted_certificates() {
+    let broker = mutual_broker();
+    let chained = read(&fixture("chained.pem"));
+    let (own, intermediate) = chained.split_at(chained.rfind("-----BEGIN").unwrap());
+    let with = |more: &str| {
+        send(
+            &broker,
+            &format!("ssl.certificate.pem={}\nssl.ca.pem={}", inline(own), inline(&(read(CA) + more))),
+        )
+    };
+    assert!(with(intermediate).ok().contains("orchard"));
+    assert_refused(&with(""), "followed by any intermediate CAs");
+}
+
+#[test]
+fn neither_command_writes_over_a_store() {
+    let store = tempfile::NamedTempFile::new().unwrap();
+    fs::copy(CA, &store).unwrap();
+    let file = properties(&mutual_broker(), &format!("ssl.ca.location={}", store.path().display()));
+    assert_refused(&send_with(&file).arg("-o").arg(store.path()).run(), "is both input and output");
+    let proxy = kdissect(["proxy", "-F"]).arg(file.path()).arg("-w").arg(store.path()).run();
+    assert_refused(&proxy, "is both input and output");
+    assert_eq!(fs::read(store).unwrap(), fs::read(CA).unwrap());
+}
+
+#[test]
+fn a_key_whose_cost_for_scrypt_is_zero_causes_no_panic() {
+    // PBES2 with scrypt (N=0, r=8, p=1) and AES-256-CBC, whose salt, IV and data are zeros.
+    let key = "MGIwTgYJKoZIhvcNAQUNMEEwIAYJKwYBBAHaRwQLMBMECAAAAAAAAAAAAgEAAgEIAgEB\
+               MB0GCWCGSAFlAwQBKgQQAAAAAAAAAAAAAAAAAAAAAAQQAAAAAAAAAAAAAAAAAAAAAA==";
+    let text = format!("-----BEGIN ENCRYPTED PRIVATE KEY-----{key}-----END ENCRYPTED PRIVATE KEY-----");
+    let settings = format!("ssl.ca.location={CA}\nssl.certificate.location={CLIENT}\nssl.key.pem={text}");
+    assert_refused(&send(&mutual_broker(), &settings), "its cost for scrypt is 0");
 }
 
 #[test]
@@ -159,7 +201,8 @@ fn a_store_that_is_cut_or_changed_is_refused() {
 fn shell(folder: &Path, command: &str, answers: &str) {
     let mut shell = Command::new("sh");
     shell.args(["-c", command]).current_dir(folder).env("FIXTURES", fs::canonicalize(FOLDER).unwrap());
-    // SAFETY: `setsid` may be called after a fork. Without a terminal, passwords are read from standard input.
+    // SAFETY: `setsid` may be called after a fork. Without a terminal, passwords are read from standard
+    // input.
     unsafe {
         shell.pre_exec(|| {
             libc::setsid();
@@ -209,7 +252,9 @@ fn the_command_in_an_error_makes_the_file_work() {
             truststore.clone(),
             thrice,
         ),
-        (format!("{copy} && {copy} -destalias second"), keystore.clone(), thrice),
+        ("openssl x509 -in $FIXTURES/ca.pem -outform DER -out \"$FILE\"".to_owned(), truststore.clone(), ""),
+        ("openssl x509 -in $FIXTURES/ca.pem -addtrust serverAuth -out \"$FILE\"".to_owned(), truststore.clone(), ""),
+        ("openssl pkey -in $FIXTURES/client.pem -outform DER -out \"$FILE\"".to_owned(), key.clone(), ""),
     ] {
         let folder = tempfile::tempdir().unwrap();
         shell(folder.path(), &format!("FILE=\"it's \\$(mine)\"; {make}"), "");

@@ -1,5 +1,5 @@
-//! Properties files in the styles of hosted and managed clusters, against a real broker. Kafka's own client uses them
-//! first, which shows that they are valid.
+//! Properties files in the styles of hosted and managed clusters, against a real broker. Kafka's own client
+//! uses them first, which shows that they are valid.
 
 use std::fs;
 use std::path::Path;
@@ -68,7 +68,7 @@ fn styles(broker: &RealBroker) -> [(&'static str, String); 6] {
     let strimzi = format!(
         "bootstrap.servers={mutual}\nsecurity.protocol=SSL\nssl.truststore.location={FOLDER}/truststore.p12\n\
          ssl.truststore.password=trust-secret\nssl.truststore.type=PKCS12\n\
-         ssl.keystore.location={FOLDER}/legacy.p12\nssl.keystore.password=store-secret\nssl.keystore.type=PKCS12"
+         ssl.keystore.location={FOLDER}/keytool.p12\nssl.keystore.password=store-secret\nssl.keystore.type=PKCS12"
     );
     let strimzi_pem = format!(
         "bootstrap.servers={mutual}\nsecurity.protocol=SSL\nconfig.providers=dir\n\

@@ -23,8 +23,8 @@ impl Router for To {
     fn bypassed(&self, _: &str) {}
 }
 
-/// Interprets the first frame as a request, and the rest as what the broker sends. The result does not depend on the
-/// pieces in which they arrive, and without new addresses no byte is added or lost.
+/// Interprets the first frame as a request, and the rest as what the broker sends. The result does not depend
+/// on the pieces in which they arrive, and without new addresses no byte is added or lost.
 pub fn check_proxy(input: &[u8]) {
     let (request, responses) = Frame::split(input);
     effect(&CATALOGUE, request.bytes);
@@ -42,7 +42,8 @@ pub fn check_proxy(input: &[u8]) {
     assert_eq!(pass(To(None), 5).len(), responses.len());
 }
 
-/// Interprets text as a properties file, as an address, and as the messages of a broker in a login with SCRAM.
+/// Interprets text as a properties file, as an address, and as the messages of a broker in a login with
+/// SCRAM.
 pub fn check_login(input: &[u8]) {
     let text = String::from_utf8_lossy(input);
     let properties = Properties::parse(&text);
@@ -56,13 +57,13 @@ pub fn check_login(input: &[u8]) {
     }
 }
 
-/// Interprets bytes as a store of certificates and keys. Without a password, JKS is read whatever its digest. No error
-/// shows the password.
+/// Interprets bytes as a store of certificates and keys. Without a password, JKS is read whatever its digest.
+/// No error shows the password.
 pub fn check_store(input: &[u8]) {
     const SECRET: &str = "key-secret";
     let (location, password) = (StoreLocation::File("store".into()), Password::Given(SECRET.to_owned()));
     let errors = match Store::parse(input, &location, StoreRole::Keystore, &Password::Missing) {
-        Ok(store) => vec![store.trusted().err(), store.chain().err(), store.private_key(&password).err()],
+        Ok(store) => vec![store.trusted().err(), store.chains().err(), store.private_keys(&password).err()],
         Err(error) => vec![Some(error)],
     };
     assert!(

@@ -10,7 +10,7 @@ use crate::cli::args::{ColorArgs, RecordSchemaArgs, SchemaArgs};
 use crate::cli::dissect::Given;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::filter::{CaptureArgs, FilterArgs, MessageArgs};
-use crate::cli::network::{TlsArgs, TreeArgs, properties, recording, spool, tls};
+use crate::cli::network::{TlsArgs, TreeArgs, properties, protect_stores, recording, spool, tls};
 use crate::cli::report::ReportArgs;
 use crate::cli::rows::RowSource;
 use crate::cli::source::{Source, definitions};
@@ -113,6 +113,7 @@ pub fn run(args: &ProxyArgs) -> Result<Outcome, Error> {
     let file = properties(args.command_config.as_deref())?;
     let brokers = if args.brokers.is_empty() { file.brokers().map_err(Error)? } else { args.brokers.clone() };
     let tls = file.tls(args.tls.settings()).map_err(Error)?;
+    protect_stores(tls.as_ref(), args.save_capture.as_deref())?;
     let mut capture = CaptureArgs {
         files: Vec::new(),
         messages: args.messages.clone(),
@@ -134,11 +135,6 @@ pub fn run(args: &ProxyArgs) -> Result<Outcome, Error> {
     let path = args.save_capture.as_deref();
     let failed = |error| Error(format!("{}: {error}", escape::file_name(path.unwrap_or(Path::new("")))));
     if let Some(path) = path {
-        // These can come from the properties file, where the check of the arguments does not see them.
-        let mut used = tls.iter().flat_map(TlsSettings::files);
-        if used.any(|own| same_file::is_same_file(own, path).unwrap_or(false)) {
-            return Err(Error(format!("{} is both input and output", escape::file_name(path))));
-        }
         recording::create(path).and_then(|file| proxy.record(file)).map_err(failed)?;
     }
     let is_shown = !args.quiet && path != Some(Path::new("-"));

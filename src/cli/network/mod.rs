@@ -1,4 +1,5 @@
-//! What `kdissect proxy` and `kdissect send` have in common: options for TLS, and for showing messages in full.
+//! What `kdissect proxy` and `kdissect send` have in common: options for TLS, and for showing messages in
+//! full.
 
 pub mod recording;
 pub mod spool;
@@ -92,6 +93,19 @@ pub fn tls(settings: Option<&TlsSettings>) -> Result<Option<Tls>, Error> {
         say("warning: the keystore has no private key, so the broker gets no client certificate");
     }
     Ok(Some(tls))
+}
+
+/// Refuses to write to a file of certificates or keys. These can come from the properties file, where the
+/// check of the arguments does not see them.
+///
+/// # Errors
+/// If `output` is one of them.
+pub fn protect_stores(settings: Option<&TlsSettings>, output: Option<&Path>) -> Result<(), Error> {
+    let (Some(settings), Some(output)) = (settings, output) else { return Ok(()) };
+    if settings.files().any(|store| same_file::is_same_file(store, output).unwrap_or(false)) {
+        return Err(Error(format!("{} is both input and output", escape::file_name(output))));
+    }
+    Ok(())
 }
 
 /// Options for messages that are shown in full.

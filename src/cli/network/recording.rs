@@ -7,8 +7,8 @@ use std::path::Path;
 use crate::cli::streams::Guarded;
 use kdissect::support::output_file::{self, Access, PendingFile};
 
-/// Unlike other outputs, the recording has its name from the start: it is read while it grows, and after a crash.
-/// But an earlier file of that name stays until the first packet.
+/// Unlike other outputs, the recording has its name from the start: it is read while it grows, and after a
+/// crash. But an earlier file of that name stays until the first packet.
 ///
 /// # Errors
 /// If the file cannot be created.
@@ -17,23 +17,27 @@ pub fn create(path: &Path) -> io::Result<Box<dyn Write + Send>> {
     #[cfg(unix)]
     signal_hook::flag::register(signal_hook::consts::SIGXFSZ, std::sync::Arc::default())?;
     if path == Path::new("-") {
-        return match io::stdout().is_terminal() {
-            true => Err(io::Error::other("refusing to write binary data to a terminal")),
-            false => Ok(Box::new(io::stdout())),
-        };
+        if io::stdout().is_terminal() {
+            return Err(io::Error::other("refusing to write binary data to a terminal"));
+        }
+        return Ok(Box::new(io::stdout()));
     }
-    let (file, pending) = output_file::create(path)?;
-    let mut pending = Some(pending);
-    if let Some(new) = pending.take_if(|_| !path.metadata().is_ok_and(|earlier| earlier.len() > 0)) {
+    let (file, new) = output_file::create(path)?;
+    let has_earlier_content = path.metadata().is_ok_and(|earlier| earlier.len() > 0);
+    let pending = if has_earlier_content {
+        Some(new)
+    } else {
         new.commit(Access::Private)?;
-    }
+        None
+    };
     Ok(match file.metadata()? {
         found if found.is_file() => Box::new(WholeWrites { length: found.len(), file, pending }),
         _ => Box::new(Guarded::from(file)),
     })
 }
 
-/// A file from which a write that fails is removed, so that it ends with a whole packet when the disk is full.
+/// A file from which a write that fails is removed, so that it ends with a whole packet when the disk is
+/// full.
 struct WholeWrites {
     file: File,
     length: u64,
@@ -43,7 +47,9 @@ struct WholeWrites {
 
 impl Write for WholeWrites {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        if let Some(pending) = self.pending.take_if(|_| self.length > 0) {
+        if self.length > 0
+            && let Some(pending) = self.pending.take()
+        {
             pending.commit(Access::Private)?;
         }
         self.file.write_all(bytes).inspect_err(|_| _ = self.file.set_len(self.length))?;

@@ -19,7 +19,7 @@ pub fn explain(error: &io::Error) -> Option<String> {
     Some(match error {
         Error::InvalidCertificate(fault) => explain_certificate(fault, text),
         Error::AlertReceived(CertificateRequired | BadCertificate | CertificateUnknown | UnknownCA) => {
-            text + "; the broker wants a client certificate that it trusts (--cert and --key)"
+            text + "; the broker wants a client certificate that it trusts, followed by any intermediate CAs (--cert and --key)"
         }
         Error::AlertReceived(HandshakeFailure) => {
             text + "; the broker may want a client certificate or another cipher suite, or have a key on the curve \
@@ -36,7 +36,9 @@ pub fn explain(error: &io::Error) -> Option<String> {
 fn explain_certificate(fault: &CertificateError, text: String) -> String {
     match fault {
         CertificateError::UnknownIssuer | CertificateError::BadSignature => {
-            "the broker's certificate is not signed by a trusted CA; specify that with --ca-file".to_owned()
+            "the broker's certificate is not signed by a trusted CA; specify that with --ca-file. Its own certificate \
+             must have CA:TRUE"
+                .to_owned()
         }
         CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. } => {
             text + "; the name must be among its subject alternative names, since a common name does not count. An \
@@ -50,8 +52,9 @@ fn explain_certificate(fault: &CertificateError, text: String) -> String {
         }
         CertificateError::UnsupportedSignatureAlgorithmContext { .. }
         | CertificateError::UnsupportedSignatureAlgorithmForPublicKeyContext { .. } => format!(
-            "the broker's certificate has a key or a signature that cannot be verified, such as one with the curve P-521 or \
-             SHA-1; issue it with RSA, P-256 or P-384 and SHA-256, {LAST_RESORT}"
+            "the broker's certificate has a key or a signature that cannot be verified, such as one with the curve \
+             P-521, SHA-1, ECDSA with SHA-512, or RSA-PSS with a long salt; issue it with plain RSA or P-256 and \
+             SHA-256, {LAST_RESORT}"
         ),
         CertificateError::Other(other)
             if other.0.downcast_ref() == Some(&webpki::Error::UnsupportedCertVersion) =>

@@ -1,6 +1,8 @@
 //! TLS to brokers: whom to trust, which certificate to show, and what a failure means.
 
+mod certificate;
 mod failures;
+mod identity;
 pub mod stores;
 mod verifier;
 
@@ -8,13 +10,13 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-use rustls::crypto::{CryptoProvider, ring};
+use rustls::crypto::ring;
 use rustls::pki_types::ServerName;
-use rustls::sign::{CertifiedKey, SingleCertAndKey};
-use rustls::{ClientConfig, ClientConnection, InconsistentKeys, version};
+use rustls::{ClientConfig, ClientConnection, version};
 
 pub(super) use failures::explain;
-use stores::{Password, Store, StoreLocation, StoreRole};
+use identity::Identities;
+use stores::{Password, StoreLocation};
 use verifier::Verifier;
 
 pub(super) const TRUSTSTORE_PASSWORD: &str = "ssl.truststore.password";
@@ -30,8 +32,8 @@ pub struct TlsSettings {
     pub certificate: Option<StoreLocation>,
     /// Its private key; `None` if that is in the same place.
     pub key: Option<StoreLocation>,
-    /// Where the key is if it is in neither place. That is the key of a properties file whose certificate an option
-    /// has replaced.
+    /// Where the key is if it is in neither place. That is the key of a properties file whose certificate an
+    /// option has replaced.
     pub fallback_key: Option<StoreLocation>,
     /// The password of the store with the certificates to trust.
     pub truststore_password: Password,
@@ -88,21 +90,18 @@ impl Tls {
         )]
         let provider = ring::default_provider();
         let verifier = Verifier::new(settings, provider.signature_verification_algorithms)?;
-        let own = identity(settings, &provider)?;
+        let identities = Identities::new(settings, verifier.trusted(), provider.key_provider)?;
         let versions = match settings.only_version {
             Some(TlsVersion::Tls12) => vec![&version::TLS12],
             Some(TlsVersion::Tls13) => vec![&version::TLS13],
             None => vec![&version::TLS13, &version::TLS12],
         };
-        let builder = ClientConfig::builder_with_provider(Arc::new(provider))
+        let config = ClientConfig::builder_with_provider(Arc::new(provider))
             .with_protocol_versions(&versions)
             .map_err(|error| error.to_string())?
             .dangerous()
-            .with_custom_certificate_verifier(Arc::new(verifier));
-        let config = match own {
-            None => builder.with_no_client_auth(),
-            Some(own) => builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(own))),
-        };
+            .with_custom_certificate_verifier(Arc::new(verifier))
+            .with_client_cert_resolver(Arc::new(identities));
         Ok(Tls(Arc::new(config)))
     }
 
@@ -118,39 +117,4 @@ impl Tls {
         session.set_buffer_limit(None);
         Ok(session)
     }
-}
-
-/// The client's certificates with its key, if it has any.
-fn identity(settings: &TlsSettings, provider: &CryptoProvider) -> Result<Option<CertifiedKey>, String> {
-    let open = |location| Store::open(location, StoreRole::Keystore, &settings.keystore_password);
-    let store = match (&settings.certificate, &settings.key) {
-        (Some(location), _) => open(location)?,
-        (None, Some(_)) => {
-            return Err("there is a private key, but no certificate for it (see --cert)".to_owned());
-        }
-        (None, None) => return Ok(None),
-    };
-    let Some(chain) = store.chain()? else { return Ok(None) };
-    let name = store.name();
-    let key_store = match (&settings.key, &settings.fallback_key) {
-        (Some(location), _) => open(location)?,
-        (None, Some(location)) if !store.has_key() => open(location)?,
-        (None, _) => store,
-    };
-    let key = key_store.private_key(settings.password_of_key())?;
-    let signer = provider.key_provider.load_private_key(key).map_err(|_| {
-        format!(
-            "{}: expected a key for RSA with 2048 to 4096 bits, P-256, P-384 or Ed25519",
-            key_store.name()
-        )
-    })?;
-    let identity = CertifiedKey::new(chain, signer);
-    // Other errors mean that rustls cannot read the certificate, as with X.509 version 1. Only the broker has to.
-    if identity.keys_match() == Err(InconsistentKeys::KeyMismatch.into()) {
-        return Err(format!(
-            "{name}: cannot be used with this private key, which is of another certificate: {}",
-            key_store.name()
-        ));
-    }
-    Ok(Some(identity))
 }

@@ -8,10 +8,11 @@ use rustls::server::ParsedCertificate;
 use rustls::{CertificateError, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
 
 use super::TlsSettings;
+use super::certificate::CertificateFields;
 use super::stores::{Store, StoreRole};
 
-/// ring cannot verify it. It is offered last all the same, so that a broker with such a key shows its certificate:
-/// `--insecure` then works, and the error otherwise names the cause.
+/// ring cannot verify it. It is offered last all the same, so that a broker with such a key shows its
+/// certificate: `--insecure` then works, and the error otherwise names the cause.
 const P521: SignatureScheme = SignatureScheme::ECDSA_NISTP521_SHA512;
 
 /// Verifies certificates as rustls does, but also accepts one that is itself trusted, as Java does.
@@ -42,15 +43,28 @@ impl Verifier {
             Some(location) => {
                 let store = Store::open(location, StoreRole::Truststore, &settings.truststore_password)?;
                 verifier.trusted = store.trusted()?;
-                format!("{}: no certificate in it can be used as a CA", store.name())
+                format!("{}: no certificate in it can be read", store.name())
             }
             None => {
                 verifier.trusted = rustls_native_certs::load_native_certs().certs;
                 "no usable CA certificate was found; specify one with --ca-file".to_owned()
             }
         };
-        verifier.roots.add_parsable_certificates(verifier.trusted.iter().cloned());
-        if verifier.roots.is_empty() { Err(if_empty) } else { Ok(verifier) }
+        let mut has_certificate = false;
+        for certificate in &verifier.trusted {
+            let Some(fields) = CertificateFields::of(certificate) else { continue };
+            has_certificate = true;
+            // rustls lets any root sign. But to trust a client or a broker is not to trust what its key
+            // signs.
+            if fields.is_authority {
+                verifier.roots.add_parsable_certificates([certificate.clone()]);
+            }
+        }
+        if has_certificate { Ok(verifier) } else { Err(if_empty) }
+    }
+
+    pub fn trusted(&self) -> &[CertificateDer<'static>] {
+        &self.trusted
     }
 }
 
@@ -88,7 +102,8 @@ impl ServerCertVerifier for Verifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        // The signature of an unverified key proves nothing, and rustls cannot read the key of X.509 version 1.
+        // The signature of an unverified key proves nothing, and rustls cannot read the key of X.509 version
+        // 1.
         if self.is_insecure {
             return Ok(HandshakeSignatureValid::assertion());
         }

@@ -34,6 +34,18 @@ issue intermediate intermediate basicConstraints=critical,CA:TRUE "${curve[@]}"
 cp intermediate.pem intermediate.key
 issuer=intermediate issue chained chained $localhost -newkey rsa:2048
 openssl x509 -in intermediate.pem >>chained.pem
+cp client.pem client.key
+issuer=client issue by_client by_client $localhost "${curve[@]}"
+rm client.key
+
+# A key from keytool, which leaves the public key out of it. An unrelated one comes before it.
+own=(-keystore keytool.p12 -storepass store-secret)
+for alias in another client; do
+    keytool -genkeypair "${own[@]}" -alias $alias -dname CN=$alias -keyalg EC -groupname secp256r1 -validity 36500
+done
+keytool -certreq "${own[@]}" -alias client |
+    openssl x509 -req -days 36500 -CA ca.pem -CAkey ca.key -set_serial $RANDOM -extfile <(echo $localhost) |
+    cat - ca.pem | keytool -importcert -noprompt "${own[@]}" -alias client
 rm ca.key intermediate.*
 
 # The client's key, encrypted as by OpenSSL 3, as by `openssl req`, as for Java, and in the traditional way.
@@ -53,3 +65,4 @@ keytool -importkeystore -srckeystore keystore.p12 -srcstorepass store-secret -sr
 trust=(keytool -importcert -noprompt -alias ca -file ca.pem -storepass trust-secret)
 "${trust[@]}" -keystore truststore.jks -storetype JKS
 "${trust[@]}" -keystore truststore.p12 -storetype PKCS12
+"${trust[@]}" -keystore unencrypted.p12 -storetype PKCS12 -J-Dkeystore.pkcs12.certProtectionAlgorithm=NONE

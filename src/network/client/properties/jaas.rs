@@ -1,4 +1,5 @@
-//! The value of `sasl.jaas.config`: a login module, a flag, and options. Kafka reads it with `java.io.StreamTokenizer`.
+//! The value of `sasl.jaas.config`: a login module, a flag, and options. Kafka reads it with
+//! `java.io.StreamTokenizer`.
 
 use std::collections::HashMap;
 

@@ -28,8 +28,9 @@ impl Properties {
         if protocol.is_some_and(|name| !name.starts_with("SASL")) {
             return Ok(None);
         }
-        let way_out =
-            |error| format!("{error}; KDISSECT_SASL_USERNAME with KDISSECT_SASL_PASSWORD replaces it");
+        let way_out = |error| {
+            format!("{error} (KDISSECT_SASL_USERNAME and KDISSECT_SASL_PASSWORD override this setting)")
+        };
         let user = self.get("sasl.username").map_err(way_out)?;
         let password = self.get("sasl.password").map_err(way_out)?;
         let module = self.get("sasl.jaas.config").and_then(|text| text.map(jaas::options).transpose());

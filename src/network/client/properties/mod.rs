@@ -1,5 +1,5 @@
-//! The properties file of a client, with the names of Java or of librdkafka. Errors never quote a value of it that
-//! can be secret.
+//! The properties file of a client, with the names of Java or of librdkafka. Errors never quote a value of it
+//! that can be secret.
 
 mod jaas;
 mod login;
@@ -13,20 +13,20 @@ use crate::network::tls::{KEY_PASSWORD, KEYSTORE_PASSWORD, TRUSTSTORE_PASSWORD};
 use crate::network::{Address, variable_for};
 use crate::support::escape;
 
-/// The settings in a file. A value is an error if it has a placeholder that could not be resolved, which only matters
-/// if the setting is used.
+/// The settings in a file, and the variables of the environment that override them.
 #[derive(Default)]
-pub struct Properties(BTreeMap<String, Result<String, String>>);
+pub struct Properties {
+    /// A value is an error if it has a placeholder that could not be resolved, which only matters if it is
+    /// used.
+    settings: BTreeMap<String, Result<String, String>>,
+    /// By the names of their settings.
+    variables: BTreeMap<&'static str, String>,
+}
 
-/// The settings that a variable of the environment overrides.
-const OVERRIDDEN: [&str; 6] = [
-    "sasl.mechanism",
-    "sasl.username",
-    "sasl.password",
-    TRUSTSTORE_PASSWORD,
-    KEYSTORE_PASSWORD,
-    KEY_PASSWORD,
-];
+/// The settings that a variable overrides unless it is empty.
+const LOGIN: [&str; 3] = ["sasl.mechanism", "sasl.username", "sasl.password"];
+/// The settings that even an empty variable overrides, since a store can have no password.
+const STORE_PASSWORDS: [&str; 3] = [TRUSTSTORE_PASSWORD, KEYSTORE_PASSWORD, KEY_PASSWORD];
 
 /// The port that librdkafka assumes for a host without one.
 const DEFAULT_PORT: i64 = 9092;
@@ -34,19 +34,18 @@ const DEFAULT_PORT: i64 = 9092;
 impl Properties {
     /// Reads the format of `java.util.Properties`, in which any text is valid.
     pub fn parse(text: &str) -> Properties {
-        Properties(
-            syntax::entries(text, &syntax::LITERAL)
-                .into_iter()
-                .map(|(key, value)| (key, Ok(value)))
-                .collect(),
-        )
+        let settings =
+            syntax::client_entries(text).into_iter().map(|(key, value)| (key, Ok(value))).collect();
+        Properties { settings, variables: BTreeMap::new() }
     }
 
     /// Adds the variables of the environment.
     pub fn with_variables(mut self, variable: impl Fn(&str) -> Option<String>) -> Properties {
-        for key in OVERRIDDEN {
-            if let Some(value) = variable(&variable_for(key)).filter(|value| !value.is_empty()) {
-                self.0.insert(key.to_owned(), Ok(value));
+        for key in LOGIN.into_iter().chain(STORE_PASSWORDS) {
+            if let Some(value) = variable(&variable_for(key))
+                && (!value.is_empty() || STORE_PASSWORDS.contains(&key))
+            {
+                self.variables.insert(key, value);
             }
         }
         self
@@ -80,11 +79,12 @@ impl Properties {
 
     /// The value of a setting, unless it is empty.
     fn get(&self, key: &str) -> Result<Option<&str>, String> {
-        match self.0.get(key) {
-            Some(Err(reason)) => Err(format!("{key}: {reason}")),
-            Some(Ok(value)) if !value.is_empty() => Ok(Some(value)),
-            _ => Ok(None),
-        }
+        let value = match (self.variables.get(key), self.settings.get(key)) {
+            (Some(value), _) | (None, Some(Ok(value))) => value.as_str(),
+            (None, Some(Err(reason))) => return Err(format!("{key}: {reason}")),
+            (None, None) => "",
+        };
+        Ok(if value.is_empty() { None } else { Some(value) })
     }
 
     fn first_of(&self, keys: &[&str]) -> Result<Option<&str>, String> {
@@ -101,10 +101,11 @@ impl Properties {
             .ok_or_else(|| "security.protocol must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL".to_owned())
     }
 
-    /// Refuses a setting with a prefix unless it is in one of the lists, in which a name that ends with a dot stands
-    /// for all that begin with it. To ignore a setting could give less security than the file asks for.
+    /// Refuses a setting with a prefix unless it is in one of the lists, in which a name that ends with a dot
+    /// stands for all that begin with it. To ignore a setting could give less security than the file asks
+    /// for.
     fn refuse_others(&self, prefix: &str, lists: [&[&str]; 2]) -> Result<(), String> {
-        for (key, value) in &self.0 {
+        for (key, value) in &self.settings {
             let is_it = |name: &&str| key == name || name.ends_with('.') && key.starts_with(name);
             let is_set = !value.as_ref().is_ok_and(String::is_empty);
             if key.starts_with(prefix) && is_set && !lists.concat().iter().any(is_it) {

@@ -19,18 +19,18 @@ static PLACEHOLDER: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\$\{([^}:]*):(?:([^}:]*):)?([^}]*)\}").expect("the tests use it"));
 
 impl Properties {
-    /// Replaces the placeholders of Kafka's providers for files, directories and the environment. A setting with any
-    /// other placeholder is refused once it is used.
+    /// Replaces the placeholders of Kafka's providers for files, directories and the environment. A setting
+    /// with any other placeholder is refused once it is used.
     pub fn with_providers(mut self, variable: impl Fn(&str) -> Option<String>) -> Properties {
         let mut resolved = Vec::new();
-        for (key, value) in &self.0 {
+        for (key, value) in &self.settings {
             if let Ok(value) = value
                 && USED.iter().any(|prefix| key.starts_with(prefix))
             {
                 resolved.push((key.clone(), self.resolve(value, &variable)));
             }
         }
-        self.0.extend(resolved);
+        self.settings.extend(resolved);
         self
     }
 

@@ -1,13 +1,27 @@
 //! The text of a properties file, as `java.util.Properties` reads it.
 
-/// The settings that only librdkafka has, and whose values can have a backslash. Its tools know no escapes.
-pub(super) const LITERAL: [&str; 5] =
-    ["sasl.username", "sasl.password", "ssl.ca.location", "ssl.certificate.location", "ssl.key.location"];
+/// The settings for TLS that only librdkafka has, and whose values can have a backslash. Its tools know no
+/// escapes.
+const LIBRDKAFKA_TLS: [&str; 3] = ["ssl.ca.location", "ssl.certificate.location", "ssl.key.location"];
+/// Its settings for a login, which are not escaped either.
+const LIBRDKAFKA_LOGIN: [&str; 2] = ["sasl.username", "sasl.password"];
+/// The settings that both librdkafka and Java have, and whose values can have a backslash.
+const SHARED_TLS: [&str; 3] = ["ssl.key.password", "ssl.keystore.location", "ssl.keystore.password"];
 
 const BLANKS: [char; 3] = [' ', '\t', '\x0c'];
 
-/// The keys and values in their order. Values are trimmed, as Kafka does. A backslash means nothing in those of the
-/// keys in `literal`.
+/// The keys and values in the file of a client, each read as that client would.
+pub(super) fn client_entries(text: &str) -> Vec<(String, String)> {
+    let literal = [&LIBRDKAFKA_TLS[..], &LIBRDKAFKA_LOGIN].concat();
+    let found = entries(text, &literal);
+    if found.iter().any(|(key, _)| LIBRDKAFKA_TLS.contains(&key.as_str())) {
+        return entries(text, &[&literal[..], &SHARED_TLS].concat());
+    }
+    found
+}
+
+/// The keys and values in their order. Values are trimmed, as Kafka does. A backslash means nothing in those
+/// of the keys in `literal`.
 pub(super) fn entries(text: &str, literal: &[&str]) -> Vec<(String, String)> {
     let text = text.replace("\r\n", "\n");
     let mut lines = text.split(['\n', '\r']).map(|line| line.trim_start_matches(BLANKS));
@@ -45,7 +59,8 @@ fn key_length(line: &str) -> usize {
 fn unescape(text: &str) -> String {
     let (mut letters, mut units) = (text.chars(), Vec::new());
     while let Some(letter) = letters.next() {
-        let letter = match (letter == '\\').then(|| letters.next()).flatten() {
+        let escaped = if letter == '\\' { letters.next() } else { None };
+        let letter = match escaped {
             None => letter,
             Some('t') => '\t',
             Some('n') => '\n',

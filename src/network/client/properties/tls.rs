@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use super::Properties;
 use crate::network::stores::{Password, StoreLocation};
 use crate::network::tls::{KEY_PASSWORD, KEYSTORE_PASSWORD, TRUSTSTORE_PASSWORD};
-use crate::network::{TlsSettings, TlsVersion};
+use crate::network::{TlsSettings, TlsVersion, variable_for};
 
 const HONORED: &[&str] = &[
     "ssl.ca.location",
@@ -47,14 +47,11 @@ impl Properties {
     pub fn tls(&self, given: Option<TlsSettings>) -> Result<Option<TlsSettings>, String> {
         let protocol = self.protocol()?;
         if given.is_none() && !protocol.is_some_and(|protocol| protocol.ends_with("SSL")) {
-            // The protocol was probably forgotten, and a login would be sent unencrypted. The passwords of stores do
-            // not show that, since they can be left over in the environment.
-            let is_for_tls = |key: &String| key.starts_with("ssl.") && !key.ends_with(".password");
-            if protocol.is_none() && self.0.keys().any(is_for_tls) {
-                return Err(
-                    "the file has settings for TLS, but no security.protocol; set that, or add --tls"
-                        .to_owned(),
-                );
+            // The protocol was probably forgotten, and a password would be sent unencrypted.
+            if protocol.is_none() && self.settings.keys().any(|key| key.starts_with("ssl.")) {
+                return Err("the file has settings for TLS, but no security.protocol; set that to PLAINTEXT if the broker \
+                            has no TLS, or else add --tls"
+                    .to_owned());
             }
             return Ok(None);
         }
@@ -89,10 +86,13 @@ impl Properties {
             }
         }
         match self.get(file)? {
-            // An error would quote it as the name of a file.
+            // An error would quote these secrets as the name of a file.
             Some(text) if text.contains("-----BEGIN") => {
                 Err(format!("{file}: expected the name of a file, found text in the PEM format"))
             }
+            Some(text) if text.contains("password=") => Err(format!(
+                "{file}: expected the name of a file, found more settings; remove the backslash after it"
+            )),
             path => Ok(path.map(|path| StoreLocation::File(PathBuf::from(path)))),
         }
     }
@@ -119,8 +119,30 @@ impl Properties {
             // librdkafka then looks for the authorities of the system.
             Some(StoreLocation::File(path)) if path.as_os_str() == "probe" => Ok(None),
             Some(location) => Ok(Some(location)),
-            None => self.store("truststore"),
+            None => {
+                let store = self.store("truststore")?;
+                if store.is_none() {
+                    self.refuse_missing_trust()?;
+                }
+                Ok(store)
+            }
         }
+    }
+
+    /// Refuses a file that means to give trust but gives none. The authorities of the system must not take
+    /// its place.
+    fn refuse_missing_trust(&self) -> Result<(), String> {
+        let way_out = "to trust the authorities of the system, remove it from a copy of the file";
+        for key in ["ssl.ca.location", "ssl.ca.pem", "ssl.truststore.certificates", "ssl.truststore.location"]
+        {
+            if self.settings.contains_key(key) {
+                return Err(format!("{key} is empty, or its lines do not end with a backslash; {way_out}"));
+            }
+        }
+        if self.settings.contains_key(TRUSTSTORE_PASSWORD) {
+            return Err(format!("{TRUSTSTORE_PASSWORD} is set, but not ssl.truststore.location; {way_out}"));
+        }
+        Ok(())
     }
 
     fn certificate(&self) -> Result<Option<StoreLocation>, String> {
@@ -139,7 +161,9 @@ impl Properties {
         match self.get(setting) {
             Ok(Some(text)) => Password::Given(text.to_owned()),
             Ok(None) => Password::Missing,
-            Err(reason) => Password::Unresolved(reason),
+            Err(reason) => {
+                Password::Unresolved(format!("{reason}; the variable {} overrides it", variable_for(setting)))
+            }
         }
     }
 
@@ -156,7 +180,7 @@ impl Properties {
         let key = "ssl.endpoint.identification.algorithm";
         match self.get(key)?.map(str::to_ascii_lowercase).as_deref() {
             // Java turns the check off with an empty value.
-            None => Ok(self.0.contains_key(key)),
+            None => Ok(self.settings.contains_key(key)),
             Some("none") => Ok(true),
             Some("https") => Ok(false),
             Some(_) => Err(format!("{key} must be https, none or empty")),
@@ -201,7 +225,15 @@ mod tests {
         let given =
             TlsSettings { trusted: Some(StoreLocation::File("b.pem".into())), ..TlsSettings::default() };
         assert!(is_file(java.tls(Some(given)).unwrap().unwrap().trusted, "b.pem"));
-        assert!(Properties::parse("ssl.key.password=hush").tls(None).unwrap().is_none());
+        assert!(
+            Properties::default().with_variables(|_| Some("hush".to_owned())).tls(None).unwrap().is_none()
+        );
+        assert!(
+            !tls("ssl.truststore.location=a \\\nssl.truststore.password=hush")
+                .err()
+                .unwrap()
+                .contains("hush")
+        );
         assert!(Properties::parse("ssl.ca.location=c.pem").tls(None).is_err());
         assert!(
             Properties::parse("security.protocol=PLAINTEXT\nssl.ca.location=c.pem")
@@ -214,6 +246,33 @@ mod tests {
         assert!(tls("ssl.truststore.type=Windows-ROOT").is_err());
         assert!(is_file(tls("ssl.ca.location=c.pem").unwrap().trusted, "c.pem"));
         assert!(tls("ssl.ca.location=probe").unwrap().trusted.is_none());
+    }
+
+    #[test]
+    fn empty_trust_is_not_that_of_the_system() {
+        for key in ["ssl.ca.location", "ssl.ca.pem", "ssl.truststore.certificates", "ssl.truststore.location"]
+        {
+            assert!(tls(&format!("{key}=\n-----BEGIN CERTIFICATE-----")).err().unwrap().contains(key));
+        }
+        assert!(tls("ssl.truststore.password=hush").is_err());
+        assert!(is_file(tls("ssl.ca.location=\nssl.truststore.location=a.jks").unwrap().trusted, "a.jks"));
+        let system = Properties::parse("security.protocol=SSL").with_variables(|_| Some("hush".to_owned()));
+        assert!(system.tls(None).unwrap().unwrap().trusted.is_none());
+    }
+
+    #[test]
+    fn a_password_is_read_as_the_client_of_the_file_does() {
+        let password = |file: &str, variable: Option<&str>| {
+            let text = format!("security.protocol=SSL\n{file}=a\nssl.key.password=b\\\\c");
+            let properties = Properties::parse(&text).with_variables(|_| variable.map(str::to_owned));
+            match properties.password(KEY_PASSWORD) {
+                Password::Given(text) => Some(text),
+                _ => None,
+            }
+        };
+        assert_eq!(password("ssl.keystore.location", None).unwrap(), r"b\c");
+        assert_eq!(password("ssl.key.location", None).unwrap(), r"b\\c");
+        assert_eq!(password("ssl.key.location", Some("")), None);
     }
 
     #[test]

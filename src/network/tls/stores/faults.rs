@@ -21,10 +21,9 @@ pub(super) enum Fault {
 #[derive(PartialEq, Eq, Debug)]
 pub(super) enum Conversion {
     OpensslPkcs12,
+    OpensslCertificates,
     OpensslKey,
     Keytool,
-    /// Copies only the entry with an alias.
-    KeytoolEntry(String),
 }
 
 impl Fault {
@@ -36,7 +35,8 @@ impl Fault {
             },
             Fault::KeyPassword { is_given } => password("key", KEY_PASSWORD, is_given),
             Fault::Convertible(reason, conversion) => {
-                format!("{reason}; {}", conversion.advice(location, role))
+                let saving = if location.path().is_none() { "save it in a FILE, " } else { "" };
+                format!("{reason}; {saving}{}", conversion.advice(location, role))
             }
             Fault::Invalid(reason) => reason,
         };
@@ -61,9 +61,6 @@ impl Conversion {
             StoreRole::Truststore => ("--ca-file", "kdissect-ca"),
             StoreRole::Keystore => ("--cert", "kdissect-client"),
         };
-        let keytool = format!(
-            "keytool -importkeystore -srckeystore {file} -destkeystore {stem}.jks -deststoretype JKS"
-        );
         match (self, role) {
             // Without -legacy, OpenSSL 3 refuses the ciphers of older stores.
             (Conversion::OpensslPkcs12, StoreRole::Truststore) => {
@@ -75,18 +72,17 @@ impl Conversion {
                 "run `openssl pkcs12 -legacy -nodes -in {file} -out {stem}.pem`, which writes the key unencrypted, and \
                  add {option} {stem}.pem"
             ),
+            (Conversion::OpensslCertificates, _) => {
+                format!("run `openssl storeutl -certs -out {stem}.pem {file}`, and add {option} {stem}.pem")
+            }
             (Conversion::OpensslKey, _) => format!(
                 "run `openssl pkey -provider default -provider legacy -in {file} -out {stem}.key`, which writes the key \
                  unencrypted, and add --key {stem}.key"
             ),
             // Unlike PKCS #12, JKS lets a key keep a password of its own.
-            (Conversion::Keytool, _) => {
-                format!("run `{keytool}`, give the new store the same password, and add {option} {stem}.jks")
-            }
-            (Conversion::KeytoolEntry(alias), _) => format!(
-                "to use the first, run `{keytool} -srcalias {}`, give the new store the same password, and add \
-                 {option} {stem}.jks",
-                escape::shell_word(alias).as_deref().unwrap_or("ALIAS")
+            (Conversion::Keytool, _) => format!(
+                "run `keytool -importkeystore -srckeystore {file} -destkeystore {stem}.jks -deststoretype JKS`, give \
+                 the new store the same password, and add {option} {stem}.jks"
             ),
         }
     }

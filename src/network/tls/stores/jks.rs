@@ -1,7 +1,8 @@
-//! JKS, the format of Java's stores before Java 9: a header, entries, and a digest of these with the password.
+//! JKS, the format of Java's stores before Java 9: a header, entries, and a digest of these with the
+//! password.
 //!
-//! It is read without a library. The only one that decrypts keys, `jks` 0.3, builds a second set of macro and hash
-//! crates, allocates whatever a damaged count claims, and lacks passwords beyond Latin-1.
+//! It is read without a library. The only one that decrypts keys, `jks` 0.3, builds a second set of macro and
+//! hash crates, allocates whatever a damaged count claims, and lacks passwords beyond Latin-1.
 
 use nom::bytes::complete::tag;
 use nom::combinator::{consumed, fail};
@@ -26,7 +27,8 @@ const DIGEST_PHRASE: &[u8] = b"Mighty Aphrodite";
 /// The length of a SHA-1 digest, and of the salt of a key.
 const DIGEST_LENGTH: usize = 20;
 
-/// Reads the entries. Certificates are not encrypted, so without a password they are read unchecked, as in Java.
+/// Reads the entries. Certificates are not encrypted, so without a password they are read unchecked, as in
+/// Java.
 pub(super) fn entries(bytes: &[u8], password: Option<&str>) -> Result<Vec<Entry>, Fault> {
     let damaged = |rest: &[u8], expected: &str| {
         let offset = bytes.len() - rest.len();
@@ -69,17 +71,16 @@ pub(super) fn decrypt_key(encrypted: &[u8], password: Option<&str>) -> Result<Ve
 }
 
 fn entry(bytes: &[u8]) -> IResult<&[u8], Entry> {
-    let (rest, (kind, alias, _created)) = (be_u32, length_data(be_u16), be_u64).parse(bytes)?;
-    let alias = String::from_utf8_lossy(alias).into_owned();
+    let (rest, (kind, _alias, _created)) = (be_u32, length_data(be_u16), be_u64).parse(bytes)?;
     match kind {
         PRIVATE_KEY => {
             let (rest, (key, chain)) =
                 (length_data(be_u32), length_count(be_u32, certificate)).parse(rest)?;
-            Ok((rest, Entry { alias, chain, key: Some(Key::Jks(key.to_vec())) }))
+            Ok((rest, Entry { chain, key: Some(Key::Jks(key.to_vec())) }))
         }
         TRUSTED_CERTIFICATE => {
             let (rest, trusted) = certificate(rest)?;
-            Ok((rest, Entry { alias, chain: vec![trusted], key: None }))
+            Ok((rest, Entry { chain: vec![trusted], key: None }))
         }
         _ => fail().parse(bytes),
     }

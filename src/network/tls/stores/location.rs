@@ -49,8 +49,8 @@ impl StoreLocation {
     }
 }
 
-/// Joins the files with a name such as `0a1b2c3d.0`. OpenSSL ignores the others too, which can be certificates of
-/// clients.
+/// Joins the files with a name such as `0a1b2c3d.0`. OpenSSL ignores the others too, which can be
+/// certificates of clients.
 fn read_directory(directory: &Path) -> io::Result<Vec<u8>> {
     let mut joined = Vec::new();
     for entry in fs::read_dir(directory)? {

@@ -1,6 +1,7 @@
 //! Certificates and private keys in the formats that clients use: PEM, PKCS #12 and JKS.
 //!
-//! The format is detected from the content. Java does that too, so `ssl.truststore.type` is often missing or wrong.
+//! The format is detected from the content. Java does that too, so `ssl.truststore.type` is often missing or
+//! wrong.
 
 mod faults;
 mod jks;
@@ -8,13 +9,19 @@ mod location;
 mod pem;
 mod pkcs12;
 
+use pkcs5::der::{self, AnyRef, Encode, Tag};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
-use crate::support::{escape, text_file};
+use super::certificate::CertificateFields;
+use crate::support::text_file;
 use faults::{Conversion, Fault};
 pub use location::StoreLocation;
 
-/// The certificates and keys of one file or setting. It has no `Debug`, so that a key cannot end up in a message.
+/// A certificate, followed by those of its issuers.
+pub type Chain = Vec<CertificateDer<'static>>;
+
+/// The certificates and keys of one file or setting. It has no `Debug`, so that a key cannot end up in a
+/// message.
 pub struct Store {
     location: StoreLocation,
     format: Format,
@@ -52,8 +59,7 @@ enum Format {
 /// A certificate to trust, or a key with its chain, as in `java.security.KeyStore`.
 #[derive(Default)]
 struct Entry {
-    alias: String,
-    chain: Vec<CertificateDer<'static>>,
+    chain: Chain,
     key: Option<Key>,
 }
 
@@ -97,7 +103,8 @@ impl Store {
         Ok(Store { location: location.clone(), format, entries: entries.map_err(explain)? })
     }
 
-    /// The certificates to trust. As in Java, these include the certificate of a key, but not the rest of its chain.
+    /// The certificates to trust. As in Java, these include the certificate of a key, but not the rest of its
+    /// chain.
     ///
     /// # Errors
     /// If there is none.
@@ -122,31 +129,40 @@ impl Store {
         self.entries.iter().any(|entry| entry.key.is_some())
     }
 
-    /// The client's certificate, followed by its chain. `None` for a PKCS #12 or JKS store without a key, with which
-    /// Java connects without a certificate.
+    /// The chain of each key, none of them empty. A PEM file has one, whose key can be elsewhere. Other
+    /// stores can have none, with which Java connects without a certificate.
     ///
     /// # Errors
-    /// If there are several keys, or the certificate is missing.
-    pub fn chain(&self) -> Result<Option<Vec<CertificateDer<'static>>>, String> {
-        let entry = match self.format {
-            Format::Pem => self.entry_with_key()?.or(self.entries.first()),
-            Format::Pkcs12 | Format::Jks if self.has_key() => self.entry_with_key()?,
-            Format::Pkcs12 | Format::Jks => return Ok(None),
+    /// If a certificate is missing.
+    pub fn chains(&self) -> Result<Vec<Chain>, String> {
+        let owners = match self.format {
+            Format::Pem => Vec::from_iter(self.entries.first()),
+            Format::Pkcs12 | Format::Jks => self.entries.iter().filter(|entry| entry.key.is_some()).collect(),
         };
-        match entry {
-            Some(entry) if !entry.chain.is_empty() => Ok(Some(entry.chain.clone())),
-            _ => Err(format!("{}: expected a certificate, found none", self.name())),
+        if owners.iter().any(|entry| entry.chain.is_empty()) {
+            return Err(format!("{}: expected a certificate, found none", self.name()));
         }
+        Ok(owners.iter().map(|entry| entry.chain.clone()).collect())
     }
 
-    /// The client's private key, decrypted.
+    /// The private keys, decrypted, in the order of [`Store::chains`].
     ///
     /// # Errors
-    /// Unless there is exactly one, or if the password is missing or wrong.
-    pub fn private_key(&self, password: &Password) -> Result<PrivateKeyDer<'static>, String> {
-        let Some(Entry { key: Some(key), .. }) = self.entry_with_key()? else {
+    /// If there is none, or the password is missing or wrong.
+    pub fn private_keys(&self, password: &Password) -> Result<Vec<PrivateKeyDer<'static>>, String> {
+        if !self.has_key() {
             return Err(format!("{}: expected a private key, found none (see --key)", self.name()));
-        };
+        }
+        let keys = self.entries.iter().filter_map(|entry| entry.key.as_ref());
+        keys.map(|key| self.decrypt(key, password)).collect()
+    }
+
+    /// The name of its file or setting.
+    pub fn name(&self) -> String {
+        self.location.name()
+    }
+
+    fn decrypt(&self, key: &Key, password: &Password) -> Result<PrivateKeyDer<'static>, String> {
         let plain = match key {
             Key::Plain(bytes) => Ok(bytes.clone()),
             Key::Pkcs8(bytes) => pkcs12::decrypt_key(bytes, password.text()?),
@@ -158,23 +174,6 @@ impl Store {
         };
         let plain = plain.map_err(|fault| fault.explain(&self.location, StoreRole::Keystore))?;
         PrivateKeyDer::try_from(plain).map_err(|_| format!("{}: the private key is malformed", self.name()))
-    }
-
-    /// The name of its file or setting.
-    pub fn name(&self) -> String {
-        self.location.name()
-    }
-
-    /// Several keys are refused, since a guess could log in as somebody else.
-    fn entry_with_key(&self) -> Result<Option<&Entry>, String> {
-        let with_key = Vec::from_iter(self.entries.iter().filter(|entry| entry.key.is_some()));
-        let [first, _, ..] = with_key[..] else { return Ok(with_key.first().copied()) };
-        let aliases = Vec::from_iter(with_key.iter().map(|entry| escape::quoted(&entry.alias))).join(", ");
-        let fault = Fault::Convertible(
-            format!("expected one private key, found those with the aliases {aliases}"),
-            Conversion::KeytoolEntry(first.alias.clone()),
-        );
-        Err(fault.explain(&self.location, StoreRole::Keystore))
     }
 }
 
@@ -188,6 +187,10 @@ impl Format {
             Ok(Format::Pkcs12)
         } else if text_file::decode_lossy(bytes).contains(pem::BEGIN) {
             Ok(Format::Pem)
+        } else if CertificateFields::of(&bytes.into()).is_some() {
+            Err(Fault::Convertible("expected PEM, found DER".to_owned(), Conversion::OpensslCertificates))
+        } else if PrivateKeyDer::try_from(bytes).is_ok() {
+            Err(Fault::Convertible("expected PEM, found DER".to_owned(), Conversion::OpensslKey))
         } else {
             Err(Fault::Invalid("expected a certificate or a key as PEM, PKCS #12 or JKS".to_owned()))
         }
@@ -202,4 +205,9 @@ impl Password {
             Password::Unresolved(reason) => Err(reason.clone()),
         }
     }
+}
+
+/// Encodes a tag, a length and the content.
+pub(super) fn der_element(tag: Tag, content: &[u8]) -> der::Result<Vec<u8>> {
+    AnyRef::new(tag, content)?.to_der()
 }

@@ -1,9 +1,10 @@
-//! Certificates and keys in the PEM format (RFC 7468). Line breaks are optional, since the value of a setting has none.
+//! Certificates and keys in the PEM format (RFC 7468). Line breaks are optional, since the value of a setting
+//! has none.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD_PAD_INDIFFERENT;
 
-use super::{Entry, Fault, Key};
+use super::{Conversion, Entry, Fault, Key};
 
 pub(super) const BEGIN: &str = "-----BEGIN ";
 const END: &str = "-----END ";
@@ -36,8 +37,11 @@ pub(super) fn entries(text: &str) -> Result<Vec<Entry>, Fault> {
         // OpenSSL takes the first of several keys too.
         first.key.get_or_insert(key);
     }
-    let others =
-        first.chain.iter().skip(1).map(|other| Entry { chain: vec![other.clone()], ..Entry::default() });
+    if first.chain.is_empty() && text.contains("BEGIN TRUSTED CERTIFICATE") {
+        let reason = "a TRUSTED CERTIFICATE can restrict or deny trust, which is not supported and which a conversion drops";
+        return Err(Fault::Convertible(reason.to_owned(), Conversion::OpensslCertificates));
+    }
+    let others = first.chain.iter().skip(1).map(|other| Entry { chain: vec![other.clone()], key: None });
     let mut entries = Vec::from_iter(others);
     entries.insert(0, first);
     Ok(entries)

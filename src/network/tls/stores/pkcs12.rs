@@ -2,10 +2,10 @@
 
 use p12_keystore::error::Error;
 use p12_keystore::{KeyStore, KeyStoreEntry, Pkcs12Archive, Pkcs12ImportPolicy};
-use pkcs5::ObjectIdentifier;
-use pkcs5::der::{self, AnyRef, Encode, Tag, TagNumber};
+use pkcs5::der::{self, AnyRef, Decode, Encode, Tag, TagNumber};
+use pkcs5::{EncryptionScheme, ObjectIdentifier};
 
-use super::{Conversion, Entry, Fault, Key};
+use super::{Conversion, Entry, Fault, Key, der_element};
 
 const VERSION: u8 = 3;
 const DATA: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.2.840.113549.1.7.1");
@@ -20,7 +20,16 @@ pub(super) fn is_pfx(bytes: &[u8]) -> bool {
 
 /// The keys with their chains, and the certificates that Java has marked as trusted.
 pub(super) fn entries(bytes: &[u8], password: Option<&str>) -> Result<Vec<Entry>, Fault> {
-    let store = KeyStore::from_pkcs12(bytes, password.unwrap_or_default(), Pkcs12ImportPolicy::Relaxed);
+    let read = |bytes: &[u8]| {
+        KeyStore::from_pkcs12(bytes, password.unwrap_or_default(), Pkcs12ImportPolicy::Relaxed)
+    };
+    let store = match read(bytes) {
+        // Without a password, Java reads a store unchecked if it is not encrypted.
+        Err(error @ Error::MacError(_)) if password.is_none() => {
+            without_mac(bytes).ok().and_then(|bytes| read(&bytes).ok()).ok_or(error)
+        }
+        store => store,
+    };
     let store = store.map_err(|error| match error {
         Error::MacError(_) => Fault::StorePassword { is_given: password.is_some() },
         _ if is_undecryptable(&error) && password.is_none() => Fault::StorePassword { is_given: false },
@@ -34,7 +43,7 @@ pub(super) fn entries(bytes: &[u8], password: Option<&str>) -> Result<Vec<Entry>
         ),
     })?;
     let mut entries = Vec::new();
-    for (alias, entry) in store.entries() {
+    for (_alias, entry) in store.entries() {
         let (certificates, key) = match entry {
             KeyStoreEntry::PrivateKeyChain(own) => {
                 (own.certs(), Some(Key::Plain(own.key().as_der().to_vec())))
@@ -43,14 +52,17 @@ pub(super) fn entries(bytes: &[u8], password: Option<&str>) -> Result<Vec<Entry>
             KeyStoreEntry::Secret(_) => continue,
         };
         let chain = certificates.iter().map(|certificate| certificate.as_der().to_vec().into()).collect();
-        entries.push(Entry { alias: alias.clone(), chain, key });
+        entries.push(Entry { chain, key });
     }
     Ok(entries)
 }
 
-/// Decrypts an `EncryptedPrivateKeyInfo`. It is read as a store with one key, since only the library for stores has
-/// PBE-SHA1-3DES, which is common in Kafka's PEM files, and limits the work of deriving a key.
+/// Decrypts an `EncryptedPrivateKeyInfo`. It is read as a store with one key, since only the library for
+/// stores has PBE-SHA1-3DES, which is common in Kafka's PEM files, and limits the work of deriving a key.
 pub(super) fn decrypt_key(encrypted: &[u8], password: Option<&str>) -> Result<Vec<u8>, Fault> {
+    if has_zero_cost(encrypted).unwrap_or(false) {
+        return Err(Fault::Invalid("the key is damaged: its cost for scrypt is 0".to_owned()));
+    }
     let store = store_with(encrypted).map_err(Error::from);
     let archive = store.and_then(|store| Pkcs12Archive::from_pkcs12(&store, password.unwrap_or_default()));
     match archive.and_then(|mut archive| archive.keys.pop().ok_or(Error::InvalidData)) {
@@ -71,25 +83,35 @@ fn is_undecryptable(error: &Error) -> bool {
     }
 }
 
+/// Whether a key is derived with scrypt and N=0, for which `pkcs5` 0.8 panics.
+fn has_zero_cost(encrypted_key: &[u8]) -> Option<bool> {
+    let parts = Vec::<AnyRef<'_>>::from_der(encrypted_key).ok()?;
+    let scheme = parts.first()?.decode_as::<EncryptionScheme>().ok()?;
+    Some(scheme.pbes2()?.kdf.scrypt()?.cost_parameter == 0)
+}
+
+/// The same PFX without its last field, the MAC.
+fn without_mac(pfx: &[u8]) -> der::Result<Vec<u8>> {
+    let mut fields = Vec::<AnyRef<'_>>::from_der(pfx)?;
+    fields.pop();
+    fields.to_der()
+}
+
 /// A PFX without a MAC, whose only bag has this key.
 fn store_with(encrypted_key: &[u8]) -> der::Result<Vec<u8>> {
     let bag = typed(SHROUDED_KEY_BAG, encrypted_key)?;
     let safe = data_with_sequence(&bag)?;
     let authenticated_safe = data_with_sequence(&safe)?;
-    element(Tag::Sequence, &[VERSION.to_der()?, authenticated_safe].concat())
+    der_element(Tag::Sequence, &[VERSION.to_der()?, authenticated_safe].concat())
 }
 
 /// A `ContentInfo` of the type `data`, whose bytes are a sequence with one item.
 fn data_with_sequence(item: &[u8]) -> der::Result<Vec<u8>> {
-    typed(DATA, &element(Tag::OctetString, &element(Tag::Sequence, item)?)?)
+    typed(DATA, &der_element(Tag::OctetString, &der_element(Tag::Sequence, item)?)?)
 }
 
 /// A `ContentInfo` or a `SafeBag`, which have the same form.
 fn typed(kind: ObjectIdentifier, value: &[u8]) -> der::Result<Vec<u8>> {
     let explicit = Tag::ContextSpecific { constructed: true, number: TagNumber(0) };
-    element(Tag::Sequence, &[kind.to_der()?, element(explicit, value)?].concat())
-}
-
-fn element(tag: Tag, content: &[u8]) -> der::Result<Vec<u8>> {
-    AnyRef::new(tag, content)?.to_der()
+    der_element(Tag::Sequence, &[kind.to_der()?, der_element(explicit, value)?].concat())
 }

@@ -1,0 +1,137 @@
+//! The certificate that the client shows.
+
+use std::sync::Arc;
+
+use pkcs5::der::asn1::BitStringRef;
+use pkcs5::der::{AnyRef, Decode, Encode, Tag, TagNumber};
+use rustls::client::ResolvesClientCert;
+use rustls::crypto::KeyProvider;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::sign::CertifiedKey;
+use rustls::{InconsistentKeys, SignatureScheme};
+
+use super::TlsSettings;
+use super::certificate::CertificateFields;
+use super::stores::{Chain, Store, StoreRole, der_element};
+
+/// The client's keys with their certificates. Most clients have none or one.
+#[derive(Debug)]
+pub(super) struct Identities(Vec<Arc<CertifiedKey>>);
+
+impl Identities {
+    /// Reads the certificates and keys. `trusted` completes their chains.
+    pub fn new(
+        settings: &TlsSettings,
+        trusted: &[CertificateDer<'static>],
+        provider: &dyn KeyProvider,
+    ) -> Result<Identities, String> {
+        let open = |location| Store::open(location, StoreRole::Keystore, &settings.keystore_password);
+        let store = match (&settings.certificate, &settings.key) {
+            (Some(location), _) => open(location)?,
+            (None, Some(_)) => {
+                return Err("there is a private key, but no certificate for it (see --cert)".to_owned());
+            }
+            (None, None) => return Ok(Identities(Vec::new())),
+        };
+        let chains = store.chains()?;
+        let name = store.name();
+        let key_store = match (&settings.key, &settings.fallback_key) {
+            (Some(location), _) => open(location)?,
+            (None, _) if chains.is_empty() => return Ok(Identities(Vec::new())),
+            (None, Some(location)) if !store.has_key() => open(location)?,
+            (None, _) => store,
+        };
+        let keys = key_store.private_keys(settings.password_of_key())?;
+        if keys.len() != chains.len() {
+            return Err(format!(
+                "{name}: expected as many client certificates as there are keys in {} ({}), found {}",
+                key_store.name(),
+                keys.len(),
+                chains.len()
+            ));
+        }
+        let mut all = Vec::new();
+        for (chain, key) in chains.into_iter().zip(keys) {
+            let repaired = with_public_key(&key, &chain[0]);
+            let Some(signer) = [Some(key), repaired]
+                .into_iter()
+                .flatten()
+                .find_map(|key| provider.load_private_key(key).ok())
+            else {
+                return Err(format!(
+                    "{}: expected the certificate's key, for RSA with 2048 to 4096 bits, P-256, P-384 or Ed25519. If the \
+                     broker asks for no certificate, connect without this one",
+                    key_store.name()
+                ));
+            };
+            let identity = CertifiedKey::new(with_intermediates(chain, trusted), signer);
+            // Other errors mean that rustls cannot read the certificate, as with X.509 version 1. Only the
+            // broker has to.
+            if identity.keys_match() == Err(InconsistentKeys::KeyMismatch.into()) {
+                return Err(format!(
+                    "{name}: its first certificate cannot be used with this private key, which is of another \
+                     certificate: {}",
+                    key_store.name()
+                ));
+            }
+            all.push(Arc::new(identity));
+        }
+        Ok(Identities(all))
+    }
+}
+
+impl ResolvesClientCert for Identities {
+    /// As in Java, a certificate is chosen by the CAs that the broker names. If none fits, the first is shown
+    /// anyway, so that the broker refuses it instead of treating the client as anonymous.
+    fn resolve(&self, authorities: &[&[u8]], _: &[SignatureScheme]) -> Option<Arc<CertifiedKey>> {
+        let has_named_issuer = |certificate: &CertificateDer<'_>| {
+            CertificateFields::of(certificate).is_some_and(|fields| authorities.contains(&&fields.issuer[..]))
+        };
+        let fitting = self.0.iter().find(|identity| identity.cert.iter().any(has_named_issuer));
+        fitting.or(self.0.first()).cloned()
+    }
+
+    fn has_certs(&self) -> bool {
+        !self.0.is_empty()
+    }
+}
+
+/// Adds the certificate's public key to an `ECPrivateKey` (RFC 5915). Java leaves that out, but ring needs
+/// it, and checks that it fits. The result is no valid key if this one is of another kind, or is already
+/// complete.
+fn with_public_key(
+    key: &PrivateKeyDer<'_>,
+    certificate: &CertificateDer<'_>,
+) -> Option<PrivateKeyDer<'static>> {
+    let private = match key {
+        PrivateKeyDer::Pkcs8(info) => {
+            let parts = Vec::<AnyRef<'_>>::from_der(info.secret_pkcs8_der()).ok()?;
+            let [_version, _algorithm, private, ..] = parts[..] else { return None };
+            private.value()
+        }
+        other => other.secret_der(),
+    };
+    let public = CertificateFields::of(certificate)?.public_key;
+    let public = BitStringRef::from_bytes(&public).ok()?.to_der().ok()?;
+    let public =
+        der_element(Tag::ContextSpecific { constructed: true, number: TagNumber(1) }, &public).ok()?;
+    let fields = [AnyRef::from_der(private).ok()?.value(), &public].concat();
+    Some(PrivateKeyDer::Sec1(der_element(Tag::Sequence, &fields).ok()?.into()))
+}
+
+/// Continues a chain with intermediate CAs from among the trusted certificates, as OpenSSL does for
+/// librdkafka.
+fn with_intermediates(mut chain: Chain, trusted: &[CertificateDer<'static>]) -> Chain {
+    while let Some(last) = chain.last().and_then(CertificateFields::of) {
+        let is_next = |candidate: &&CertificateDer<'static>| {
+            let Some(fields) = CertificateFields::of(candidate) else { return false };
+            let is_intermediate = fields.is_authority && fields.subject != fields.issuer;
+            is_intermediate && fields.subject == last.issuer && !chain.contains(candidate)
+        };
+        match trusted.iter().find(is_next) {
+            Some(next) => chain.push(next.clone()),
+            None => break,
+        }
+    }
+    chain
+}
