@@ -137,7 +137,10 @@ fn an_option_replaces_only_its_part_of_the_identity() {
     with(&format!("{other}=absent.key"), &["--cert", CLIENT]).ok();
     with(&format!("ssl.certificate.location={certificate}\nssl.key.location={BROKER}"), &["--key", CLIENT])
         .ok();
-    assert_refused(&with(&format!("{other}={BROKER}"), &["--cert", certificate]), "of another certificate");
+    assert_refused(
+        &with(&format!("{other}={BROKER}"), &["--cert", certificate]),
+        "belongs to another certificate",
+    );
     assert_refused(&with("", &["--cert", certificate]), "expected a private key");
     assert_refused(&with(&format!("ssl.key.location={CLIENT}"), &[]), "no certificate for it");
     let truststore = fixture("truststore.jks");
@@ -145,6 +148,22 @@ fn an_option_replaces_only_its_part_of_the_identity() {
     let keyless = with(&format!("ssl.keystore.location={FOLDER}/truststore.jks"), &[]);
     assert_refused(&keyless, "the keystore has no private key");
     assert_refused(&keyless, "the broker wants a client certificate");
+}
+
+#[test]
+fn of_several_keys_a_supported_and_current_one_is_used_and_named() {
+    let with = |name: &str| {
+        send(
+            &mutual_broker(),
+            &format!("ssl.ca.location={CA}\nssl.keystore.location={FOLDER}/{name}\n{STORE_PASSWORD}"),
+        )
+    };
+    let ran = with("renewed.p12");
+    assert!(ran.errors.contains(r#"the key of "CN=p521" is skipped"#), "{}", ran.errors);
+    assert!(ran.errors.contains(r#"whose CA it names: "CN=renewed", "CN=expired""#), "{}", ran.errors);
+    assert!(ran.ok().contains("orchard"));
+    assert_eq!(with("legacy.p12").errors, "");
+    assert_refused(&with("p521.pem"), "P-256, P-384 or Ed25519");
 }
 
 #[test]

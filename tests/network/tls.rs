@@ -146,13 +146,16 @@ fn each_way_of_giving_trust_checks_the_authority_the_name_and_the_date() {
 
 #[test]
 fn a_trusted_certificate_that_is_no_ca_vouches_only_for_itself() {
-    let [expired, by_client] = ["expired.pem", "by_client.pem"].map(fixture);
+    let [expired, by_client, marked] = ["expired.pem", "by_client.pem", "marked_as_ca.pem"].map(fixture);
     for (shown, trusted, host, status, said) in [
         (BROKER, BROKER, "localhost", 0, ""),
         (BROKER, BROKER, "127.0.0.1", 2, "subject alternative names"),
         (BROKER, CLIENT, "localhost", 2, "not signed by a trusted CA"),
         (&by_client, CLIENT, "localhost", 2, "not signed by a trusted CA"),
         (&by_client, &by_client, "localhost", 0, ""),
+        (&by_client, CA, "localhost", 2, "not signed by a trusted CA"),
+        (&marked, CA, "localhost", 2, "specify that certificate itself"),
+        (&marked, &marked, "localhost", 0, ""),
         (&expired, &expired, "localhost", 2, "expired at"),
     ] {
         let port = tls_broker(shown, false, describe);

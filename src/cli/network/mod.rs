@@ -89,8 +89,8 @@ pub fn tls(settings: Option<&TlsSettings>) -> Result<Option<Tls>, Error> {
         );
     }
     let tls = Tls::new(settings).map_err(Error)?;
-    if settings.certificate.is_some() && !tls.has_certificate() {
-        say("warning: the keystore has no private key, so the broker gets no client certificate");
+    for warning in tls.warnings() {
+        say(format!("warning: {warning}"));
     }
     Ok(Some(tls))
 }

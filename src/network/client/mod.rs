@@ -49,9 +49,9 @@ pub struct Target<'t> {
 /// Why there is no connection, with a sentence that says which step has failed.
 #[derive(Debug)]
 pub enum ConnectError {
-    /// There is no TCP connection. Another broker of the cluster may accept one.
+    /// TCP or TLS has failed. Another broker of the cluster may work.
     Unreachable(String),
-    /// TLS or the login has failed. Other brokers are likely to do the same, and to count the failed login.
+    /// The login has failed. Other brokers are likely to refuse it too, and to count that.
     Refused(String),
 }
 
@@ -92,7 +92,7 @@ impl Target<'_> {
     /// # Errors
     /// If a step fails.
     pub fn connect(&self) -> Result<Client<'_>, ConnectError> {
-        let mut client = self.dial()?;
+        let mut client = self.dial().map_err(ConnectError::Unreachable)?;
         if let Some(login) = &self.login {
             login.perform(&mut client).map_err(|reason| {
                 ConnectError::Refused(format!("login at {} failed: {reason}", self.address))
@@ -101,15 +101,13 @@ impl Target<'_> {
         Ok(client)
     }
 
-    fn dial(&self) -> Result<Client<'_>, ConnectError> {
-        let mut link = Link::dial(self.address, self.timeout, |_| true)
-            .map_err(|error| ConnectError::Unreachable(error.text(self.address)))?;
+    fn dial(&self) -> Result<Client<'_>, String> {
+        let mut link =
+            Link::dial(self.address, self.timeout, |_| true).map_err(|error| error.text(self.address))?;
         if let Some(tls) = &self.tls {
-            link.secure(tls, self.address, self.timeout).map_err(ConnectError::Refused)?;
+            link.secure(tls, self.address, self.timeout)?;
         }
-        link.socket
-            .set_write_timeout(Some(self.timeout))
-            .map_err(|error| ConnectError::Refused(error.to_string()))?;
+        link.socket.set_write_timeout(Some(self.timeout)).map_err(|error| error.to_string())?;
         Ok(Client { target: self, link })
     }
 }

@@ -9,6 +9,10 @@ pub(super) struct CertificateFields {
     pub subject: Vec<u8>,
     /// A distinguished name in DER.
     pub issuer: Vec<u8>,
+    /// The subject as text, which is not escaped.
+    pub name: String,
+    /// Whether the present is within its validity period.
+    pub is_current: bool,
     /// The content of `subjectPublicKey`.
     pub public_key: Vec<u8>,
     /// Whether it may sign other certificates. Version 1 has no extension to say so; Java and OpenSSL then
@@ -17,7 +21,7 @@ pub(super) struct CertificateFields {
 }
 
 impl CertificateFields {
-    /// Returns `None` if the bytes are no certificate.
+    /// Returns `None` if the bytes are not a certificate.
     pub fn of(encoded: &CertificateDer<'_>) -> Option<CertificateFields> {
         let (_, certificate) = x509_parser::parse_x509_certificate(encoded).ok()?;
         let subject = certificate.subject().as_raw().to_vec();
@@ -31,6 +35,8 @@ impl CertificateFields {
             certificate.is_ca() && may_sign
         };
         let public_key = certificate.public_key().subject_public_key.data.to_vec();
-        Some(CertificateFields { subject, issuer, public_key, is_authority })
+        let name = certificate.subject().to_string();
+        let is_current = certificate.validity().is_valid();
+        Some(CertificateFields { subject, issuer, name, is_current, public_key, is_authority })
     }
 }

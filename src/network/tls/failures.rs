@@ -26,7 +26,7 @@ pub fn explain(error: &io::Error) -> Option<String> {
                     P-521, which needs TLS 1.3"
         }
         Error::AlertReceived(AlertDescription::DecryptError) => {
-            text + "; the client's key may be of another certificate"
+            text + "; the client's key may belong to another certificate"
         }
         Error::InvalidMessage(_) => text + "; the listener may not use TLS",
         _ => text,
@@ -36,8 +36,8 @@ pub fn explain(error: &io::Error) -> Option<String> {
 fn explain_certificate(fault: &CertificateError, text: String) -> String {
     match fault {
         CertificateError::UnknownIssuer | CertificateError::BadSignature => {
-            "the broker's certificate is not signed by a trusted CA; specify that with --ca-file. Its own certificate \
-             must have CA:TRUE"
+            "the broker's certificate is not signed by a trusted CA; specify the CA's certificate with --ca-file. If \
+             that lacks CA:TRUE or may not sign certificates, specify the broker's certificate instead"
                 .to_owned()
         }
         CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. } => {
@@ -63,6 +63,11 @@ fn explain_certificate(fault: &CertificateError, text: String) -> String {
                 "the broker's certificate has X.509 version 1, which cannot be verified; issue it with a subject \
                  alternative name, {LAST_RESORT}"
             )
+        }
+        CertificateError::Other(other) if other.0.downcast_ref() == Some(&webpki::Error::CaUsedAsEndEntity) => {
+            "the broker's certificate has CA:TRUE, so its chain cannot be verified; issue it with CA:FALSE, or specify \
+             that certificate itself with --ca-file"
+                .to_owned()
         }
         _ => text,
     }

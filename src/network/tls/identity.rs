@@ -7,16 +7,24 @@ use pkcs5::der::{AnyRef, Decode, Encode, Tag, TagNumber};
 use rustls::client::ResolvesClientCert;
 use rustls::crypto::KeyProvider;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
-use rustls::sign::CertifiedKey;
+use rustls::sign::{CertifiedKey, SigningKey};
 use rustls::{InconsistentKeys, SignatureScheme};
 
 use super::TlsSettings;
 use super::certificate::CertificateFields;
 use super::stores::{Chain, Store, StoreRole, der_element};
+use crate::support::escape;
+
+const SUPPORTED_KEYS: &str = "RSA with 2048 to 4096 bits, P-256, P-384 or Ed25519";
 
 /// The client's keys with their certificates. Most clients have none or one.
-#[derive(Debug)]
-pub(super) struct Identities(Vec<Arc<CertifiedKey>>);
+#[derive(Default, Debug)]
+pub(super) struct Identities {
+    /// Those that are valid now come first.
+    usable: Vec<Arc<CertifiedKey>>,
+    /// The reasons why the broker may not get the certificate that the user expects.
+    pub warnings: Vec<String>,
+}
 
 impl Identities {
     /// Reads the certificates and keys. `trusted` completes their chains.
@@ -31,13 +39,16 @@ impl Identities {
             (None, Some(_)) => {
                 return Err("there is a private key, but no certificate for it (see --cert)".to_owned());
             }
-            (None, None) => return Ok(Identities(Vec::new())),
+            (None, None) => return Ok(Identities::default()),
         };
         let chains = store.chains()?;
         let name = store.name();
         let key_store = match (&settings.key, &settings.fallback_key) {
             (Some(location), _) => open(location)?,
-            (None, _) if chains.is_empty() => return Ok(Identities(Vec::new())),
+            (None, _) if chains.is_empty() => {
+                let warning = "the keystore has no private key, so the broker gets no client certificate";
+                return Ok(Identities { usable: Vec::new(), warnings: vec![warning.to_owned()] });
+            }
             (None, Some(location)) if !store.has_key() => open(location)?,
             (None, _) => store,
         };
@@ -50,33 +61,52 @@ impl Identities {
                 chains.len()
             ));
         }
-        let mut all = Vec::new();
+        let mut all = Identities::default();
         for (chain, key) in chains.into_iter().zip(keys) {
-            let repaired = with_public_key(&key, &chain[0]);
-            let Some(signer) = [Some(key), repaired]
-                .into_iter()
-                .flatten()
-                .find_map(|key| provider.load_private_key(key).ok())
-            else {
-                return Err(format!(
-                    "{}: expected the certificate's key, for RSA with 2048 to 4096 bits, P-256, P-384 or Ed25519. If the \
-                     broker asks for no certificate, connect without this one",
-                    key_store.name()
+            let Some(signer) = signer(key, &chain[0], provider) else {
+                all.warnings.push(format!(
+                    "the key of {} is skipped: it is not for {SUPPORTED_KEYS}",
+                    subject(&chain[0])
                 ));
+                continue;
             };
             let identity = CertifiedKey::new(with_intermediates(chain, trusted), signer);
             // Other errors mean that rustls cannot read the certificate, as with X.509 version 1. Only the
             // broker has to.
             if identity.keys_match() == Err(InconsistentKeys::KeyMismatch.into()) {
                 return Err(format!(
-                    "{name}: its first certificate cannot be used with this private key, which is of another \
+                    "{name}: its first certificate cannot be used with this private key, which belongs to another \
                      certificate: {}",
                     key_store.name()
                 ));
             }
-            all.push(Arc::new(identity));
+            all.usable.push(Arc::new(identity));
         }
-        Ok(Identities(all))
+        if all.usable.is_empty() {
+            return Err(format!(
+                "{}: expected the key of the certificate, for {SUPPORTED_KEYS}. If the broker asks for no certificate, \
+                 remove it from the options or from a copy of the file",
+                key_store.name()
+            ));
+        }
+        all.rank();
+        Ok(all)
+    }
+
+    /// Decides between several keys that a broker can accept. Java's order is undefined, so the user is told
+    /// ours.
+    fn rank(&mut self) {
+        // A store often keeps an expired certificate beside the renewed one.
+        self.usable.sort_by_key(|identity| {
+            !CertificateFields::of(&identity.cert[0]).is_some_and(|own| own.is_current)
+        });
+        if self.usable.len() > 1 {
+            let subjects = Vec::from_iter(self.usable.iter().map(|identity| subject(&identity.cert[0])));
+            self.warnings.push(format!(
+                "the keystore has several keys; the broker gets the first of these whose CA it names: {}",
+                subjects.join(", ")
+            ));
+        }
     }
 }
 
@@ -87,17 +117,33 @@ impl ResolvesClientCert for Identities {
         let has_named_issuer = |certificate: &CertificateDer<'_>| {
             CertificateFields::of(certificate).is_some_and(|fields| authorities.contains(&&fields.issuer[..]))
         };
-        let fitting = self.0.iter().find(|identity| identity.cert.iter().any(has_named_issuer));
-        fitting.or(self.0.first()).cloned()
+        let fitting = self.usable.iter().find(|identity| identity.cert.iter().any(has_named_issuer));
+        fitting.or(self.usable.first()).cloned()
     }
 
     fn has_certs(&self) -> bool {
-        !self.0.is_empty()
+        !self.usable.is_empty()
+    }
+}
+
+fn subject(certificate: &CertificateDer<'_>) -> String {
+    escape::quoted(&CertificateFields::of(certificate).map(|fields| fields.name).unwrap_or_default())
+}
+
+/// Returns `None` if the key is not supported.
+fn signer(
+    key: PrivateKeyDer<'static>,
+    certificate: &CertificateDer<'_>,
+    provider: &dyn KeyProvider,
+) -> Option<Arc<dyn SigningKey>> {
+    match provider.load_private_key(key.clone_key()) {
+        Ok(signer) => Some(signer),
+        Err(_) => provider.load_private_key(with_public_key(&key, certificate)?).ok(),
     }
 }
 
 /// Adds the certificate's public key to an `ECPrivateKey` (RFC 5915). Java leaves that out, but ring needs
-/// it, and checks that it fits. The result is no valid key if this one is of another kind, or is already
+/// it, and checks that it fits. The result is not a valid key if this one is of another kind, or is already
 /// complete.
 fn with_public_key(
     key: &PrivateKeyDer<'_>,

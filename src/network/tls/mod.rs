@@ -76,7 +76,10 @@ pub enum TlsVersion {
 
 /// The configuration of TLS connections.
 #[derive(Clone)]
-pub struct Tls(Arc<ClientConfig>);
+pub struct Tls {
+    config: Arc<ClientConfig>,
+    warnings: Vec<String>,
+}
 
 impl Tls {
     /// Reads the files.
@@ -91,6 +94,7 @@ impl Tls {
         let provider = ring::default_provider();
         let verifier = Verifier::new(settings, provider.signature_verification_algorithms)?;
         let identities = Identities::new(settings, verifier.trusted(), provider.key_provider)?;
+        let warnings = identities.warnings.clone();
         let versions = match settings.only_version {
             Some(TlsVersion::Tls12) => vec![&version::TLS12],
             Some(TlsVersion::Tls13) => vec![&version::TLS13],
@@ -102,18 +106,18 @@ impl Tls {
             .dangerous()
             .with_custom_certificate_verifier(Arc::new(verifier))
             .with_client_cert_resolver(Arc::new(identities));
-        Ok(Tls(Arc::new(config)))
+        Ok(Tls { config: Arc::new(config), warnings })
     }
 
-    /// Whether the client has a certificate to show.
-    pub fn has_certificate(&self) -> bool {
-        self.0.client_auth_cert_resolver.has_certs()
+    /// The reasons why the broker may not get the client certificate that the user expects.
+    pub fn warnings(&self) -> &[String] {
+        &self.warnings
     }
 
     /// Begins a session. `host` is sent as SNI unless it is an IP address, and the certificate must have it.
     pub(super) fn session(&self, host: &str) -> io::Result<ClientConnection> {
         let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
-        let mut session = ClientConnection::new(Arc::clone(&self.0), name).map_err(io::Error::other)?;
+        let mut session = ClientConnection::new(Arc::clone(&self.config), name).map_err(io::Error::other)?;
         session.set_buffer_limit(None);
         Ok(session)
     }

@@ -63,6 +63,7 @@ impl Verifier {
         if has_certificate { Ok(verifier) } else { Err(if_empty) }
     }
 
+    /// The trusted certificates, whether they are CAs or not. There are none if nothing is verified.
     pub fn trusted(&self) -> &[CertificateDer<'static>] {
         &self.trusted
     }
@@ -81,14 +82,18 @@ impl ServerCertVerifier for Verifier {
             return Ok(ServerCertVerified::assertion());
         }
         let parsed = ParsedCertificate::try_from(certificate)?;
-        match verify_server_cert_signed_by_trust_anchor(&parsed, &self.roots, chain, now, self.algorithms.all)
-        {
-            Err(error) if lacks_only_an_issuer(&error) => {
-                if !self.trusted.contains(certificate) {
-                    return Err(CertificateError::UnknownIssuer.into());
-                }
+        let verify = |roots, chain| {
+            verify_server_cert_signed_by_trust_anchor(&parsed, roots, chain, now, self.algorithms.all)
+        };
+        if self.trusted.contains(certificate) {
+            // Its chain does not matter. rustls checks the validity period before it looks for an issuer.
+            match verify(&RootCertStore::empty(), &[]) {
+                Err(Error::InvalidCertificate(CertificateError::UnknownIssuer)) => {}
+                Err(error) if webpki_error(&error) == Some(&webpki::Error::CaUsedAsEndEntity) => {}
+                result => result?,
             }
-            result => result?,
+        } else {
+            verify(&self.roots, chain).map_err(|error| as_unknown_issuer(error, certificate))?;
         }
         if !self.skips_name {
             verify_server_name(&parsed, name)?;
@@ -129,15 +134,25 @@ impl ServerCertVerifier for Verifier {
     }
 }
 
-/// Whether the only fault of a certificate is who has signed it. Its validity period is checked before that.
-fn lacks_only_an_issuer(error: &Error) -> bool {
-    match error {
-        Error::InvalidCertificate(CertificateError::UnknownIssuer) => true,
+/// Replaces the errors which only mean that no trusted CA has signed a certificate.
+fn as_unknown_issuer(error: Error, certificate: &CertificateDer<'_>) -> Error {
+    let is_unknown = match webpki_error(&error) {
+        // The certificate itself has been parsed, so these are faults of an issuer that the broker has sent
+        // along.
+        Some(webpki::Error::UnsupportedCertVersion | webpki::Error::EndEntityUsedAsCa) => true,
         // `openssl req -x509` marks a self-signed certificate as that of a CA.
-        Error::InvalidCertificate(CertificateError::Other(other)) => {
-            other.0.downcast_ref() == Some(&webpki::Error::CaUsedAsEndEntity)
+        Some(webpki::Error::CaUsedAsEndEntity) => {
+            CertificateFields::of(certificate).is_some_and(|fields| fields.subject == fields.issuer)
         }
         _ => false,
+    };
+    if is_unknown { CertificateError::UnknownIssuer.into() } else { error }
+}
+
+fn webpki_error(error: &Error) -> Option<&webpki::Error> {
+    match error {
+        Error::InvalidCertificate(CertificateError::Other(other)) => other.0.downcast_ref(),
+        _ => None,
     }
 }
 

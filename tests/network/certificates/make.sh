@@ -27,6 +27,7 @@ issue() { # NAME COMMON-NAME EXTENSION KEY-OPTION...
 issue broker broker $localhost "${curve[@]}"
 issue client client $localhost "${curve[@]}"
 days=1 issue expired expired $localhost "${curve[@]}"
+issue renewed renewed $localhost "${curve[@]}"
 issue common_name localhost basicConstraints=CA:FALSE "${curve[@]}"
 issue version_1 localhost '' -newkey rsa:2048
 issue p521 p521 $localhost -newkey ec -pkeyopt ec_paramgen_curve:P-521
@@ -36,7 +37,9 @@ issuer=intermediate issue chained chained $localhost -newkey rsa:2048
 openssl x509 -in intermediate.pem >>chained.pem
 cp client.pem client.key
 issuer=client issue by_client by_client $localhost "${curve[@]}"
+openssl x509 -in client.pem >>by_client.pem
 rm client.key
+issue marked_as_ca marked $localhost$'\n'basicConstraints=CA:TRUE "${curve[@]}"
 
 # A key from keytool, which leaves the public key out of it. An unrelated one comes before it.
 own=(-keystore keytool.p12 -storepass store-secret)
@@ -62,6 +65,13 @@ export=(openssl pkcs12 -export -name client -passout pass:store-secret)
 "${export[@]}" -in chained.pem -nomac -keypbe NONE -certpbe NONE -out open.p12
 keytool -importkeystore -srckeystore keystore.p12 -srcstorepass store-secret -srcalias client \
     -destkeystore keystore.jks -deststoretype JKS -deststorepass store-secret -destkeypass key-secret
+# Before a good key, an expired and an unsupported one.
+for name in expired p521 renewed; do
+    openssl pkcs12 -export -name $name -passout pass:store-secret -in $name.pem -out one.p12
+    keytool -importkeystore -srckeystore one.p12 -srcstorepass store-secret -destkeystore renewed.p12 \
+        -deststorepass store-secret
+done
+rm one.p12 renewed.pem
 trust=(keytool -importcert -noprompt -alias ca -file ca.pem -storepass trust-secret)
 "${trust[@]}" -keystore truststore.jks -storetype JKS
 "${trust[@]}" -keystore truststore.p12 -storetype PKCS12

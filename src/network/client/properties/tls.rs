@@ -39,6 +39,33 @@ const IRRELEVANT: &[&str] = &[
     "ssl.secure.random.implementation",
 ];
 
+/// The settings that can give certificates for one purpose, in the order of their precedence.
+struct Sources {
+    inline: [&'static str; 2],
+    /// The file of librdkafka.
+    file: &'static str,
+    /// The name of Java's store, and its password.
+    store: &'static str,
+    password: &'static str,
+    /// The effect if none is set.
+    otherwise: &'static str,
+}
+
+const TRUST: Sources = Sources {
+    inline: ["ssl.ca.pem", "ssl.truststore.certificates"],
+    file: "ssl.ca.location",
+    store: "truststore",
+    password: TRUSTSTORE_PASSWORD,
+    otherwise: "trust the authorities of the system",
+};
+const CERTIFICATE: Sources = Sources {
+    inline: ["ssl.certificate.pem", "ssl.keystore.certificate.chain"],
+    file: "ssl.certificate.location",
+    store: "keystore",
+    password: KEYSTORE_PASSWORD,
+    otherwise: "connect without a certificate",
+};
+
 impl Properties {
     /// Completes the TLS options of the command line, which are `None` if there are none.
     ///
@@ -62,13 +89,13 @@ impl Properties {
             tls.trusted = if tls.is_insecure { None } else { self.trusted()? };
         }
         if tls.certificate.is_none() {
-            tls.certificate = self.certificate()?;
+            tls.certificate = self.first_source(&CERTIFICATE)?;
             if tls.key.is_none() {
                 tls.key = self.key()?;
             }
         } else {
             // The option may come with a key, and then it does not matter if these settings cannot be used.
-            tls.fallback_key = self.key().ok().flatten().or(self.certificate().ok().flatten());
+            tls.fallback_key = self.key().ok().flatten().or(self.first_source(&CERTIFICATE).ok().flatten());
         }
         tls.truststore_password = self.password(TRUSTSTORE_PASSWORD);
         tls.keystore_password = self.password(KEYSTORE_PASSWORD);
@@ -115,42 +142,33 @@ impl Properties {
                 "ssl.trustmanager.algorithm must be PKIX or SunX509, unless --ca-file is given".to_owned()
             );
         }
-        match self.location(&["ssl.ca.pem", "ssl.truststore.certificates"], "ssl.ca.location")? {
+        match self.first_source(&TRUST)? {
             // librdkafka then looks for the authorities of the system.
             Some(StoreLocation::File(path)) if path.as_os_str() == "probe" => Ok(None),
-            Some(location) => Ok(Some(location)),
-            None => {
-                let store = self.store("truststore")?;
-                if store.is_none() {
-                    self.refuse_missing_trust()?;
-                }
-                Ok(store)
-            }
+            location => Ok(location),
         }
     }
 
-    /// Refuses a file that means to give trust but gives none. The authorities of the system must not take
-    /// its place.
-    fn refuse_missing_trust(&self) -> Result<(), String> {
-        let way_out = "to trust the authorities of the system, remove it from a copy of the file";
-        for key in ["ssl.ca.location", "ssl.ca.pem", "ssl.truststore.certificates", "ssl.truststore.location"]
-        {
+    /// The first of some sources that is set. A file that means to give one but gives none is refused: the
+    /// authorities of the system, or an anonymous connection, must not take its place.
+    fn first_source(&self, sources: &Sources) -> Result<Option<StoreLocation>, String> {
+        if let Some(location) = self.location(&sources.inline, sources.file)? {
+            return Ok(Some(location));
+        }
+        if let Some(location) = self.store(sources.store)? {
+            return Ok(Some(location));
+        }
+        let way_out = format!("to {}, remove it from a copy of the file", sources.otherwise);
+        let store = format!("ssl.{}.location", sources.store);
+        for key in sources.inline.into_iter().chain([sources.file, &store]) {
             if self.settings.contains_key(key) {
                 return Err(format!("{key} is empty, or its lines do not end with a backslash; {way_out}"));
             }
         }
-        if self.settings.contains_key(TRUSTSTORE_PASSWORD) {
-            return Err(format!("{TRUSTSTORE_PASSWORD} is set, but not ssl.truststore.location; {way_out}"));
+        if self.settings.contains_key(sources.password) {
+            return Err(format!("{} is set, but not {store}; {way_out}", sources.password));
         }
-        Ok(())
-    }
-
-    fn certificate(&self) -> Result<Option<StoreLocation>, String> {
-        let inline = ["ssl.certificate.pem", "ssl.keystore.certificate.chain"];
-        match self.location(&inline, "ssl.certificate.location")? {
-            Some(location) => Ok(Some(location)),
-            None => self.store("keystore"),
-        }
+        Ok(None)
     }
 
     fn key(&self) -> Result<Option<StoreLocation>, String> {
@@ -249,12 +267,14 @@ mod tests {
     }
 
     #[test]
-    fn empty_trust_is_not_that_of_the_system() {
+    fn an_empty_source_is_not_the_same_as_none() {
         for key in ["ssl.ca.location", "ssl.ca.pem", "ssl.truststore.certificates", "ssl.truststore.location"]
         {
             assert!(tls(&format!("{key}=\n-----BEGIN CERTIFICATE-----")).err().unwrap().contains(key));
         }
-        assert!(tls("ssl.truststore.password=hush").is_err());
+        for line in ["ssl.truststore.password=hush", "ssl.keystore.password=hush", "ssl.keystore.location="] {
+            assert!(tls(line).is_err(), "{line}");
+        }
         assert!(is_file(tls("ssl.ca.location=\nssl.truststore.location=a.jks").unwrap().trusted, "a.jks"));
         let system = Properties::parse("security.protocol=SSL").with_variables(|_| Some("hush".to_owned()));
         assert!(system.tls(None).unwrap().unwrap().trusted.is_none());
