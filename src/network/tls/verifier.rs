@@ -107,8 +107,8 @@ impl ServerCertVerifier for Verifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        // The signature of an unverified key proves nothing, and rustls cannot read the key of X.509 version
-        // 1.
+        // The signature of an unverified key proves nothing, and rustls cannot read the key of a
+        // certificate with X.509 version 1.
         if self.is_insecure {
             return Ok(HandshakeSignatureValid::assertion());
         }
