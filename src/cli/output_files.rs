@@ -27,6 +27,8 @@ const SCHEMAS: [&str; 6] = ["json", "avsc", "proto", "desc", "pb", "binpb"];
 
 /// The inputs with their names.
 static INPUTS: OnceLock<HashMap<FileId, String>> = OnceLock::new();
+/// The outputs, including a redirected standard output.
+static OUTPUT_IDS: OnceLock<Vec<FileId>> = OnceLock::new();
 static PENDING: Mutex<Vec<PendingFile>> = Mutex::new(Vec::new());
 static KEEPS_EXISTING: AtomicBool = AtomicBool::new(false);
 static HAS_READ: AtomicBool = AtomicBool::new(false);
@@ -59,9 +61,27 @@ pub fn begin(matches: &ArgMatches) -> Result<(), Error> {
             escape::file_name(output)
         )));
     }
-    let mut ids = outputs.into_iter().filter_map(|path| FileId::of(path)).chain(redirected);
-    ids.find_map(|id| inputs.get(&id))
-        .map_or(Ok(()), |name| Err(Error(format!("{name}: is both input and output"))))
+    let ids = outputs.into_iter().filter_map(|path| FileId::of(path)).chain(redirected);
+    let ids = OUTPUT_IDS.get_or_init(|| ids.collect());
+    ids.iter().find_map(|id| inputs.get(id)).map_or(Ok(()), |name| Err(both_input_and_output(name)))
+}
+
+/// Protects an input that is not among the arguments, such as a store that a properties file names.
+///
+/// # Errors
+/// If it is an output.
+#[cfg(feature = "network")]
+pub fn protect(input: &Path) -> Result<(), Error> {
+    match (FileId::of(input), OUTPUT_IDS.get()) {
+        (Some(id), Some(outputs)) if outputs.contains(&id) => {
+            Err(both_input_and_output(&escape::file_name(input)))
+        }
+        _ => Ok(()),
+    }
+}
+
+fn both_input_and_output(name: &str) -> Error {
+    Error(format!("{name}: is both input and output"))
 }
 
 /// The path that `-o` names; `None` for standard output, which is also written as `-`.

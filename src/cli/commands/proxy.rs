@@ -10,7 +10,7 @@ use crate::cli::args::{ColorArgs, RecordSchemaArgs, SchemaArgs};
 use crate::cli::dissect::Given;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::filter::{CaptureArgs, FilterArgs, MessageArgs};
-use crate::cli::network::{TlsArgs, TreeArgs, properties, protect_stores, recording, spool, tls};
+use crate::cli::network::{TlsArgs, TreeArgs, properties, recording, spool, tls};
 use crate::cli::report::ReportArgs;
 use crate::cli::rows::RowSource;
 use crate::cli::source::{Source, definitions};
@@ -113,7 +113,6 @@ pub fn run(args: &ProxyArgs) -> Result<Outcome, Error> {
     let file = properties(args.command_config.as_deref())?;
     let brokers = if args.brokers.is_empty() { file.brokers().map_err(Error)? } else { args.brokers.clone() };
     let tls = file.tls(args.tls.settings()).map_err(Error)?;
-    protect_stores(tls.as_ref(), args.save_capture.as_deref())?;
     let mut capture = CaptureArgs {
         files: Vec::new(),
         messages: args.messages.clone(),

@@ -12,7 +12,7 @@ use crate::cli::args::{ColorArgs, InputArgs, RecordSchemaArgs, SchemaArgs, forma
 use crate::cli::dissect::Given;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::{self, Input, Source};
-use crate::cli::network::{TlsArgs, TreeArgs, properties, protect_stores, tls};
+use crate::cli::network::{TlsArgs, TreeArgs, properties, tls};
 use crate::cli::streams::say;
 use crate::cli::{budget, dissect, filter, settings};
 use kdissect::capture::file::recognize;
@@ -274,9 +274,7 @@ fn targets<'t>(
     properties: &Properties,
     catalogue: &'t Catalogue,
 ) -> Result<Vec<Target<'t>>, Error> {
-    let security = properties.tls(args.tls.settings()).map_err(Error)?;
-    protect_stores(security.as_ref(), args.output.as_deref())?;
-    let tls = tls(security.as_ref())?;
+    let tls = tls(properties.tls(args.tls.settings()).map_err(Error)?.as_ref())?;
     let login = properties.login().map_err(Error)?;
     if tls.is_none()
         && !brokers.iter().all(Address::is_local)

@@ -11,6 +11,7 @@ use clap::Parser;
 
 use super::args::{Args, ColorArgs, DocsArg, RecordSchemaArgs, SchemaArgs, ViewArg};
 use super::exit::Error;
+use super::output_files;
 use super::streams::say;
 use kdissect::network::client::properties::Properties;
 use kdissect::network::stores::StoreLocation;
@@ -77,9 +78,10 @@ pub fn properties(path: Option<&Path>) -> Result<Properties, Error> {
 /// Reads the files for TLS.
 ///
 /// # Errors
-/// If one cannot be used.
+/// If one cannot be used, or is an output.
 pub fn tls(settings: Option<&TlsSettings>) -> Result<Option<Tls>, Error> {
     let Some(settings) = settings else { return Ok(None) };
+    settings.files().try_for_each(output_files::protect)?;
     if settings.is_insecure {
         say("warning: certificates are not verified, so anyone on the way can pose as the broker");
     } else if settings.skips_name {
@@ -93,19 +95,6 @@ pub fn tls(settings: Option<&TlsSettings>) -> Result<Option<Tls>, Error> {
         say(format!("warning: {warning}"));
     }
     Ok(Some(tls))
-}
-
-/// Refuses to write to a file of certificates or keys. These can come from the properties file, where the
-/// check of the arguments does not see them.
-///
-/// # Errors
-/// If `output` is one of them.
-pub fn protect_stores(settings: Option<&TlsSettings>, output: Option<&Path>) -> Result<(), Error> {
-    let (Some(settings), Some(output)) = (settings, output) else { return Ok(()) };
-    if settings.files().any(|store| same_file::is_same_file(store, output).unwrap_or(false)) {
-        return Err(Error(format!("{} is both input and output", escape::file_name(output))));
-    }
-    Ok(())
 }
 
 /// Options for messages that are shown in full.
