@@ -55,6 +55,10 @@ pub fn closed_port() -> (u16, TcpStream) {
     (stream.local_addr().unwrap().port(), stream)
 }
 
+pub fn hex(bytes: &[u8]) -> String {
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
 pub fn address(port: u16) -> String {
     format!("127.0.0.1:{port}")
 }

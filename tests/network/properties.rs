@@ -4,6 +4,7 @@ use std::process::Command;
 
 use kdissect::network::client::properties::Properties;
 
+use super::peer::hex;
 use crate::common;
 use crate::input::kafka_json::class_path;
 
@@ -75,7 +76,7 @@ fn a_password_is_the_one_that_kafka_reads() {
     assert_eq!(answers.lines().count(), FILES, "{}", String::from_utf8_lossy(&output.stderr));
     for (text, theirs) in texts.iter().zip(answers.lines()) {
         let ours = match Properties::parse(text).login() {
-            Ok(Some(login)) => login.password.bytes().map(|byte| format!("{byte:02x}")).collect(),
+            Ok(Some(login)) => hex(login.password.as_bytes()),
             _ => "refused".to_owned(),
         };
         assert_eq!(ours, theirs, "{text}");

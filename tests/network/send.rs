@@ -5,15 +5,11 @@ use std::sync::mpsc;
 
 use serde_json::{Value, json};
 
-use super::peer::{LONG, address, answering, broker, closed_port, cluster, frame, request, serve};
+use super::peer::{LONG, address, answering, broker, closed_port, cluster, frame, hex, request, serve};
 use crate::common::program::{Ran, Run, kdissect};
 
 fn send(port: u16, arguments: &[&str]) -> Ran {
     kdissect(["send", &address(port)].iter().chain(arguments)).run()
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 fn file(content: impl AsRef<[u8]>) -> tempfile::NamedTempFile {

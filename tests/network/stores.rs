@@ -9,6 +9,7 @@ use std::process::Command;
 use kdissect::network::client::properties::Properties;
 use kdissect::network::stores::{Password, Store, StoreLocation, StoreRole};
 
+use super::peer::hex;
 use super::tls_peer::{
     BROKER, CA, CLIENT, FOLDER, certificates_of, describe, fixture, inline, properties, read, send,
     send_with, tls_broker,
@@ -30,10 +31,6 @@ fn mutual_broker() -> String {
 fn assert_refused(ran: &Ran, reason: &str) {
     assert!(ran.status == 2 && ran.errors.contains(reason), "{reason}: {}", ran.errors);
     assert!(!ran.errors.contains("-secret"), "{}", ran.errors);
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// The trusted certificates, the chain and the key of a properties file, as `WriteStores.java` prints them.

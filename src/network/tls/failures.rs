@@ -17,7 +17,7 @@ pub fn explain(error: &io::Error) -> Option<String> {
     let error = error.get_ref()?.downcast_ref::<Error>()?;
     let text = escape::line(&error.to_string()).into_owned();
     Some(match error {
-        Error::InvalidCertificate(fault) => explain_certificate(fault, text),
+        Error::InvalidCertificate(fault) => explain_certificate(fault, webpki_error(error), text),
         Error::AlertReceived(CertificateRequired | BadCertificate | CertificateUnknown | UnknownCA) => {
             text + "; the broker wants a client certificate that it trusts, followed by any intermediate CAs (--cert and --key)"
         }
@@ -33,7 +33,15 @@ pub fn explain(error: &io::Error) -> Option<String> {
     })
 }
 
-fn explain_certificate(fault: &CertificateError, text: String) -> String {
+/// The fault of a certificate, if rustls has no variant of its own for it.
+pub(super) fn webpki_error(error: &Error) -> Option<&webpki::Error> {
+    match error {
+        Error::InvalidCertificate(CertificateError::Other(other)) => other.0.downcast_ref(),
+        _ => None,
+    }
+}
+
+fn explain_certificate(fault: &CertificateError, other: Option<&webpki::Error>, text: String) -> String {
     match fault {
         CertificateError::UnknownIssuer | CertificateError::BadSignature => {
             "the broker's certificate is not signed by a trusted CA; specify the CA's certificate with --ca-file. If \
@@ -56,15 +64,13 @@ fn explain_certificate(fault: &CertificateError, text: String) -> String {
              P-521, SHA-1, ECDSA with SHA-512, or RSA-PSS with a long salt; issue it with plain RSA or P-256 and \
              SHA-256, {LAST_RESORT}"
         ),
-        CertificateError::Other(other)
-            if other.0.downcast_ref() == Some(&webpki::Error::UnsupportedCertVersion) =>
-        {
+        _ if other == Some(&webpki::Error::UnsupportedCertVersion) => {
             format!(
                 "the broker's certificate has X.509 version 1, which cannot be verified; issue it with a subject \
                  alternative name, {LAST_RESORT}"
             )
         }
-        CertificateError::Other(other) if other.0.downcast_ref() == Some(&webpki::Error::CaUsedAsEndEntity) => {
+        _ if other == Some(&webpki::Error::CaUsedAsEndEntity) => {
             "the broker's certificate has CA:TRUE, so its chain cannot be verified; issue it with CA:FALSE, or specify \
              that certificate itself with --ca-file"
                 .to_owned()

@@ -13,6 +13,7 @@ use rustls::{InconsistentKeys, SignatureScheme};
 use super::TlsSettings;
 use super::certificate::CertificateFields;
 use super::stores::{Chain, Store, StoreRole, der_element};
+use super::verifier::Intermediate;
 use crate::support::escape;
 
 const SUPPORTED_KEYS: &str = "RSA with 2048 to 4096 bits, P-256, P-384 or Ed25519";
@@ -30,7 +31,7 @@ impl Identities {
     /// Reads the certificates and keys. `trusted` completes their chains.
     pub fn new(
         settings: &TlsSettings,
-        trusted: &[CertificateDer<'static>],
+        trusted: &[Intermediate],
         provider: &dyn KeyProvider,
     ) -> Result<Identities, String> {
         let open = |location| Store::open(location, StoreRole::Keystore, &settings.keystore_password);
@@ -167,15 +168,11 @@ fn with_public_key(
 
 /// Continues a chain with intermediate CAs from among the trusted certificates, as OpenSSL does for
 /// librdkafka.
-fn with_intermediates(mut chain: Chain, trusted: &[CertificateDer<'static>]) -> Chain {
+fn with_intermediates(mut chain: Chain, trusted: &[Intermediate]) -> Chain {
     while let Some(last) = chain.last().and_then(CertificateFields::of) {
-        let is_next = |candidate: &&CertificateDer<'static>| {
-            let Some(fields) = CertificateFields::of(candidate) else { return false };
-            let is_intermediate = fields.is_authority && fields.subject != fields.issuer;
-            is_intermediate && fields.subject == last.issuer && !chain.contains(candidate)
-        };
+        let is_next = |one: &&Intermediate| one.subject == last.issuer && !chain.contains(&one.certificate);
         match trusted.iter().find(is_next) {
-            Some(next) => chain.push(next.clone()),
+            Some(next) => chain.push(next.certificate.clone()),
             None => break,
         }
     }

@@ -93,7 +93,7 @@ impl Tls {
         )]
         let provider = ring::default_provider();
         let verifier = Verifier::new(settings, provider.signature_verification_algorithms)?;
-        let identities = Identities::new(settings, verifier.trusted(), provider.key_provider)?;
+        let identities = Identities::new(settings, verifier.intermediates(), provider.key_provider)?;
         let warnings = identities.warnings.clone();
         let versions = match settings.only_version {
             Some(TlsVersion::Tls12) => vec![&version::TLS12],

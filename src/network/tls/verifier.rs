@@ -9,6 +9,7 @@ use rustls::{CertificateError, DigitallySignedStruct, Error, RootCertStore, Sign
 
 use super::TlsSettings;
 use super::certificate::CertificateFields;
+use super::failures::webpki_error;
 use super::stores::{Store, StoreRole};
 
 /// ring cannot verify it. It is offered last all the same, so that a broker with such a key shows its
@@ -20,9 +21,18 @@ const P521: SignatureScheme = SignatureScheme::ECDSA_NISTP521_SHA512;
 pub(super) struct Verifier {
     roots: RootCertStore,
     trusted: Vec<CertificateDer<'static>>,
+    intermediates: Vec<Intermediate>,
     algorithms: WebPkiSupportedAlgorithms,
     is_insecure: bool,
     skips_name: bool,
+}
+
+/// A trusted CA that another one has signed.
+#[derive(Debug)]
+pub(super) struct Intermediate {
+    /// A distinguished name in DER.
+    pub subject: Vec<u8>,
+    pub certificate: CertificateDer<'static>,
 }
 
 impl Verifier {
@@ -32,6 +42,7 @@ impl Verifier {
         let mut verifier = Verifier {
             roots: RootCertStore::empty(),
             trusted: Vec::new(),
+            intermediates: Vec::new(),
             algorithms,
             is_insecure,
             skips_name,
@@ -58,14 +69,40 @@ impl Verifier {
             // signs.
             if fields.is_authority {
                 verifier.roots.add_parsable_certificates([certificate.clone()]);
+                if fields.subject != fields.issuer {
+                    let certificate = certificate.clone();
+                    verifier.intermediates.push(Intermediate { subject: fields.subject, certificate });
+                }
             }
         }
         if has_certificate { Ok(verifier) } else { Err(if_empty) }
     }
 
-    /// The trusted certificates, whether they are CAs or not. There are none if nothing is verified.
-    pub fn trusted(&self) -> &[CertificateDer<'static>] {
-        &self.trusted
+    /// The trusted CAs that are not self-signed. There are none if nothing is verified.
+    pub fn intermediates(&self) -> &[Intermediate] {
+        &self.intermediates
+    }
+
+    /// Checks the signature of a handshake with `verify`, which is that of rustls for the version of TLS.
+    fn verify_signature(
+        &self,
+        signature: &DigitallySignedStruct,
+        verify: impl FnOnce() -> Result<HandshakeSignatureValid, Error>,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        // The signature of an unverified key proves nothing, and rustls cannot read the key of a certificate
+        // with X.509 version 1.
+        if self.is_insecure {
+            return Ok(HandshakeSignatureValid::assertion());
+        }
+        // rustls would blame the broker for a scheme that was not offered.
+        if signature.scheme == P521 {
+            let unsupported = CertificateError::UnsupportedSignatureAlgorithmContext {
+                signature_algorithm_id: Vec::new(),
+                supported_algorithms: Vec::new(),
+            };
+            return Err(unsupported.into());
+        }
+        verify()
     }
 }
 
@@ -107,13 +144,9 @@ impl ServerCertVerifier for Verifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        // The signature of an unverified key proves nothing, and rustls cannot read the key of a
-        // certificate with X.509 version 1.
-        if self.is_insecure {
-            return Ok(HandshakeSignatureValid::assertion());
-        }
-        refuse_p521(signature)?;
-        verify_tls12_signature(message, certificate, signature, &self.algorithms)
+        self.verify_signature(signature, || {
+            verify_tls12_signature(message, certificate, signature, &self.algorithms)
+        })
     }
 
     fn verify_tls13_signature(
@@ -122,11 +155,9 @@ impl ServerCertVerifier for Verifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        if self.is_insecure {
-            return Ok(HandshakeSignatureValid::assertion());
-        }
-        refuse_p521(signature)?;
-        verify_tls13_signature(message, certificate, signature, &self.algorithms)
+        self.verify_signature(signature, || {
+            verify_tls13_signature(message, certificate, signature, &self.algorithms)
+        })
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
@@ -147,23 +178,4 @@ fn as_unknown_issuer(error: Error, certificate: &CertificateDer<'_>) -> Error {
         _ => false,
     };
     if is_unknown { CertificateError::UnknownIssuer.into() } else { error }
-}
-
-fn webpki_error(error: &Error) -> Option<&webpki::Error> {
-    match error {
-        Error::InvalidCertificate(CertificateError::Other(other)) => other.0.downcast_ref(),
-        _ => None,
-    }
-}
-
-/// Without this, rustls would blame the broker for a scheme that was not offered.
-fn refuse_p521(signature: &DigitallySignedStruct) -> Result<(), Error> {
-    if signature.scheme == P521 {
-        let unsupported = CertificateError::UnsupportedSignatureAlgorithmContext {
-            signature_algorithm_id: Vec::new(),
-            supported_algorithms: Vec::new(),
-        };
-        return Err(unsupported.into());
-    }
-    Ok(())
 }

@@ -1,12 +1,14 @@
 //! The text of a properties file, as `java.util.Properties` reads it.
 
+use crate::network::tls::{KEY_PASSWORD, KEYSTORE_PASSWORD};
+
 /// The settings for TLS that only librdkafka has, and whose values can have a backslash. Its tools know no
 /// escapes.
 const LIBRDKAFKA_TLS: [&str; 3] = ["ssl.ca.location", "ssl.certificate.location", "ssl.key.location"];
 /// Its settings for a login, which are not escaped either.
 const LIBRDKAFKA_LOGIN: [&str; 2] = ["sasl.username", "sasl.password"];
 /// The settings that both librdkafka and Java have, and whose values can have a backslash.
-const SHARED_TLS: [&str; 3] = ["ssl.key.password", "ssl.keystore.location", "ssl.keystore.password"];
+const SHARED_TLS: [&str; 3] = [KEY_PASSWORD, "ssl.keystore.location", KEYSTORE_PASSWORD];
 
 const BLANKS: [char; 3] = [' ', '\t', '\x0c'];
 

@@ -63,7 +63,8 @@ struct Entry {
     key: Option<Key>,
 }
 
-/// A private key as it is stored. It is decrypted only if it is used, which those in a truststore are not.
+/// A private key as it is stored. In PEM and JKS it is decrypted only if it is used, which those in a
+/// truststore are not.
 enum Key {
     Plain(Vec<u8>),
     /// An `EncryptedPrivateKeyInfo` (RFC 5958).
