@@ -7,6 +7,7 @@ pub mod commands;
 pub mod cut_captures;
 pub mod limited;
 pub mod messages;
+pub mod misses;
 pub mod packets;
 pub mod program;
 pub mod sweep;
@@ -82,11 +83,13 @@ pub fn entries(bytes: &[u8], ending: Ending, tree: &mut Tree) {
     Decoder::new(catalogue()).records(bytes, ending, tree);
 }
 
+const DEFAULT_SEED: u64 = 1;
+
 /// Returns the seed for random tests: `KDISSECT_SEED`, or else 1. The seed is printed, and
 /// cargo shows it if a test fails.
 pub fn seed() -> u64 {
     let given = std::env::var("KDISSECT_SEED").ok().and_then(|text| text.parse().ok());
-    let seed = given.unwrap_or(1);
+    let seed = given.unwrap_or(DEFAULT_SEED);
     println!("KDISSECT_SEED={seed}");
     seed
 }
