@@ -1,9 +1,12 @@
 //! Everything that a script could rely on in a release is still there.
 
 use std::collections::BTreeSet;
+use std::ffi::OsStr;
 use std::fs::{self, File};
+use std::io::Write;
 use std::process::Command;
 
+use kdissect::findings::Kind;
 use parquet::file::reader::{FileReader, SerializedFileReader};
 use serde_json::Value;
 
@@ -11,19 +14,18 @@ use crate::common::program::{Ran, Run, kdissect};
 use crate::common::{commands, files, files_below, samples};
 
 /// The listing of the newest release, which has only what the earlier ones lack.
-const LISTING: &str = "tests/compatibility/b49c3fcb/interface.txt";
-const EARLIER: &str = concat!(include_str!("interface.txt"), include_str!("4b15caf/interface.txt"));
+const LISTING: &str = "tests/compatibility/0be84552/interface.txt";
+const EARLIER: &str = concat!(
+    include_str!("interface.txt"),
+    include_str!("4b15caf/interface.txt"),
+    include_str!("b49c3fcb/interface.txt")
+);
 
-/// Runs the program, or the released one whose listing is being written.
-fn run(arguments: &str) -> Ran {
-    match std::env::var_os("KDISSECT_RELEASED") {
-        Some(program) => Command::new(program).args(arguments.split_whitespace()).run(),
-        None => kdissect(arguments.split_whitespace()).run(),
-    }
-}
+/// Runs this program or a released one, with arguments that are separated by white space.
+type Runner<'r> = &'r dyn Fn(&str) -> Ran;
 
 /// Adds the options of each command and their possible values, from the completions for Bash.
-fn options(facts: &mut BTreeSet<String>) {
+fn options(run: Runner<'_>, facts: &mut BTreeSet<String>) {
     for (command, options) in commands::parse(run("completions bash").text()) {
         for (option, values) in options {
             let fact = format!("accepts {}", format!("{command} {option}").trim_start());
@@ -56,7 +58,7 @@ fn keys(path: &str, value: &Value, facts: &mut BTreeSet<String>) {
     facts.insert(format!("{path} {kind}"));
 }
 
-fn json(facts: &mut BTreeSet<String>) {
+fn json(run: Runner<'_>, facts: &mut BTreeSet<String>) {
     let names = ["java_errors", "java_transactions", "java_classic_group", "java_0_9_unsupported_version"];
     let captures = names.map(|name| format!("samples/captures/{name}.pcap")).join(" ");
     let frames = files(&samples(), "bin")
@@ -84,6 +86,12 @@ fn json(facts: &mut BTreeSet<String>) {
             "stats",
             format!("stats --format json --interval 10s --by {} {captures}", tables.replace(',', " --by ")),
         ),
+        (
+            "stats",
+            "stats --format json --by leader,follower \
+             tests/kafka/incidents/captures/further/unclean_election.librdkafka.pcap.zst"
+                .to_owned(),
+        ),
         ("check", format!("check --format json {captures}")),
         ("follow", format!("follow --format json --topic orders {captures}")),
     ] {
@@ -95,7 +103,7 @@ fn json(facts: &mut BTreeSet<String>) {
     }
 }
 
-fn columns(facts: &mut BTreeSet<String>) {
+fn columns(run: Runner<'_>, facts: &mut BTreeSet<String>) {
     for table in ["messages", "partitions", "records", "errors"] {
         let export = format!("export samples/captures/java_errors.pcap --tables {table}");
         let csv = run(&format!("{export} --format csv")).ok();
@@ -117,7 +125,7 @@ fn columns(facts: &mut BTreeSet<String>) {
     }
 }
 
-fn statuses(facts: &mut BTreeSet<String>) {
+fn statuses(run: Runner<'_>, facts: &mut BTreeSet<String>) {
     for arguments in [
         "samples/conversation.bin",
         "samples/list_offsets_request_v5_cut.bin",
@@ -139,39 +147,41 @@ fn statuses(facts: &mut BTreeSet<String>) {
     }
 }
 
+fn facts_of(run: Runner<'_>) -> BTreeSet<String> {
+    let mut facts = BTreeSet::new();
+    [options, json, columns, statuses].iter().for_each(|add| add(run, &mut facts));
+    facts
+}
+
+/// Writes the listing of a released program. An existing one is never replaced, as that would accept any loss.
+fn record(program: &OsStr) {
+    let facts = facts_of(&|arguments| Command::new(program).args(arguments.split_whitespace()).run());
+    let new = facts.iter().filter(|fact| EARLIER.lines().all(|line| line != *fact));
+    let text: String = new.flat_map(|fact| [fact, "\n"]).collect();
+    File::create_new(LISTING).expect(LISTING).write_all(text.as_bytes()).unwrap();
+}
+
 #[test]
 fn options_statuses_keys_and_columns_are_still_there() {
-    let mut facts = BTreeSet::new();
-    [options, json, columns, statuses].iter().for_each(|add| add(&mut facts));
-    if std::env::var_os("KDISSECT_RELEASED").is_some() {
-        let new = facts.iter().filter(|fact| EARLIER.lines().all(|line| line != *fact));
-        fs::write(LISTING, new.flat_map(|fact| [fact, "\n"]).collect::<String>()).unwrap();
+    if let Some(program) = std::env::var_os("KDISSECT_RELEASED") {
+        record(&program);
     }
+    let facts = facts_of(&|arguments| kdissect(arguments.split_whitespace()).run());
     let released = fs::read_to_string(LISTING).unwrap() + EARLIER;
-    // An option can leave the help and the completions, as long as it is accepted.
-    let is_accepted = |fact: &str| {
-        let Some(arguments) = fact.strip_prefix("accepts ").filter(|fact| fact.contains('-')) else {
-            return false;
-        };
-        let ran = run(&format!("{arguments} --help"));
-        ran.status == 0 || ran.errors.contains("a value is required")
-    };
-    assert!(!is_accepted("accepts list --absent") && !is_accepted("accepts list --time absent"));
-    let lost: Vec<&str> =
-        released.lines().filter(|fact| !facts.contains(*fact) && !is_accepted(fact)).collect();
+    let lost: Vec<&str> = released.lines().filter(|fact| !facts.contains(*fact)).collect();
     assert!(lost.is_empty() && released.lines().count() > 1000, "{lost:#?}");
 }
 
 #[test]
 fn finding_ids_are_still_there() {
-    // Another test compares this page with the rules.
-    let page = fs::read_to_string("docs/findings.md").unwrap();
     let released = concat!(
         include_str!("finding_ids.txt"),
         include_str!("4b15caf/finding_ids.txt"),
-        include_str!("b49c3fcb/finding_ids.txt")
+        include_str!("b49c3fcb/finding_ids.txt"),
+        include_str!("0be84552/finding_ids.txt")
     );
     for id in released.lines() {
-        assert!(page.contains(&format!("`{id}`")), "{id}");
+        assert_eq!(Kind::find(id).map(|kind| kind.id), Some(id));
     }
+    assert!(Kind::find("absent").is_none());
 }

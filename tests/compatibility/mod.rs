@@ -9,6 +9,7 @@ macro_rules! fields {
 
 mod interface;
 mod library;
+mod library_0be84552;
 mod library_4b15caf;
 mod library_b49c3fcb;
 mod stored_files;

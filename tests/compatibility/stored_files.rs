@@ -14,8 +14,8 @@ fn stored(name: &str) -> PathBuf {
 }
 
 /// The files of this name that each release wrote.
-fn of_each_release(name: &str) -> [PathBuf; 3] {
-    [stored(name), stored("../4b15caf").join(name), stored("../b49c3fcb").join(name)]
+fn of_each_release(name: &str) -> [PathBuf; 4] {
+    ["stored", "4b15caf", "b49c3fcb", "0be84552"].map(|release| stored("..").join(release).join(name))
 }
 
 #[test]
@@ -108,7 +108,7 @@ fn a_capture_with_secrets_is_decrypted() {
 #[test]
 fn links_to_the_playground_open() {
     let mut frames = Vec::new();
-    for fragment in include_str!("b49c3fcb/links.txt").lines() {
+    for fragment in concat!(include_str!("b49c3fcb/links.txt"), include_str!("0be84552/links.txt")).lines() {
         let opened = link::open(fragment).unwrap();
         if let Some(id) = fragment.strip_prefix("exercise=") {
             assert_eq!(opened.exercise.unwrap().id, id);
