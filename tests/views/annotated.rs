@@ -46,13 +46,14 @@ fn all_frames_and_segments_read_back() {
 #[test]
 fn all_captures_read_back_to_their_raw_messages() {
     for file in files(&samples().join("captures"), "pcap") {
-        let raw = kdissect(["--format", "raw", "--show-secrets"]).arg(&file).run();
-        assert!(raw.status < 2, "{}", raw.errors);
-        assert!(
-            raw.bytes.is_empty() || read_back(&annotated(&file, &WHOLE)) == raw.bytes,
-            "{}",
-            file.display()
-        );
+        let mut options = WHOLE.to_vec();
+        let keys = file.with_extension("keys");
+        if keys.exists() {
+            options.extend(["--keylog", keys.to_str().unwrap()]);
+        }
+        let raw = kdissect(["--format", "raw"]).args(&options).arg(&file).run();
+        assert!(raw.status < 2 && !raw.bytes.is_empty(), "{}: {}", file.display(), raw.errors);
+        assert!(read_back(&annotated(&file, &options)) == raw.bytes, "{}", file.display());
     }
 }
 
