@@ -1,8 +1,14 @@
-//! The variants of recordings for which a law cannot hold.
+//! The variants of recordings for which the law of `less_evidence` cannot hold. The other laws have no exceptions.
+
+use super::Violation;
+use super::less_evidence::VANTAGES;
+use super::recording::Recording;
+use super::vantage::Vantage::{Blackout, Responses, SnapLength};
+use super::vantage::{self, Vantage};
 
 struct Exception {
     recording: &'static str,
-    variant: &'static str,
+    vantage: Vantage,
     id: &'static str,
 }
 
@@ -10,71 +16,76 @@ struct Exception {
 const EXCEPTIONS: &[Exception] = &[
     // No connection of these short jobs outlasts the blackout, so nothing shows that packets are missing. A member
     // that left meanwhile seems to be still there, and its last request seems to be unanswered.
-    Exception { recording: "healthy/periodic_job.librdkafka", variant: "blackout", id: "group.members" },
+    Exception { recording: "healthy/periodic_job.librdkafka", vantage: Blackout, id: "group.members" },
     Exception {
         recording: "silent/commits_last_offset.kafka-python",
-        variant: "blackout",
+        vantage: Blackout,
         id: "group.members",
     },
     Exception {
         recording: "silent/commits_last_offset.kafka-python",
-        variant: "blackout",
+        vantage: Blackout,
         id: "slow-responses",
     },
     // These findings are true. With all packets, one with another id says more about the same event.
-    Exception { recording: "lost/topic_recreated.kafka-python", variant: "snap-128", id: "log-truncated" },
+    Exception {
+        recording: "lost/topic_recreated.kafka-python",
+        vantage: SnapLength(128),
+        id: "log-truncated",
+    },
     Exception {
         recording: "further/unclean_election.librdkafka",
-        variant: "responses",
+        vantage: Responses,
         id: "unclean-election",
     },
     // Since Fetch v15, a follower names itself at the end of its request. Without that, it looks like a consumer.
     Exception {
         recording: "further/healthy_maintenance.librdkafka",
-        variant: "snap-256",
+        vantage: SnapLength(256),
         id: "topic.fetched",
     },
     // A response of OffsetForLeaderEpoch v2 is also a valid one of OffsetFetch v4, whose error code is then the end
     // offset. Without its request, it is taken for that.
-    Exception { recording: "further/disk_failed.aiokafka", variant: "responses", id: "api.errors" },
-    Exception { recording: "further/healthy_maintenance.librdkafka", variant: "responses", id: "api.errors" },
-    Exception { recording: "further/isolated_leader.librdkafka", variant: "responses", id: "api.errors" },
-    Exception { recording: "further/retries_reorder.kafkajs", variant: "responses", id: "api.errors" },
-    Exception { recording: "further/unclean_election.librdkafka", variant: "responses", id: "api.errors" },
-    // The added traffic is not healthy here. These have several groups, and the one that reads the topic really has no
-    // member for the added partitions.
-    Exception {
-        recording: "further/restart_without_leaving.kafkajs",
-        variant: "healthy-minutes",
-        id: "records-unread",
-    },
-    Exception {
-        recording: "further/restart_without_leaving.kafkajs",
-        variant: "healthy-partitions",
-        id: "records-unread",
-    },
-    Exception {
-        recording: "further/stale_commit.librdkafka",
-        variant: "healthy-minutes",
-        id: "records-unread",
-    },
-    Exception {
-        recording: "further/stale_commit.librdkafka",
-        variant: "healthy-partitions",
-        id: "records-unread",
-    },
-    Exception {
-        recording: "further/timestamps_in_seconds.librdkafka",
-        variant: "healthy-minutes",
-        id: "records-unread",
-    },
-    Exception {
-        recording: "further/timestamps_in_seconds.librdkafka",
-        variant: "healthy-partitions",
-        id: "records-unread",
-    },
+    Exception { recording: "further/disk_failed.aiokafka", vantage: Responses, id: "api.errors" },
+    Exception { recording: "further/healthy_maintenance.librdkafka", vantage: Responses, id: "api.errors" },
+    Exception { recording: "further/isolated_leader.librdkafka", vantage: Responses, id: "api.errors" },
+    Exception { recording: "further/retries_reorder.kafkajs", vantage: Responses, id: "api.errors" },
+    Exception { recording: "further/unclean_election.librdkafka", vantage: Responses, id: "api.errors" },
 ];
 
-pub fn has(recording: &str, variant: &str, id: &str) -> bool {
-    EXCEPTIONS.iter().any(|known| (known.recording, known.variant, known.id) == (recording, variant, id))
+/// Removes the expected violations of a variant, and adds one for each exception that is no longer needed.
+pub fn apply(recording: &str, vantage: Vantage, violations: &mut Vec<Violation>) {
+    for known in EXCEPTIONS.iter().filter(|known| known.recording == recording && known.vantage == vantage) {
+        let is_needed = violations.iter().any(|violation| violation.id == known.id);
+        violations.retain(|violation| violation.id != known.id);
+        // With another seed, other packets are missing.
+        if !is_needed && vantage::seed() == vantage::DEFAULT_SEED {
+            let text = "the exception is no longer needed".to_owned();
+            violations.push(Violation { id: known.id.to_owned(), text });
+        }
+    }
+}
+
+#[test]
+fn each_exception_is_for_a_variant_that_is_tried() {
+    for known in EXCEPTIONS {
+        let mut recordings = Recording::selected(known.recording);
+        assert!(recordings.any(|recording| recording.name == known.recording), "{}", known.recording);
+        assert!(VANTAGES.contains(&known.vantage), "{}", known.vantage.name());
+    }
+}
+
+#[test]
+fn an_exception_excuses_only_its_own_violation() {
+    let remaining = |vantage, ids: &[&str]| {
+        let violation = |id: &&str| Violation { id: (*id).to_owned(), text: "found".to_owned() };
+        let mut violations = ids.iter().map(violation).collect();
+        apply("further/disk_failed.aiokafka", vantage, &mut violations);
+        Vec::from_iter(violations.iter().map(|Violation { id, text }| format!("{id}: {text}")))
+    };
+    assert_eq!(remaining(Responses, &["api.errors", "api.requests"]), ["api.requests: found"]);
+    assert_eq!(remaining(Blackout, &["api.errors"]), ["api.errors: found"]);
+    if vantage::seed() == vantage::DEFAULT_SEED {
+        assert_eq!(remaining(Responses, &[]), ["api.errors: the exception is no longer needed"]);
+    }
 }

@@ -11,8 +11,11 @@ use kdissect::findings::{Finding, Subject};
 use kdissect::statistics::{Row, Table, TableKind};
 
 use super::recording::{Packet, Recording, describe, input};
-use super::vantage::Vantage::{Blackout, Drops, Requests, Responses, SnapLength};
-use super::{Verdicts, Violation};
+use super::vantage::Vantage::{self, Blackout, Drops, Requests, Responses, SnapLength};
+use super::{Verdicts, Violation, exceptions};
+
+pub const VANTAGES: [Vantage; 7] =
+    [Drops(1), Drops(5), Blackout, SnapLength(128), SnapLength(256), Requests, Responses];
 
 #[test]
 fn holds_for_a_sample() {
@@ -28,7 +31,7 @@ fn holds_for_all_recordings() {
 fn law(recording: &Recording, verdicts: Verdicts<'_>) {
     let truth = recording.alarms(&recording.packets);
     let true_counts = counts(recording, &recording.packets, &truth);
-    for vantage in [Drops(1), Drops(5), Blackout, SnapLength(128), SnapLength(256), Requests, Responses] {
+    for vantage in VANTAGES {
         let packets = vantage.packets(recording);
         let (confirmed, untrue): (Vec<_>, Vec<_>) = recording
             .alarms(&packets)
@@ -45,6 +48,7 @@ fn law(recording: &Recording, verdicts: Verdicts<'_>) {
                     .push(Violation { id: id.to_owned(), text: format!("counts {count} instead of {most}") });
             }
         }
+        exceptions::apply(&recording.name, vantage, &mut violations);
         verdicts(&vantage.name(), &packets, violations);
     }
 }

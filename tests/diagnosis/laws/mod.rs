@@ -60,8 +60,7 @@ fn hold(law: fn(&Recording, Verdicts<'_>), selection: &str) {
 /// A line for each violation by the variants of a recording.
 fn violations(law: fn(&Recording, Verdicts<'_>), recording: &Recording) -> Vec<String> {
     let mut all = Vec::new();
-    law(recording, &mut |variant, packets, mut violations| {
-        violations.retain(|violation| !exceptions::has(&recording.name, variant, &violation.id));
+    law(recording, &mut |variant, packets, violations| {
         let name = format!("{}.{variant}", recording.name.replace('/', "."));
         let lines: Vec<_> =
             violations.iter().map(|Violation { id, text }| format!("[{id}] {name}: {text}")).collect();

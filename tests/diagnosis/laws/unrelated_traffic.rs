@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 use kdissect::findings::Finding;
-use kdissect::{Capture, Definitions, Value};
+use kdissect::{Capture, CapturedMessage, Definitions, Value};
 
 use super::bystanders::{Application, Bystander};
 use super::recording::{Packet, Recording, SECOND, describe, file};
@@ -110,57 +110,103 @@ fn additions(recording: &Recording) -> [(&'static str, Vec<Packet>); 4] {
 }
 
 /// What works in a recording. Traffic is only added where a broker could have served it.
-#[derive(Default)]
 struct Scene {
-    /// The last client and topic with a successful Produce or Fetch, and the last group with a successful commit.
     own: Application,
-    /// For each broker, at most one moment in a second at which it served one of these.
+    /// For each broker, at most one moment in a second at which it served a request.
     service: BTreeMap<SocketAddr, Vec<Moment>>,
 }
 
 #[derive(Clone, Copy)]
 struct Moment {
     time: i64,
-    /// The generation of the last commit that the broker has accepted.
+    /// The generation of the last commit of the application's group that the broker has accepted.
     generation: Option<i32>,
 }
 
 impl Scene {
     fn of(recording: &Recording) -> Scene {
-        let (bytes, mut scene) = (file(&recording.packets), Scene::default());
+        let bytes = file(&recording.packets);
         let messages: Vec<_> =
             Capture::new(&bytes[..], Definitions::embedded()).map(Result::unwrap).collect();
+        let successes = successes(&messages);
+        let mut scene = Scene { own: own_application(&successes), service: BTreeMap::new() };
         let mut generations = BTreeMap::new();
-        for response in &messages {
-            let Some(request) = response.answers.map(|number| &messages[number as usize - 1]) else {
-                continue;
-            };
-            let error = match response.message.name() {
-                "ProduceResponse" => "Responses[0].PartitionResponses[0].ErrorCode",
-                "FetchResponse" => "Responses[0].Partitions[0].ErrorCode",
-                "OffsetCommitResponse" => "Topics[0].Partitions[0].ErrorCode",
-                _ => continue,
-            };
-            if response.message.field(error).is_none_or(|code| code.value() != Value::Int(0)) {
-                continue;
-            }
-            let asked = |name| request.message.field(name).map(|field| field.value());
-            if let (Some(Value::Text(group)), Some(Value::Int(generation))) =
-                (asked("GroupId"), asked("GenerationIdOrMemberEpoch"))
+        for success in &successes {
+            let broker = success.response.from;
+            if let Some(commit) = success.commit()
+                && commit.group == scene.own.group
             {
-                scene.own.group = group.to_owned();
-                generations.insert(response.from, generation as i32);
-            } else if let Some((id, topic)) = request.message.client_id().zip(response.topics.first()) {
-                (scene.own.client_id, scene.own.host, scene.own.topic) =
-                    (id.to_owned(), request.from.ip(), topic.clone());
+                generations.insert(broker, commit.generation);
             }
             // The added exchanges end before the response, after which the broker can fail.
-            let time = response.time.unwrap().as_nanos() as i64 - SECOND / 1000;
-            let moments = scene.service.entry(response.from).or_default();
+            let time = success.response.time.unwrap().as_nanos() as i64 - SECOND / 1000;
+            let moments = scene.service.entry(broker).or_default();
             if moments.last().is_none_or(|last| time - last.time >= SECOND) {
-                moments.push(Moment { time, generation: generations.get(&response.from).copied() });
+                moments.push(Moment { time, generation: generations.get(&broker).copied() });
             }
         }
         scene
     }
+}
+
+/// A Produce, Fetch or OffsetCommit exchange without an error in its first partition.
+struct Success<'m> {
+    request: &'m CapturedMessage,
+    response: &'m CapturedMessage,
+}
+
+struct Commit<'m> {
+    group: &'m str,
+    generation: i32,
+}
+
+impl Success<'_> {
+    fn commit(&self) -> Option<Commit<'_>> {
+        let asked = |name| self.request.message.field(name).map(|field| field.value());
+        match (asked("GroupId")?, asked("GenerationIdOrMemberEpoch")?) {
+            (Value::Text(group), Value::Int(generation)) => {
+                Some(Commit { group, generation: generation as i32 })
+            }
+            _ => None,
+        }
+    }
+}
+
+fn successes(messages: &[CapturedMessage]) -> Vec<Success<'_>> {
+    let mut all = Vec::new();
+    for response in messages {
+        let Some(request) = response.answers.map(|number| &messages[number as usize - 1]) else { continue };
+        let error = match response.message.name() {
+            "ProduceResponse" => "Responses[0].PartitionResponses[0].ErrorCode",
+            "FetchResponse" => "Responses[0].Partitions[0].ErrorCode",
+            "OffsetCommitResponse" => "Topics[0].Partitions[0].ErrorCode",
+            _ => continue,
+        };
+        if response.message.field(error).is_some_and(|code| code.value() == Value::Int(0)) {
+            all.push(Success { request, response });
+        }
+    }
+    all
+}
+
+/// Returns the last client and topic with a Produce or Fetch, and the group that reads this topic. If another
+/// group read the added partitions, this one would really leave their records unread.
+fn own_application(successes: &[Success<'_>]) -> Application {
+    let mut own = Application::default();
+    let mut groups_by_topic = BTreeMap::new();
+    for success in successes {
+        let Success { request, response } = success;
+        if let Some(commit) = success.commit() {
+            own.group = commit.group.to_owned();
+            groups_by_topic.extend(response.topics.iter().map(|topic| (topic, commit.group)));
+        } else if let Some((id, topic)) = request.message.client_id().zip(response.topics.first()) {
+            own.client_id = id.to_owned();
+            own.host = request.from.ip();
+            own.topic = topic.clone();
+        }
+    }
+    if let Some(group) = groups_by_topic.get(&own.topic) {
+        own.group = (*group).to_owned();
+    }
+    own
 }

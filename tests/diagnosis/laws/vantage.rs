@@ -2,7 +2,14 @@
 
 use super::recording::{Packet, Recording};
 
-#[derive(Clone, Copy)]
+pub const DEFAULT_SEED: u64 = 1;
+
+/// Returns the seed that selects the missing packets.
+pub fn seed() -> u64 {
+    std::env::var("LAWS_SEED").map_or(DEFAULT_SEED, |seed| seed.parse().unwrap())
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Vantage {
     /// It misses this percentage of the packets.
     Drops(u8),
@@ -26,9 +33,8 @@ impl Vantage {
 
     /// For each packet, whether it is captured.
     pub fn captures(self, recording: &Recording) -> Vec<bool> {
-        let seed: u64 = std::env::var("LAWS_SEED").map_or(1, |seed| seed.parse().unwrap());
         let own = crc32c::crc32c(format!("{} {}", recording.name, self.name()).as_bytes());
-        let mut random = fastrand::Rng::with_seed(seed << 32 | u64::from(own));
+        let mut random = fastrand::Rng::with_seed(seed() << 32 | u64::from(own));
         let [start, end] = recording.times();
         let dark = start + (end - start) / 100 * random.i64(10..65);
         let is_captured = |packet: &Packet| match self {
