@@ -791,6 +791,7 @@ fn one_direction() {
 #[test]
 fn packets_lost() {
     let seed = common::seed();
+    let mut missed = Vec::new();
     for name in [CODECS, TRANSACTIONS] {
         let original = Original::read(name);
         let (mut whole, mut undetected) = (0, 0);
@@ -812,8 +813,12 @@ fn packets_lost() {
             sent.retain(|_| random.usize(..one_in) != 0);
             let (detected, not) = original.assert_rest(&sent, &original.collect_sent(&sent), &context);
             (whole, undetected) = (whole + detected, undetected + not);
+            if not > 0 {
+                missed.push(format!("{context}: {not} of {detected} undetected"));
+            }
         }
         println!("{name}: {whole} whole, {undetected} undetected");
         assert!(whole > 1000 && undetected * 20 < whole, "{name}: {undetected} of {whole} undetected");
     }
+    common::misses::assert_known_for_default_seed("captures/packets_lost", &missed);
 }

@@ -35,7 +35,7 @@ struct Figures {
     requests: usize,
     lost_requests: usize,
     responses: usize,
-    lost_responses: usize,
+    lost_responses: Vec<String>,
     spurious: usize,
     out_of_order: usize,
 }
@@ -69,7 +69,8 @@ impl Figures {
             } else {
                 self.responses += 1;
                 if same.is_none_or(|same| same.is_request) {
-                    self.lost_responses += 1;
+                    self.lost_responses
+                        .push(format!("{context}: the response in packet {}", message.first + 1));
                     println!("{context}: lost {message:?}");
                 }
             }
@@ -112,18 +113,22 @@ fn samples_cut_at_every_tenth_packet() {
     let mut samples = common::files(&common::samples().join("captures"), "pcap");
     // `tls_captures.rs` has those with a key log.
     samples.retain(|path| !path.with_extension("keys").exists());
-    cut(samples);
+    cut(samples, "captures/joined_midway");
 }
 
 #[test]
 #[ignore = "needs ../shared"]
 fn corpus_captures_cut_at_every_tenth_packet() {
-    cut(["corpus/captures", "corpus/reports"]
-        .map(|folder| common::files(&common::shared(folder), "pcap"))
-        .concat());
+    cut(
+        ["corpus/captures", "corpus/reports"]
+            .map(|folder| common::files(&common::shared(folder), "pcap"))
+            .concat(),
+        "captures/joined_midway_in_the_corpus",
+    );
 }
 
-fn cut(captures: Vec<PathBuf>) {
+/// `list` names the responses that are known to be lost.
+fn cut(captures: Vec<PathBuf>, list: &str) {
     let catalogue = Catalogue::embedded();
     let mut rng = fastrand::Rng::with_seed(common::seed());
     let one_in = if std::env::var_os("KDISSECT_ALL_CUTS").is_some() { 1 } else { ONE_IN };
@@ -160,6 +165,7 @@ fn cut(captures: Vec<PathBuf>) {
     for (context, figures) in ["both directions", "requests alone", "responses alone"].iter().zip(&figures) {
         let Figures { cuts, requests, lost_requests, responses, lost_responses, spurious, out_of_order } =
             figures;
+        let lost_responses = lost_responses.len();
         println!(
             "{context}: {cuts} cuts, {requests} requests, {lost_requests} lost; {responses} responses, {lost_responses} lost; \
              {spurious} spurious; {out_of_order} out of order"
@@ -170,6 +176,10 @@ fn cut(captures: Vec<PathBuf>) {
     assert_eq!((requests.lost_requests, requests.spurious, responses.spurious), (0, 0, 0));
     assert_eq!(figures.each_ref().map(|figures| figures.out_of_order), [0; 3]);
     // A single response in a connection can be too short to be identified.
-    assert!(both.lost_responses * 200 <= both.responses);
-    assert!(responses.lost_responses * 100 <= responses.responses);
+    if one_in == ONE_IN {
+        let lost = [&both.lost_responses[..], &responses.lost_responses].concat();
+        common::misses::assert_known_for_default_seed(list, &lost);
+    }
+    assert!(both.lost_responses.len() * 200 <= both.responses);
+    assert!(responses.lost_responses.len() * 100 <= responses.responses);
 }

@@ -2,7 +2,9 @@
 //! bounded, the fields before the error must be unchanged, every byte must be covered, and the diagnostic
 //! must have the right location.
 
+use super::list_name;
 use crate::common;
+use crate::common::misses::assert_known;
 
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::cell::Cell;
@@ -277,6 +279,7 @@ fn every_length_lies(corpus: bool) {
     let catalogue = Catalogue::embedded();
     let mut decoder = Decoder::new(&catalogue);
     let (mut count, mut reported) = (0, 0);
+    let mut unreported = Vec::new();
     for sample in samples(&catalogue, corpus) {
         let mut tree = Tree::new();
         check(&mut decoder, &sample, &sample.bytes, &mut tree, "whole");
@@ -286,14 +289,17 @@ fn every_length_lies(corpus: bool) {
                 let (_, messages) = check(&mut decoder, &sample, &bytes, &mut tree, &what);
                 count += 1;
                 reported += usize::from(!messages.is_empty());
+                if messages.is_empty() && bytes != sample.bytes {
+                    unreported.push(format!("{}: {what}", sample.name));
+                }
                 for message in messages {
                     assert!(message.contains(" at 0x"), "{} {what}: {message}", sample.name);
                 }
             }
         }
     }
-    println!("{count} wrong lengths, {reported} of them reported");
     // Some changes are valid: a string may end one byte earlier if the next field can begin with any byte.
+    assert_known(&list_name("broken_frames/wrong_lengths", corpus), &unreported);
     assert!(reported * 10 > count * 8, "{reported} of {count}");
 }
 test_with_and_without_corpus!(every_length_lies);

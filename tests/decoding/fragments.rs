@@ -15,6 +15,7 @@ use kdissect::protocol::layout::Kind;
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
 
+use crate::common::misses::{assert_known, assert_known_for_default_seed};
 use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::{self, catalogue};
 
@@ -174,10 +175,12 @@ fn most_bodies_and_payloads_are_identified() {
                 .iter()
                 .any(|part| matches!(&part.subject, Subject::Part(part) if is_right(part)))
             {
-                missed.push(format!("{name}: {:?}", ranking.text(catalogue(), &cut.content)));
+                println!("{name}: {:?}", ranking.text(catalogue(), &cut.content));
+                missed.push(name);
             }
         }
     }
+    assert_known_for_default_seed("fragments/bodies_and_payloads", &missed);
     assert!(count > 40 && missed.len() * 20 <= count, "{count} {missed:#?}");
 }
 
@@ -258,12 +261,13 @@ fn responses_with_a_byte_too_many_or_too_few_are_identified() {
             }
         }
     });
+    assert_known("fragments/a_byte_too_many_or_too_few", &missed);
     assert!(count > 30 && missed.len() * 20 <= count, "{count} {missed:#?}");
 }
 
 #[test]
 fn a_body_after_a_size_field_is_not_shown_as_another_body() {
-    let (mut named, mut count) = (0, 0);
+    let (mut missed, mut count) = (Vec::new(), 0);
     for (name, cut) in cuts().into_iter().filter(|(_, cut)| cut.kind == Kind::Body && cut.bytes.len() >= 32) {
         let shown = show(&with_length(&cut.bytes));
         let best = shown.ranking.best().map(|best| &best.subject);
@@ -273,10 +277,13 @@ fn a_body_after_a_size_field_is_not_shown_as_another_body() {
             "{name}"
         );
         let body = Subject::Headless(Part::Body(cut.message.0, cut.message.1, cut.message.2));
-        named += usize::from(shown.ranking.parts().iter().any(|part| part.subject == body));
+        if !shown.ranking.parts().iter().any(|part| part.subject == body) {
+            missed.push(name);
+        }
         count += 1;
     }
-    assert!(count > 30 && named * 4 >= count * 3, "{named} of {count}");
+    assert_known_for_default_seed("fragments/body_after_a_size_field", &missed);
+    assert!(count > 30 && missed.len() * 4 <= count, "{count} {missed:#?}");
 }
 
 #[test]

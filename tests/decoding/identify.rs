@@ -1,11 +1,11 @@
 //! Real responses without their requests must be identified: never as requests, and nearly always as the
 //! right API.
 
+use super::list_name;
 use crate::common;
 
-use std::collections::BTreeMap;
-
 use common::messages::real_messages;
+use common::misses::assert_known;
 use common::program::{Run, kdissect};
 use kdissect::input::conversation::{Conversation, Reason, Wanted};
 use kdissect::inspect::matching;
@@ -21,21 +21,21 @@ fn lone_responses_are_what_their_requests_say(corpus: bool) {
     let catalogue = Catalogue::embedded();
     let all = real_messages(&catalogue, corpus).1;
     let (mut first, mut named) = (0, 0);
-    let mut others: BTreeMap<String, usize> = BTreeMap::new();
+    let mut missed = Vec::new();
     for response in &all {
         let candidates = responses(&catalogue, Frame::split(&response.bytes).0);
-        named += usize::from(candidates.iter().any(|other| other.api_key == response.api_key));
+        let is_named = candidates.iter().any(|other| other.api_key == response.api_key);
+        named += usize::from(is_named);
         let best = &candidates[0];
         if best.api_key == response.api_key {
             first += 1;
         } else {
             let [right, found] = [response.api_key, best.api_key].map(|key| catalogue.api_name(key));
-            *others
-                .entry(format!("{right} v{} as {found} v{}", response.version, best.version))
-                .or_default() += 1;
+            let rest = if is_named { "named too" } else { "not named" };
+            missed.push(format!("{right} v{} as {found} v{}, {rest}", response.version, best.version));
         }
     }
-    println!("{others:#?}");
+    assert_known(&list_name("identify/lone_responses", corpus), &missed);
     println!("{} responses: {first} with the right API first, {named} with it first or named", all.len());
     assert!(all.len() > 100);
     assert!(first * 100 >= all.len() * 90, "{first} of {}", all.len());
@@ -137,7 +137,8 @@ fn requests_are_requests_whatever_their_client_id(corpus: bool) {
     let catalogue = Catalogue::embedded();
     let mut decoder = Decoder::new(&catalogue);
     let mut tree = Tree::new();
-    let (mut all, mut wrong) = (0, 0);
+    let mut all = 0;
+    let mut wrong = Vec::new();
     for (index, request) in real_messages(&catalogue, corpus).0.into_iter().enumerate() {
         let length = i16::from_be_bytes([request[12], request[13]]).max(0) as usize;
         // Two for each request, as testing all of them would take long.
@@ -149,17 +150,18 @@ fn requests_are_requests_whatever_their_client_id(corpus: bool) {
             let size = bytes.len() as i32 - 4;
             bytes[..4].copy_from_slice(&size.to_be_bytes());
             let frame = Frame::split(&bytes).0;
-            let (heading, reason) = Conversation::new(Wanted::Any).decode(&mut decoder, frame, &mut tree);
+            let (heading, _) = Conversation::new(Wanted::Any).decode(&mut decoder, frame, &mut tree);
             all += 1;
             if heading.direction == Direction::Response || !tree.is_sound() {
-                wrong += 1;
-                println!("{client_id:?} {:?}: {:?}", &bytes[4..8], reason.candidates().first());
+                let [key, version] = [4, 6].map(|at| i16::from_be_bytes([request[at], request[at + 1]]));
+                wrong
+                    .push(format!("{} v{version} with the client id {client_id:?}", catalogue.api_name(key)));
             }
         }
     }
-    println!("{all} requests, {wrong} taken for responses");
     // A request of 15 bytes whose client id is three unprintable characters can be anything.
-    assert!(wrong <= 1 + all / 1000);
+    assert_known(&list_name("identify/unusual_client_ids", corpus), &wrong);
+    assert!(wrong.len() <= 1 + all / 1000, "{} of {all}", wrong.len());
 }
 test_with_and_without_corpus!(requests_are_requests_whatever_their_client_id);
 
@@ -168,7 +170,7 @@ test_with_and_without_corpus!(requests_are_requests_whatever_their_client_id);
 fn requests_without_the_tagged_fields_of_their_header_are_requests(corpus: bool) {
     let catalogue = Catalogue::embedded();
     let (mut decoder, mut tree) = (Decoder::new(&catalogue), Tree::new());
-    let (mut all, mut wrong) = (0, BTreeMap::new());
+    let (mut all, mut wrong) = (0, Vec::new());
     for request in real_messages(&catalogue, corpus).0 {
         let [key, version] = [4, 6].map(|at| i16::from_be_bytes([request[at], request[at + 1]]));
         let length = i16::from_be_bytes([request[12], request[13]]);
@@ -185,12 +187,12 @@ fn requests_without_the_tagged_fields_of_their_header_are_requests(corpus: bool)
         let (heading, _) = Conversation::new(Wanted::Any).decode(&mut decoder, frame, &mut tree);
         all += 1;
         if (heading.direction, heading.api_key) != (Direction::Request, Some(key)) {
-            *wrong.entry((key, version)).or_insert(0) += 1;
+            wrong.push(format!("{} v{version}", catalogue.api_name(key)));
         }
     }
-    println!("{all} requests, not recognized by API and version: {wrong:?}");
+    assert_known(&list_name("identify/header_without_tagged_fields", corpus), &wrong);
     let least = if corpus { 500 } else { 200 };
-    assert!(all > least && wrong.values().sum::<usize>() * 20 < all);
+    assert!(all > least && wrong.len() * 20 < all, "{} of {all}", wrong.len());
 }
 test_with_and_without_corpus!(requests_without_the_tagged_fields_of_their_header_are_requests);
 
@@ -199,7 +201,7 @@ test_with_and_without_corpus!(requests_without_the_tagged_fields_of_their_header
 fn requests_with_a_wrong_length_of_the_client_id_are_requests(corpus: bool) {
     let catalogue = Catalogue::embedded();
     let (mut decoder, mut tree) = (Decoder::new(&catalogue), Tree::new());
-    let (mut all, mut wrong) = (0, BTreeMap::new());
+    let (mut all, mut wrong) = (0, Vec::new());
     for (index, request) in real_messages(&catalogue, corpus).0.into_iter().enumerate() {
         let [key, version] = [4, 6].map(|at| i16::from_be_bytes([request[at], request[at + 1]]));
         let length = i16::from_be_bytes([request[12], request[13]]);
@@ -207,11 +209,11 @@ fn requests_with_a_wrong_length_of_the_client_id_are_requests(corpus: bool) {
         if key == 0 || length < 2 || catalogue.message_layout(Direction::Request, key, version).is_none() {
             continue;
         }
-        let length = match index % 4 {
-            0 => vec![length as u8 + 1],
-            1 => length.to_le_bytes().to_vec(),
-            2 => (length - 1).to_be_bytes().to_vec(),
-            _ => (length + 1).to_be_bytes().to_vec(),
+        let (damage, length) = match index % 4 {
+            0 => ("compact", vec![length as u8 + 1]),
+            1 => ("little-endian", length.to_le_bytes().to_vec()),
+            2 => ("too small", (length - 1).to_be_bytes().to_vec()),
+            _ => ("too large", (length + 1).to_be_bytes().to_vec()),
         };
         let content = [&request[4..12], &length, &request[14..]].concat();
         let bytes = [&(content.len() as i32).to_be_bytes()[..], &content].concat();
@@ -219,11 +221,11 @@ fn requests_with_a_wrong_length_of_the_client_id_are_requests(corpus: bool) {
         let (heading, _) = Conversation::new(Wanted::Any).decode(&mut decoder, frame, &mut tree);
         all += 1;
         if (heading.direction, heading.api_key) != (Direction::Request, Some(key)) {
-            *wrong.entry((key, version, index % 4)).or_insert(0) += 1;
+            wrong.push(format!("{} v{version}, {damage}", catalogue.api_name(key)));
         }
     }
-    println!("{all} requests, not recognized by API, version and damage: {wrong:?}");
-    assert!(all > 200 && wrong.values().sum::<usize>() * 20 < all);
+    assert_known(&list_name("identify/wrong_length_of_the_client_id", corpus), &wrong);
+    assert!(all > 200 && wrong.len() * 20 < all, "{} of {all}", wrong.len());
 }
 test_with_and_without_corpus!(requests_with_a_wrong_length_of_the_client_id_are_requests);
 

@@ -18,6 +18,11 @@ macro_rules! test_with_and_without_corpus {
     };
 }
 
+/// Returns the name of a list of known misses, for one of the two tests of `test_with_and_without_corpus`.
+fn list_name(name: &str, corpus: bool) -> String {
+    if corpus { format!("{name}_in_the_corpus") } else { name.to_owned() }
+}
+
 mod bounded_frames;
 mod broken_frames;
 mod checksums;

@@ -14,6 +14,7 @@ use kdissect::protocol::layout::Kind;
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
 
+use crate::common::misses::assert_known_for_default_seed;
 use crate::common::{self, catalogue};
 
 /// Shorter responses are a few small numbers, which many APIs and much other data have.
@@ -36,8 +37,22 @@ enum Damage {
     WrongHeader,
 }
 
+impl Damage {
+    fn name(self) -> &'static str {
+        match self {
+            Damage::None => "undamaged",
+            Damage::Cut => "cut",
+            Damage::ExtraBytes => "extra_bytes",
+            Damage::WrongChecksum => "wrong_checksum",
+            Damage::WrongHeader => "wrong_header",
+        }
+    }
+}
+
 /// A real message or batch, without its size field.
 struct Real {
+    /// What it is, with its version or format.
+    name: String,
     truth: Truth,
     content: Vec<u8>,
     /// The offset after the header, and whether that ends with tagged fields.
@@ -57,6 +72,19 @@ struct Taken {
     is_confident: bool,
     is_unknown: bool,
     has_secret: bool,
+}
+
+impl Taken {
+    /// How bad the result is for an input that was not recognized.
+    fn outcome(&self) -> &'static str {
+        if self.is_unknown {
+            "unknown"
+        } else if self.is_confident {
+            "wrong without a warning"
+        } else {
+            "wrong"
+        }
+    }
 }
 
 fn take(bytes: &[u8]) -> Taken {
@@ -112,14 +140,16 @@ fn real() -> Vec<Real> {
             let at = if content[16] == 2 { 17 } else { 12 };
             checksum = Some(batch.start() as usize - 4 + at);
             let format = (i16::from(content[16]), content[at + 5] & 7, content.len().ilog2());
+            let name = format!("batch of magic {}, codec {}, {} bytes", format.0, format.1, content.len());
             all.insert(
                 (Truth::Batch, format),
-                Real { truth: Truth::Batch, content, header: None, checksum: Some(at) },
+                Real { name, truth: Truth::Batch, content, header: None, checksum: Some(at) },
             );
         }
         let header = Some((header, heading.header_version == Some(flexible)));
         let form = (heading.api_version.unwrap(), u8::from(checksum.is_some()), 0);
-        all.insert((truth, form), Real { truth, content: frame.content().to_vec(), header, checksum });
+        let name = format!("{} {} v{}", catalogue().api_name(key), heading.direction.word(), form.0);
+        all.insert((truth, form), Real { name, truth, content: frame.content().to_vec(), header, checksum });
     }
     all.into_values().collect()
 }
@@ -176,6 +206,7 @@ fn assert_readings_survive(tried: &[Damage]) {
     let mut tallies = BTreeMap::<_, Tally>::new();
     // With a flaw, a message can be a valid one of another API.
     let mut misled = 0;
+    let mut missed = BTreeMap::<Damage, Vec<String>>::new();
     for real in real() {
         let kind = match real.truth {
             Truth::Request(_) => "requests",
@@ -197,11 +228,18 @@ fn assert_readings_survive(tried: &[Damage]) {
                 tally.right += usize::from(is_right);
                 tally.wrong += usize::from(!is_right && !taken.is_unknown);
                 if !is_right {
-                    println!("{:?}, {damage:?}, size {has_size}: {taken:?}", real.truth);
+                    let case =
+                        format!("{}, {}", real.name, if has_size { "with size" } else { "without size" });
+                    println!("{case}, {damage:?}: {taken:?}");
+                    missed.entry(damage).or_default().push(format!("{case}: {}", taken.outcome()));
                 }
                 misled += usize::from(!is_right && taken.is_confident);
             }
         }
+    }
+    for damage in tried {
+        let list = format!("readings/{}", damage.name());
+        assert_known_for_default_seed(&list, &missed.remove(damage).unwrap_or_default());
     }
     let mut misses = Vec::new();
     for ((kind, has_size, damage), Tally { all, right, wrong }) in tallies {
@@ -226,8 +264,9 @@ fn assert_readings_survive(tried: &[Damage]) {
 /// Data of other kinds, in pieces of the length of pasted text.
 fn foreign(random: &mut fastrand::Rng) -> Vec<Vec<u8>> {
     let mut all = Vec::new();
+    // These files never change, since the list of known misses depends on their lengths.
     let files =
-        ["README.md", "tests/kafka/verdicts/mistakes-4.4.0.gz", "samples/captures/java_mutual_tls.pcap"];
+        ["LICENSE-APACHE", "tests/kafka/verdicts/mistakes-4.4.0.gz", "samples/captures/java_mutual_tls.pcap"];
     for file in files.map(|path| fs::read(path).unwrap()) {
         for _ in 0..60 {
             let start = random.usize(..file.len() - 16);
@@ -245,14 +284,17 @@ fn foreign(random: &mut fastrand::Rng) -> Vec<Vec<u8>> {
 #[test]
 fn other_data_is_not_taken_for_a_message() {
     let mut random = fastrand::Rng::with_seed(common::seed());
-    let (all, mut guessed) = (foreign(&mut random), 0);
-    for bytes in &all {
+    let all = foreign(&mut random);
+    let mut guessed = Vec::new();
+    for (index, bytes) in all.iter().enumerate() {
         let taken = take(bytes);
         assert!(!taken.is_confident, "{bytes:02x?}");
-        guessed += usize::from(!taken.is_unknown);
+        if !taken.is_unknown {
+            guessed.push(format!("piece {index} of {} bytes as {:?}", bytes.len(), taken.named));
+        }
     }
-    println!("{guessed} of {} with a guess", all.len());
-    assert!(guessed * 50 <= all.len(), "{guessed} of {}", all.len());
+    assert_known_for_default_seed("readings/other_data", &guessed);
+    assert!(guessed.len() * 50 <= all.len(), "{guessed:#?} of {}", all.len());
 }
 
 #[test]

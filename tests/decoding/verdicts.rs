@@ -5,6 +5,7 @@ use std::io::{BufRead, Read};
 use std::path::Path;
 use std::process::Command;
 
+use crate::common::misses::assert_known;
 use crate::common::program::{Run, kdissect};
 use crate::common::{catalogue, report};
 use kdissect::protocol::decode::{Decoder, Frame};
@@ -60,8 +61,10 @@ fn is_removed(line: &str, frame: &[u8]) -> bool {
         && kdissect(["check", "-"]).run_with(frame).text().contains("removed-version")
 }
 
-/// The broker must have accepted more than `least` requests, or else it was not set up properly.
-fn compare(verdicts: &[Verdict], least: usize) {
+/// The broker must have accepted more than `least` requests, or else it was not set up properly. Returns
+/// the rejections that were not predicted, or with another error.
+fn compare(verdicts: &[Verdict], least: usize) -> Vec<String> {
+    let mut all_missed = Vec::new();
     // The tree decodes records, and `kdissect check` does not.
     for records in [true, false] {
         let (mut decoder, mut tree) = (Decoder::new(catalogue()), Tree::new());
@@ -101,17 +104,22 @@ fn compare(verdicts: &[Verdict], least: usize) {
         assert!(claimed.is_empty(), "accepted: {claimed:#?}");
         assert!(accepted > least && rejected > 1000);
         assert!(predicted * 100 >= rejected * 95 && other_answer.len() * 100 <= predicted);
+        let reading = if records { "with records" } else { "without records" };
+        for (outcome, lines) in [("not predicted", missed), ("another error", other_answer)] {
+            all_missed.extend(lines.iter().map(|line| format!("{line}\t{outcome} {reading}")));
+        }
     }
+    all_missed
 }
 
 #[test]
 fn recorded_verdicts_are_predicted() {
-    compare(&recording("kafka-4.4.0.gz"), 2000);
+    assert_known("verdicts/kafka-4.4.0", &compare(&recording("kafka-4.4.0.gz"), 2000));
 }
 
 #[test]
 fn recorded_verdicts_on_mistakes_are_predicted() {
-    compare(&recording("mistakes-4.4.0.gz"), 700);
+    assert_known("verdicts/mistakes-4.4.0", &compare(&recording("mistakes-4.4.0.gz"), 700));
 }
 
 #[test]
@@ -126,6 +134,7 @@ fn the_verdicts_of_a_running_broker_are_predicted() {
             .args(option)
             .args(std::env::var_os("KDISSECT_ALL_VERSIONS").map(|_| "--all-versions"));
         assert!(script.status().unwrap().success());
+        // Some verdicts of a running broker depend on timing, so only the floors apply.
         compare(&read(file.path()), least);
     }
 }

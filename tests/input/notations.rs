@@ -91,12 +91,14 @@ fn the_notation_does_not_change_the_bytes() {
             }
             let is_silent = text::read(text.as_bytes()).is_ok_and(|read| !read.unwrap().is_incomplete());
             assert!(!is_silent, "{}: other bytes without a note\n{text}", notation.0);
-            missed.push(text);
+            println!("{}, round {round}:\n{text}", notation.0);
+            missed.push(format!("{}, round {round}", notation.0));
         }
     }
     let total = pasted::ALL.len() * ROUNDS;
     common::report(format!("{} of {total} pasted texts give their bytes", total - missed.len()));
-    assert!(missed.len() * 50 <= total, "{} of {total}, such as\n{}", missed.len(), missed[0]);
+    common::misses::assert_known_for_default_seed("notations/pasted_texts", &missed);
+    assert!(missed.len() * 50 <= total, "{missed:#?} of {total}");
 }
 
 #[test]
