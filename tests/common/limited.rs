@@ -12,10 +12,20 @@ use super::program::{PATH, kdissect};
 pub const LIST: u32 = 64 << 10;
 pub const TREES: u32 = 256 << 10;
 
-/// The address space that an unoptimized program takes for its code in excess of a release build, in KiB.
-const EXTRA_CODE: u32 = if cfg!(debug_assertions) { 37 << 10 } else { 0 };
-/// The part of it that is resident (`RssFile`).
-const EXTRA_RESIDENT: u32 = if cfg!(debug_assertions) { 20 << 10 } else { 0 };
+/// The memory that the code of the program takes in excess of a release build, in KiB.
+struct ExtraCode {
+    address_space: u32,
+    /// `RssFile`.
+    resident: u32,
+}
+
+const EXTRA_CODE: ExtraCode = if !cfg!(debug_assertions) {
+    ExtraCode { address_space: 0, resident: 0 }
+} else if option_env!("KDISSECT_OPTIMIZED").is_some() {
+    ExtraCode { address_space: 15 << 10, resident: 9 << 10 }
+} else {
+    ExtraCode { address_space: 37 << 10, resident: 20 << 10 }
+};
 
 /// The result of a run.
 pub struct Ran {
@@ -58,7 +68,7 @@ pub fn from_file(args: &str, kibibytes: u32, write: impl FnOnce(&mut dyn Write) 
         peak = so_far.map_or(peak, |number| number.parse().unwrap());
         thread::sleep(Duration::from_millis(5));
     }
-    assert!((1..kibibytes + EXTRA_RESIDENT).contains(&peak), "{args}: {peak} KiB");
+    assert!((1..kibibytes + EXTRA_CODE.resident).contains(&peak), "{args}: {peak} KiB");
     let text = |path| fs::read_to_string(path).unwrap();
     Ran { status: child.wait().unwrap().code(), out: text(&out), errors: text(&errors) }
 }
@@ -70,7 +80,7 @@ pub fn piped(
     (kibibytes, seconds): (u32, u32),
     write: impl FnOnce(&mut dyn Write) -> io::Result<()> + Send,
 ) -> Ran {
-    let limits = format!("ulimit -v {} && ulimit -t {seconds}", kibibytes + EXTRA_CODE);
+    let limits = format!("ulimit -v {} && ulimit -t {seconds}", kibibytes + EXTRA_CODE.address_space);
     let mut child = Command::new("sh")
         .args(["-c", &format!("{limits} && exec \"$0\" {args}"), PATH])
         .stdin(Stdio::piped())
