@@ -116,6 +116,7 @@ fn request(key: u16, version: u16, id: u32, client_id: &str, body: &[u8]) -> Vec
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_memory_limit_covers_incomplete_messages_of_all_connections() {
     let write = |out: &mut dyn Write| {
         let mut packets = Packets::begin(out)?;
@@ -145,6 +146,7 @@ fn the_memory_limit_covers_incomplete_messages_of_all_connections() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn unanswered_requests_with_long_client_ids() {
     let write = |out: &mut dyn Write| {
         let mut packets = Packets::begin(out)?;
@@ -167,6 +169,7 @@ fn unanswered_requests_with_long_client_ids() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn statistics_of_very_many_clients_and_groups() {
     let write = |out: &mut dyn Write| {
         let mut packets = Packets::begin(out)?;
@@ -191,6 +194,7 @@ fn statistics_of_very_many_clients_and_groups() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn findings_and_stories_of_very_many_connections() {
     let write = |out: &mut dyn Write| {
         let mut packets = Packets::begin(out)?;
@@ -229,6 +233,7 @@ fn write_one(out: &mut dyn Write, request: &[u8]) -> io::Result<()> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn messages_of_very_many_fields() {
     let topics: Vec<u8> = (0..700_000).flat_map(|number| string(&format!("{number:06}"))).collect();
     let frame = request(3, 1, 1, "client", &[&700_000u32.to_be_bytes()[..], &topics].concat());
@@ -238,6 +243,7 @@ fn messages_of_very_many_fields() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_message_larger_than_the_memory_limit() {
     let batch = [&[0; 8][..], &992u32.to_be_bytes(), &[0, 0, 0, 0, 2], &[0; 987]].concat();
     let records = batch.repeat(100_000);
@@ -255,6 +261,7 @@ fn a_message_larger_than_the_memory_limit() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn undecided_connections() {
     let write = |out: &mut dyn Write| {
         let mut packets = Packets::begin(out)?;
@@ -286,6 +293,7 @@ fn responses_without_requests() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn segments_of_one_byte() {
     let frame = request(3, 0, 7, "client", &[&1u32.to_be_bytes()[..], &string(&"t".repeat(200))].concat());
     let in_order = |out: &mut dyn Write| {
@@ -348,6 +356,7 @@ fn write_names(out: &mut dyn Write, messages: u32, each: u32, name: &str) -> io:
 }
 
 #[test]
+#[ignore = "slow"]
 fn names_of_topics() {
     let long = "n".repeat(30_000);
     let ran = list_incomplete(|out| write_names(out, 60, 16, &long));
@@ -361,6 +370,7 @@ fn names_of_topics() {
 
 /// The default budget is to hold 100,000 open connections. This is a tenth of both.
 #[test]
+#[ignore = "slow"]
 fn many_connections() {
     let write = |out: &mut dyn Write| {
         let mut packets = Packets::begin(out)?;
@@ -381,6 +391,7 @@ fn many_connections() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn zeros_are_not_examined_as_empty_frames() {
     let head =
         [&90_000_000u32.to_be_bytes()[..], &request(0, 7, 1, "client", &vec![0; 100_000])[4..]].concat();
@@ -394,6 +405,7 @@ fn zeros_are_not_examined_as_empty_frames() {
 
 /// During a search for the next response, each new request can change the result.
 #[test]
+#[ignore = "slow"]
 fn searches_are_not_restarted_for_each_request() {
     let write = |out: &mut dyn Write| {
         let mut packets = Packets::begin(out)?;

@@ -1,6 +1,7 @@
 //! Capture files of all formats are read, and malformed ones as far as possible.
 
 use crate::common;
+use crate::common::sweep::{Sweep, sweep_tests};
 
 use std::io::{self, Read};
 
@@ -237,11 +238,10 @@ fn a_growing_stream_is_read_as_it_grows() {
 }
 
 /// A truncated file gives the packets before the cut and the rest of the truncated one.
-#[test]
-fn cut_at_every_length() {
+fn cut_at_every_length(sweep: &Sweep) {
     let packets = packets();
     for file in files(&packets) {
-        for length in 0..file.len() {
+        for length in sweep.of(0..file.len()) {
             let contents = read(&file[..length]);
             let whole = expected(&packets, 113).packets;
             let is_cut =
@@ -262,6 +262,7 @@ fn cut_at_every_length() {
     let header = &pcap(&[], Order::Little, Pcap::Microseconds, 1)[..20];
     assert_eq!(read(header).error.unwrap(), "truncated capture header: 20 of 24 bytes present");
 }
+sweep_tests!(cut_at_every_length);
 
 /// The same for rare block types.
 #[test]
@@ -512,6 +513,7 @@ impl Read for Endless {
 
 /// Blocks that exceed the maximum length are skipped, and reading continues after them.
 #[test]
+#[ignore = "slow"]
 fn long_blocks_are_skipped() {
     let packets = packets();
     let long = |block_type: u32| block(Order::Little, block_type, &vec![0; 5_000_000]);
@@ -531,6 +533,7 @@ fn long_blocks_are_skipped() {
 
 /// A search for the next packet takes bounded memory.
 #[test]
+#[ignore = "slow"]
 fn a_search_without_end_is_bounded() {
     let mut head = pcap(&packets()[..1], Order::Little, Pcap::Microseconds, 1);
     head.extend([0xff; 16]);

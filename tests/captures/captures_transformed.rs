@@ -1,6 +1,7 @@
 //! Transformed captures give the same messages as the originals, except for those whose bytes are missing.
 
 use crate::common;
+use crate::common::sweep::{Sweep, sweep_tests};
 
 use std::collections::{BTreeMap, HashSet};
 use std::fs;
@@ -685,12 +686,11 @@ fn no_length_in_ip() {
     }
 }
 
-#[test]
-fn segments_in_other_order_and_other_pieces() {
+fn segments_in_other_order_and_other_pieces(sweep: &Sweep) {
     let seed = common::seed();
     for name in [CODECS, TRANSACTIONS, TOKENS] {
         let original = Original::read(name);
-        for round in 0..4 {
+        for round in sweep.of(0..4) {
             let mut random = Rng::with_seed(seed ^ round);
             let random = &mut random;
             let sent = &original.sent;
@@ -719,6 +719,7 @@ fn segments_in_other_order_and_other_pieces() {
         original.assert_same_streams(&found, &format!("{name} byte by byte"));
     }
 }
+sweep_tests!(segments_in_other_order_and_other_pieces);
 
 #[test]
 fn cut_by_a_snap_length() {

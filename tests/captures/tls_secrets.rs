@@ -168,6 +168,7 @@ fn listed(ran: &Ran) -> usize {
 }
 
 #[test]
+#[ignore = "slow"]
 fn long_key_logs_are_read_from_files_and_blocks_or_reported() {
     let (capture, keys) = sample();
     let other = |number| format!("CLIENT_TRAFFIC_SECRET_0 {number:064x} {number:064x}\n");

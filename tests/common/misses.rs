@@ -1,8 +1,9 @@
-//! Exact lists of the cases that a heuristic is known to miss. With a floor in percent alone, one failure could
-//! replace another.
+//! Exact lists of the cases that a heuristic is known to miss. With a floor in percent alone, one failure
+//! could replace another.
 //!
 //! Each list is a file in `tests/misses` with a line for each case. A test without a file must miss nothing.
-//! `TRYCMD=overwrite` rewrites the files, so tests also keep a floor, which limits what can be accepted that way.
+//! `TRYCMD=overwrite` rewrites the files, so tests also keep a floor, which limits what can be accepted that
+//! way.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -26,8 +27,8 @@ pub fn assert_known(list: &str, missed: &[String]) {
     );
 }
 
-/// Checks the misses of a test whose cases depend on [`super::seed`]. The list is that of the default seed, so with
-/// another one, only the floor of the test applies.
+/// Checks the misses of a test whose cases depend on [`super::seed`]. The list is that of the default seed,
+/// so with another one, only the floor of the test applies.
 #[track_caller]
 pub fn assert_known_for_default_seed(list: &str, missed: &[String]) {
     if super::seed() == super::DEFAULT_SEED {

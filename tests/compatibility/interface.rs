@@ -153,7 +153,8 @@ fn facts_of(run: Runner<'_>) -> BTreeSet<String> {
     facts
 }
 
-/// Writes the listing of a released program. An existing one is never replaced, as that would accept any loss.
+/// Writes the listing of a released program. An existing one is never replaced, as that would accept any
+/// loss.
 fn record(program: &OsStr) {
     let facts = facts_of(&|arguments| Command::new(program).args(arguments.split_whitespace()).run());
     let new = facts.iter().filter(|fact| EARLIER.lines().all(|line| line != *fact));

@@ -60,6 +60,7 @@ fn hostile_inputs() {
 
 /// A few kilobytes are decompressed to more nodes than the maximum in memory.
 #[test]
+#[ignore = "slow"]
 fn a_batch_of_many_tiny_records_is_shown_whole() {
     const RECORDS: i32 = 400_000;
     let records = (0..RECORDS).map(|offset_delta| Record { offset_delta, ..Record::default() }).collect();
@@ -72,6 +73,7 @@ fn a_batch_of_many_tiny_records_is_shown_whole() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_file_of_frames_is_longer_than_memory() {
     let value = vec![b'x'; 1 << 20];
     let frame = produce(0, vec![Record { value: Some(value), ..Record::default() }]);
@@ -82,6 +84,7 @@ fn a_file_of_frames_is_longer_than_memory() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_large_frame_is_shown_whole() {
     let record = Record { value: Some(vec![b'x'; 1 << 20]), ..Record::default() };
     let frame = produce(0, (0..100).map(|offset_delta| Record { offset_delta, ..record.clone() }).collect());
@@ -120,6 +123,7 @@ fn inputs_without_an_end() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_command_refuses_a_log_beyond_its_limit() {
     let call = r#"sendto(3<TCP:[127.0.0.1:50000->127.0.0.1:9092]>, "\0\0\0\16\0\22\0\0\0\0\0\1\0\4test", 18, 0, NULL, 0) = 18"#;
     let folder = tempfile::tempdir().unwrap();

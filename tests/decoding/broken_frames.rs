@@ -5,6 +5,7 @@
 use super::list_name;
 use crate::common;
 use crate::common::misses::assert_known;
+use crate::common::sweep::{Sweep, sweep_tests};
 
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::cell::Cell;
@@ -339,15 +340,13 @@ fn elements_of_no_size_end() {
     assert!(matches!(tree.diagnostics[0].kind, DiagnosticKind::Count { stated: 2, .. }));
 }
 
-#[test]
-fn random_bytes_do_not_panic() {
-    let seed = common::seed();
-    let mut random = fastrand::Rng::with_seed(seed);
+fn random_bytes_do_not_panic(sweep: &Sweep) {
+    let mut random = sweep.generator();
     let catalogue = Catalogue::embedded();
     let mut decoder = Decoder::new(&catalogue);
     let messages = common::all_messages(&catalogue);
     let mut tree = Tree::new();
-    for _ in 0..5000 {
+    for _ in sweep.of(0..5000) {
         let message = *random.choice(&messages).unwrap();
         let length = random.usize(0..200);
         let mut bytes: Vec<u8> = std::iter::repeat_with(|| random.u8(..)).take(length).collect();
@@ -367,3 +366,4 @@ fn random_bytes_do_not_panic() {
         check(&mut decoder, &sample, &frame, &mut tree, "random");
     }
 }
+sweep_tests!(random_bytes_do_not_panic);

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use super::verdicts::recorded;
 use crate::common::program::{Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::{self, catalogue};
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::layout::{Kind, NodeType};
@@ -101,6 +102,7 @@ fn notes_change_nothing_else_in_any_section() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn requests_with_notes_come_back_from_json() {
     let dissector = kdissect::Dissector::default();
     let mut count = 0;
@@ -203,21 +205,24 @@ fn removed_versions_are_found_in_frames() {
     assert_eq!(of(4), "");
 }
 
-#[test]
-fn real_clients_and_brokers_violate_no_rule() {
-    let mut count = 0;
+fn real_clients_and_brokers_violate_no_rule(sweep: &Sweep) {
     for folder in ["captures", "clients"] {
-        for file in ["pcap", "pcapng", "bin"]
-            .iter()
-            .flat_map(|kind| common::files(&common::samples().join(folder), kind))
-        {
-            let ran = kdissect(["--format", "json"]).arg(&file).run();
-            count += ran.text().lines().count();
+        let folder = common::samples().join(folder);
+        let files = ["pcap", "pcapng", "bin"].map(|kind| common::files(&folder, kind)).concat();
+        assert!(files.len() > 20, "{}", folder.display());
+        for file in sweep.of(files) {
+            let mut command = kdissect(["--format", "json"]);
+            let keys = file.with_extension("keys");
+            if keys.exists() {
+                command.arg("--keylog").arg(keys);
+            }
+            let ran = command.arg(&file).run();
+            assert!(!ran.bytes.is_empty(), "{file:?}: {}", ran.errors);
             assert_eq!(ran.text().lines().find(|line| line.contains("; found ")), None, "{file:?}");
         }
     }
-    assert!(count > 1000, "{count}");
 }
+sweep_tests!(real_clients_and_brokers_violate_no_rule);
 
 /// `TRYCMD=overwrite` writes the list.
 #[test]

@@ -2,20 +2,20 @@
 //! leaf may be empty.
 
 use crate::common;
+use crate::common::sweep::{Sweep, sweep_tests};
 
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::encode::sample::{random, smallest};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::tree::Tree;
 
-#[test]
-fn no_cut_leaves_a_leaf_without_bytes() {
+fn no_cut_leaves_a_leaf_without_bytes(sweep: &Sweep) {
     let seed = common::seed();
     let mut rng = fastrand::Rng::with_seed(seed);
     let catalogue = Catalogue::embedded();
     let mut decoder = Decoder::new(&catalogue);
     let mut tree = Tree::new();
-    for message in common::all_messages(&catalogue) {
+    for message in sweep.of(common::all_messages(&catalogue)) {
         let (_, layout) = common::layouts(&mut decoder, message);
         for body in [smallest(layout), random(layout, &mut rng)] {
             let frame = common::make_frame(&mut decoder, message, &body, 7, "a");
@@ -28,3 +28,4 @@ fn no_cut_leaves_a_leaf_without_bytes() {
         }
     }
 }
+sweep_tests!(no_cut_leaves_a_leaf_without_bytes);

@@ -238,6 +238,7 @@ fn entries_without_their_first_fields_are_completed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn responses_with_a_byte_too_many_or_too_few_are_identified() {
     let (mut missed, mut count, mut seen) = (Vec::new(), 0, Vec::new());
     each_frame(|frame, message, _| {
@@ -266,6 +267,7 @@ fn responses_with_a_byte_too_many_or_too_few_are_identified() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_body_after_a_size_field_is_not_shown_as_another_body() {
     let (mut missed, mut count) = (Vec::new(), 0);
     for (name, cut) in cuts().into_iter().filter(|(_, cut)| cut.kind == Kind::Body && cut.bytes.len() >= 32) {

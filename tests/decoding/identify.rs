@@ -3,6 +3,7 @@
 
 use super::list_name;
 use crate::common;
+use crate::common::sweep::{Sweep, sweep_tests};
 
 use common::messages::real_messages;
 use common::misses::assert_known;
@@ -230,8 +231,7 @@ fn requests_with_a_wrong_length_of_the_client_id_are_requests(corpus: bool) {
 test_with_and_without_corpus!(requests_with_a_wrong_length_of_the_client_id_are_requests);
 
 /// The search leaves out layouts and weighs several versions at once, which must not change its result.
-#[test]
-fn the_search_finds_the_best_of_all_responses() {
+fn the_search_finds_the_best_of_all_responses(sweep: &Sweep) {
     let catalogue = common::catalogue();
     let (requests, responses) = real_messages(catalogue, false);
     let messages = common::all_messages(catalogue);
@@ -240,8 +240,8 @@ fn the_search_finds_the_best_of_all_responses() {
         kdissect::protocol::encode::realistic::frame(catalogue, direction, key, version, 0).unwrap().unwrap()
     });
     let real = responses.into_iter().map(|response| response.bytes).chain(requests).step_by(3);
-    let mut random = fastrand::Rng::with_seed(common::seed());
-    for mut bytes in samples.chain(real) {
+    let mut random = sweep.generator();
+    for mut bytes in sweep.of(samples.chain(real)) {
         let at = random.usize(4..bytes.len());
         match random.u8(..4) {
             0 => bytes.truncate(at),
@@ -265,6 +265,7 @@ fn the_search_finds_the_best_of_all_responses() {
         assert_eq!(found, all);
     }
 }
+sweep_tests!(the_search_finds_the_best_of_all_responses);
 
 #[test]
 fn a_request_of_an_unknown_version_shows_its_header() {

@@ -1,6 +1,7 @@
 //! Tests of log files. The batches are assembled here, field by field, independently of the tested code.
 
 use crate::common;
+use crate::common::sweep::{Sweep, sweep_tests};
 
 use std::fs;
 use std::io::Write;
@@ -207,12 +208,11 @@ fn lengths_may_lie() {
     }
 }
 
-#[test]
-fn no_bytes_make_it_panic() {
-    let mut random = fastrand::Rng::with_seed(common::seed());
+fn no_bytes_make_it_panic(sweep: &Sweep) {
+    let mut random = sweep.generator();
     let bytes = [batch(0, 0, 2, 5), message(2), batch(3, 0x30, 1, 9)].concat();
     let catalogue = Catalogue::embedded();
-    for _ in 0..20_000 {
+    for _ in sweep.of(0..20_000) {
         let mut bytes = bytes.clone();
         for _ in 0..random.usize(1..5) {
             let at = random.usize(..bytes.len());
@@ -227,6 +227,7 @@ fn no_bytes_make_it_panic() {
         }
     }
 }
+sweep_tests!(no_bytes_make_it_panic);
 
 /// Renders a segment as text and as JSON.
 fn shown(bytes: &[u8], base_offset: Option<i64>, catalogue: &Catalogue) {

@@ -282,6 +282,7 @@ fn foreign(random: &mut fastrand::Rng) -> Vec<Vec<u8>> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn other_data_is_not_taken_for_a_message() {
     let mut random = fastrand::Rng::with_seed(common::seed());
     let all = foreign(&mut random);

@@ -2,6 +2,7 @@
 //! must be the same.
 
 use crate::common;
+use crate::common::sweep::{Sweep, sweep_tests};
 
 use common::all_messages;
 use common::batches::{batch, produce_body};
@@ -180,13 +181,12 @@ fn clear_tags(value: &mut Struct) {
 }
 
 /// One decoder for all messages of a client must give the same result as a new one for each message.
-#[test]
-fn a_decoder_keeps_nothing_of_earlier_messages() {
+fn a_decoder_keeps_nothing_of_earlier_messages(sweep: &Sweep) {
     let mut random = fastrand::Rng::with_seed(common::seed());
     let catalogue = Catalogue::embedded();
     let mut decoder = Decoder::new(&catalogue);
     let (mut tree, mut fresh) = (Tree::new(), Tree::new());
-    for message in all_messages(&catalogue) {
+    for message in sweep.of(all_messages(&catalogue)) {
         let (_, layout) = common::layouts(&mut decoder, message);
         let mut body = sample::random(layout, &mut random);
         for id in 0..14 {
@@ -234,3 +234,4 @@ fn a_decoder_keeps_nothing_of_earlier_messages() {
         }
     }
 }
+sweep_tests!(a_decoder_keeps_nothing_of_earlier_messages);

@@ -1,6 +1,7 @@
 //! Encodes every message of every version, decodes it, and encodes the result again.
 
 use crate::common;
+use crate::common::sweep::{Sweep, sweep_tests};
 
 use common::all_messages;
 use kdissect::protocol::decode::Decoder;
@@ -54,11 +55,11 @@ fn the_smallest_instances() {
     assert!(count > 700);
 }
 
-#[test]
-fn twenty_random_instances_of_each() {
+fn twenty_random_instances_of_each(sweep: &Sweep) {
     let seed = common::seed();
-    for round in 0..20 {
+    for round in sweep.of(0..20) {
         let mut random = fastrand::Rng::with_seed(seed.wrapping_add(round));
         round_trip_of_all(&mut |layout| sample::random(layout, &mut random));
     }
 }
+sweep_tests!(twenty_random_instances_of_each);

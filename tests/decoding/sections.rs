@@ -2,6 +2,7 @@
 //! give the same tree.
 
 use crate::common;
+use crate::common::sweep::{Sweep, sweep_tests};
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -90,14 +91,13 @@ fn check(
     }
 }
 
-#[test]
-fn messages_of_every_layout() {
+fn messages_of_every_layout(sweep: &Sweep) {
     let catalogue = Catalogue::embedded();
     let mut decoder = Decoder::new(&catalogue);
     let mut random = fastrand::Rng::with_seed(11);
     for api in catalogue.apis() {
         for version in api.versions.iter() {
-            for direction in [Direction::Request, Direction::Response] {
+            for direction in sweep.of([Direction::Request, Direction::Response]) {
                 let Some((header, layout)) = decoder.catalogue().message_layout(direction, api.key, version)
                 else {
                     continue;
@@ -116,9 +116,9 @@ fn messages_of_every_layout() {
         }
     }
 }
+sweep_tests!(messages_of_every_layout);
 
-#[test]
-fn real_frames() {
+fn real_frames(sweep: &Sweep) {
     let catalogue = Catalogue::embedded();
     let mut decoder = Decoder::new(&catalogue);
     let mut paths: Vec<_> = Vec::new();
@@ -127,19 +127,19 @@ fn real_frames() {
         paths.extend(fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()));
     }
     paths.retain(|path| path.extension().is_some_and(|extension| extension == "bin"));
-    let mut count = 0;
-    for path in paths {
+    paths.sort();
+    assert!(paths.len() > 50, "{}", paths.len());
+    for path in sweep.of(paths) {
         let bytes = fs::read(&path).unwrap();
         let mut rest = &bytes[..];
         while !rest.is_empty() {
             let (frame, after) = Frame::split(rest);
             check(&mut decoder, &catalogue, frame.bytes, None, &path.display().to_string());
             rest = after;
-            count += 1;
         }
     }
-    assert!(count > 50, "{count}");
 }
+sweep_tests!(real_frames);
 
 /// Encodes records in all formats, with errors in them.
 fn produce(decoder: &mut Decoder<'_>, version: i16, records: Vec<u8>) -> Vec<u8> {
@@ -180,8 +180,7 @@ fn message_set(magic: i64, codec: i8, count: i64) -> Entry {
     message(41, codec, MessageValue::Set(inner.collect()))
 }
 
-#[test]
-fn records_of_every_form() {
+fn records_of_every_form(sweep: &Sweep) {
     let catalogue = Catalogue::embedded();
     let mut decoder = Decoder::new(&catalogue);
     let mut frames = Vec::new();
@@ -199,13 +198,13 @@ fn records_of_every_form() {
         }
         frames.push((format!("sets of magic {magic}, codec {codec}"), produce(&mut decoder, 2, records)));
     }
-    for (what, frame) in &frames {
+    for (what, frame) in sweep.of(&frames) {
         check(&mut decoder, &catalogue, frame, None, what);
     }
     // Damaged frames of any length.
     let seed = common::seed();
-    let mut random = fastrand::Rng::with_seed(seed);
-    for round in 0..24 {
+    let mut random = sweep.generator();
+    for round in sweep.of(0..24) {
         let (what, frame) = &frames[round % frames.len()];
         let mut broken = frame.clone();
         for _ in 0..random.usize(1..4) {
@@ -218,6 +217,7 @@ fn records_of_every_form() {
         check(&mut decoder, &catalogue, &broken, None, &format!("broken {what}, round {round}, seed {seed}"));
     }
 }
+sweep_tests!(records_of_every_form);
 
 #[test]
 fn a_run_of_malformed_records_ends_in_the_same_place_in_any_section() {

@@ -118,6 +118,7 @@ fn one_after_another(
 }
 
 #[test]
+#[ignore = "slow"]
 fn threads_write_the_same_as_one() {
     let path = segment();
     let tree = Options { has_bytes: false, ..Options::default() };

@@ -1,7 +1,9 @@
 //! The first finding of `kdissect check` names the cause of each incident in `tests/kafka/incidents`, and healthy
 //! workloads have no warning. The same holds if the capture begins midstream.
+//!
+//! `cargo test` tries one incident for each finding, and `cargo test -- --ignored` all of them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::path::PathBuf;
 
@@ -14,32 +16,71 @@ use crate::common::program::{Run, kdissect};
 const MANIFEST: &str = include_str!("../kafka/incidents/manifest.json");
 const CAPTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kafka/incidents/captures");
 
+/// Returns the name of an incident for each id of a finding that comes first in any.
+pub fn sample() -> BTreeMap<String, String> {
+    serde_json::from_str(include_str!("../kafka/incidents/sample.json")).unwrap()
+}
+
 #[test]
+fn names_the_cause_of_one_incident_for_each_finding() {
+    let labels = labels();
+    for (id, name) in sample() {
+        let first = &super::checked::report(&path(&name))["findings"][0];
+        assert_eq!(first["id"], id, "{name}");
+        assert_eq!(states(first, &labels[&name].facts_of_the_whole()), Ok(()), "{name}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_sample_has_each_finding_that_names_a_cause() {
+    let mut ids = BTreeSet::new();
+    for (name, _) in labels().iter().filter(|(_, label)| !label.facts.is_empty()) {
+        let report = super::checked::report(&path(name));
+        ids.insert(report["findings"][0]["id"].as_str().unwrap().to_owned());
+    }
+    assert_eq!(ids, sample().into_keys().collect(), "update tests/kafka/incidents/sample.json");
+}
+
+#[test]
+fn a_sample_of_healthy_workloads_has_no_warning() {
+    for name in ["healthy/idle.aiokafka", "healthy/rolling_restart.kafkajs", "healthy/transactions.java"] {
+        judge(name, |findings, _| is_healthy(findings));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn names_why_clients_cannot_connect() {
     judge("connecting/", names_the_cause);
 }
 
 #[test]
+#[ignore = "slow"]
 fn names_why_requests_are_slow() {
     judge("slow/", names_the_cause);
 }
 
 #[test]
+#[ignore = "slow"]
 fn names_why_clients_are_stuck() {
     judge("stuck/", names_the_cause);
 }
 
 #[test]
+#[ignore = "slow"]
 fn names_why_records_are_lost_or_doubled() {
     judge("lost/", names_the_cause);
 }
 
 #[test]
+#[ignore = "slow"]
 fn names_the_causes_of_publicly_reported_incidents() {
     judge("reported/", names_the_cause);
 }
 
 #[test]
+#[ignore = "slow"]
 fn names_the_causes_of_further_incidents() {
     judge(
         "further/",
@@ -63,6 +104,7 @@ fn the_lost_records_are_those_that_real_producers_missed_afterwards() {
 
 /// These can be on purpose, so info counts.
 #[test]
+#[ignore = "slow"]
 fn names_the_cause_when_every_request_succeeds() {
     let wrong =
         wrong_results("silent/", |findings, facts| states(findings.first().ok_or("no finding")?, facts));
@@ -78,6 +120,7 @@ fn names_the_cause_when_every_request_succeeds() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_ledger_has_the_records_that_real_consumers_counted() {
     let labels: BTreeMap<String, Json> = serde_json::from_str(MANIFEST).unwrap();
     let mut different = Vec::new();
@@ -104,6 +147,7 @@ fn the_ledger_has_the_records_that_real_consumers_counted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn healthy_workloads_have_no_warning() {
     judge("healthy/", |findings, _| is_healthy(findings));
 }
@@ -124,13 +168,24 @@ struct Label {
     midstream: Option<u32>,
 }
 
-/// Checks each capture in a folder, whole and from midstream, and reports all wrong results together.
-fn judge(folder: &str, verdict: impl Fn(&[Json], &[String]) -> Result<(), String>) {
-    let wrong = wrong_results(folder, verdict);
+impl Label {
+    fn facts_of_the_whole(&self) -> Vec<String> {
+        [&self.facts[..], &self.facts_from_start].concat()
+    }
+}
+
+fn labels() -> BTreeMap<String, Label> {
+    serde_json::from_str(MANIFEST).unwrap()
+}
+
+/// Checks each capture whose name has a prefix, whole and from midstream, and reports all wrong results
+/// together.
+fn judge(prefix: &str, verdict: impl Fn(&[Json], &[String]) -> Result<(), String>) {
+    let wrong = wrong_results(prefix, verdict);
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-fn path(name: &str) -> PathBuf {
+pub fn path(name: &str) -> PathBuf {
     PathBuf::from(format!("{CAPTURES}/{name}.pcap.zst"))
 }
 
@@ -138,9 +193,9 @@ fn capture(name: &str) -> Vec<u8> {
     zstd::decode_all(File::open(path(name)).unwrap()).unwrap()
 }
 
-fn wrong_results(folder: &str, verdict: impl Fn(&[Json], &[String]) -> Result<(), String>) -> Vec<String> {
-    let mut labels: BTreeMap<String, Label> = serde_json::from_str(MANIFEST).unwrap();
-    labels.retain(|name, _| name.starts_with(folder));
+fn wrong_results(prefix: &str, verdict: impl Fn(&[Json], &[String]) -> Result<(), String>) -> Vec<String> {
+    let mut labels = labels();
+    labels.retain(|name, _| name.starts_with(prefix));
     assert!(!labels.is_empty());
 
     let mut wrong = Vec::new();
@@ -151,7 +206,7 @@ fn wrong_results(folder: &str, verdict: impl Fn(&[Json], &[String]) -> Result<()
             }
         };
         let whole = super::checked::report(&path(&name));
-        check("whole", whole, &[label.facts.clone(), label.facts_from_start].concat());
+        check("whole", whole, &label.facts_of_the_whole());
         if let Some(second) = label.midstream {
             let rest = beginning_at(second, &capture(&name));
             let report = kdissect(["check", "--format", "json", "-"]).run_with(&rest).json();

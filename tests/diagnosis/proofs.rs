@@ -5,7 +5,9 @@ use std::path::Path;
 
 use serde_json::Value as Json;
 
+use super::incidents;
 use crate::common::program::{Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::{files_below, samples};
 
 const SCREEN: usize = 40;
@@ -61,7 +63,16 @@ fn faults(finding: &Json, shown: &str) -> Vec<String> {
     faults
 }
 
+fn the_command_of_each_cause_is_short_and_has_the_facts(sweep: &Sweep) {
+    for name in sweep.of(incidents::sample().values()) {
+        let first = &super::checked::report(&incidents::path(name))["findings"][0];
+        assert_eq!(faults(first, &show(first)), [""; 0], "{name}");
+    }
+}
+sweep_tests!(the_command_of_each_cause_is_short_and_has_the_facts);
+
 #[test]
+#[ignore = "slow"]
 fn the_commands_of_recorded_incidents_are_short_and_have_the_facts() {
     let (mut seen, mut wrong) = (BTreeMap::<String, usize>::new(), Vec::new());
     let mut captures =

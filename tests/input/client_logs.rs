@@ -8,6 +8,7 @@ use flate2::read::GzDecoder;
 use serde_json::{Value, json};
 
 use crate::common::program::{Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
 
 const JAVA: [&str; 4] = ["java_tls13", "java_tls12", "java_cbc", "java_8"];
 
@@ -134,8 +135,7 @@ fn a_close_by_the_broker_is_diagnosed() {
     }
 }
 
-#[test]
-fn the_wrapping_of_collectors_does_not_matter() {
+fn the_wrapping_of_collectors_does_not_matter(sweep: &Sweep) {
     let wrappings: [fn(&str) -> String; 7] = [
         |line| format!("{}\n", line.replace("  ", " \u{a0}")),
         |line| {
@@ -152,12 +152,13 @@ fn the_wrapping_of_collectors_does_not_matter() {
     ];
     for name in ["python_parser", "kafkajs", "java_tls13", "strace_closed"] {
         let expected = sorted(&read(&log(name)).0);
-        for (index, wrap) in wrappings.iter().enumerate() {
+        for (index, wrap) in sweep.of(wrappings.iter().enumerate()) {
             let (lines, errors) = read(&log(name).lines().map(wrap).collect::<String>());
             assert!(sorted(&lines) == expected, "{name}, {index}: {errors}");
         }
     }
 }
+sweep_tests!(the_wrapping_of_collectors_does_not_matter);
 
 #[test]
 fn two_containers_in_one_log_are_kept_apart() {
@@ -169,18 +170,18 @@ fn two_containers_in_one_log_are_kept_apart() {
     }
 }
 
-#[test]
-fn parts_of_a_log_have_no_invented_messages() {
-    let mut random = fastrand::Rng::with_seed(crate::common::seed());
+fn parts_of_a_log_have_no_invented_messages(sweep: &Sweep) {
+    let mut random = sweep.generator();
     for name in ["python_all", "python_parser", "java_tls13", "java_8"] {
         let text = log(name);
-        for _ in 0..4 {
+        for _ in sweep.of(0..4) {
             let (start, end) = (random.usize(..text.len() / 2), random.usize(text.len() * 3 / 4..text.len()));
             let (lines, errors) = read(&text[start..end]);
             assert!(!lines.is_empty() && are_real(&lines, name), "{name}, {start}..{end}: {errors}");
         }
     }
 }
+sweep_tests!(parts_of_a_log_have_no_invented_messages);
 
 #[test]
 fn missing_bytes_are_reported() {
@@ -244,8 +245,7 @@ fn secrets_stay_hidden() {
     }
 }
 
-#[test]
-fn logs_without_bytes_are_named() {
+fn logs_without_bytes_are_named(sweep: &Sweep) {
     let lines = |name: &str, keep: fn(&&str) -> bool| {
         log(name).split_inclusive('\n').filter(keep).collect::<String>()
     };
@@ -267,7 +267,7 @@ fn logs_without_bytes_are_named() {
         ),
         ("[2026-01-05 10:00:03,500] INFO [BrokerServer id=1] Starting broker".into(), "Kafka broker"),
     ] {
-        for arguments in [&["-"][..], &["check", "-"], &["list", "-"]] {
+        for arguments in sweep.of([&["-"][..], &["check", "-"], &["list", "-"]]) {
             let ran = kdissect(arguments).run_with(text.as_bytes());
             assert!(
                 ran.status != 0 && ran.errors.contains(name) && ran.errors.matches("tcpdump").count() == 1,
@@ -279,9 +279,9 @@ fn logs_without_bytes_are_named() {
     let with_frame = java.repeat(5) + "sent 0000000a0012000000000007ffff\n";
     assert!(kdissect(["-"]).run_with(with_frame.as_bytes()).text().contains("ApiVersionsRequest"));
 }
+sweep_tests!(logs_without_bytes_are_named);
 
-#[test]
-fn messages_in_quotes_are_read() {
+fn messages_in_quotes_are_read(sweep: &Sweep) {
     let quotings: [fn(&str) -> String; 4] = [
         |line| format!("time=2026-01-05T10:00:03.5Z level=debug user=\"\" msg={} pod=shop\n", json!(line)),
         |line| format!("2026-01-05,\"shop\",\"{}\",1\n", line.replace('"', "\"\"")),
@@ -290,15 +290,15 @@ fn messages_in_quotes_are_read() {
     ];
     for name in ["python_parser", "kafkajs", "java_tls13"] {
         let expected = sorted(&read(&log(name)).0);
-        for (index, quote) in quotings.iter().enumerate() {
+        for (index, quote) in sweep.of(quotings.iter().enumerate()) {
             let (lines, errors) = read(&log(name).lines().map(quote).collect::<String>());
             assert!(sorted(&lines) == expected, "{name}, {index}: {errors}");
         }
     }
 }
+sweep_tests!(messages_in_quotes_are_read);
 
-#[test]
-fn what_else_gets_into_a_log_does_not_matter() {
+fn what_else_gets_into_a_log_does_not_matter(sweep: &Sweep) {
     let changes: [fn(String) -> String; 4] = [
         |text| text + "\x07\x1b(B done\x08\n",
         |text| "\0".repeat(500) + &text,
@@ -307,7 +307,7 @@ fn what_else_gets_into_a_log_does_not_matter() {
     ];
     for name in ["python_parser", "kafkajs", "java_tls13"] {
         let expected = sorted(&read(&log(name)).0);
-        for (index, change) in changes.iter().enumerate() {
+        for (index, change) in sweep.of(changes.iter().enumerate()) {
             let (lines, errors) = read(&change(log(name)));
             assert!(sorted(&lines) == expected, "{name}, {index}: {errors}");
         }
@@ -317,6 +317,7 @@ fn what_else_gets_into_a_log_does_not_matter() {
     let start = [0, 0, 0, 10 + line.len() as u8, 0, 16, 0, 0, 0, 0, 0, 7, 0, line.len() as u8];
     assert!(kdissect(["-"]).run_with(&[&start, line.as_bytes()].concat()).ok().contains("ListGroupsRequest"));
 }
+sweep_tests!(what_else_gets_into_a_log_does_not_matter);
 
 #[test]
 fn lines_of_two_handlers_count_once() {

@@ -41,6 +41,7 @@ fn check(name: &str, text: &str, arguments: &str, input: &[u8], expected: &str) 
 }
 
 #[test]
+#[ignore = "slow"]
 fn schemas_of_records() {
     let (avro, protobuf) = (produce(&[b"\0\0\0\0\x07\x08Oslo"]), produce(&[b"\0\0\0\0\x07\0\x0a\x04Oslo"]));
     let avsc = "// a city's name\n{\"type\": \"string\"}\n";

@@ -12,6 +12,7 @@ use crate::common::batches::batch;
 use crate::common::capture_files::{Captured, Order, Pcap, pcap};
 use crate::common::packets::{Layer, TcpSegment, link_type, wrap};
 use crate::common::program::{Ran, Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::{files_below, seed};
 
 const ERRORS: &str = "samples/captures/java_errors.pcap";
@@ -128,14 +129,18 @@ fn expression(random: &mut Rng, facts: &[Json], depth: u32) -> (String, Vec<bool
     }
 }
 
-#[test]
-fn the_rows_are_those_for_which_the_expression_is_true() {
-    let (mut random, mut selective) = (Rng::with_seed(seed()), 0);
+fn the_rows_are_those_for_which_the_expression_is_true(sweep: &Sweep) {
+    let mut random = Rng::with_seed(seed());
+    let mut selective = 0;
+    let tried = sweep.of(0..60);
     for round in 0..60 {
         let (capture, facts) = random_records(&mut random);
         let (text, truths) = expression(&mut random, &facts, round % 4);
         let offsets = Vec::from_iter((0..facts.len()).filter(|offset| truths[*offset]));
         selective += usize::from((1..facts.len()).contains(&offsets.len()));
+        if !tried.contains(&round) {
+            continue;
+        }
         let listed = run(&format!("list -f %o --where {text}"), &capture);
         assert_eq!(
             listed.errors.contains(" matches\n"),
@@ -160,6 +165,7 @@ fn the_rows_are_those_for_which_the_expression_is_true() {
     }
     assert!(selective > 30, "{selective}");
 }
+sweep_tests!(the_rows_are_those_for_which_the_expression_is_true);
 
 /// Fetch sessions, OffsetFetch and the assignments of groups have their partitions outside of `topics.partitions`.
 #[test]

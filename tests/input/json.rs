@@ -1,6 +1,7 @@
 //! Converts messages to JSON and back to the same bytes.
 
 use crate::common;
+use crate::common::sweep::{Sweep, sweep_tests};
 
 use common::all_messages;
 use kdissect::input::json_frame::{frame_from_json, frames_from_json};
@@ -64,10 +65,9 @@ fn the_smallest_instances() {
     assert!(count > 700);
 }
 
-#[test]
-fn ten_random_instances_of_each() {
+fn ten_random_instances_of_each(sweep: &Sweep) {
     let seed = common::seed();
-    for round in 0..10 {
+    for round in sweep.of(0..10) {
         let mut random = fastrand::Rng::with_seed(seed.wrapping_add(round));
         let header = HeaderValues {
             correlation_id: random.i32(..),
@@ -77,6 +77,7 @@ fn ten_random_instances_of_each() {
         round_trip_of_all(&mut |layout| sample::random(layout, &mut random), &header);
     }
 }
+sweep_tests!(ten_random_instances_of_each);
 
 const FETCH: Message = (Direction::Request, 1, 12);
 

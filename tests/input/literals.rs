@@ -7,6 +7,7 @@ use kdissect::input::text::{self, Content};
 
 use crate::common;
 use crate::common::program::{Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
 
 const LANGUAGES: [&str; 4] = ["rust", "go", "java", "python"];
 
@@ -24,10 +25,9 @@ fn frames() -> Vec<Vec<u8>> {
     samples.into_iter().chain([AWKWARD.to_vec()]).collect()
 }
 
-#[test]
-fn a_literal_is_read_back_as_the_same_bytes() {
+fn a_literal_is_read_back_as_the_same_bytes(sweep: &Sweep) {
     for language in LANGUAGES {
-        for frame in frames() {
+        for frame in sweep.of(frames()) {
             let source = literal(language, &frame);
             let decoded = text::read(source.as_bytes()).expect(&source).unwrap();
             assert_eq!(decoded.notes, [], "{source}");
@@ -36,6 +36,7 @@ fn a_literal_is_read_back_as_the_same_bytes() {
         }
     }
 }
+sweep_tests!(a_literal_is_read_back_as_the_same_bytes);
 
 #[test]
 fn a_secret_is_neither_shown_nor_replaced_by_other_bytes() {

@@ -5,6 +5,7 @@
 
 mod code;
 use crate::common;
+use crate::common::sweep::{Sweep, sweep_tests};
 mod debuggers;
 mod dumps;
 mod pasted;
@@ -56,17 +57,17 @@ fn all() -> impl Iterator<Item = &'static Notation> {
     dumps::ALL.iter().chain(code::ALL).chain(debuggers::ALL)
 }
 
-#[test]
-fn every_notation_is_read_back() {
+fn every_notation_is_read_back(sweep: &Sweep) {
     let mut random = Random(common::seed() | 1);
     for _ in 0..40 {
         let frame = random.frame();
-        for (name, print) in all() {
+        for (name, print) in sweep.of(all()) {
             let text = print(&frame);
             assert_eq!(read(&text).as_ref(), Ok(&frame), "{name}\n{text}");
         }
     }
 }
+sweep_tests!(every_notation_is_read_back);
 
 /// The frames of the samples that are short enough to be pasted.
 fn real_frames() -> Vec<Vec<u8>> {

@@ -12,6 +12,7 @@ use serde_json::Value as Json;
 
 use crate::common;
 use crate::common::program::kdissect;
+use crate::common::sweep::{Sweep, sweep_tests};
 
 fn capture(name: &str) -> PathBuf {
     common::samples().join("captures").join(name).with_extension("pcap")
@@ -278,11 +279,10 @@ const WORDS: &[&str] = &[
     " ",
 ];
 
-#[test]
-fn random_expressions_do_not_panic() {
-    let mut random = fastrand::Rng::with_seed(common::seed());
+fn random_expressions_do_not_panic(sweep: &Sweep) {
+    let mut random = sweep.generator();
     let mut filters = Vec::new();
-    for _ in 0..400 {
+    for _ in sweep.of(0..400) {
         let mut text = random.choice(EXPRESSIONS).unwrap().0.to_owned();
         if random.bool() {
             text = format!("!({text}) || {}", random.choice(EXPRESSIONS).unwrap().0);
@@ -304,9 +304,10 @@ fn random_expressions_do_not_panic() {
         }
     }
     assert!(!filters.is_empty());
-    filters.truncate(50);
+    filters.truncate(sweep.of(0..50).len());
     selected("java_errors", &filters, 30);
 }
+sweep_tests!(random_expressions_do_not_panic);
 
 #[test]
 fn exports_have_only_the_records_that_match() {

@@ -2,6 +2,7 @@
 //! the same values.
 
 use crate::common;
+use crate::common::sweep::{Sweep, sweep_tests};
 
 use kdissect::input::conversation::{Conversation, Wanted};
 use kdissect::input::json_frame::frame_from_json;
@@ -733,13 +734,13 @@ fn drop_crc(entry: &mut Json) {
     }
 }
 
-#[test]
-fn any_records_survive() {
-    let mut maker = Maker(fastrand::Rng::with_seed(common::seed()));
+fn any_records_survive(sweep: &Sweep) {
+    let mut maker = Maker(sweep.generator());
     let catalogue = Catalogue::embedded();
     let mut decoder = Decoder::new(&catalogue);
     let (mut same, mut objects, mut compressed) = (0, 0, 0);
-    for round in 0..6000 {
+    let rounds = sweep.of(0..6000);
+    for &round in &rounds {
         let mut records: Vec<u8> =
             (0..maker.0.usize(..4)).flat_map(|_| bytes_of(&[maker.entry(0)])).collect();
         if round % 3 > 0 {
@@ -767,8 +768,9 @@ fn any_records_survive() {
         objects += list.iter().filter(|entry| entry.is_object()).count();
     }
     println!("{same} the same bytes, {compressed} the same values, {objects} entries written as values");
-    assert!(same > 2000 && compressed > 300 && objects > 2000);
+    assert!(same * 3 > rounds.len() && compressed * 20 > rounds.len() && objects * 3 > rounds.len());
 }
+sweep_tests!(any_records_survive);
 
 #[test]
 fn the_old_form_is_taken_too() {

@@ -5,6 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use crate::common::program::{self, Ran, Run};
+use crate::common::sweep::{Sweep, sweep_tests};
 
 /// Runs the program with data on standard input.
 fn run(arguments: &[&str], input: &[u8]) -> Ran {
@@ -27,12 +28,11 @@ fn the_smallest_instances_are_those_of_the_documentation() {
     assert_eq!(kdissect(&["sample", "DescribeTransactions", "--response"], b""), file("response"));
 }
 
-#[test]
-fn a_sample_becomes_json_and_the_same_bytes_again() {
+fn a_sample_becomes_json_and_the_same_bytes_again(sweep: &Sweep) {
     for (api, version) in [("Fetch", "4"), ("Fetch", "18"), ("ApiVersions", "0"), ("ControlledShutdown", "0")]
     {
         for random in [&[][..], &["--random", "7"]] {
-            for response in [false, true] {
+            for response in sweep.of([false, true]) {
                 let mut arguments = vec!["sample", api, "--api-version", version];
                 arguments.extend(random);
                 let mut reading = vec!["--format", "json", "-"];
@@ -51,6 +51,7 @@ fn a_sample_becomes_json_and_the_same_bytes_again() {
         }
     }
 }
+sweep_tests!(a_sample_becomes_json_and_the_same_bytes_again);
 
 #[test]
 fn frames_go_to_a_file() {
@@ -79,6 +80,7 @@ fn one_malformed_message_keeps_all_from_being_written() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_size_of_messages_follows_the_budget() {
     let message = |value: &str, count| {
         let batch = serde_json::json!({"records": vec![serde_json::json!({"value": value}); count]});

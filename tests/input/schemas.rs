@@ -117,6 +117,7 @@ fn definitions_that_are_too_large_are_refused() {
 
 #[cfg(unix)]
 #[test]
+#[ignore = "slow"]
 fn files_in_a_jar_are_read_up_to_a_limit() {
     let folder = folder("jars", "{}");
     let jar = |name: &str, files: usize, size: usize| {

@@ -6,6 +6,7 @@ use serde_json::json;
 
 use crate::common;
 use crate::common::program::{Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
 
 const CAPTURE: &str = "samples/captures/java_errors.pcap";
 
@@ -15,10 +16,9 @@ fn selected(options: &[&str]) -> Vec<u64> {
     list.lines().filter_map(|line| line.split_whitespace().next()?.parse().ok()).collect()
 }
 
-#[test]
-fn other_spellings_select_the_same_messages() {
+fn other_spellings_select_the_same_messages(sweep: &Sweep) {
     let all = selected(&[]).len();
-    for (typed, plain) in [
+    for (typed, plain) in sweep.of([
         ("kafka.api_key eq 0 AND direction = 'request'", "api == Produce && request"),
         ("api not in (METADATA, API_VERSIONS)", "api != Metadata && api != ApiVersions"),
         ("api in {0 3}", "api in (0, 3)"),
@@ -39,12 +39,13 @@ fn other_spellings_select_the_same_messages() {
         ("latency_ns > 90000000", "latency > 90ms"),
         ("api == Produce && is_control == false", "topics.partitions.records.isControl == 0"),
         ("value_size >= 0", "records > 0"),
-    ] {
+    ]) {
         let found = selected(&["--where", typed]);
         assert!((1..all).contains(&found.len()), "{typed}");
         assert_eq!(found, selected(&["--where", plain]), "{typed}");
     }
 }
+sweep_tests!(other_spellings_select_the_same_messages);
 
 #[test]
 fn names_that_probably_mean_something_else_have_a_note() {

@@ -3,6 +3,7 @@
 use std::{fs, io};
 
 use crate::common::program::{Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::{self, samples};
 use kdissect::protocol::tree::Limits;
 use kdissect::{
@@ -65,33 +66,32 @@ fn in_every_configuration(files: &[&[u8]], keys: &[u8], first: Option<u64>, reco
     plain
 }
 
-#[test]
-fn threads_and_fast_paths_change_nothing() {
+fn threads_and_fast_paths_change_nothing(sweep: &Sweep) {
     for file in common::files(&samples().join("captures"), "pcap") {
         let (bytes, keys) =
             (fs::read(&file).unwrap(), fs::read(file.with_extension("keys")).unwrap_or_default());
-        for records in [false, true] {
+        for records in sweep.of([false, true]) {
             assert!(in_every_configuration(&[&bytes], &keys, None, records).len() > 2, "{file:?}");
         }
     }
     let (errors, tls, broken) = (sample("java_errors.pcap"), sample("java_tls_suites.pcap"), damaged());
     for files in [&[&errors[..]][..], &[&broken], &[&errors, &broken[..9], &tls, &broken]] {
-        for first in [None, Some(1), Some(20)] {
+        for first in sweep.of([None, Some(1), Some(20)]) {
             assert!(in_every_configuration(files, b"", first, false).len() > first.unwrap_or(40) as usize);
         }
     }
 }
+sweep_tests!(threads_and_fast_paths_change_nothing);
 
-#[test]
-fn the_program_the_library_and_the_page_agree() {
+fn the_program_the_library_and_the_page_agree(sweep: &Sweep) {
     let with_secrets = fs::read("tests/compatibility/stored/secrets.pcapng").unwrap();
     let folder = tempfile::tempdir().unwrap();
-    for (bytes, has_messages) in [
+    for (bytes, has_messages) in sweep.of([
         (sample("java_errors.pcap"), true),
         (with_secrets, true),
         (damaged(), true),
         (sample("kafkajs_tls.pcap"), false),
-    ] {
+    ]) {
         fs::write(folder.path().join("capture"), &bytes).unwrap();
         let program = |format| kdissect(["--format", format, "capture"]).current_dir(folder.path()).run();
         let mut found = Collector::new(Definitions::embedded());
@@ -111,6 +111,7 @@ fn the_program_the_library_and_the_page_agree() {
         assert!(kdissect::to_html(&bytes, "capture").unwrap() == program("html").text());
     }
 }
+sweep_tests!(the_program_the_library_and_the_page_agree);
 
 #[test]
 fn a_connection_can_be_fed_in_any_pieces() {

@@ -16,6 +16,7 @@ use super::tls_peer::{
 };
 use crate::common;
 use crate::common::program::{Ran, Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
 use crate::input::kafka_json::class_path;
 
 const STORES: usize = 300;
@@ -76,8 +77,7 @@ fn a_store_has_what_kafka_reads_from_it() {
     assert!((STORES / 20..STORES / 2).contains(&refused), "{refused}");
 }
 
-#[test]
-fn each_form_of_a_key_logs_in_with_its_password_and_with_no_other() {
+fn each_form_of_a_key_logs_in_with_its_password_and_with_no_other(sweep: &Sweep) {
     let broker = mutual_broker();
     let chain = format!("ssl.keystore.certificate.chain={}", inline(&certificates_of(CLIENT)));
     let mut forms = Vec::new();
@@ -89,7 +89,7 @@ fn each_form_of_a_key_logs_in_with_its_password_and_with_no_other() {
         forms.push((format!("ssl.keystore.location={FOLDER}/{name}"), STORE_PASSWORD));
     }
     forms.push((format!("ssl.keystore.location={FOLDER}/keystore.jks\n{STORE_PASSWORD}"), KEY_PASSWORD));
-    for (form, password) in forms {
+    for (form, password) in sweep.of(forms) {
         let settings = format!("ssl.ca.location={CA}\n{form}");
         let (setting, secret) = password.split_once('=').unwrap();
         let variable = format!("KDISSECT_{}", setting.to_uppercase().replace('.', "_"));
@@ -103,6 +103,7 @@ fn each_form_of_a_key_logs_in_with_its_password_and_with_no_other() {
         assert!(send_with(&wrong).env(variable, secret).run().ok().contains("orchard"));
     }
 }
+sweep_tests!(each_form_of_a_key_logs_in_with_its_password_and_with_no_other);
 
 #[test]
 fn a_truststore_checks_its_password_if_it_needs_or_has_one() {

@@ -12,6 +12,7 @@ use super::tls_peer::{
     BROKER, CA, CLIENT, SELF_SIGNED, describe, fixture, inline, properties, read, send, send_with, tls_broker,
 };
 use crate::common::program::{Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
 
 #[test]
 fn each_broker_is_dialed_and_verified_by_its_own_name() {
@@ -94,8 +95,7 @@ fn a_certificate_must_be_trusted_and_each_failure_says_what_helps() {
     }
 }
 
-#[test]
-fn each_way_of_giving_trust_checks_the_authority_the_name_and_the_date() {
+fn each_way_of_giving_trust_checks_the_authority_the_name_and_the_date(sweep: &Sweep) {
     let [signed, own, expired] =
         [BROKER, SELF_SIGNED, &fixture("expired.pem")].map(|file| tls_broker(file, false, describe));
     let folder = tempfile::tempdir().unwrap();
@@ -123,7 +123,7 @@ fn each_way_of_giving_trust_checks_the_authority_the_name_and_the_date() {
         (format!("ssl.truststore.location={pkcs12}\n{password}"), &[], SELF_SIGNED),
     ] {
         let any_name = "ssl.endpoint.identification.algorithm=";
-        for (host, port, more, status, said) in [
+        for (host, port, more, status, said) in sweep.of([
             ("localhost", signed, "", 0, ""),
             ("127.0.0.1", signed, "", 2, "subject alternative names"),
             ("localhost", own, "", 2, "not signed by a trusted CA"),
@@ -131,7 +131,7 @@ fn each_way_of_giving_trust_checks_the_authority_the_name_and_the_date() {
             ("127.0.0.1", signed, any_name, 0, "turns off the check of the broker's name"),
             ("127.0.0.1", own, any_name, 2, "not signed by a trusted CA"),
             ("127.0.0.1", expired, any_name, 2, "expired at"),
-        ] {
+        ]) {
             let file = properties(&format!("{host}:{port}"), &format!("{trust}\n{more}"));
             let ran =
                 send_with(&file).args(options).env("SSL_CERT_FILE", system).env_remove("SSL_CERT_DIR").run();
@@ -143,6 +143,7 @@ fn each_way_of_giving_trust_checks_the_authority_the_name_and_the_date() {
         }
     }
 }
+sweep_tests!(each_way_of_giving_trust_checks_the_authority_the_name_and_the_date);
 
 #[test]
 fn a_trusted_certificate_that_is_no_ca_vouches_only_for_itself() {

@@ -9,6 +9,7 @@ use std::process::Stdio;
 
 use crate::common::copy_directory;
 use crate::common::program::kdissect;
+use crate::common::sweep::{Sweep, sweep_tests};
 
 #[test]
 fn commands_print_what_stands_beside_them() {
@@ -62,8 +63,7 @@ fn a_capture_on_standard_input_is_the_same_as_in_a_file() {
     }
 }
 
-#[test]
-fn a_password_in_a_capture_is_hidden_unless_it_is_asked_for() {
+fn a_password_in_a_capture_is_hidden_unless_it_is_asked_for(sweep: &Sweep) {
     // As text, as hex, and as the base64 of a PLAIN token with it.
     let forms = ["alice-secret", "61 6c 69 63 65 2d 73 65 63", "AGFsaWNlAGFsaWNlLXNlY3JldA"];
     let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("samples/captures");
@@ -76,14 +76,14 @@ fn a_password_in_a_capture_is_hidden_unless_it_is_asked_for() {
             let text = String::from_utf8(output.stdout).unwrap();
             forms.iter().any(|form| text.contains(form))
         };
-        for arguments in [
+        for arguments in sweep.of([
             &["list"][..],
             &["--view", "tree"],
             &["--view", "page"],
             &["--view", "bytes"],
             &["--format", "json"],
             &["--format", "html"],
-        ] {
+        ]) {
             assert!(!has_password(arguments), "{name} {arguments:?}");
         }
         // So that the test would see it.
@@ -95,3 +95,4 @@ fn a_password_in_a_capture_is_hidden_unless_it_is_asked_for() {
         assert!(String::from_utf8_lossy(&output.stdout).contains(forms[2]), "{name}");
     }
 }
+sweep_tests!(a_password_in_a_capture_is_hidden_unless_it_is_asked_for);

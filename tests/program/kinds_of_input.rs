@@ -4,6 +4,7 @@ use std::fs;
 
 use crate::common;
 use crate::common::program::{Ran, Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
 
 fn sample(name: &str) -> Vec<u8> {
     fs::read(common::samples().join(name)).unwrap()
@@ -17,8 +18,7 @@ fn hex(bytes: &[u8]) -> Vec<u8> {
     kdissect::protocol::codec::hex::digits(bytes).into_bytes()
 }
 
-#[test]
-fn every_command_takes_every_input_that_makes_sense() {
+fn every_command_takes_every_input_that_makes_sense(sweep: &Sweep) {
     let (frames, segment) = (sample("produce_request_v11.bin"), sample("orders-0/00000000000000000000.log"));
     let field = [&(segment.len() as u32).to_be_bytes(), &segment[..]].concat();
     let kinds = [
@@ -51,7 +51,7 @@ fn every_command_takes_every_input_that_makes_sense() {
     for (index, (kind, bytes)) in kinds.iter().enumerate() {
         let path = folder.path().join(kind);
         fs::write(&path, bytes).unwrap();
-        for (command, results) in commands {
+        for (command, results) in sweep.of(commands) {
             let expected = results[[0, 1, 1, 1, 2, 2, 2][index]];
             let mut runs = vec![kdissect(command.split(' ')).arg(&path).run()];
             // Filters make cut read twice.
@@ -66,6 +66,7 @@ fn every_command_takes_every_input_that_makes_sense() {
         }
     }
 }
+sweep_tests!(every_command_takes_every_input_that_makes_sense);
 
 #[test]
 fn frames_are_selected_alike_by_all_commands() {

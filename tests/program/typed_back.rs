@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::common::program::{Ran, Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
 
 const CAPTURE: &str = "samples/captures/java_errors.pcap";
 const FRAME: &str = "samples/metadata_request_v12.bin";
@@ -60,16 +61,15 @@ fn diff_ignores_a_path_that_it_prints() {
     assert!(!shows_records("Acks,TopicData[0].PartitionData[0].Records"));
 }
 
-#[test]
-fn a_list_and_a_repeated_filter_select_the_union() {
+fn a_list_and_a_repeated_filter_select_the_union(sweep: &Sweep) {
     for command in ["list", "--fields error"] {
-        for (option, one, other) in [
+        for (option, one, other) in sweep.of([
             ("--api", "CreateAcls", "Produce"),
             ("--api-version", "3", "18"),
             ("--topic", "orders", "countries"),
             ("--client-id", "nobody", "order-service"),
             ("--group", "nobody", "billing-errors"),
-        ] {
+        ]) {
             let of = |values: String| numbers(&format!("{command} {option} {values}"));
             let union = &of(one.to_owned()) | &of(other.to_owned());
             assert!((1..142).contains(&union.len()), "{command} {option}");
@@ -79,6 +79,7 @@ fn a_list_and_a_repeated_filter_select_the_union() {
     }
     assert_eq!(numbers("list --where number==3 --where number==7"), BTreeSet::from([3, 7]));
 }
+sweep_tests!(a_list_and_a_repeated_filter_select_the_union);
 
 #[test]
 fn related_messages_are_added_to_those_of_any_filter() {

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use crate::common::program::{Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::{files, samples};
 use kdissect::input::text::{self, Content};
 
@@ -22,8 +23,7 @@ pub fn read_back(text: &str) -> Vec<u8> {
     }
 }
 
-#[test]
-fn all_frames_and_segments_read_back() {
+fn all_frames_and_segments_read_back(sweep: &Sweep) {
     let mut inputs = [files(&samples(), "bin"), files(&samples().join("clients"), "bin")].concat();
     for folder in fs::read_dir(samples().join("../tests/kafka/recorded"))
         .unwrap()
@@ -37,15 +37,16 @@ fn all_frames_and_segments_read_back() {
         );
     }
     inputs.retain(|file| file.metadata().unwrap().len() > 0);
+    inputs.sort();
     assert!(inputs.len() > 50);
-    for file in inputs {
+    for file in sweep.of(inputs) {
         assert!(read_back(&annotated(&file, &WHOLE)) == fs::read(&file).unwrap(), "{}", file.display());
     }
 }
+sweep_tests!(all_frames_and_segments_read_back);
 
-#[test]
-fn all_captures_read_back_to_their_raw_messages() {
-    for file in files(&samples().join("captures"), "pcap") {
+fn all_captures_read_back_to_their_raw_messages(sweep: &Sweep) {
+    for file in sweep.of(files(&samples().join("captures"), "pcap")) {
         let mut options = WHOLE.to_vec();
         let keys = file.with_extension("keys");
         if keys.exists() {
@@ -56,6 +57,7 @@ fn all_captures_read_back_to_their_raw_messages() {
         assert!(read_back(&annotated(&file, &options)) == raw.bytes, "{}", file.display());
     }
 }
+sweep_tests!(all_captures_read_back_to_their_raw_messages);
 
 #[test]
 fn options_change_the_comments_but_not_the_bytes() {

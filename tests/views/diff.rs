@@ -1,5 +1,6 @@
 //! Tests of `kdissect diff`, with its complete output.
 
+use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::{self, program};
 
 use std::fs;
@@ -420,12 +421,11 @@ fn comparing_is_even_handed() {
 }
 
 /// Comparing truncated frames does not panic.
-#[test]
-fn cut_frames_are_compared_too() {
+fn cut_frames_are_compared_too(sweep: &Sweep) {
     let catalogue = Catalogue::embedded();
     let mut decoder = Decoder::new(&catalogue);
     let mut rng = fastrand::Rng::with_seed(seed());
-    for message in all_messages(&catalogue) {
+    for message in sweep.of(all_messages(&catalogue)) {
         let layout = decoder.catalogue().body_layout(message.0, message.1, message.2).unwrap();
         let frame = make_frame(&mut decoder, message, &random(layout, &mut rng), 3, "client");
         let (mut tree, mut cut_tree) = (Tree::new(), Tree::new());
@@ -440,6 +440,7 @@ fn cut_frames_are_compared_too() {
         }
     }
 }
+sweep_tests!(cut_frames_are_compared_too);
 
 #[test]
 fn bodies_and_one_text_with_two_frames() {

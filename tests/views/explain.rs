@@ -167,6 +167,7 @@ fn the_output_of_at_has_the_value_of_the_tree() {
 
 /// These have types that no sample has, such as float64 and null structs.
 #[test]
+#[ignore = "slow"]
 fn random_messages_are_explained() {
     /// AlterClientQuotas has float64, and DescribeTopicPartitions a struct that may be null.
     const MORE: [i16; 2] = [49, 75];

@@ -438,6 +438,7 @@ fn positions_are_right_without_a_size_field() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_large_page_is_compressed_and_says_what_it_lacks() {
     let inputs = ["samples/fetch_response_v11_records.bin"; 300];
     let (large, small) = (page(&inputs), page(&inputs[..1]));

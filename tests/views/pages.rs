@@ -1,6 +1,7 @@
 //! Tests of API pages. The page of DescribeTransactions must equal that in the documentation. The pages of
 //! all APIs and versions must render as text and as well-formed HTML that has every line of the tree.
 
+use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::{self, program};
 
 use std::collections::HashSet;
@@ -93,12 +94,10 @@ fn colors_change_nothing_but_colors() {
     assert_eq!(plain, printed(&["page", "Fetch"]));
 }
 
-#[test]
-fn every_page_renders_as_text_and_as_html() {
+fn every_page_renders_as_text_and_as_html(sweep: &Sweep) {
     let catalogue = Catalogue::embedded();
-    let mut pages = 0;
     for api in catalogue.apis() {
-        for version in api.versions.iter() {
+        for version in sweep.of(api.versions.iter()) {
             let page = ApiPage::new(&catalogue, api, version).unwrap();
             let what = format!("{} v{version}", api.name);
             let (text, html) = (text(&page), html(&page));
@@ -121,12 +120,10 @@ fn every_page_renders_as_text_and_as_html() {
                 assert!(html.contains(&format!("{} bytes on the wire", sample.bytes.len())), "{what}");
             }
             assert_eq!(text.matches(DEFINITION_HEADING).count(), 2, "{what}");
-            pages += 1;
         }
     }
-    assert_eq!(pages, catalogue.apis().map(|api| api.versions.iter().count()).sum::<usize>());
-    println!("{pages} pages");
 }
+sweep_tests!(every_page_renders_as_text_and_as_html);
 
 /// A line without bytes of its own, such as a bit of attributes, highlights those of its field.
 #[test]

@@ -3,15 +3,15 @@
 use std::fs;
 
 use crate::common::program::{Ran, Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::{files, samples};
 
 fn raw(arguments: &[&str]) -> Ran {
     kdissect(["--format", "raw"]).args(arguments).current_dir(samples()).run()
 }
 
-#[test]
-fn frames_are_written_as_they_are_even_if_malformed() {
-    for file in [files(&samples(), "bin"), files(&samples().join("clients"), "bin")].concat() {
+fn frames_are_written_as_they_are_even_if_malformed(sweep: &Sweep) {
+    for file in sweep.of([files(&samples(), "bin"), files(&samples().join("clients"), "bin")].concat()) {
         assert!(
             raw(&["--show-secrets", file.to_str().unwrap()]).bytes == fs::read(&file).unwrap(),
             "{file:?}"
@@ -19,6 +19,7 @@ fn frames_are_written_as_they_are_even_if_malformed() {
     }
     assert_eq!(raw(&["list_offsets_request_v5_cut.bin"]).status, 1);
 }
+sweep_tests!(frames_are_written_as_they_are_even_if_malformed);
 
 #[test]
 fn messages_and_fields_are_selected() {

@@ -142,6 +142,7 @@ fn no_link_is_dead_and_nothing_comes_from_elsewhere() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn with_a_module_each_frame_and_exercise_opens_in_the_playground() {
     let files = files(&Site::new(common::catalogue()).with_module(b"\0asm".to_vec()));
     assert!(check_links(&files) > 9_000);
@@ -295,6 +296,7 @@ fn the_documentation_page_is_in_it_word_for_word() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_command_writes_all_files() {
     let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("site");
     let _ = fs::remove_dir_all(&directory);

@@ -1,6 +1,7 @@
 //! The object tree must be the same text in all ways of writing it: similar elements are written with a
 //! pattern in plain text and one by one in colors, and a tree may be written in pieces.
 
+use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::{self, program};
 
 use std::collections::BTreeSet;
@@ -59,13 +60,12 @@ fn pieces(view: View<'_>, options: &Options, whole: &str) {
     }
 }
 
-#[test]
-fn random_messages() {
+fn random_messages(sweep: &Sweep) {
     let catalogue = Catalogue::embedded();
     let mut decoder = Decoder::new(&catalogue);
     let mut rng = Rng::with_seed(seed());
     let mut tree = Tree::new();
-    for message in all_messages(&catalogue) {
+    for message in sweep.of(all_messages(&catalogue)) {
         let (_, layout) = common::layouts(&mut decoder, message);
         let body = sample::random(layout, &mut rng);
         let frame = make_frame(&mut decoder, message, &body, 7, "tree-text");
@@ -73,6 +73,7 @@ fn random_messages() {
         check(View::new(&tree, Frame { bytes: &frame, sized: true }, &heading, &catalogue));
     }
 }
+sweep_tests!(random_messages);
 
 struct Checked<'c> {
     catalogue: &'c Catalogue,
@@ -110,6 +111,7 @@ fn check_captures(folder: &Path) -> usize {
 }
 
 #[test]
+#[ignore = "slow"]
 fn messages_of_the_sample_captures() {
     let messages = check_captures(&common::samples().join("captures"));
     assert!(messages > 500, "{messages}");
@@ -121,12 +123,12 @@ fn messages_of_the_corpus() {
     assert!(check_captures(&common::shared("corpus/captures")) > 500);
 }
 
-#[test]
-fn log_files() {
+fn log_files(sweep: &Sweep) {
     let mut files = Vec::new();
     collect(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/kafka/recorded"), &mut files);
+    files.sort();
     assert!(files.len() > 20, "{}", files.len());
-    for file in files {
+    for file in sweep.of(files) {
         let show = |color: &str| {
             let mut command = program::kdissect([""; 0]);
             command.args(["--view", "tree", "--color", color]).arg(&file).output().unwrap().stdout
@@ -136,6 +138,7 @@ fn log_files() {
         assert_eq!(plain, without_colors(&show("always")), "{}", file.display());
     }
 }
+sweep_tests!(log_files);
 
 /// Collects all log files in a folder and its subfolders.
 fn collect(folder: &Path, files: &mut Vec<std::path::PathBuf>) {

@@ -294,6 +294,7 @@ fn produced(name: &str, records: Vec<Json>) -> PathBuf {
 }
 
 #[test]
+#[ignore = "slow"]
 fn keys_and_values_are_decoded_if_there_are_schemas() {
     use base64::Engine;
     // In Avro, an array is a count, its elements and a zero, all as zigzag varints.

@@ -10,6 +10,7 @@ use parquet::file::reader::{FileReader, SerializedFileReader};
 use super::data_sets::files;
 use crate::common;
 use crate::common::program::{Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
 
 /// The number of rows of each table.
 fn counts(folder: &Path) -> [usize; 4] {
@@ -23,10 +24,9 @@ fn counts(folder: &Path) -> [usize; 4] {
         .map(|table| files(&folder.join(table)).iter().map(|path| rows(path)).sum())
 }
 
-#[test]
-fn excerpts_and_rotated_files_leave_each_row_once() {
+fn excerpts_and_rotated_files_leave_each_row_once(sweep: &Sweep) {
     let capture = fs::read(common::samples().join("captures/java_transactions.pcap")).unwrap();
-    for format in ["parquet", "csv", "ndjson"] {
+    for format in sweep.of(["parquet", "csv", "ndjson"]) {
         let folder = tempfile::tempdir().unwrap();
         for (name, numbers) in [("a", 1..40), ("b", 40..90), ("c", 90..u64::MAX)] {
             let (mut reader, mut writer) =
@@ -58,6 +58,7 @@ fn excerpts_and_rotated_files_leave_each_row_once() {
         assert_eq!(export("halves", "a b c --responses"), whole, "{format}");
     }
 }
+sweep_tests!(excerpts_and_rotated_files_leave_each_row_once);
 
 #[test]
 fn segments_have_a_row_for_each_record_even_if_they_grow() {

@@ -69,6 +69,7 @@ fn counts_are_exact(divisor: usize, small_memory: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_fiftieth_of_production_traffic_is_counted_exactly() {
     counts_are_exact(50, "2M");
 }

@@ -13,6 +13,7 @@ use tempfile::TempDir;
 use super::data_sets::files;
 use crate::common;
 use crate::common::program::{PATH, Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
 
 /// Each way to write a file, up to the name of the output. Arguments with a dot are inputs.
 const COMMANDS: [&str; 17] = [
@@ -122,9 +123,8 @@ fn failures_change_nothing(folder: &Folder, line: &str) {
     assert!(folder.contents() == before, "{line}");
 }
 
-#[test]
-fn every_command_writes_safely() {
-    for line in COMMANDS {
+fn every_command_writes_safely(sweep: &Sweep) {
+    for line in sweep.of(COMMANDS) {
         let folder = Folder::new();
         inputs_are_refused(&folder, line);
         assert!(matches!(folder.shell("umask 027", line), Some(0 | 1)), "{line}");
@@ -152,6 +152,7 @@ fn every_command_writes_safely() {
     fs::write(folder.path("out/index.html"), "old").unwrap();
     failures_change_nothing(&folder, line);
 }
+sweep_tests!(every_command_writes_safely);
 
 #[test]
 fn new_keys_definitions_and_redirections_are_inputs_too() {

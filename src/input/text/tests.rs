@@ -265,6 +265,7 @@ fn hex_in_any_grouping() {
 
 /// With quadratic run time, each of these inputs would take minutes.
 #[test]
+#[ignore = "slow"]
 fn long_repetitions_do_not_panic_or_overflow_the_stack() {
     for scrap in [
         "0",

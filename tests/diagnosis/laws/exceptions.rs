@@ -1,4 +1,5 @@
-//! The variants of recordings for which the law of `less_evidence` cannot hold. The other laws have no exceptions.
+//! The variants of recordings for which the law of `less_evidence` cannot hold. The other laws have no
+//! exceptions.
 
 use super::Violation;
 use super::less_evidence::VANTAGES;

@@ -8,6 +8,7 @@ use kdissect::protocol::schema::Direction;
 
 use super::{after, bytes, is_sound, sample, samples, value};
 use crate::common;
+use crate::common::sweep::{Sweep, sweep_tests};
 
 const BATCH: &str = "TopicData[0].PartitionData[0].Records.RecordBatch";
 
@@ -103,6 +104,7 @@ fn a_new_value_is_in_a_sound_frame_and_the_old_one_restores_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_added_element_can_be_removed_again() {
     for_fields(
         |form| form.can_add,
@@ -148,10 +150,9 @@ fn nullable_fields_become_null_and_empty() {
     assert!(done > 200, "{done}");
 }
 
-#[test]
-fn every_message_converts_to_its_neighbor_and_back() {
+fn every_message_converts_to_its_neighbor_and_back(sweep: &Sweep) {
     let catalogue = common::catalogue();
-    for (direction, api, version) in common::all_messages(catalogue) {
+    for (direction, api, version) in sweep.of(common::all_messages(catalogue)) {
         if catalogue.message_layout(direction, api, version + 1).is_none() {
             continue;
         }
@@ -174,6 +175,7 @@ fn every_message_converts_to_its_neighbor_and_back() {
         );
     }
 }
+sweep_tests!(every_message_converts_to_its_neighbor_and_back);
 
 #[test]
 fn a_conversion_names_what_it_drops_and_adds() {

@@ -18,6 +18,7 @@ use super::{logs, views};
 use crate::common::commands::{COMMANDS, outputs};
 use crate::common::make_frame;
 use crate::common::program::{Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::terminal::explore;
 
 /// The status, and the output of both streams.
@@ -62,13 +63,12 @@ fn explore_has_no_secret_unless_it_is_asked_for() {
     assert!(found("--show-secrets").is_some());
 }
 
-#[test]
-fn no_output_has_a_secret_unless_it_is_asked_for() {
+fn no_output_has_a_secret_unless_it_is_asked_for(sweep: &Sweep) {
     let password = secret(600);
     let (file, needles) = planted_capture(&password);
     let (mut leaks, pasted) = (Leaks::default(), hex::digits(&login(2, &password)));
     // These two copy packets, to a file that only its owner can read.
-    for output in outputs().iter().filter(|output| !matches!(output.command, "cut" | "decrypt")) {
+    for output in sweep.of(outputs().iter().filter(|output| !matches!(output.command, "cut" | "decrypt"))) {
         let arguments = output.for_capture(file.path().to_str().unwrap(), "1,2");
         let (status, out) = run(&arguments);
         assert!(status < 2 || arguments.contains(&"raw"), "{arguments:?}: {}", out.escape_ascii());
@@ -84,6 +84,7 @@ fn no_output_has_a_secret_unless_it_is_asked_for() {
     }
     leaks.none();
 }
+sweep_tests!(no_output_has_a_secret_unless_it_is_asked_for);
 
 #[test]
 fn a_suggested_command_repeats_only_bytes_without_secrets() {

@@ -3,6 +3,7 @@
 
 use std::io;
 
+use crate::common::sweep::{Sweep, sweep_tests};
 use kdissect::capture::reader::Frames;
 use kdissect::input::conversation::Wanted;
 use kdissect::protocol::decode::{Decoder, Frame};
@@ -85,8 +86,7 @@ fn faults(planted: &Planted) -> Vec<(String, Vec<u8>)> {
 }
 
 /// Tries a sample of the faults. `KDISSECT_ONE_FAULT_IN=1` tries all of them, which takes minutes.
-#[test]
-fn faults_of_each_message() {
+fn faults_of_each_message(sweep: &Sweep) {
     let one_in: u32 = std::env::var("KDISSECT_ONE_FAULT_IN").map_or(12, |number| number.parse().unwrap());
     let catalogue = Catalogue::embedded();
     let (mut decoder, mut leaks) = (Decoder::new(&catalogue), Leaks::default());
@@ -95,7 +95,7 @@ fn faults_of_each_message() {
         let (needles, before) = (planted.needles(), [HEARTBEAT, &planted.before].concat());
         // Long messages get no more attempts than short ones.
         let one_in = 1 + (one_in - 1) * (1 + planted.frame.len() as u32 / 100);
-        for (fault, bytes) in faults(&planted).into_iter().filter(|_| random.u32(..one_in) == 0) {
+        for (fault, bytes) in sweep.of(faults(&planted).into_iter().filter(|_| random.u32(..one_in) == 0)) {
             let mut look = |way: &str, out: &[u8]| {
                 leaks.look(&needles, out, || format!("{}, {fault}, {way}", planted.name))
             };
@@ -110,6 +110,7 @@ fn faults_of_each_message() {
     }
     leaks.none();
 }
+sweep_tests!(faults_of_each_message);
 
 #[test]
 fn the_rest_of_a_password_is_hidden_and_the_next_message_is_not() {

@@ -10,6 +10,7 @@ use kdissect::protocol::layout::Kind;
 use kdissect::protocol::tree::Tree;
 
 use super::messages::{oldest_and_newest, planted};
+use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::{self, catalogue};
 
 const SASL_AUTHENTICATE: i16 = 36;
@@ -24,8 +25,7 @@ fn shows(input: &[u8], text: &str) -> bool {
     at.is_some_and(|at| !tree.secret_ranges(bytes).iter().any(|range| range.contains(&(at + text.len() / 2))))
 }
 
-#[test]
-fn bodies_hide_their_secrets_with_and_without_a_size_field() {
+fn bodies_hide_their_secrets_with_and_without_a_size_field(sweep: &Sweep) {
     let (mut decoder, mut tree, mut leaks) = (Decoder::new(catalogue()), Tree::new(), Vec::new());
     // Any frame can be read as the body of SaslAuthenticate, so only the shape of a token hides it.
     let all = oldest_and_newest(planted(&mut decoder, false));
@@ -33,7 +33,7 @@ fn bodies_hide_their_secrets_with_and_without_a_size_field() {
         common::decode(&mut decoder, planted.message, &planted.frame, &mut tree);
         let body =
             tree.nodes.iter().find(|node| node.kind() == Kind::Body).unwrap().bytes(&planted.frame[..]);
-        for input in [body, &[&(body.len() as u32).to_be_bytes(), body].concat()] {
+        for input in sweep.of([body, &[&(body.len() as u32).to_be_bytes(), body].concat()]) {
             if planted.secrets.iter().any(|secret| shows(input, secret)) {
                 leaks.push(format!("{}, {} of {} bytes", planted.name, input.len(), body.len()));
             }
@@ -41,6 +41,7 @@ fn bodies_hide_their_secrets_with_and_without_a_size_field() {
     }
     assert!(leaks.is_empty(), "{leaks:#?}");
 }
+sweep_tests!(bodies_hide_their_secrets_with_and_without_a_size_field);
 
 #[test]
 fn a_config_that_matches_another_body_hides_its_secret() {

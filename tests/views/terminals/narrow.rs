@@ -11,6 +11,7 @@ use kdissect::render::message::tree::{parts, write_tree};
 use kdissect::render::{Docs, Options, Theme, View};
 
 use super::in_terminal;
+use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::{self, all_messages, catalogue, decode, files, make_frame, samples};
 
 fn written(view: View<'_>, docs: Docs, width: Option<usize>) -> String {
@@ -54,12 +55,11 @@ fn check(view: View<'_>, docs: Docs, width: usize) {
     }
 }
 
-#[test]
-fn messages_of_all_apis() {
+fn messages_of_all_apis(sweep: &Sweep) {
     let mut decoder = Decoder::new(catalogue());
     let mut random = Rng::with_seed(common::seed());
     let mut tree = Tree::new();
-    for message in all_messages(catalogue()) {
+    for message in sweep.of(all_messages(catalogue())) {
         let body = sample::random(common::layouts(&mut decoder, message).1, &mut random);
         let frame = make_frame(&mut decoder, message, &body, 7, "narrow");
         let heading = decode(&mut decoder, message, &frame, &mut tree);
@@ -68,6 +68,7 @@ fn messages_of_all_apis() {
         check(view, docs, random.usize(60..=120));
     }
 }
+sweep_tests!(messages_of_all_apis);
 
 #[test]
 fn requests_with_records_and_payloads() {

@@ -7,6 +7,7 @@ use std::process::{Command, Stdio};
 
 use super::{folder, kdissect};
 use crate::common::program;
+use crate::common::sweep::{Sweep, sweep_tests};
 
 /// A run of each command that writes to standard output, with its exit status if the output can be written.
 const RUNS: [(&[&str], i32); 19] = [
@@ -58,10 +59,9 @@ fn closed(folder: &Path, arguments: &[&str], closing: &str) -> Command {
     command
 }
 
-#[test]
-fn output_that_cannot_be_written_is_an_error() {
-    let folder = prepared("output");
-    for (arguments, _) in RUNS {
+fn output_that_cannot_be_written_is_an_error(sweep: &Sweep) {
+    let folder = prepared(&sweep.own_name("output"));
+    for (arguments, _) in sweep.of(RUNS) {
         let mut runs = vec![closed(&folder, arguments, ">&-")];
         runs.extend(full().map(|full| {
             let mut command = kdissect(&folder);
@@ -76,11 +76,13 @@ fn output_that_cannot_be_written_is_an_error() {
         }
     }
 }
+sweep_tests!(output_that_cannot_be_written_is_an_error);
 
-#[test]
-fn errors_that_cannot_be_written_change_nothing() {
-    let folder = prepared("errors");
-    for (arguments, status) in RUNS.into_iter().chain([(&["--nonsense"][..], 2), (&["missing.bin"], 2)]) {
+fn errors_that_cannot_be_written_change_nothing(sweep: &Sweep) {
+    let folder = prepared(&sweep.own_name("errors"));
+    for (arguments, status) in
+        sweep.of(RUNS.into_iter().chain([(&["--nonsense"][..], 2), (&["missing.bin"], 2)]))
+    {
         let expected = kdissect(&folder).args(arguments).output().unwrap();
         assert_eq!(expected.status.code(), Some(status), "{arguments:?}");
         let mut runs = vec![closed(&folder, arguments, "2>&-")];
@@ -100,6 +102,7 @@ fn errors_that_cannot_be_written_change_nothing() {
         assert_eq!(status.code(), Some(2));
     }
 }
+sweep_tests!(errors_that_cannot_be_written_change_nothing);
 
 /// The same as with `head`.
 #[test]

@@ -10,6 +10,7 @@ use super::{folder, frames, in_terminal, kdissect, text};
 use crate::common::capture_files::{Captured, Order, Pcap, pcap};
 use crate::common::commands::{Output, outputs};
 use crate::common::packets::{Layer, TcpSegment, link_type, wrap};
+use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::terminal::explore;
 
 /// Characters that change the colors or the title of a terminal, move the cursor back, begin a line that
@@ -116,9 +117,8 @@ fn messages() -> serde_json::Value {
     ])
 }
 
-#[test]
-fn messages_and_the_names_of_their_files() {
-    let folder = folder("messages");
+fn messages_and_the_names_of_their_files(sweep: &Sweep) {
+    let folder = folder(&sweep.own_name("messages"));
     let messages = frames(&messages());
     // Names of files and folders cannot contain a slash.
     let name = format!("{HARMFUL}.bin");
@@ -126,17 +126,18 @@ fn messages_and_the_names_of_their_files() {
     fs::write(folder.join("heartbeat.bin"), &messages[4]).unwrap();
     // Truncated, so that there is output on standard error too.
     fs::write(folder.join(format!("{HARMFUL}.cut")), &messages[5][..messages[5].len() - 9]).unwrap();
-    for view in VIEWS.into_iter().chain(MARKUP) {
+    for view in sweep.of(VIEWS.into_iter().chain(MARKUP)) {
         send(&folder, &[view, &[name.as_str()]].concat(), true);
         send(&folder, &[view, &[&name, &format!("{HARMFUL}.cut")]].concat(), true);
     }
     for form in ["text", "json"] {
-        for frame in ["1,3", "2,4", "5,5", "6,6"] {
+        for frame in sweep.of(["1,3", "2,4", "5,5", "6,6"]) {
             send(&folder, &["diff", "--format", form, "--frame", frame, &name, &name], true);
         }
         send(&folder, &["diff", "--format", form, "--ignore", HARMFUL, &name, "heartbeat.bin"], true);
     }
 }
+sweep_tests!(messages_and_the_names_of_their_files);
 
 /// A capture of the messages, with the last one twice so that `diff` has two of a kind.
 fn capture() -> Vec<u8> {
@@ -174,14 +175,13 @@ fn is_binary(output: &Output) -> bool {
     output.arguments.iter().any(|word| matches!(*word, "raw" | "cut" | "scrub" | "decrypt"))
 }
 
-#[test]
-fn captures() {
-    let (folder, capture) = (folder("captures"), capture());
+fn captures(sweep: &Sweep) {
+    let (folder, capture) = (folder(&sweep.own_name("captures")), capture());
     let name = format!("{HARMFUL}.pcap");
     fs::write(folder.join(&name), &capture).unwrap();
     fs::write(folder.join(format!("{HARMFUL}.cut")), &capture[..capture.len() - 5]).unwrap();
     fs::write(folder.join(format!("{HARMFUL}.none")), &capture[..24]).unwrap();
-    for output in outputs().iter().filter(|output| !is_exact(output)) {
+    for output in sweep.of(outputs().iter().filter(|output| !is_exact(output))) {
         let arguments = output.for_capture(&name, "6,7");
         // An error would show the text too, in the name of the file.
         let ran = kdissect(&folder).args(&arguments).output().unwrap();
@@ -199,6 +199,7 @@ fn captures() {
     let tree = text(&kdissect(&folder).args(["--view", "tree", "--api", "Fetch", &name]).output().unwrap());
     assert!(tree.contains("bZlUgAAAQACAAAAAAAAAAA (evil\\u{1b}"), "{tree}");
 }
+sweep_tests!(captures);
 
 #[test]
 #[ignore = "needs script"]
@@ -240,9 +241,8 @@ fn exact_data_on_a_terminal() {
     assert!(on_terminal(&[&lines[..], &["-o", "/dev/tty"]].concat(), 3).contains(r"evil\u{1b}[2J"));
 }
 
-#[test]
-fn files_of_a_log() {
-    let folder = folder("log");
+fn files_of_a_log(sweep: &Sweep) {
+    let folder = folder(&sweep.own_name("log"));
     let partition = folder.join(format!("{HARMFUL}-0"));
     fs::create_dir_all(&partition).unwrap();
     let line = HARMFUL.replace(['\n', '\r'], "");
@@ -266,20 +266,20 @@ fn files_of_a_log() {
     ] {
         let path = partition.join(name);
         fs::write(&path, &content).unwrap();
-        for view in VIEWS {
+        for view in sweep.of(VIEWS) {
             send(&folder, &[view, &[path.to_str().unwrap()]].concat(), true);
             send(&folder, &[view, &["--topic", HARMFUL, path.to_str().unwrap()]].concat(), true);
         }
     }
     send(&folder, &[partition.to_str().unwrap()], true);
 }
+sweep_tests!(files_of_a_log);
 
-#[test]
-fn arguments() {
-    let folder = folder("arguments");
+fn arguments(sweep: &Sweep) {
+    let folder = folder(&sweep.own_name("arguments"));
     let flag = format!("--{HARMFUL}");
     let path = format!("missing/{HARMFUL}");
-    for arguments in [
+    for arguments in sweep.of([
         &[HARMFUL][..],
         &[&flag],
         &[&format!("{flag}={HARMFUL}")],
@@ -308,7 +308,7 @@ fn arguments() {
         &["--response", "--api", HARMFUL, "--api-version", "1", "--hex", "00"],
         &["--schemas", HARMFUL, "--hex", "00"],
         &["apis", "--schemas", &path],
-    ] {
+    ]) {
         send(&folder, arguments, true);
     }
     // Text that is not a notation for bytes is not quoted.
@@ -316,6 +316,7 @@ fn arguments() {
     send(&folder, &["--base64", HARMFUL], false);
     send(&folder, &["diff", "--hex", HARMFUL, "--base64", HARMFUL], false);
 }
+sweep_tests!(arguments);
 
 #[cfg(unix)]
 #[test]
