@@ -2,6 +2,7 @@
 #![allow(dead_code, reason = "each test uses a part of it")]
 
 pub mod batches;
+pub mod broker;
 pub mod capture_files;
 pub mod commands;
 pub mod cut_captures;

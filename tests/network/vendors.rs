@@ -7,48 +7,22 @@ use std::process::Command;
 
 use super::running::Proxy;
 use super::tls_peer::{CA, CLIENT, FOLDER, SELF_SIGNED, certificates_of, fixture, inline, read};
+use crate::common::broker::RealBroker;
 use crate::common::program::{Run, kdissect};
 
 const CLUSTER: &str = "kdissectTestCluster000";
 const MODULES: &str = "org.apache.kafka.common.security";
 
-/// A broker with TLS, which is stopped when it is dropped.
-struct RealBroker(tempfile::TempDir);
-
-impl RealBroker {
-    fn start() -> RealBroker {
-        let broker = RealBroker(tempfile::tempdir().unwrap());
-        let mut settings = "listener.name.ssl.ssl.client.auth=required".to_owned();
-        for listener in ["listener.name.ssl.ssl", "listener.name.sasl_ssl.ssl"] {
-            settings += &format!("\n{listener}.keystore.location={FOLDER}/keystore.p12");
-            settings += &format!("\n{listener}.keystore.password=store-secret");
-            settings += &format!("\n{listener}.truststore.location={FOLDER}/truststore.p12");
-            settings += &format!("\n{listener}.truststore.password=trust-secret");
-        }
-        let mut script = broker.script("start");
-        // Its certificate has this name.
-        script.env("BROKER_HOST", "localhost");
-        script.env("TLS_KEYSTORE", "replaced for each listener").env("EXTRA_PROPERTIES", settings).run().ok();
-        broker
+/// Starts a broker with TLS.
+fn broker_with_tls() -> RealBroker {
+    let mut settings = "listener.name.ssl.ssl.client.auth=required".to_owned();
+    for listener in ["listener.name.ssl.ssl", "listener.name.sasl_ssl.ssl"] {
+        settings += &format!("\n{listener}.keystore.location={FOLDER}/keystore.p12");
+        settings += &format!("\n{listener}.keystore.password=store-secret");
+        settings += &format!("\n{listener}.truststore.location={FOLDER}/truststore.p12");
+        settings += &format!("\n{listener}.truststore.password=trust-secret");
     }
-
-    fn script(&self, action: &str) -> Command {
-        let mut command = Command::new("tests/kafka/broker.sh");
-        command.arg(action).arg(self.0.path());
-        command
-    }
-
-    fn address(&self, listener: &str) -> String {
-        let ports = fs::read_to_string(self.0.path().join("ports")).unwrap();
-        let port = ports.lines().find_map(|line| line.strip_prefix(&format!("{listener}_PORT=")));
-        format!("localhost:{}", port.unwrap())
-    }
-}
-
-impl Drop for RealBroker {
-    fn drop(&mut self) {
-        _ = self.script("stop").output();
-    }
+    RealBroker::start(&[("TLS_KEYSTORE", "replaced for each listener"), ("EXTRA_PROPERTIES", &settings)])
 }
 
 /// The files by the name of their style.
@@ -110,11 +84,11 @@ fn with_file(arguments: &[&str], file: &Path) -> Command {
 #[test]
 #[ignore = "needs Java, Maven and Kafka"]
 fn a_file_that_works_in_kafkas_client_works_with_both_commands() {
-    let broker = RealBroker::start();
+    let broker = broker_with_tls();
     let mut files = Vec::new();
     for (name, text) in styles(&broker) {
-        files.push(broker.0.path().join(name));
-        fs::write(broker.0.path().join(name), text).unwrap();
+        files.push(broker.folder().join(name));
+        fs::write(broker.folder().join(name), text).unwrap();
     }
     let class_path = Command::new("tests/kafka/classpath.sh").run().ok();
     let mut java = Command::new("java");
