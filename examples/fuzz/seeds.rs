@@ -10,12 +10,12 @@ use kdissect::capture::tcp::{
 };
 use kdissect::capture::{Layers, PacketReader, Stretch};
 use kdissect::input::conversation::{Conversation, Wanted};
-use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::encode::frame::{HeaderValues, assemble};
 use kdissect::protocol::encode::message::encode;
 use kdissect::protocol::encode::sample;
-use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::layout::compile::compile;
+use kdissect::protocol::layout::{Catalogue, builtin};
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
 use kdissect::render::View;
@@ -102,7 +102,9 @@ pub fn of(entry: &str, random: &mut Rng) -> Vec<Vec<u8>> {
         "diff" => messages(random).into_iter().map(|frame| frame.repeat(2)).collect(),
         "repairs" => {
             let seed = |frame: Vec<u8>| [&[0, 0, 0][..], &frame, &[0]].concat();
-            messages(random).into_iter().map(seed).collect()
+            let unsealed = produce_requests()
+                .map(|request| [vec![0; 3], without_checksums(&catalogue, request)].concat());
+            messages(random).into_iter().map(seed).chain(unsealed).collect()
         }
         "parts" => parts(&catalogue, random),
         "record_schemas" => {
@@ -327,4 +329,17 @@ fn exchanges(catalogue: &Catalogue, random: &mut Rng) -> Vec<Vec<u8>> {
         frames.concat()
     };
     apis.flat_map(|api| api.versions.iter().map(|version| (api.key, version))).map(exchange).collect()
+}
+
+/// A request whose checksums were never filled in. With a real one, a mutation of its batch counts as damage, and is
+/// not repaired.
+fn without_checksums(catalogue: &Catalogue, mut request: Vec<u8>) -> Vec<u8> {
+    let mut tree = Tree::new();
+    Decoder::new(catalogue).request(Frame { bytes: &request, sized: true }, &mut tree);
+    for node in tree.nodes.iter().filter(|node| node.is_in_frame()) {
+        if node.is_builtin(builtin::CRC_32C) || node.is_builtin(builtin::CRC_32) {
+            request[node.start() as usize..node.stop() as usize].fill(0);
+        }
+    }
+    request
 }

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::tcp::PacketRef;
 use super::{Endpoint, Identity, Side, Summary, Time};
+use crate::inspect::matching::repair::Suspect;
 use crate::protocol::decode::{Frame, Heading};
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
@@ -116,6 +117,14 @@ impl Message<'_> {
             Direction::Request => [self.from, self.to],
             Direction::Response => [self.to, self.from],
         }
+    }
+
+    /// The message for a search for its mistake. One with missing bytes was valid when it was sent.
+    #[doc(hidden)]
+    pub fn suspect(&self) -> Option<Suspect<'_>> {
+        let is_guess = matches!(self.identity, Identity::Unmatched(_));
+        (self.missing == 0)
+            .then(|| Suspect { is_guess, ..Suspect::certain(self.frame, self.heading, self.tree) })
     }
 
     /// Whether the message is malformed. Always `false` if parts of it were not sent or not kept.

@@ -225,6 +225,13 @@ pub struct OutputArgs {
     #[arg(conflicts_with_all = ["view", "format", "at", "fields", "max_depth", "max_elements", "records"])]
     pub literal: Option<&'static Language>,
 
+    /// Show a faulty message as its sender meant it, with a note at each changed field
+    ///
+    /// With --format raw or --literal, the result is the corrected bytes. Sound messages pass unchanged. If there is no
+    /// repair, or there are several with different bytes, the exit status is 1.
+    #[arg(long)]
+    pub repair: bool,
+
     /// Amount of field documentation to show
     #[arg(long, value_enum, default_value_t = DocsArg::Short)]
     pub docs: DocsArg,

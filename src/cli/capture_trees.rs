@@ -9,6 +9,7 @@ use super::capture::{read, reader, say_notes};
 use super::dissect::{Diagnostics, Dissector, RunError};
 use super::inputs::CaptureInput;
 use super::related;
+use super::repair::Examined;
 use super::streams::say;
 use kdissect::capture::reader::workers::{Work, Workers};
 use kdissect::capture::{CaptureNote, Filter, Message, TopicNames};
@@ -89,7 +90,8 @@ impl Dissector<'_> {
             };
             read(reader, inputs, &mut trees)
         });
-        if read.is_malformed {
+        // With --repair, each message and each note has been judged as it came.
+        if read.is_malformed && !args.output.repair {
             self.set_malformed();
         }
         if read.messages == 0 {
@@ -180,6 +182,74 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
         }
     }
 
+    /// Shows a message in the form that the options select.
+    fn present(
+        &mut self,
+        message: &mut Message<'_>,
+        names: &TopicNames,
+        hint: Option<String>,
+    ) -> io::Result<()> {
+        let printer = self.dissector.printer;
+        if printer.form == Form::Raw {
+            // The bytes have no place for this.
+            let (place, there) = (format!("message {}", message.number), message.frame.bytes.len());
+            if (there as u64) < message.size {
+                self.dissector
+                    .complain(&place, &format!("only {there} of {} bytes are available", message.size))?;
+            } else if message.is_malformed() {
+                self.dissector.complain(&place, "malformed")?;
+            }
+        }
+        if self.dissector.at.is_some() {
+            return self.explain(message, names);
+        }
+        if printer.form == Form::Raw {
+            let view = printer.view(message.tree, message.frame, message.heading).with_number(message.number);
+            return printer.message(&mut self.dissector.out, view);
+        }
+        if let Some(query) = &self.dissector.query
+            && !message.tree.has_next_section()
+        {
+            query.keep_shown_records(message.tree, message.frame.bytes, message.direction);
+        }
+        let number = message.number;
+        match hint {
+            Some(hint) if self.dissector.printer.is_text() => {
+                self.show(message, names, None)?;
+                self.show_note(&format!("#{number}: hint: {hint}"))
+            }
+            hint => self.show(message, names, hint),
+        }
+    }
+
+    /// Shows a message as its sender meant it.
+    fn present_repaired(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
+        let Examined { hint, repaired, remark, is_withheld, .. } = match message.suspect() {
+            Some(suspect) => self.dissector.examine(&suspect, false),
+            None => self.dissector.without_repair(None, &"a part of the message is missing"),
+        };
+        if let Some(repaired) = &repaired {
+            let Dissector { decoder, printer, .. } = self.dissector;
+            let mut tree = Tree::new();
+            let heading = repaired.show(decoder, message.tree, printer.show_secrets, &mut tree);
+            let (frame, size) = (repaired.frame(), repaired.bytes.len() as u64);
+            self.present(
+                &mut Message { frame, size, heading: &heading, tree: &mut tree, ..*message },
+                names,
+                None,
+            )?;
+        } else if !is_withheld {
+            self.present(message, names, hint.clone())?;
+        }
+        let Some(remark) = remark else { return Ok(()) };
+        self.finish()?;
+        let place = format!("message {}", message.number);
+        if let (Some(hint), true) = (hint, is_withheld) {
+            self.dissector.remark(&place, &format!("hint: {hint}"))?;
+        }
+        self.dissector.remark(&place, &remark)
+    }
+
     /// Explains the place that `--at` names, if the message has it.
     fn explain(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
         self.finish()?;
@@ -220,41 +290,21 @@ impl<'scope, 'a: 'scope> Sink for Trees<'_, 'scope, '_, 'a> {
     }
 
     fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
-        let printer = self.dissector.printer;
-        if printer.form == Form::Raw {
-            // The bytes have no place for this.
-            let (place, there) = (format!("message {}", message.number), message.frame.bytes.len());
-            if (there as u64) < message.size {
-                self.dissector
-                    .complain(&place, &format!("only {there} of {} bytes are available", message.size))?;
-            } else if message.is_malformed() {
-                self.dissector.complain(&place, "malformed")?;
-            }
+        if self.dissector.args.output.repair {
+            return self.present_repaired(message, names);
         }
-        if self.dissector.at.is_some() {
-            return self.explain(message, names);
-        }
-        if printer.form == Form::Raw {
-            let view = printer.view(message.tree, message.frame, message.heading).with_number(message.number);
-            return printer.message(&mut self.dissector.out, view);
-        }
-        let hint = self.dissector.hints.of_captured(self.dissector.catalogue, message);
-        if let Some(query) = &self.dissector.query
-            && !message.tree.has_next_section()
-        {
-            query.keep_shown_records(message.tree, message.frame.bytes, message.direction);
-        }
-        let number = message.number;
-        match hint {
-            Some(hint) if self.dissector.printer.is_text() => {
-                self.show(message, names, None)?;
-                self.show_note(&format!("#{number}: hint: {hint}"))
-            }
-            hint => self.show(message, names, hint),
-        }
+        let has_hints = self.dissector.at.is_none() && self.dissector.printer.form != Form::Raw;
+        let hint = match message.suspect() {
+            Some(suspect) if has_hints => self.dissector.hints.of(self.dissector.catalogue, &suspect),
+            _ => None,
+        };
+        self.present(message, names, hint)
     }
 
     fn note(&mut self, note: &Note) -> io::Result<()> {
+        if note.is_error && self.dissector.args.output.repair {
+            self.dissector.set_malformed();
+        }
         let Some(name) = &note.failed_input else { return self.show_note(&note.text) };
         if self.dissector.printer.form == Form::Html {
             self.show_note(&note.to_string())?;

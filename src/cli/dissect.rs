@@ -9,6 +9,7 @@ use super::exit::{Error, Outcome};
 use super::frame_filter::FrameFilter;
 use super::inputs::{Source, sources};
 use super::output_files;
+use super::repair::Examined;
 use super::settings;
 use super::streams::{Output, say, written};
 use kdissect::capture::reader::{Frames, Identified, LOST, NO_SIZE, Stated};
@@ -18,6 +19,7 @@ use kdissect::input::frame_stream::{FrameStream, Streamed};
 use kdissect::input::log::Transactions;
 use kdissect::inspect::matching::Part;
 use kdissect::inspect::matching::names::alternatives;
+use kdissect::inspect::matching::repair::Suspect;
 use kdissect::inspect::query::{Known, Query};
 use kdissect::protocol::decode::{Decoder, Frame, Heading};
 use kdissect::protocol::layout::Catalogue;
@@ -93,7 +95,7 @@ pub fn show(
         return Err(Error("log files can be shown as text, JSON or HTML only".to_owned()));
     }
     let is_raw = args.output.format == Form::Raw;
-    if is_raw && has_logs && args.output.at.is_none() {
+    if is_raw && has_logs && args.output.at.is_none() && !args.output.repair {
         return Err(Error("--format raw: select a field of a log file with --at".to_owned()));
     }
     let file = output_files::named(&args.output.output);
@@ -119,8 +121,8 @@ pub fn show(
     let printer = if is_annotated { printer.annotated() } else { printer };
     let mut decoder = Decoder::new(catalogue);
     decoder.limits = settings::limits(&args.output);
-    // Secrets in records are found by decoding them.
-    decoder.limits.records |= is_raw;
+    // Secrets and mistakes in records are found by decoding them.
+    decoder.limits.records |= is_raw || args.output.repair;
     if query.as_ref().is_some_and(Query::selects_records) {
         // The first records may not be those that match.
         decoder.limits.elements = usize::MAX;
@@ -149,7 +151,8 @@ pub fn show(
         // The text of a batch of messages is longer, so it is not copied into the buffer.
         out: BufWriter::with_capacity(1 << 14, out),
         shown: 0,
-        hints: Hints::default(),
+        hints: if args.output.repair { Hints::for_all() } else { Hints::default() },
+        errors_left: usize::MAX,
         transactions: None,
         names: TopicNames::within(super::budget::get()),
         outcome: Outcome::Fine,
@@ -238,6 +241,8 @@ pub(super) struct Dissector<'a> {
     /// The number of frames shown.
     pub(super) shown: usize,
     pub(super) hints: Hints,
+    /// The number of errors in batches that are still to be reported. Those that follow from one mistake are not.
+    pub(super) errors_left: usize,
     outcome: Outcome,
 }
 
@@ -311,7 +316,7 @@ impl Dissector<'_> {
     }
 
     /// Shows the frames of an input.
-    fn frames(
+    pub(super) fn frames(
         &mut self,
         name: &str,
         mut frames: FrameStream<impl Read>,
@@ -328,7 +333,12 @@ impl Dissector<'_> {
                 _ if self.args.input.no_size => Some(name.to_owned()),
                 _ => Some(format!("{name}: frame {number} at offset {offset:#06x}")),
             };
-            let is_shown = self.frame(name, found, place)?;
+            let Shown { is_shown, repaired_len } = self.frame(name, found, place)?;
+            // The next frame follows the message, wherever its size field says that it ends.
+            let is_lost = is_lost && repaired_len.is_none();
+            if let Some(len) = repaired_len {
+                frames.end_frame_after(len);
+            }
             if self.filter.as_ref().is_some_and(|filter| filter.has_enough() && !(is_lost && is_shown)) {
                 break;
             }
@@ -340,9 +350,8 @@ impl Dissector<'_> {
         Ok(())
     }
 
-    /// Shows the frame that was decoded last. `place` identifies it if it is not the only one. Returns whether it
-    /// is shown.
-    fn frame(&mut self, name: &str, found: Identified<'_>, place: Option<String>) -> io::Result<bool> {
+    /// Shows the frame that was decoded last. `place` identifies it if it is not the only one.
+    fn frame(&mut self, name: &str, found: Identified<'_>, place: Option<String>) -> io::Result<Shown> {
         self.frames += 1;
         let mut tree = std::mem::take(&mut self.tree);
         let doubts = found.notes(self.catalogue);
@@ -351,21 +360,23 @@ impl Dissector<'_> {
         let filter = self.filter.as_mut();
         if !filter.map_or(is_match, |filter| filter.wants(self.catalogue, &found, &mut tree, is_match)) {
             self.tree = tree;
-            return Ok(false);
+            return Ok(Shown::default());
         }
         let advice = found.advice().filter(|_| self.frames == 1).map(str::to_owned);
         let others = found.about_parts(self.catalogue);
+        let suspect = Suspect { topic: self.decoder.topic, ..found.suspect(&tree) };
+        let Examined { hint, is_explained, repaired, remark, is_withheld } =
+            self.examine(&suspect, found.lacks_size);
+        let hint = hint.or(advice);
         let Identified {
-            frame,
-            following: input,
-            heading,
-            reason,
-            unmatched,
-            lacks_size,
-            alternatives: payloads,
-            ..
+            mut frame, mut heading, reason, unmatched, lacks_size, alternatives: payloads, ..
         } = found;
-        let hint = self.hints.of(self.catalogue, input, frame, &heading, &tree).or(advice);
+        if let Some(repaired) = &repaired {
+            let faulty = std::mem::take(&mut tree);
+            heading = repaired.show(&mut self.decoder, &faulty, self.printer.show_secrets, &mut tree);
+            frame = repaired.frame();
+        }
+        let repaired_len = repaired.as_ref().map(|repaired| repaired.replaces);
         if let Some(query) = self.query.as_ref().filter(|_| self.at.is_none() && !tree.has_next_section()) {
             query.keep_shown_records(&mut tree, frame.bytes, heading.direction);
         }
@@ -386,10 +397,12 @@ impl Dissector<'_> {
         };
         let hints = hint.iter().chain(&unmatched).chain(&others).cloned().collect();
         let mut about = AboutFrame { is_first: false, title: None, notes, alternatives, hints };
-        if self.at.is_some() {
+        if is_withheld {
+            // Faulty bytes must not pass for corrected ones.
+        } else if self.at.is_some() {
             if !self.explain((frame, &heading, self.frames), None, &mut tree, about)? {
                 self.tree = tree;
-                return Ok(false);
+                return Ok(Shown { is_shown: false, repaired_len });
             }
         } else {
             about.is_first = self.is_first();
@@ -403,12 +416,18 @@ impl Dissector<'_> {
             }
         }
         let place = place.as_deref().unwrap_or(name);
-        if lacks_size {
+        if lacks_size && repaired.is_none() {
             self.complain(place, NO_SIZE)?;
         }
-        self.report(place, &diagnostics, hint.as_deref())?;
+        self.report(place, diagnostics, is_explained)?;
+        if let (Some(hint), None) = (&hint, &repaired) {
+            self.remark(place, &format!("hint: {hint}"))?;
+        }
+        if let Some(remark) = remark {
+            self.remark(place, &remark)?;
+        }
         self.tree = tree;
-        Ok(true)
+        Ok(Shown { is_shown: true, repaired_len })
     }
 
     /// Explains the place that `--at` names in a message, which is given with its number. Returns whether the
@@ -462,10 +481,11 @@ impl Dissector<'_> {
         Ok(())
     }
 
-    /// Reports malformed fields and the hint on standard error.
-    fn report(&mut self, place: &str, diagnostics: &Diagnostics, hint: Option<&str>) -> io::Result<()> {
-        if diagnostics.texts.is_empty() && diagnostics.more == 0 {
-            return Ok(());
+    /// Reports malformed fields on standard error. If a mistake `is_explained`, all but the first follow from it.
+    fn report(&mut self, place: &str, mut diagnostics: Diagnostics, is_explained: bool) -> io::Result<()> {
+        if is_explained && !diagnostics.texts.is_empty() {
+            diagnostics.texts.truncate(1);
+            diagnostics.more = 0;
         }
         for text in &diagnostics.texts {
             self.complain(place, text)?;
@@ -473,19 +493,29 @@ impl Dissector<'_> {
         if diagnostics.more > 0 {
             self.complain(place, &format!("{} more malformed fields", diagnostics.more))?;
         }
-        if let Some(hint) = hint {
-            self.complain(place, &format!("hint: {hint}"))?;
-        }
         Ok(())
     }
 
-    /// Reports a malformed input on standard error. Flushes standard output first, to keep the order.
+    /// Reports a malformed input on standard error.
     pub(super) fn complain(&mut self, place: &str, diagnostic: &str) -> io::Result<()> {
         self.outcome = Outcome::Malformed;
+        self.remark(place, diagnostic)
+    }
+
+    /// Says something about an input on standard error. Flushes standard output first, to keep the order.
+    pub(super) fn remark(&mut self, place: &str, text: &str) -> io::Result<()> {
         self.out.flush()?;
-        say(format!("{place}: {diagnostic}"));
+        say(format!("{place}: {text}"));
         Ok(())
     }
+}
+
+/// What has become of a frame.
+#[derive(Default)]
+struct Shown {
+    is_shown: bool,
+    /// The number of bytes of the input that its repair stands for.
+    repaired_len: Option<usize>,
 }
 
 /// Whether an expression is true for a frame outside of a capture.

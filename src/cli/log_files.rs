@@ -7,6 +7,7 @@ use super::at::At;
 use super::dissect::{Dissector, RunError};
 use super::exit::Error;
 use super::inputs::{LogBytes, LogInput};
+use super::repair::{Examined, MAX_FOR_HINT};
 pub use kdissect::input::log::files_in;
 use kdissect::input::log::{LogFileKind, TextKind};
 use kdissect::protocol::decode::Frame;
@@ -37,6 +38,10 @@ impl Dissector<'_> {
             // It has no records.
             return Ok(());
         }
+        if !is_segment && self.printer.form == Form::Raw && self.at.is_none() {
+            let name = &input.name;
+            return Err(RunError::Input(Error(format!("{name}: --repair takes only files of batches"))));
+        }
         let mut file;
         // The file may be open already.
         let read: &mut dyn Read =
@@ -50,6 +55,28 @@ impl Dissector<'_> {
                     &mut file
                 }
             };
+        if is_segment && self.args.output.repair {
+            return self.repair_batches(input, read);
+        }
+        // A broker has not written a file with another name, so an error in it may be the mistake of an encoder.
+        let is_of_sender = input.file.kind == LogFileKind::Segment && input.file.offset.is_none();
+        if !is_of_sender {
+            return self.show_log(input, read);
+        }
+        let mut start = Vec::new();
+        let taken = read.take(MAX_FOR_HINT as u64 + 1).read_to_end(&mut start);
+        let is_whole = taken.map_err(|error| unreadable(&input.name, &error))? <= MAX_FOR_HINT;
+        let found = if is_whole { self.examine_batches(input, &start) } else { Examined::default() };
+        self.errors_left = if found.is_explained { 1 } else { usize::MAX };
+        self.show_log(input, &mut start.chain(read))?;
+        self.errors_left = usize::MAX;
+        if let Some(hint) = found.hint {
+            self.remark(&input.name, &format!("hint: {hint}"))?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn show_log(&mut self, input: &LogInput, read: &mut dyn Read) -> Result<(), RunError> {
         let is_first = self.is_first();
         self.printer.begin_input(&mut self.out, is_first)?;
         let mut writer = LogPrinter::new(self.printer, &input.name, &input.file);
@@ -114,7 +141,8 @@ impl Dissector<'_> {
 
     pub(super) fn report_malformed(&mut self, name: &str, tree: &Tree) -> Result<(), RunError> {
         report_limits(tree);
-        for diagnostic in malformed_texts(tree) {
+        for diagnostic in malformed_texts(tree).into_iter().take(self.errors_left) {
+            self.errors_left -= 1;
             self.complain(name, &diagnostic)?;
         }
         Ok(())

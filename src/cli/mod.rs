@@ -28,6 +28,7 @@ mod pager;
 mod parts;
 mod progress;
 mod related;
+mod repair;
 mod report;
 mod rows;
 mod secret_arguments;

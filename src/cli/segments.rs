@@ -51,8 +51,8 @@ impl Dissector<'_> {
         });
         // The number of matching batches is known only when those before have been decoded. Records that are decoded
         // just to find them take too much memory in several threads.
-        let is_sequential =
-            wanted.is_some() && (writer.wanted() < usize::MAX || !self.decoder.limits.records);
+        let is_sequential = self.errors_left <= 1
+            || wanted.is_some() && (writer.wanted() < usize::MAX || !self.decoder.limits.records);
         let mut number = 0;
         // The metadata log has the names of topics that later batches refer to, and an HTML file has each name
         // and documentation once.

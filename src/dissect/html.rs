@@ -18,7 +18,7 @@ use crate::render::capture::clock::{Clock, TimeForm};
 use crate::render::capture::html::entry;
 use crate::render::log::LogPrinter;
 use crate::render::log::text::HEADING;
-use crate::render::message::repair::Hints;
+use crate::render::message::repair::{Diagnosis, Hints};
 use crate::render::printer::{AboutFrame, Form, Printer};
 use crate::render::{Options, Theme};
 
@@ -77,7 +77,8 @@ impl Page<'_> {
         let (mut frames, mut tree) = (Frames::new(Wanted::Any), Tree::new());
         let mut hints = Hints::default();
         while let Some(found) = frames.split(&mut rest, &mut decoder, &mut tree) {
-            let hint = hints.of(self.printer.catalogue, found.following, found.frame, &found.heading, &tree);
+            let hint =
+                hints.diagnose(self.printer.catalogue, &found.suspect(&tree)).and_then(Diagnosis::words);
             self.report_limits(&tree);
             let others = found.reason.candidates().get(1..).unwrap_or_default();
             let alternatives = alternatives(self.printer.catalogue, others);
@@ -136,7 +137,9 @@ impl Sink for Messages<'_> {
     fn message(&mut self, message: &mut capture::Message<'_>, names: &TopicNames) -> io::Result<()> {
         self.clock.see(message.first.time);
         let view = self.printer.view(message.tree, message.frame, message.heading).with_names(names);
-        let hint = self.hints.of_captured(self.printer.catalogue, message);
+        let hint = message
+            .suspect()
+            .and_then(|suspect| self.hints.diagnose(self.printer.catalogue, &suspect)?.words());
         let entry = entry(message, self.printer.catalogue, &mut self.clock, hint);
         self.printer.entry(self.out, entry, view, None)
     }

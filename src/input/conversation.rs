@@ -352,7 +352,7 @@ impl Conversation {
 
     /// Returns the first pending request with the correlation id of a frame.
     fn expected(&self, frame: Frame<'_>) -> Option<Pending> {
-        self.pending.find(response_id(frame)?).copied()
+        self.pending.find(awaited_id(frame)?).copied()
     }
 
     /// Returns the request that has waited longest, if a frame is a response without a known request.
@@ -370,7 +370,7 @@ impl Conversation {
 
     /// Decodes a frame as the response to the pending request with its correlation id.
     fn paired(&mut self, decoder: &mut Decoder<'_>, frame: Frame<'_>, tree: &mut Tree) -> Option<Heading> {
-        let request = self.pending.take(response_id(frame)?)?;
+        let request = self.pending.take(awaited_id(frame)?)?;
         self.response_to = Some(request.number);
         Some(request.response(decoder, frame, tree))
     }
@@ -387,6 +387,15 @@ impl Conversation {
             self.has_dropped |= self.pending.pop().is_some();
         }
     }
+}
+
+/// The correlation id of the request that a frame would answer. A sender that reverses the bytes of the size does the
+/// same to the id.
+fn awaited_id(frame: Frame<'_>) -> Option<i32> {
+    let id = response_id(frame)?;
+    let counts_all = |size: i32| usize::try_from(size) == Ok(frame.content().len());
+    let is_reversed = frame.size().is_some_and(|size| !counts_all(size) && counts_all(size.swap_bytes()));
+    Some(if is_reversed && id.swap_bytes().unsigned_abs() < id.unsigned_abs() { id.swap_bytes() } else { id })
 }
 
 /// Whether the sizes of frames cover all bytes.

@@ -137,6 +137,12 @@ impl<R: Read> FrameStream<R> {
         }
     }
 
+    /// Lets the next frame begin `len` bytes after the start of the last one, whatever its size field says.
+    pub fn end_frame_after(&mut self, len: usize) {
+        self.current = len.min(self.buffer.len() - self.done);
+        self.left = 0;
+    }
+
     /// Skips the rest of a frame that exceeded the budget.
     fn skip_left(&mut self) -> io::Result<()> {
         let here = (self.buffer.len() - self.done) as u64;

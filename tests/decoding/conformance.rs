@@ -58,10 +58,13 @@ fn each_rule_is_violated_by_a_test() {
     let crowded = json!({"lastOffsetDelta": 0, "records": [{"offsetDelta": 0}, {"offsetDelta": 0}]});
     let stamped =
         json!({"attributes": {"timestampType": "logAppendTime"}, "maxTimestamp": -1, "records": [{}]});
+    let now = 1_770_000_000_000_i64;
+    let absolute = json!({"baseTimestamp": now, "maxTimestamp": now, "records": [{"timestampDelta": now}]});
     let range = json!([{"partitions": [{"acknowledgementBatches": [{"firstOffset": 1, "lastOffset": 0}]}]}]);
     let cases: [(Message, Value, &[&str]); _] = [
         ((Request, 0, 9), produce(1, &compacted), &["base-offset", "last-offset-delta", "offset-delta"]),
         ((Request, 0, 9), produce(1, &stamped), &["timestamp-type"]),
+        ((Request, 0, 9), produce(1, &absolute), &["timestamp-delta"]),
         ((Request, 0, 3), produce(1, &json!({"magic": 1})), &["magic"]),
         ((Request, 0, 2), produce(1, &json!({"magic": 1})), &[]),
         ((Response, 1, 4), fetched(&[&compacted]), &[]),
@@ -80,6 +83,8 @@ fn each_rule_is_violated_by_a_test() {
     // These are in `log_directories`.
     let mut seen = BTreeSet::from(["offset-index", "time-index", "transaction-index"]);
     seen.extend(["offset-overflow", "segment-overlap", "epoch-order"]);
+    // This one is in `repairs`.
+    seen.insert("inner-offsets");
     for (message, body, expected) in cases {
         assert_eq!(decode(message, &encode(message, body), with_rules()).0, expected);
         seen.extend(expected);

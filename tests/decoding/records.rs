@@ -255,6 +255,9 @@ fn a_broken_record_does_not_spoil_the_next() {
 fn entries_that_no_format_allows() {
     let mut short = batch(0, 0, 0, &[]);
     short[8..12].copy_from_slice(&13i32.to_be_bytes());
+    assert_eq!(diagnostics(&short), [(8, DiagnosticKind::WrongBatchLength { length: 13, right: Some(49) })]);
+    // Without a valid checksum, nothing shows what the length should be.
+    short[17] ^= 1;
     assert_eq!(diagnostics(&short), [(8, DiagnosticKind::BatchLength { length: 13, least: 14 })]);
     // Sufficient for a message, but not for a batch.
     short[8..12].copy_from_slice(&48i32.to_be_bytes());

@@ -33,10 +33,23 @@ try {
   assert.deepEqual(await page.texts(".byte.changed"), ["4f"]);
   assert.match(await text(".line.changed"), /"Order-1"/);
   assert.match(await text("#status .error"), /crc/i);
+  assert.ok(await page.run(() => document.getElementById("repair").hidden));
   await page.press("z", CONTROL);
   assert.equal(await text("#status"), "The frame is well-formed.");
   await page.press("Delete");
   assert.match(await text("#title"), /214 of 215 bytes/);
+  await page.click("#reset");
+
+  // A mistake of a sender has a repair. The damaged byte above had none.
+  const offersRepair = () => page.run(() => !document.getElementById("repair").hidden);
+  assert.equal(await offersRepair(), false);
+  await page.click("#byte-3");
+  await page.type("d7");
+  assert.match(await text("#status"), /hint: size field is 215, expected 211/);
+  await page.click("#repair");
+  assert.equal(await text("#status"), "The frame is well-formed.");
+  assert.deepEqual(await page.texts(".byte.changed"), ["d3"]);
+  assert.equal(await offersRepair(), false);
   await page.click("#reset");
 
   // A value: the lengths and the checksum follow.

@@ -1,6 +1,7 @@
-//! Searches the mistake in any bytes. A hint is one line without control characters, and only a malformed message
-//! has one.
+//! Searches the mistake in any bytes. A hint is one line without control characters. A repair differs from the
+//! bytes, is sound, and has a note for what was changed.
 
+use kdissect::inspect::matching::repair::Suspect;
 use kdissect::protocol::decode::Frame;
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
@@ -24,8 +25,15 @@ pub fn check(input: &[u8]) {
             5 => decoder.body(bytes, Direction::Response, asked, &mut tree),
             _ => decoder.payload(bytes, &PAYLOADS[usize::from(*key) % PAYLOADS.len()], &mut tree),
         };
-        if let Some(hint) = Hints::default().of(&CATALOGUE, bytes, frame, &heading, &tree) {
-            assert!(!tree.is_sound() && !hint.chars().any(char::is_control), "{hint:?}");
+        let suspect = Suspect { input: bytes, ..Suspect::certain(frame, &heading, &tree) };
+        let Some(found) = Hints::default().diagnose(&CATALOGUE, &suspect) else { return };
+        let hint = found.hint.unwrap_or_default();
+        assert!(!hint.chars().any(char::is_control), "{hint:?}");
+        if let Ok(repaired) = found.repair {
+            let mut sound = Tree::new();
+            repaired.show(decoder, &tree, false, &mut sound);
+            assert!(repaired.bytes != bytes[..repaired.replaces] && sound.is_sound(), "{hint:?}");
+            assert!(!sound.diagnostics.is_empty() || sound.has_next_section(), "{hint:?}");
         }
     });
 }

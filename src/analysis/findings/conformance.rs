@@ -6,6 +6,7 @@ use std::io::{self, Read};
 use std::sync::LazyLock;
 
 use super::diagnosis::{Key, Link};
+use super::failures::{Meaning, described};
 use super::fetched_records::FetchedRecords;
 use super::report::Report;
 use super::rows::Rows;
@@ -13,15 +14,16 @@ use super::{Evidence, Kind, Severity, Subject, log_repair};
 use crate::analysis::api_versions::is_removed;
 use crate::analysis::cluster::ClientKey;
 use crate::capture::reader::Identified;
-use crate::capture::{CaptureNote, ConversationRule, Endpoint, Identity, Message, Side, Time};
+use crate::capture::{
+    CaptureNote, ConversationRule, Endpoint, Identity, Message, Side, Summary, Time, TopicNames,
+};
 use crate::input::conversation::Reason;
 use crate::input::log::{self, Found, LogFile, LogFileKind};
 use crate::inspect::matching::repair;
-use crate::protocol::api_keys::{FETCH, SHARE_FETCH};
+use crate::protocol::api_keys::{FETCH, SHARE_FETCH, SYNC_GROUP};
 use crate::protocol::decode::{Decoder, Frame, Heading};
 use crate::protocol::layout::{self, Catalogue};
 use crate::protocol::schema::Direction;
-use crate::protocol::schema::conformance::Rule;
 use crate::protocol::tree::{self, Limits, Tree};
 use crate::support::budget::Budget;
 
@@ -41,7 +43,8 @@ static MALFORMED: Kind = Kind {
     severity: Severity::Error,
     title: "Malformed message",
     when: "A message that was captured completely does not have the layout of its API and version. Extra bytes \
-           after a request are info, since Kafka ignores them, unless the body is that of another version.",
+           after a request are info, since Kafka ignores them, unless the body is that of another version. It is \
+           also reported if a subscription, an assignment or a record of an internal topic lacks a field.",
     why: "The receiver gets wrong values, or cannot read it and usually closes the connection. Its values are not used \
           for other findings, unless only the content of a fetched batch is wrong.",
     action: "Correct the sender. If it has newer or private messages, pass their definitions with --schemas.",
@@ -54,6 +57,15 @@ static PADDED: Kind = Kind {
     severity: Severity::Info,
     why: "Kafka answers as if the extra bytes were not there. Other brokers and proxies may be stricter.",
     action: "If the fields have the values that the sender meant, nothing needs to change.",
+    explains: &[],
+    ..MALFORMED
+};
+
+/// A sound message with a payload that is not.
+static MALFORMED_PAYLOAD: Kind = Kind {
+    why: "The broker passes such bytes on without reading them. Other members, and tools such as \
+          kafka-consumer-groups.sh, fail when they do.",
+    action: "Correct the client that wrote them. In a response, that is a member of the group, not the broker.",
     explains: &[],
     ..MALFORMED
 };
@@ -194,8 +206,20 @@ enum Sender {
     File(usize),
 }
 
-/// A sender, the id of a kind, the severity, the id of a rule, and an API key.
-type FaultKey = (Sender, &'static str, Severity, Option<&'static str>, Option<i16>);
+/// A sender, the id of a kind, the severity, what else sets the fault apart, and an API key.
+type FaultKey = (Sender, &'static str, Severity, Detail, Option<i16>);
+
+/// What sets faults of one kind apart.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+enum Detail {
+    None,
+    /// The id of the rule that was violated.
+    Rule(&'static str),
+    /// It is in a payload.
+    Payload,
+    /// The error code of a response.
+    ErrorCode(i16),
+}
 
 /// Faults of one kind, with the text of the first.
 struct Fault {
@@ -219,6 +243,21 @@ struct Place {
 /// Whether there is certainly nothing to say about a message.
 fn is_plain(tree: &Tree) -> bool {
     tree.diagnostics.is_empty() && !tree.has_next_section()
+}
+
+/// Whether a misfit is only about bytes after the last field. Readers ignore them, since a newer version may have more.
+fn is_surplus(misfit: &tree::Diagnostic) -> bool {
+    matches!(misfit.kind, tree::DiagnosticKind::Rest { .. })
+}
+
+/// Whether a misfit is in the fields that later versions have added to a subscription. The coordinator reads only those
+/// of version 0, so a group works as long as its members agree. kafka-go states version 1, but writes version 0.
+fn is_between_members(tree: &Tree, misfit: &tree::Diagnostic) -> bool {
+    tree.layout(misfit.layout).is_some_and(|layout| &*layout.name == "ConsumerProtocolSubscription")
+        && matches!(
+            &*tree.field(misfit.layout, misfit.field).name,
+            "OwnedPartitions" | "GenerationId" | "RackId"
+        )
 }
 
 fn is_in_batch(tree: &Tree, node: usize) -> bool {
@@ -269,6 +308,7 @@ impl<'c> Conformance<'c> {
     /// Adds a frame of a file or of pasted text, decoded with the rules. Frames are numbered across inputs.
     pub fn frame(&mut self, input: &str, frame: &Identified<'_>, tree: &Tree) {
         self.frames += 1;
+        self.error_code(input, frame, tree);
 
         let is_unknown = matches!(frame.reason, Reason::Nothing);
         let has_bad_records = self.has_bad_records(tree, frame.frame, &frame.heading, ClientKey::OTHERS);
@@ -287,13 +327,13 @@ impl<'c> Conformance<'c> {
         self.sections(place, tree, frame, has_bad_records);
         if let Some(((api, version), kind)) = removed.zip(Kind::find("removed-version")) {
             let name = self.catalogue.api_name(api);
-            self.add(place, kind, kind.severity, None, || {
+            self.add(place, kind, kind.severity, Detail::None, || {
                 format!("{name} v{version}, at which Kafka 4 closes the connection")
             });
         }
         if is_unknown && tree.is_sound() {
             self.is_malformed = true;
-            self.add(place, &MALFORMED, Severity::Error, None, || {
+            self.add(place, &MALFORMED, Severity::Error, Detail::None, || {
                 "no known request or response has this layout".to_owned()
             });
         }
@@ -301,8 +341,33 @@ impl<'c> Conformance<'c> {
         if let Some((text, kind)) =
             frame.unmatched.as_ref().zip(Kind::find(ConversationRule::WrongCorrelationId.id()))
         {
-            self.add(place, kind, Severity::Warning, None, || text.clone());
+            self.add(place, kind, Severity::Warning, Detail::None, || text.clone());
         }
+    }
+
+    /// Adds the first error code of a response outside of a capture. Whether the client got past it is not known.
+    fn error_code(&mut self, input: &str, frame: &Identified<'_>, tree: &Tree) {
+        let is_certain = tree.is_sound() && !frame.suspect(tree).is_guess;
+        let (Some(api), Direction::Response, true) =
+            (frame.heading.api_key, frame.heading.direction, is_certain)
+        else {
+            return;
+        };
+        let mut summary = Summary::default();
+        summary.take(tree, tree.data(frame.frame.bytes), &TopicNames::default());
+        let (Some(error), Some(kind)) = (summary.error, Kind::find("request-refused")) else { return };
+        let code = error.code as i16;
+        let severity = match Meaning::of_response(api, code) {
+            Meaning::Answer | Meaning::Step => return,
+            Meaning::Retriable => Severity::Info,
+            Meaning::Final => Severity::Warning,
+        };
+        let place = Place { message: Some(self.frames), api: Some(api), ..self.file(input, None) };
+        let api = self.catalogue.api_name(api);
+        self.add(place, kind, severity, Detail::ErrorCode(code), || {
+            let name = error.name.unwrap_or_else(|| format!("error {code}"));
+            format!("the {api} response has {name} at {}", error.path)
+        });
     }
 
     /// Adds a file of a log directory.
@@ -323,9 +388,9 @@ impl<'c> Conformance<'c> {
                 Found::Tree(tree) => self.tree(place, [&DAMAGED; 2], tree, None),
                 Found::Text(text) => {
                     self.is_malformed = true;
-                    self.add(place, &DAMAGED, Severity::Error, None, || text);
+                    self.add(place, &DAMAGED, Severity::Error, Detail::None, || text);
                 }
-                Found::Open(open) => self.add(place, &UNFINISHED, Severity::Info, None, || {
+                Found::Open(open) => self.add(place, &UNFINISHED, Severity::Info, Detail::None, || {
                     format!(
                         "producer {} has an open transaction from offset {}",
                         open.producer_id, open.first_offset
@@ -384,7 +449,7 @@ impl<'c> Conformance<'c> {
                 api: None,
                 is_in_batch: false,
             };
-            self.add(place, kind, kind.severity, None, || violation.text.clone());
+            self.add(place, kind, kind.severity, Detail::None, || violation.text.clone());
         }
     }
 
@@ -446,6 +511,25 @@ impl<'c> Conformance<'c> {
         let Conformance { catalogue, wording, mut hints, .. } = *self;
         let text = |node: usize| (wording.diagnostic)(tree, node).unwrap_or_default();
         tree.report_limits(&self.budget);
+        let is_captured = !matches!(place.sender, Sender::File(_));
+        let is_lone_frame = frame.is_some() && !is_captured;
+        let is_reported = |misfit: &&tree::Diagnostic| {
+            !is_surplus(misfit) && (is_lone_frame || !is_between_members(tree, misfit))
+        };
+        // The first flaw gets the hint, which is about the whole message.
+        let mut unhinted = frame;
+        let mut with_hint = |node: usize| {
+            hints += usize::from(unhinted.is_some());
+            match unhinted.take() {
+                Some(frame) if hints <= HINTS => {
+                    text(node)
+                        + &(wording.hint)(catalogue, frame, tree)
+                            .map(|hint| format!("; {hint}"))
+                            .unwrap_or_default()
+                }
+                _ => text(node),
+            }
+        };
         if let Some(first) = tree.diagnostics.iter().find(|one| one.severity() == tree::Severity::Malformed) {
             let is_request = frame.is_some_and(|frame| frame.heading.direction == Direction::Request);
             let malformed = match (frame, &first.kind) {
@@ -459,22 +543,28 @@ impl<'c> Conformance<'c> {
             let is_in_batch = !is_request
                 && matches!(place.api, Some(FETCH | SHARE_FETCH))
                 && is_in_batch(tree, first.node as usize);
-            self.add(Place { is_in_batch, ..place }, malformed, malformed.severity, None, || {
-                hints += 1;
-                let hint =
-                    frame.filter(|_| hints <= HINTS).and_then(|frame| (wording.hint)(catalogue, frame, tree));
-                text(first.node as usize) + &hint.map(|hint| format!("; {hint}")).unwrap_or_default()
+            self.add(Place { is_in_batch, ..place }, malformed, malformed.severity, Detail::None, || {
+                with_hint(first.node as usize)
             });
-            (self.hints, self.is_malformed) = (hints, true);
+            self.is_malformed = true;
+        } else if let Some(first) = tree.payload_misfits().into_iter().find(is_reported) {
+            let kind = &MALFORMED_PAYLOAD;
+            // These versions do not state the protocol type, so the group may have another one.
+            let is_guess =
+                place.api == Some(SYNC_GROUP) && tree.root_layout().is_some_and(|body| body.version < 5);
+            let severity = if is_guess { Severity::Warning } else { kind.severity };
+            self.add(place, kind, severity, Detail::Payload, || with_hint(first.node as usize));
         }
         // A capture shows the refusal, and why the client lost its membership.
-        let is_captured = !matches!(place.sender, Sender::File(_));
         for (node, violation) in
             tree.violations().filter(|(_, found)| !(is_captured && found.rule.is_transient))
         {
             let severity = if violation.rule.is_tolerated { Severity::Warning } else { Severity::Error };
-            self.add(place, invalid, severity, Some(violation.rule), || text(node));
+            let is_flaw = repair::is_of_encoding(violation.rule);
+            let text = || if is_flaw { with_hint(node) } else { text(node) };
+            self.add(place, invalid, severity, Detail::Rule(&violation.rule.id), text);
         }
+        self.hints = hints;
     }
 
     /// Whether a request has `extra` bytes because its body, or a field in it, is that of another version.
@@ -496,13 +586,13 @@ impl<'c> Conformance<'c> {
         place: Place,
         kind: &'static Kind,
         severity: Severity,
-        rule: Option<&'static Rule>,
+        detail: Detail,
         text: impl FnOnce() -> String,
     ) {
         let new =
             || Fault { kind, text: text(), is_in_batch: place.is_in_batch, evidence: Evidence::default() };
         if let Some(Fault { evidence, .. }) =
-            self.faults.at_or((place.sender, kind.id, severity, rule.map(|rule| &*rule.id), place.api), new)
+            self.faults.at_or((place.sender, kind.id, severity, detail, place.api), new)
         {
             evidence.add_time(place.time);
             place.message.into_iter().for_each(|number| evidence.cite(number));
@@ -528,9 +618,10 @@ impl<'c> Conformance<'c> {
             ));
         }
         let segments = self.damaged_segments();
-        for ((sender, _, severity, rule, api), Fault { kind, text, is_in_batch, evidence }) in
+        for ((sender, _, severity, detail, api), Fault { kind, text, is_in_batch, evidence }) in
             self.faults.iter()
         {
+            let rule = if let Detail::Rule(id) = detail { Some(id) } else { None };
             let finding = match sender {
                 _ if ignored.iter().any(|id| Some(&**id) == rule) => continue,
                 Sender::Client(client, broker) => {
@@ -554,6 +645,11 @@ impl<'c> Conformance<'c> {
             finding
                 .known("rule", rule)
                 .known("api", api.map(|api| self.catalogue.api_name(api).into_owned()));
+            if let Detail::ErrorCode(code) = detail
+                && let Some(known) = described(code)
+            {
+                finding.advise(format!("{} {}", known.about, known.action));
+            }
             if *is_in_batch {
                 finding.advise(
                     "Brokers send batches as they are stored. Run `kdissect check` on the directory of the partition; if \

@@ -8,6 +8,7 @@ use crate::input::titles::Extent;
 use crate::inspect::matching::guess::conceal_as_body;
 use crate::inspect::matching::names::{Alternative, names};
 use crate::inspect::matching::ranking::{EntryStart, MAX_LEN, Ranking, SizeField, Subject};
+use crate::inspect::matching::repair::Suspect;
 use crate::inspect::matching::{Grade, Part, request};
 use crate::protocol::decode::conceal::forget_hidden;
 use crate::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
@@ -287,6 +288,15 @@ impl<'f> Identified<'f> {
             alternatives: Vec::new(),
             lacks_size: false,
         }
+    }
+
+    /// The frame, which was decoded into `tree`, for a search for its mistake.
+    pub fn suspect<'s>(&'s self, tree: &'s Tree) -> Suspect<'s> {
+        // A part that the user has named has no ranking.
+        let is_guess = !self.reason.candidates().is_empty()
+            || self.reason == Reason::Part
+                && self.ranking.best().is_some_and(|best| best.direction().is_none());
+        Suspect { input: self.following, is_guess, ..Suspect::certain(self.frame, &self.heading, tree) }
     }
 
     /// The notes on a frame whose type is ambiguous, with the options that resolve it.

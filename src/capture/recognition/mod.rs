@@ -16,7 +16,7 @@ use weight::BIT;
 use super::Endpoint;
 use super::framing::{Plausibility, are_frames, boundary};
 use super::tcp::{Flow, Opening, PacketRef, StreamPosition};
-use crate::inspect::matching::repair::little_endian;
+use crate::inspect::matching::repair::Repairer;
 use crate::inspect::matching::{Candidate, Grade, request};
 use crate::protocol::decode::{Decoder, Frame};
 use crate::protocol::layout::Catalogue;
@@ -97,7 +97,7 @@ pub fn is_little_endian_request(catalogue: &Catalogue, bytes: &[u8]) -> bool {
     let is_sound = |found: Candidate| found.fit.grade == Grade::Sound && found.fit.is_significant();
     frame.size().is_some_and(|size| usize::try_from(size.swap_bytes()) == Ok(frame.content().len()))
         && (request(catalogue, Frame::unsized_bytes(frame.content())).is_some_and(is_sound)
-            || little_endian(catalogue, frame).is_some())
+            || Repairer::new(catalogue).little_endian(frame).is_some())
 }
 
 /// Whether a complete frame can be a request or a response.

@@ -108,7 +108,7 @@ pub(super) fn entries_fit(catalogue: &Catalogue, bytes: &[u8]) -> Option<Fit> {
     Some(scorer.finish(bytes.len(), 0, false))
 }
 
-/// Weighs the values of a well-formed tree. Returns `None` if it has no layout.
+/// Weighs the values of a tree, but not its errors. Returns `None` if it has no layout.
 pub(super) fn tree_fit(tree: &Tree, bytes: &[u8]) -> Option<Fit> {
     let mut scorer = Scorer::new(Frame::unsized_bytes(bytes), tree.layout(tree.nodes.first()?.layout())?);
     let first = tree.length_of_payload().map_or(0, |length| length + 1);
@@ -312,6 +312,16 @@ impl<'s> Scorer<'s> {
         self.opaque += weight;
     }
 
+    /// Weighs the key or value of a record. It is often a long text, which other layouts would count as many names.
+    fn record_content(&mut self, content: Range<usize>) {
+        let bytes = &self.data[content];
+        let counted = &bytes[..bytes.len().min(self.letters)];
+        self.letters -= counted.len();
+        let weight = counted.iter().map(|byte| letter(*byte)).sum::<i64>().max(0);
+        self.evidence += weight;
+        self.opaque += weight;
+    }
+
     /// Weighs the count of an array or the length of records.
     fn count(&mut self, count: i64, prefix: i32) {
         self.length(count, prefix);
@@ -456,6 +466,7 @@ impl Receiver for Scorer<'_> {
                 let (prefix, is_no_error) = (content.start - start, last_code == Some(0));
                 self.content(node.kind(), field, content, prefix, is_no_error);
             }
+            (Kind::Bytes | Kind::VarintBytes, None) => self.record_content(node.content(self.data)),
             (Kind::Uuid, _) => {
                 let bytes = &self.data[start..start + len];
                 if bytes.iter().all(|byte| *byte == 0) {

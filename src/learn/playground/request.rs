@@ -37,6 +37,11 @@ pub enum Request {
         /// The edit.
         edit: Edit,
     },
+    /// The draft as its sender meant it.
+    Repair {
+        /// The draft with a mistake.
+        draft: Draft,
+    },
     /// The tree and the bytes of a draft.
     View {
         /// The draft.

@@ -101,6 +101,16 @@ pub fn has_valid_checksum(input: &[u8]) -> Option<bool> {
     }
 }
 
+/// Whether a timestampDelta is itself a time since 1970, so that its record lies decades after the `max_timestamp` of
+/// its batch. A smaller excess does no harm, since a broker calculates that field anew.
+pub(crate) fn is_absolute_timestamp(base_timestamp: i64, max_timestamp: i64, delta: i64) -> bool {
+    /// The start of 2000, in milliseconds since 1970.
+    const RECENT: i64 = 946_684_800_000;
+    base_timestamp >= RECENT
+        && delta >= RECENT
+        && base_timestamp.saturating_add(delta - RECENT) >= max_timestamp
+}
+
 /// The length (int32) of an entry in any format: the number of bytes after this field.
 pub(crate) const SIZE_OFFSET: usize = 8;
 /// The size of an entry up to and including its length field.

@@ -4,6 +4,7 @@
 mod exact;
 mod gzip;
 mod lz4;
+mod packing;
 mod snappy;
 #[cfg(test)]
 mod tests;
@@ -12,11 +13,12 @@ mod zstd;
 use std::io::Read;
 
 pub(crate) use lz4::{Lz4Refusal, lz4_refusal};
+pub use packing::Packing;
 
 use crate::protocol::codec::record_batch::COMPRESSION_CODEC_MASK;
 
 /// A compression codec.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Codec {
     /// One or more gzip members (RFC 1952).
     Gzip,

@@ -242,13 +242,18 @@ impl<'c> Decoder<'c> {
         }
         let Some(next) = tree.rest() else { return false };
         tree.next_section = Some(next);
-        match read_as {
+        self.decode_as(frame, &read_as, tree);
+        true
+    }
+
+    /// Decodes a frame into `tree` as what another tree says it is.
+    pub(crate) fn decode_as(&mut self, frame: Frame<'_>, read_as: &ReadAs, tree: &mut Tree) -> Heading {
+        match *read_as {
             ReadAs::Response { asked, enveloped } => self.response_with(frame, asked, enveloped, tree),
             ReadAs::Body(direction, key, version) => self.body(frame.bytes, direction, (key, version), tree),
-            ReadAs::Payload(payload) => self.payload(frame.bytes, &payload, tree),
-            _ => self.request(frame, tree),
-        };
-        true
+            ReadAs::Payload(ref payload) => self.payload(frame.bytes, payload, tree),
+            ReadAs::Request | ReadAs::Other => self.request(frame, tree),
+        }
     }
 
     /// Replaces the content of `tree` with an unrecognized frame: its size field, and the rest as raw bytes.

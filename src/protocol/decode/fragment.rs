@@ -36,7 +36,7 @@ fn whole_entry(bytes: &[u8]) -> Option<&[u8]> {
 }
 
 /// Returns the total size of the complete entries at the start of `bytes`.
-pub(crate) fn whole_entries(bytes: &[u8]) -> usize {
+pub fn whole_entries(bytes: &[u8]) -> usize {
     let mut end = 0;
     while let Some(entry) = whole_entry(&bytes[end..]) {
         end += entry.len();

@@ -3,7 +3,7 @@
 pub(crate) mod conceal;
 pub mod cursor;
 pub mod decoder;
-mod fast;
+pub(crate) mod fast;
 pub mod fields;
 pub mod fragment;
 pub mod frame;

@@ -3,15 +3,18 @@
 
 mod checksum;
 mod classes;
+mod correction;
 mod kind;
 
 pub use checksum::{ChecksumCause, Crc};
+pub use correction::Correction;
 pub use kind::DiagnosticKind;
 
 use crate::protocol::layout::{Flags, Kind, LayoutId, Node, NodeType};
 use crate::protocol::schema::conformance::Rule;
 
-/// A diagnostic about a position in a message. It contains numbers, never parts of the input.
+/// A diagnostic about a position in a message. It contains numbers, never parts of the input,
+/// except for a [`Correction`] of a message without secrets.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Diagnostic {
     /// The kind of diagnostic.

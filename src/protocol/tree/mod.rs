@@ -15,7 +15,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use aborted::TransactionEnds;
 pub use data::{BUFFERS_FROM, Buffer, Data};
-pub use diagnostic::{ChecksumCause, Crc, Diagnostic, DiagnosticKind, Limit, Severity};
+pub use diagnostic::{ChecksumCause, Correction, Crc, Diagnostic, DiagnosticKind, Limit, Severity};
 pub(crate) use diagnostic::{FieldAt, Violation};
 pub(crate) use path::FieldPath;
 pub(crate) use section::Section;
@@ -514,6 +514,35 @@ impl Tree {
             }
         }
         Some(trailing)
+    }
+
+    /// The notes about payloads that do not fit Kafka's own definitions, such as an assignment that ends early. Those
+    /// about values with a schema of the user are not among them.
+    pub fn payload_misfits(&self) -> Vec<&Diagnostic> {
+        let is_misfit =
+            |found: &&Diagnostic| found.in_payload && found.kind.severity() == Severity::Malformed;
+        let mut misfits = Vec::new();
+        let mut seen = 0;
+        let mut defined_until = 0;
+        for found in self.diagnostics.iter().filter(is_misfit) {
+            for index in (seen..found.node as usize).filter(|index| self.is_defined_payload(*index)) {
+                defined_until = self.end(index).max(defined_until);
+            }
+            seen = found.node as usize;
+            if seen < defined_until {
+                misfits.push(found);
+            }
+        }
+        misfits
+    }
+
+    /// Whether the node at `index` is a payload that begins, after its length, as those of Kafka do.
+    fn is_defined_payload(&self, index: usize) -> bool {
+        let is_start = |first: &Node| {
+            let fields = [builtin::PAYLOAD_VERSION, builtin::RECORD_TYPE, builtin::FRAME_VERSION];
+            first.kind() == Kind::Header || fields.into_iter().any(|field| first.is_builtin(field))
+        };
+        self.nodes[index].kind() == Kind::Payload && self.nodes.get(index + 2).is_some_and(is_start)
     }
 
     /// The violations of Kafka's rules, each with the index of its note's node. See [`Limits::rules`].

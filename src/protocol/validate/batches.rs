@@ -2,10 +2,11 @@
 //! batches may be compacted or in an old format.
 
 use super::member;
+use crate::protocol::codec::legacy_message::message;
 use crate::protocol::codec::record::record;
 use crate::protocol::codec::record_batch::{
     BatchHeader, CONTROL_FLAG_MASK, MAGIC_OFFSET, TIMESTAMP_TYPE_MASK, TRANSACTIONAL_FLAG_MASK, batch_header,
-    entry,
+    entry, is_absolute_timestamp,
 };
 use crate::protocol::compression::{Codec, Compression, DecompressError, Lz4Refusal, Oddity, lz4_refusal};
 use crate::protocol::layout::{Kind, Layout, builtin};
@@ -17,18 +18,24 @@ const FAR_FUTURE: i64 = 100_000_000_000_000;
 /// Before this, the age of a record overflows in any broker whose clock is past February 2026.
 const FAR_PAST: i64 = i64::MIN + 1_770_000_000_000;
 
+/// An average year in milliseconds.
+const YEAR: i64 = 31_556_952_000;
+
 /// The message that has the batches, with its version.
 #[derive(Clone, Copy)]
 pub(super) enum Context {
     Produced(i16),
+    /// A Produce request of the versions before batches.
+    ProducedMessages,
     Fetched(i16),
 }
 
 impl Context {
     pub fn of(body: &Layout) -> Option<Context> {
         match &*body.name {
-            // Only brokers before 4.0 have older versions, and they convert what they get.
             "ProduceRequest" if body.version >= 3 => Some(Context::Produced(body.version)),
+            // Only brokers before 4.0 have older versions, and they convert most of what they get.
+            "ProduceRequest" => Some(Context::ProducedMessages),
             "FetchResponse" => Some(Context::Fetched(body.version)),
             _ => None,
         }
@@ -48,6 +55,7 @@ pub(super) fn check(
     while let Some(records) = (index..end).find(|index| batches.tree.nodes[*index].kind() == Kind::Records) {
         match context {
             Context::Produced(version) => batches.produced(records, version),
+            Context::ProducedMessages => batches.produced_messages(records),
             Context::Fetched(version) => batches.fetched(records, version),
         }
         index = batches.tree.end(records);
@@ -134,6 +142,20 @@ impl Batches<'_> {
             self.note(batch, builtin::ATTRIBUTES, DiagnosticKind::Violation(violation));
         } else if entry(bytes).is_ok() && !self.has_undecoded(batch) {
             self.records(batch, &header, records);
+        }
+    }
+
+    /// Checks the offsets in the compressed messages of magic 1 whose content was decoded.
+    fn produced_messages(&mut self, records: usize) {
+        for wrapper in Vec::from_iter(self.tree.children(records)) {
+            let mut nodes = wrapper..self.tree.end(wrapper);
+            let Some(set) = nodes.find_map(|index| self.tree.buffer_of(index)) else { continue };
+            let inner = nom::combinator::iterator(&set.bytes[..], message).map(|inner| inner.header);
+            let wrong = inner.zip(0..).find(|(header, place)| header.magic == 1 && header.offset != *place);
+            if let Some((header, place)) = wrong {
+                let found = format!("{} in message {place}", header.offset);
+                self.report(wrapper, builtin::MESSAGE_OFFSET, "inner-offsets", found);
+            }
         }
     }
 
@@ -279,6 +301,13 @@ fn first_violation(header: &BatchHeader, mut rest: &[u8]) -> Option<InRecord> {
         };
         if !(FAR_PAST..FAR_FUTURE).contains(&timestamp) {
             return violation(builtin::TIMESTAMP_DELTA, "timestamp-unit", &timestamp.to_string());
+        }
+        if timestamp != header.max_timestamp
+            && is_absolute_timestamp(header.base_timestamp, header.max_timestamp, record.timestamp_delta)
+        {
+            let years = timestamp.saturating_sub(header.max_timestamp.max(header.base_timestamp)) / YEAR;
+            let found = format!("{}, a time {years} years after maxTimestamp,", record.timestamp_delta);
+            return violation(builtin::TIMESTAMP_DELTA, "timestamp-delta", &found);
         }
         if record.offset_delta != place && tolerated.is_none() {
             let found = record.offset_delta.to_string();

@@ -8,6 +8,8 @@ use kdissect::protocol::codec::hex;
 use kdissect::protocol::layout::{Flags, Kind, Node};
 use kdissect::protocol::tree::Tree;
 
+use super::sender::uvarint;
+
 /// A kind of mistake.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Slip {
@@ -220,16 +222,6 @@ fn length_splice(rng: &mut Rng, slip: Slip, node: Node, frame: &[u8]) -> Option<
 fn fixed(number: i64, size: usize) -> Option<Vec<u8>> {
     let fits = matches!(number >> (size * 8 - 1), 0 | -1);
     fits.then(|| number.to_be_bytes()[8 - size..].to_vec())
-}
-
-fn uvarint(mut number: u64) -> Vec<u8> {
-    let mut bytes = Vec::new();
-    while number >= 0x80 {
-        bytes.push(number as u8 | 0x80);
-        number >>= 7;
-    }
-    bytes.push(number as u8);
-    bytes
 }
 
 fn uuid_text(rng: &mut Rng, uuid: &[u8]) -> Vec<u8> {

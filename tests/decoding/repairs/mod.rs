@@ -1,14 +1,22 @@
 //! Tests of hints for malformed messages: mistakes must be named, and nothing may be said of bytes that have none.
 
+#[cfg(unix)]
+mod broker;
+mod bugs;
+mod flag;
+mod inside;
 mod mistakes;
+mod sender;
 mod sentences;
 
+use super::list_name;
 use crate::common;
 
 use std::collections::BTreeMap;
 
 use common::messages::real_messages;
-use kdissect::inspect::matching::repair::{Message, Repair, repairs};
+use common::misses::{assert_known, assert_known_for_default_seed};
+use kdissect::inspect::matching::repair::{Message, Repair, Repairer, Suspect};
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::encode::sample::smallest;
 use kdissect::protocol::layout::{Catalogue, Flags, Kind};
@@ -62,7 +70,7 @@ fn hint(
         Direction::Request => decoder.request(frame, tree),
         Direction::Response => decoder.response(frame, message.1, message.2, tree),
     };
-    Hints::default().of(decoder.catalogue(), input, frame, &heading, tree)
+    Hints::default().of(decoder.catalogue(), &Suspect { input, ..Suspect::certain(frame, &heading, tree) })
 }
 
 fn generated_mistakes_are_named(corpus: bool) {
@@ -73,6 +81,7 @@ fn generated_mistakes_are_named(corpus: bool) {
     let frames = real(catalogue, corpus);
     let of_each_kind = if corpus { 100 } else { 20 };
     let mut counts = BTreeMap::new();
+    let mut misses = Vec::new();
     for slip in SLIPS {
         let mut verdicts = Vec::new();
         while verdicts.len() < of_each_kind {
@@ -89,6 +98,9 @@ fn generated_mistakes_are_named(corpus: bool) {
             if verdict == Verdict::Wrong {
                 println!("{slip:?} in {} of {message:?}, {form:?}: {hint:?}", mistake.field);
             }
+            if verdict != Verdict::Named {
+                misses.push(format!("{slip:?} in {} of {message:?}, {form:?}: {verdict:?}", mistake.field));
+            }
             verdicts.push(verdict);
         }
         let count = |wanted| verdicts.iter().filter(|verdict| **verdict == wanted).count();
@@ -99,6 +111,7 @@ fn generated_mistakes_are_named(corpus: bool) {
     println!("[named, another place, no place]: {counts:?}; in all {} and {} of {all}", sum(0), sum(1));
     assert!(sum(0) * 100 >= all * 85 && sum(1) * 100 <= all * 3);
     assert!(counts.values().all(|counts| counts[0] * 2 > of_each_kind));
+    assert_known_for_default_seed(&list_name("repairs/mistakes_in_fields", corpus), &misses);
 }
 test_with_and_without_corpus!(generated_mistakes_are_named);
 
@@ -120,18 +133,19 @@ fn wrong_sizes_are_named(corpus: bool) {
     let catalogue = Catalogue::embedded();
     let mut decoder = Decoder::new(&catalogue);
     let (mut named, mut all) = (0, 0);
+    let mut misses = Vec::new();
     for (message, frame) in messages(&catalogue, corpus, &mut decoder) {
         let size = frame.len() as i32 - 4;
         for says in [size + 4, size + 1, size - 1, size * 2 + 7, 0, -1, size.swap_bytes()] {
             let bytes = [&says.to_be_bytes(), &frame[4..]].concat();
-            let found = repairs(decoder.catalogue(), &bytes, Frame::split(&bytes).0, message);
+            let found = Repairer::new(decoder.catalogue()).frame(&bytes, Frame::split(&bytes).0, message);
             all += 1;
             match found[..] {
-                [Repair::Size { says: found, should }] => {
+                [Repair::Size { says: found, should, .. }] => {
                     assert_eq!((found, should), (says, size), "{message:?}");
                     named += 1;
                 }
-                [] => {}
+                [] => misses.push(format!("{message:?}")),
                 _ => panic!("{message:?} {says}: {found:?}"),
             }
         }
@@ -139,6 +153,7 @@ fn wrong_sizes_are_named(corpus: bool) {
     println!("{named} of {all} wrong sizes named");
     // The shortest messages do not have enough evidence.
     assert!(named * 100 >= all * 95);
+    assert_known(&list_name("repairs/wrong_sizes", corpus), &misses);
 }
 test_with_and_without_corpus!(wrong_sizes_are_named);
 
@@ -147,6 +162,7 @@ fn other_versions_are_named(corpus: bool) {
     let mut decoder = Decoder::new(&catalogue);
     let mut tree = Tree::new();
     let (mut named, mut all) = (0, 0);
+    let mut misses = Vec::new();
     for response in real_messages(&catalogue, corpus).1 {
         let versions = catalogue.api(response.api_key).unwrap().versions;
         for asked in versions.iter().filter(|asked| *asked != response.version) {
@@ -156,14 +172,19 @@ fn other_versions_are_named(corpus: bool) {
             if tree.is_sound() {
                 continue;
             }
-            let found = repairs(decoder.catalogue(), &response.bytes, frame, message);
-            let is_named = |repair: &Repair<'_>| matches!(repair, Repair::Version(versions) if versions.contains(&response.version));
+            let found = Repairer::new(decoder.catalogue()).frame(&response.bytes, frame, message);
+            let is_named = |repair: &Repair<'_>| matches!(repair, Repair::Version { versions, .. } if versions.contains(&response.version));
             all += 1;
-            named += usize::from(found.iter().any(is_named));
+            if found.iter().any(is_named) {
+                named += 1;
+            } else {
+                misses.push(format!("v{} as {message:?}", response.version));
+            }
         }
     }
     println!("{named} of {all} other versions named");
     assert!(named * 100 >= all * 95);
+    assert_known(&list_name("repairs/responses_of_other_versions", corpus), &misses);
 }
 test_with_and_without_corpus!(other_versions_are_named);
 
@@ -186,7 +207,8 @@ fn nothing_is_said_of_random_bytes() {
             bytes[4..6].copy_from_slice(&message.1.to_be_bytes());
             bytes[6..8].copy_from_slice(&message.2.to_be_bytes());
         }
-        let found = repairs(decoder.catalogue(), &bytes, Frame { bytes: &bytes, sized: true }, message);
+        let found =
+            Repairer::new(decoder.catalogue()).frame(&bytes, Frame { bytes: &bytes, sized: true }, message);
         assert!(found.is_empty(), "{message:?} {bytes:02x?}: {found:?}");
     }
 }
@@ -196,6 +218,7 @@ fn requests_with_another_version_in_their_header_are_named(corpus: bool) {
     let mut decoder = Decoder::new(&catalogue);
     let mut tree = Tree::new();
     let (mut named, mut all) = (0, 0);
+    let mut misses = Vec::new();
     for ((direction, api_key, version), mut frame) in messages(&catalogue, corpus, &mut decoder) {
         for says in [version - 2, version - 1, version + 1, version + 2] {
             let message = (direction, api_key, says);
@@ -209,14 +232,20 @@ fn requests_with_another_version_in_their_header_are_named(corpus: bool) {
             if tree.is_sound() {
                 continue;
             }
-            let found = repairs(&catalogue, &frame, Frame { bytes: &frame, sized: true }, message);
-            let is_named = |repair: &Repair<'_>| matches!(repair, Repair::Version(versions) if versions.contains(&version));
+            let found =
+                Repairer::new(&catalogue).frame(&frame, Frame { bytes: &frame, sized: true }, message);
+            let is_named = |repair: &Repair<'_>| matches!(repair, Repair::Version { versions, .. } if versions.contains(&version));
             all += 1;
-            named += usize::from(found.len() <= 2 && found.iter().any(is_named));
+            if found.len() <= 2 && found.iter().any(is_named) {
+                named += 1;
+            } else {
+                misses.push(format!("v{version} as {message:?}"));
+            }
         }
     }
     println!("{named} of {all} versions named");
     assert!(named * 100 >= all * 95);
+    assert_known(&list_name("repairs/requests_of_other_versions", corpus), &misses);
 }
 test_with_and_without_corpus!(requests_with_another_version_in_their_header_are_named);
 
@@ -247,6 +276,8 @@ fn lengths_that_are_not_those_of_the_record_batches_are_named(corpus: bool) {
             );
             let found =
                 hint(&mut decoder, message, &bytes, Form::Whole, &mut Tree::new()).unwrap_or_default();
+            // A compact length of two bytes can also be too large by those.
+            let found = found.replace(": it includes itself", "");
             assert!(found.starts_with(&expected), "{message:?} {difference}: {found}");
             all += 1;
         }

@@ -8,7 +8,8 @@ use crate::common::program::{Run, kdissect};
 fn hint(options: &str, hex: &str) -> String {
     let ran = kdissect(["--view", "tree", "--hex", hex]).args(options.split_whitespace()).run();
     assert_eq!(ran.status, 1, "{ran:?}");
-    ran.errors.lines().find_map(|line| line.split_once("hint: ")).map_or("", |(_, hint)| hint).to_owned()
+    let hint = ran.errors.lines().find_map(|line| line.split_once("hint: ")).map_or("", |(_, hint)| hint);
+    hint.trim_end_matches(" (--repair applies this)").to_owned()
 }
 
 /// Returns the hint for a request with an API key and a version, from the client "app".

@@ -55,9 +55,18 @@ impl Meaning {
     }
 
     pub(super) fn of(exchange: &Exchange, error: &Refusal, is_admin: bool) -> Meaning {
-        let Some(code) = described(error.code) else { return Meaning::Final };
-        let (api, details) = (exchange.api, &exchange.details);
-        let is_question = !is_admin && matches!(details, Details::Other(_) | Details::CommittedOffsets(_));
+        Meaning::of_code(exchange.api, error.code, Some(&exchange.details), is_admin)
+    }
+
+    /// The meaning of an error code in a response of which only the API is known.
+    pub fn of_response(api: i16, code: i16) -> Meaning {
+        Meaning::of_code(api, code, None, CHANGES.iter().any(|(key, _)| *key == api))
+    }
+
+    fn of_code(api: i16, code: i16, details: Option<&Details>, is_admin: bool) -> Meaning {
+        let Some(code) = described(code) else { return Meaning::Final };
+        let is_question =
+            !is_admin && matches!(details, None | Some(Details::Other(_) | Details::CommittedOffsets(_)));
         match code.name {
             "ELECTION_NOT_NEEDED" | "NO_REASSIGNMENT_IN_PROGRESS" | "NEW_LEADER_ELECTED" => Meaning::Answer,
             // Another part of the response has the reason.
@@ -87,8 +96,8 @@ impl Meaning {
             }
             "OFFSET_OUT_OF_RANGE" => match details {
                 _ if is_admin => Meaning::Final,
-                Details::Fetch(fetch) if fetch.is_share => Meaning::Step,
-                Details::Fetch(_) => Meaning::Retriable,
+                Some(Details::Fetch(fetch)) if fetch.is_share => Meaning::Step,
+                Some(Details::Fetch(_)) | None => Meaning::Retriable,
                 _ => Meaning::Answer,
             },
             "REBALANCE_IN_PROGRESS"
@@ -97,7 +106,7 @@ impl Meaning {
             | "FENCED_MEMBER_EPOCH"
             | "STALE_MEMBER_EPOCH" => match details {
                 _ if is_admin && code.name != "REBALANCE_IN_PROGRESS" => Meaning::Final,
-                Details::Membership(member) if member.action == MemberAction::Leaves => Meaning::Answer,
+                Some(Details::Membership(member)) if member.action == MemberAction::Leaves => Meaning::Answer,
                 // This is how a member learns that it must join again.
                 _ if api == HEARTBEAT => Meaning::Step,
                 _ => Meaning::Retriable,

@@ -17,9 +17,7 @@ use crate::support::escape;
 /// The same texts and hints as in the tree of a message.
 pub const WORDING: Wording = Wording {
     diagnostic: |tree, node| DiagnosticTexts::new(tree).of(node),
-    hint: |catalogue, found, tree| {
-        Hints::default().of(catalogue, found.following, found.frame, &found.heading, tree)
-    },
+    hint: |catalogue, found, tree| Hints::default().of(catalogue, &found.suspect(tree)),
 };
 
 /// How findings refer to their input.

@@ -8,6 +8,7 @@ use crate::protocol::codec::primitive::int32;
 use crate::protocol::codec::record_batch::{
     ATTRIBUTES_OFFSET, LOG_OVERHEAD, MAGIC_OFFSET, SIZE_OFFSET, SMALLEST_SIZES, entry_start,
 };
+use crate::protocol::compression::Compression;
 use crate::protocol::decode::fragment::{find_entry, has_key_and_value, length_prefix, whole_entries};
 use crate::protocol::layout::Catalogue;
 
@@ -15,8 +16,8 @@ use crate::protocol::layout::Catalogue;
 const LACKING: [usize; 4] = [SIZE_OFFSET, LOG_OVERHEAD, MAGIC_OFFSET, MAGIC_OFFSET + 1];
 /// The evidence from a key and a value that fill their message. Their lengths are not weighed as values.
 const KEY_AND_VALUE: i32 = 88 * BIT;
-/// The maximum number of bytes of a key and a value that count as evidence.
-const MAX_TEXT: usize = 256;
+/// The maximum number of bytes of a compressed value that count as evidence.
+const MAX_COMPRESSED: usize = 256;
 /// The evidence from a batch that is as long as it says. Its times and its records are hardly weighed as values.
 const WHOLE_BATCH: i32 = 64 * BIT;
 /// The evidence against other data around entries.
@@ -113,8 +114,11 @@ fn reading(catalogue: &Catalogue, input: &[u8], start: EntryStart) -> Option<Rea
     let is_credible = fit.is_verified || has_magic && (is_filled || is_batch);
     // Entries among other bytes must not outweigh a body that has the same entries, and explains those bytes too.
     if is_filled && !matches!(start, EntryStart::Among(_)) {
-        // They may be text, which other readings count as names.
-        fit.evidence += KEY_AND_VALUE + bytes.len().min(MAX_TEXT) as i32 * 3 * BIT;
+        fit.evidence += KEY_AND_VALUE;
+        // Such a value is not weighed as text, while other readings count its bytes.
+        if Compression::of(bytes[MAGIC_OFFSET + 1].into()) != Compression::None {
+            fit.evidence += bytes.len().min(MAX_COMPRESSED) as i32 * 3 * BIT;
+        }
     } else if !is_old && whole > 0 {
         fit.evidence += WHOLE_BATCH;
     }

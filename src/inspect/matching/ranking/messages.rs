@@ -10,7 +10,7 @@ use crate::inspect::matching::layouts::{filling, possible};
 use crate::inspect::matching::repair::repaired_evidence;
 use crate::inspect::matching::{names_client, request, response};
 use crate::protocol::api_keys::{API_VERSIONS, METADATA, PRODUCE};
-use crate::protocol::codec::frame::{client_id, response_header};
+use crate::protocol::codec::frame::{client_id, request_header, response_header};
 use crate::protocol::codec::primitive::parsed;
 use crate::protocol::decode::Frame;
 use crate::protocol::layout::Catalogue;
@@ -252,6 +252,22 @@ impl<'f> Extent<'f> {
     /// bytes, but not in most.
     fn bears_correction(&self, reading: &Reading) -> bool {
         reading.fit.evidence >= (14 + self.frame.content().len().clamp(40, 256) as i32) * BIT
+    }
+
+    /// Returns the request that it would be after one correction, if that can have batches. The caller has found
+    /// valid ones among its bytes, which count for it.
+    pub fn repaired_request(&self, catalogue: &Catalogue) -> Option<Reading> {
+        let (_, stated) = request_header(self.frame.content()).ok()?;
+        let (api_key, version) = (stated.api_key, stated.api_version);
+        let (header, body) = catalogue.message_layout(Direction::Request, api_key, version)?;
+        if !body.has_records {
+            return None;
+        }
+        let evidence = repaired_evidence(catalogue, self.frame, (Direction::Request, api_key, version))?;
+        let fit = Fit { evidence, is_verified: true, ..fit(self.frame, header, Some(body)) };
+        let subject =
+            Subject::Message { direction: Direction::Request, api_key, versions: version..=version };
+        Some(Reading { is_credible: true, ..self.reading(subject, Flaw::Repairable, fit) })
     }
 
     /// Returns the responses that it would be after one correction. Many layouts can be decoded as far as the right

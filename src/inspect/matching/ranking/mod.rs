@@ -198,6 +198,14 @@ pub(crate) fn rank(catalogue: &Catalogue, choices: Choices<'_>, clues: &Clues<'_
             reading.is_credible &= clues.wanted == Wanted::Any || reading.direction().is_some();
         }
     }
+    let is_among = |best: &Reading| matches!(best.subject, Subject::Entries(EntryStart::Among(_)));
+    if clues.is_thorough
+        && !matches!(clues.wanted, Wanted::Responses(_))
+        && ranking.best().is_some_and(is_among)
+    {
+        ranking.has_searched = true;
+        ranking.add(extents.iter().filter_map(|extent| extent.repaired_request(catalogue)).collect());
+    }
     if let Some(extent) = ranking.extent_to_repair(&extents, clues) {
         ranking.has_searched = true;
         ranking.add(extent.repaired(catalogue));

@@ -10,12 +10,15 @@ use crate::protocol::decode::payload::token_sender;
 use crate::protocol::layout::compiled::Op;
 use crate::protocol::layout::{Catalogue, Kind, builtin};
 use crate::protocol::schema::{Api, Direction, Form, payload_names};
-use crate::protocol::tree::{Limits, Tree};
+use crate::protocol::tree::{DiagnosticKind, Limits, Tree};
 
 /// The evidence against a part, since most inputs are frames.
 const PART: i32 = 6 * BIT;
 /// The evidence against a payload, as against an API that is not frequent.
 const PAYLOAD: i32 = 7 * BIT;
+/// The evidence for a payload that lacks its last fields, compared with a message that does. No broker checks it, so
+/// the mistake can go unnoticed.
+const UNCHECKED: i32 = 12 * BIT;
 /// Inputs up to this length match too many parts to be shown as one.
 const TINY: usize = 12;
 /// The maximum number of bytes after a body that has no valid checksum.
@@ -45,7 +48,8 @@ pub(super) fn readings(catalogue: &Catalogue, bytes: &[u8], after_size: Option<&
     }
     // Among a thousand bodies, some make more of the first bytes than the right one makes of its opaque content.
     if found.iter().any(|reading| reading.is_credible && reading.flaw.keeps_layout()) {
-        found.retain(|reading| reading.flaw.keeps_layout());
+        let is_payload = |reading: &Reading| matches!(reading.subject, Subject::Part(Part::Payload(..)));
+        found.retain(|reading| reading.flaw.keeps_layout() || is_payload(reading));
     }
     for reading in &mut found {
         reading.score -= PART;
@@ -81,8 +85,9 @@ pub(in crate::inspect::matching) fn bodies<'c>(
     found
 }
 
-/// Returns the payloads that bytes match without an error. A number that counts all bytes after it is not a field
-/// that has this value by chance, so with `has_size` only payloads after their length are of interest.
+/// Returns the payloads that bytes match, also if their end or the payloads within them are flawed. A number that
+/// counts all bytes after it is not a field that has this value by chance, so with `has_size` only payloads after their
+/// length are of interest.
 fn payloads(catalogue: &Catalogue, bytes: &[u8], has_size: bool) -> Vec<Reading> {
     let mut decoder = Decoder::for_judging(catalogue);
     decoder.limits = Limits { rules: false, ..Limits::default() };
@@ -101,28 +106,43 @@ fn payloads(catalogue: &Catalogue, bytes: &[u8], has_size: bool) -> Vec<Reading>
             }
             decoder.payload(bytes, &payload, &mut tree);
             let has_length = tree.length_of_payload().is_some();
-            if !tree.diagnostics.is_empty() || !tree.folds().is_empty() || has_size && !has_length {
+            let Some(flaw) = flaw_of(&tree, bytes.len()) else { continue };
+            if !tree.folds().is_empty() || has_size && !has_length {
                 continue;
             }
             let fit = match payload.form {
+                Form::SaslToken | Form::Record if flaw != Flaw::None => None,
                 Form::SaslToken => Some(unmistakable(bytes)),
                 Form::Record => are_records(&tree, bytes).then(|| unmistakable(bytes)),
                 _ => tree_fit(&tree, bytes).map(|fit| Fit { evidence: fit.evidence - PAYLOAD, ..fit }),
             };
-            let Some(mut fit) = fit else { continue };
+            // Numbers alone are the start of many payloads.
+            let Some(mut fit) = fit.filter(|fit| flaw == Flaw::None || fit.has_strings) else { continue };
             if has_length {
                 fit.evidence += prefix as i32 * LENGTH;
                 fit.structure += prefix as i32 * LENGTH;
             }
-            found.push(Reading::new(
-                Subject::Part(Part::Payload(payload, None)),
-                SizeField::Missing,
-                Flaw::None,
-                fit,
-            ));
+            let reading =
+                Reading::new(Subject::Part(Part::Payload(payload, None)), SizeField::Missing, flaw, fit);
+            found.push(if matches!(flaw, Flaw::Short(_)) { reading.plus(UNCHECKED) } else { reading });
         }
     }
     found
+}
+
+/// The flaw of a payload of `len` bytes, unless it has more than a reading can bear.
+fn flaw_of(tree: &Tree, len: usize) -> Option<Flaw> {
+    let mut flaw = Flaw::None;
+    for found in &tree.diagnostics {
+        flaw = match found.kind {
+            _ if found.in_payload => Flaw::Inside,
+            // The last fields were left out. One that ends in the middle was rather misread.
+            DiagnosticKind::Short { wanted, .. } if found.offset as usize == len => Flaw::Short(wanted),
+            DiagnosticKind::Rest { bytes: bytes @ ..=MAX_EXTRA } => Flaw::Extra(bytes),
+            _ => return None,
+        };
+    }
+    Some(flaw)
 }
 
 /// The fit of bytes whose format leaves no doubt.

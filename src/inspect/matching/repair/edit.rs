@@ -1,118 +1,9 @@
 //! Edits: the ways in which a sender can deviate from a layout.
 
-use crate::protocol::codec::primitive::{self, zigzag};
-use crate::protocol::layout::compiled::{Op, Step};
-use crate::protocol::layout::{Field, Layout};
-use crate::protocol::schema::MessageKind;
-
-/// A position in a layout at which something is read.
-#[derive(Clone, Copy, Debug)]
-pub struct Site<'l> {
-    pub layout: &'l Layout,
-    /// The field or element. For the other kinds of sites, the structure that they belong to.
-    pub field: u16,
-    pub kind: SiteKind,
-}
-
-/// What is read at a site.
-#[derive(Clone, Copy, Debug)]
-pub enum SiteKind {
-    /// A field.
-    Field(Step),
-    /// An element of an array.
-    Element(Step),
-    /// The number of tagged fields of a structure.
-    TagCount,
-    /// The tag and the size of a tagged field.
-    Tag,
-    /// Nothing: the structure ends here.
-    End,
-}
-
-impl<'l> Site<'l> {
-    /// A number that identifies the site within a header and a body.
-    pub fn id(&self) -> usize {
-        let kind = match self.kind {
-            SiteKind::Field(_) | SiteKind::Element(_) => 0,
-            SiteKind::TagCount => 1,
-            SiteKind::Tag => 2,
-            SiteKind::End => 3,
-        };
-        usize::from(self.field) * 8 + kind * 2 + usize::from(self.is_in_header())
-    }
-
-    pub fn is_in_header(&self) -> bool {
-        self.layout.kind == MessageKind::Header
-    }
-
-    pub fn definition(&self) -> &'l Field {
-        &self.layout.fields[usize::from(self.field)]
-    }
-
-    pub fn step(&self) -> Option<Step> {
-        match self.kind {
-            SiteKind::Field(step) | SiteKind::Element(step) => Some(step),
-            _ => None,
-        }
-    }
-
-    pub fn op(&self) -> Option<Op> {
-        self.step().map(|step| step.op)
-    }
-
-    /// Whether a length or the count of an array is read.
-    pub fn has_length(&self) -> bool {
-        matches!(self.op(), Some(Op::String | Op::Bytes | Op::Records | Op::Array))
-    }
-
-    /// The encoding of the number at the site: an integer, a length or a count.
-    pub fn encoding(&self) -> Option<Encoding> {
-        let Some(step) = self.step() else {
-            return if matches!(self.kind, SiteKind::End) { None } else { Some(Encoding::Uvarint) };
-        };
-        match step.op {
-            Op::Struct | Op::Uuid | Op::Float64 => None,
-            Op::String | Op::Bytes | Op::Records | Op::Array if step.compact => Some(Encoding::Compact),
-            Op::String => Some(Encoding::Fixed(2)),
-            Op::Bytes | Op::Records | Op::Array => Some(Encoding::Fixed(4)),
-            op => op.fixed_size().map(Encoding::Fixed),
-        }
-    }
-}
-
-/// An encoding of a number.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Encoding {
-    /// A big-endian integer with this number of bytes.
-    Fixed(usize),
-    /// A little-endian integer with this number of bytes.
-    Little(usize),
-    Uvarint,
-    /// A uvarint of n+1.
-    Compact,
-    Zigzag,
-}
-
-impl Encoding {
-    /// Returns the number at the start of `bytes`, and its size.
-    pub fn read(self, bytes: &[u8]) -> Option<(i64, usize)> {
-        let (rest, number) = match self {
-            Encoding::Fixed(1) => primitive::int8(bytes).map(|(rest, number)| (rest, number.into())),
-            Encoding::Fixed(2) => primitive::int16(bytes).map(|(rest, number)| (rest, number.into())),
-            Encoding::Fixed(4) => primitive::int32(bytes).map(|(rest, number)| (rest, number.into())),
-            Encoding::Fixed(_) => primitive::int64(bytes),
-            Encoding::Little(size) => {
-                let (number, _) = Encoding::Fixed(size).read(bytes)?;
-                return Some((number.swap_bytes() >> (64 - 8 * size), size));
-            }
-            Encoding::Uvarint => primitive::uvarlong(bytes).map(|(rest, bits)| (rest, bits.cast_signed())),
-            Encoding::Compact => primitive::uvarint(bytes).map(|(rest, bits)| (rest, i64::from(bits) - 1)),
-            Encoding::Zigzag => primitive::uvarlong(bytes).map(|(rest, bits)| (rest, zigzag(bits))),
-        }
-        .ok()?;
-        Some((number, bytes.len() - rest.len()))
-    }
-}
+use super::formats::Duty;
+use super::site::{Code, Encoding, Place, Site, SiteKind};
+use crate::protocol::compression::Packing;
+use crate::protocol::layout::compiled::Op;
 
 /// What a sender did at a site.
 #[derive(Clone, Copy, Debug)]
@@ -145,8 +36,33 @@ pub enum Change<'l> {
     BareText(usize),
     /// It stated a length or count that is too large by this number.
     Off(i64),
-    /// It left out a length or count with this value, or the marker of a nullable structure.
+    /// It left out a length, count or version with this value, or the marker of a nullable structure.
     NoLength(i64),
+    /// It wrote elements up to the end of what is around them, without their count.
+    Uncounted,
+    /// It counted the bytes of the elements.
+    CountInBytes,
+    /// It counted the characters of a text.
+    Characters(TextUnit),
+    /// It wrote these bytes for null, or for an empty value that cannot be null.
+    Null(&'static [u8]),
+    /// It wrote another number than the other bytes call for, such as a length that is not that of its content.
+    Miscalculated,
+    /// It stated another version or magic than this one, whose fields it wrote.
+    Meant(i64),
+    /// It did not subtract the base value of the batch from that of a record.
+    Absolute,
+    /// It compressed the records in this way, if at all, whatever the attributes say.
+    Packed(Option<Packing>),
+    /// It compressed the field along with the records.
+    Compressed,
+}
+
+/// What a programming language counts as the length of a text.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum TextUnit {
+    CodePoint,
+    Utf16,
 }
 
 impl Change<'_> {
@@ -163,7 +79,15 @@ impl Change<'_> {
     /// Whether it concerns what comes before the value of its site, not the value.
     pub fn precedes(&self) -> bool {
         use Change::*;
-        matches!(self, Twice | Stray(_) | StrayText(_) | ExtraTags | Foreign(_) | Early(_) | Late(_))
+        matches!(
+            self,
+            Twice | Stray(_) | StrayText(_) | ExtraTags | Foreign(_) | Early(_) | Late(_) | Compressed
+        )
+    }
+
+    /// Whether it is about the encoding of a number.
+    pub fn is_encoding(&self) -> bool {
+        matches!(self, Change::Encoded(_) | Change::NotCompact | Change::LittleEndian)
     }
 }
 
@@ -175,12 +99,55 @@ pub enum Reach {
     Once,
     /// The same field of all later elements.
     Field,
+    /// That, and the next fields of its structure up to this one.
+    Through(u16),
+    /// The same part of all later structures, but not of the message itself.
+    Nested,
     /// All later values of the same type.
     Type,
     /// All later lengths and counts.
     Lengths,
+    /// All later numbers that should have the same encoding.
+    Encoding,
     /// All later numbers.
     Numbers,
+    /// All later numbers, also those that other code writes.
+    Everything,
+}
+
+impl Reach {
+    /// The reaches that extend to other fields.
+    pub const WIDE: [Reach; 6] =
+        [Reach::Nested, Reach::Type, Reach::Lengths, Reach::Encoding, Reach::Numbers, Reach::Everything];
+
+    /// Whether a change that begins at `first` extends to a site.
+    pub fn covers(self, first: &Site<'_>, site: &Site<'_>) -> bool {
+        match self {
+            Reach::Once | Reach::Field => site.id() == first.id(),
+            Reach::Everything => true,
+            _ if site.code != first.code => false,
+            Reach::Through(last) => {
+                let is_sibling = std::ptr::eq(site.layout, first.layout) && site.depth == first.depth;
+                is_sibling && site.step().is_some() && (first.field..=last).contains(&site.field)
+            }
+            Reach::Nested => site.field != 0 && is_same_type(first, site),
+            Reach::Type => is_same_type(first, site),
+            Reach::Lengths => site.has_length(),
+            Reach::Encoding => site.encoding() == first.encoding(),
+            Reach::Numbers => true,
+        }
+    }
+}
+
+fn is_same_type(one: &Site<'_>, other: &Site<'_>) -> bool {
+    match (one.op(), other.op()) {
+        (None, None) => std::mem::discriminant(&one.kind) == std::mem::discriminant(&other.kind),
+        // The key of a header is written like the other bytes of a record.
+        (Some(Op::String | Op::Bytes), Some(Op::String | Op::Bytes)) if one.code == Code::Record => true,
+        (op, other_op) => {
+            op == other_op && (one.duty == Some(Duty::Version)) == (other.duty == Some(Duty::Version))
+        }
+    }
 }
 
 /// A change, and where it applies.
@@ -190,8 +157,8 @@ pub struct Edit<'l> {
     pub reach: Reach,
     /// The site of the first occurrence.
     pub site: Site<'l>,
-    /// The offset of the first occurrence.
-    pub at: usize,
+    /// The place of the first occurrence.
+    pub place: Place,
     /// The evidence against it, in quarters of a bit.
     pub cost: i32,
 }
@@ -199,18 +166,27 @@ pub struct Edit<'l> {
 impl Edit<'_> {
     /// Whether the edit applies to a site, after it has been applied `uses` times.
     pub fn applies_to(&self, site: &Site<'_>, uses: usize) -> bool {
-        let is_reached = match self.reach {
-            Reach::Once => return uses == 0 && site.id() == self.site.id(),
-            Reach::Field => return site.id() == self.site.id(),
-            Reach::Type if matches!(self.site.kind, SiteKind::TagCount) => {
-                matches!(site.kind, SiteKind::TagCount)
-            }
-            Reach::Type => site.op() == self.site.op(),
-            Reach::Lengths => site.has_length(),
-            Reach::Numbers => true,
+        if self.reach == Reach::Once && uses > 0 || !self.reach.covers(&self.site, site) {
+            return false;
+        }
+        !self.change.is_encoding() || self.change.encoding(site) != site.encoding()
+    }
+
+    /// Whether it can be a habit of the sender that shows in further fields as well.
+    pub fn is_habit(&self) -> bool {
+        let is_about_tags = match self.change {
+            Change::Missing => matches!(self.site.kind, SiteKind::TagCount),
+            change => matches!(change, Change::ExtraTags),
         };
-        let is_encoding =
-            matches!(self.change, Change::Encoded(_) | Change::NotCompact | Change::LittleEndian);
-        is_reached && (!is_encoding || self.change.encoding(site) != site.encoding())
+        self.reach != Reach::Once && (is_about_tags || self.change.is_encoding() && self.site.has_length())
+    }
+
+    /// Whether it is the habit of another edit at a further field. Both are then one mistake.
+    pub fn repeats(&self, other: &Edit<'_>) -> bool {
+        let is_same_change = match (self.change, other.change) {
+            (Change::Encoded(one), Change::Encoded(other)) => one == other,
+            (one, other) => std::mem::discriminant(&one) == std::mem::discriminant(&other),
+        };
+        is_same_change && self.is_habit() && other.is_habit() && self.site.code == other.site.code
     }
 }

@@ -1,35 +1,95 @@
 //! What an alignment says about a message, in the terms that a hint needs.
 
-use super::edit::{Edit, Encoding, Site, SiteKind};
-use super::search::Alignment;
-use super::values::Value;
-use super::walk::Walk;
+use super::edit::Edit;
+use super::formats::Duty;
+use super::proof::Repaired;
+use super::site::Site;
+use super::values::{Value, is_text};
+use super::walk::Visit;
+use crate::protocol::codec::record_batch::LOG_OVERHEAD;
 use crate::protocol::decode::text_has_secret;
 use crate::protocol::layout::compiled::Op;
 
-/// A value further from a mistake than this number of sites is not shown as its consequence.
-const NEARBY: usize = 12;
-/// Nor is a longer text.
+/// A longer text is not shown as the consequence of a mistake.
 const MAX_TEXT: usize = 80;
 
-/// One or two mistakes that explain a message.
+/// The mistakes that explain a message.
 #[derive(Clone, Debug)]
 pub struct Explanation<'l> {
+    /// They are in the order of their bytes.
     pub(crate) mistakes: Vec<Mistake<'l>>,
     /// A value that is read correctly once they are corrected. There is none if it could be a secret.
     pub(crate) consequence: Option<Consequence<'l>>,
-    /// The offset at which the message ends.
-    pub(crate) end: usize,
+    /// The message without them.
+    pub repaired: Repaired,
 }
 
-/// An edit that was applied.
+/// A change that made a difference.
 #[derive(Clone, Debug)]
 pub struct Mistake<'l> {
+    /// Its site and its place are those of the first difference.
     pub edit: Edit<'l>,
-    /// The number of its occurrences.
+    /// The number of differences.
     pub places: usize,
-    /// The number at the first of them, as the layout reads it.
+    /// The number at the first of them, as the layout reads it, and the right one.
     pub stated: Option<i64>,
+    pub meant: Option<i64>,
+    /// What a length counts instead, if that is the same in all places.
+    pub miscount: Option<Miscount>,
+}
+
+/// The reason for a wrong length.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Miscount {
+    /// It has the value of a placeholder.
+    Unset,
+    /// It includes its own bytes.
+    Itself,
+    /// It includes the offset before it, too.
+    WholeEntry,
+    /// It leaves out the fields after it, up to this one.
+    Without(u16),
+    /// It is the number of records or batches.
+    Elements,
+}
+
+impl Miscount {
+    /// Explains a length of `size` bytes that is `stated` for content of `meant` bytes with this many `elements`.
+    pub(super) fn of(
+        site: &Site<'_>,
+        size: usize,
+        stated: i64,
+        meant: i64,
+        elements: Option<i64>,
+    ) -> Option<Miscount> {
+        let excess = stated.checked_sub(meant)?;
+        if matches!(stated, 0 | -1) {
+            return Some(Miscount::Unset);
+        }
+        if site.duty == Some(Duty::RecordCount) || site.op() == Some(Op::Array) {
+            return None;
+        }
+        if excess == size as i64 {
+            return Some(Miscount::Itself);
+        }
+        if elements == Some(stated) {
+            return Some(Miscount::Elements);
+        }
+        if site.duty != Some(Duty::Length) || site.field == 1 {
+            return None;
+        }
+        if excess == LOG_OVERHEAD as i64 {
+            return Some(Miscount::WholeEntry);
+        }
+        let mut left_out = 0;
+        for step in site.layout.steps.iter().filter(|step| step.field > site.field) {
+            left_out += step.op.fixed_size()? as i64;
+            if excess == -left_out {
+                return Some(Miscount::Without(step.field));
+            }
+        }
+        None
+    }
 }
 
 /// A field and its value.
@@ -47,55 +107,32 @@ pub enum Shown {
     Text(String),
 }
 
-impl<'l> Explanation<'l> {
-    /// Follows the edits of an alignment once more, and notes what they lead to.
-    pub(super) fn of(alignment: &Alignment<'l, '_>) -> Explanation<'l> {
-        let mut walk = Walk::new(alignment.subject);
-        let mut values = Vec::new();
-        loop {
-            if let (Some(edit), Some(site)) = (alignment.edits.get(walk.edit_count()), walk.site())
-                && edit.at == walk.at
-                && edit.site.id() == site.id()
-            {
-                walk = walk.with(*edit);
-                values.clear();
-                continue;
+impl<'l> Consequence<'l> {
+    /// The value of a visit, if it would show a reader that the bytes make sense.
+    pub(super) fn of(visit: &Visit<'l, '_>) -> Option<Consequence<'l>> {
+        let Visit { site, read, .. } = *visit;
+        let is_text_field = site.op()? == Op::String || matches!(site.duty, Some(Duty::Key | Duty::Value));
+        let value = match (site.op()?, read.value) {
+            _ if is_text_field && (1..=MAX_TEXT).contains(&read.content.len()) && is_text(read.content) => {
+                Shown::Text(
+                    str::from_utf8(read.content).ok().filter(|text| !text_has_secret(text))?.to_owned(),
+                )
             }
-            let Ok(Some(visit)) = walk.step() else { break };
-            if values.len() < NEARBY {
-                values.push(shown(visit.site, visit.value));
-            }
-        }
-        let mistake = |edit: Edit<'l>, places| {
-            let mut bytes = &alignment.subject.bytes[edit.at..];
-            if let (SiteKind::Tag, Some((_, size))) = (edit.site.kind, Encoding::Uvarint.read(bytes)) {
-                bytes = &bytes[size..];
-            }
-            let stated = edit.site.encoding().and_then(|encoding| encoding.read(bytes));
-            Mistake { edit, places, stated: stated.map(|(number, _)| number) }
+            _ if site.is_in_entry() => return None,
+            (Op::Bool, _) => return None,
+            (_, Value::Number(number)) => Shown::Number(number),
+            (Op::Array, Value::Length(count)) => Shown::Count(count),
+            _ => return None,
         };
-        let mistakes =
-            walk.edits.iter().flatten().map(|applied| mistake(applied.edit, applied.uses)).collect();
-        // A name is recognized more easily than a number, and any number more easily than zero.
-        let consequence = values.into_iter().flatten().min_by_key(|found| match found.value {
+        Some(Consequence { site, value })
+    }
+
+    /// A name is recognized more easily than a number, and any number more easily than zero. The lowest is the best.
+    pub(super) fn rank(&self) -> u8 {
+        match self.value {
             Shown::Text(_) => 0,
             Shown::Number(1..) | Shown::Count(1..) => 1,
             _ => 2,
-        });
-        let consequence = if alignment.subject.body.is_sensitive { None } else { consequence };
-        Explanation { mistakes, consequence, end: walk.at }
-    }
-}
-
-fn shown<'l>(site: Site<'l>, value: Value<'_>) -> Option<Consequence<'l>> {
-    let value = match (site.op()?, value) {
-        (Op::Bool, _) => return None,
-        (_, Value::Number(number)) => Shown::Number(number),
-        (Op::Array, Value::Length(count @ 0..)) => Shown::Count(count),
-        (Op::String, Value::Text(text)) if (1..=MAX_TEXT).contains(&text.len()) => {
-            Shown::Text(str::from_utf8(text).ok().filter(|text| !text_has_secret(text))?.to_owned())
         }
-        _ => return None,
-    };
-    Some(Consequence { site, value })
+    }
 }

@@ -4,25 +4,30 @@
 //! A value weighs what its bytes would cost as random data, less what the value costs. So a number in another
 //! encoding is as plausible as it is in the right one, and all ways to read the same bytes can be compared.
 
-use super::edit::{Change, Encoding, Site, SiteKind};
+use super::edit::{Change, TextUnit};
+use super::site::{Encoding, Site, SiteKind};
+use super::walk::{BatchSums, Packed};
 use crate::inspect::matching::evidence::{
     BIT, COUNTED, bytes_weight, length_bits, number_bits, text_weight, uuid_bits,
 };
-use crate::protocol::codec::record_batch::MAGIC_OFFSET;
-use crate::protocol::decode::fragment::whole_entries;
+use crate::protocol::codec::hex;
 use crate::protocol::layout::compiled::Op;
 use crate::protocol::layout::{Field, value};
-use crate::protocol::schema::{MessageKind, Role, Rules};
+use crate::protocol::schema::{Role, default};
 
 /// A number with this weight in bits is not valid for its field, or nearly so.
-const ODD_NUMBER: i32 = -25;
+pub const ODD_NUMBER: i32 = -25;
 /// The evidence in bits against a name that ends within a word.
 const SHORTENED: i32 = 8;
-/// The evidence in bits for records that begin with a whole batch, and against a rest that is none.
-const WHOLE_BATCH: i32 = 48;
-const TORN_BATCH: i32 = 24;
+/// The number of bytes of a key or value that count as evidence, and the evidence in bits against one without any.
+pub const COUNTED_IN_RECORD: usize = 512;
+const EMPTY_IN_RECORD: i32 = 4;
+/// The evidence in bits against a miscalculated length, however absurd. No right one has that much against it.
+const DISBELIEVED: i32 = 12;
+/// The evidence in bits against a null that is written by other code than the other lengths of its field.
+const USUAL_NULL: i32 = 2;
 /// The number of elements beyond the end of the input that an array may have and still be entered.
-const MAX_ABSENT: i64 = 256;
+pub const MAX_ABSENT: i64 = 256;
 
 /// The reason why a walk cannot continue.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -46,20 +51,30 @@ impl Stop {
     }
 }
 
-/// A value, as far as a hint needs it.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+/// A value as the sender meant it.
+#[derive(Clone, Copy, Debug)]
 pub enum Value<'b> {
-    Other,
+    /// There is none besides the content, or the values within it.
+    Nothing,
+    /// It was left out.
+    Missing,
+    Null,
     Number(i64),
-    /// A length or count; -1 for null.
+    /// A length or count as it was read. The right one follows from the content.
     Length(i64),
-    Text(&'b [u8]),
+    Uuid([u8; 16]),
+    /// Compressed records, which are read next.
+    Packed(Packed<'b>),
+    /// The end of a batch, with the values that its records call for.
+    BatchEnd(BatchSums),
 }
 
 /// A value that was read.
 #[derive(Clone, Copy)]
 pub struct Read<'b> {
     pub value: Value<'b>,
+    /// Its last bytes, as far as they are not interpreted: those of a string after its length.
+    pub content: &'b [u8],
     /// The number of bytes.
     pub size: usize,
     /// The weight in quarters of a bit.
@@ -69,18 +84,30 @@ pub struct Read<'b> {
 }
 
 impl<'b> Read<'b> {
-    pub const NOTHING: Read<'static> = Read { value: Value::Other, size: 0, weight: 0, is_odd: false };
+    pub const NOTHING: Read<'static> =
+        Read { value: Value::Nothing, content: &[], size: 0, weight: 0, is_odd: false };
+    pub const MISSING: Read<'static> = Read { value: Value::Missing, ..Read::NOTHING };
 
-    fn new(value: Value<'b>, size: usize, bits: i32) -> Read<'b> {
-        Read { value, size, weight: i64::from(bits * BIT), is_odd: false }
+    pub fn new(value: Value<'b>, size: usize, bits: i32) -> Read<'b> {
+        Read { value, size, weight: i64::from(bits * BIT), ..Read::NOTHING }
+    }
+
+    /// Bytes that are taken as they are.
+    pub fn verbatim(content: &'b [u8], weight: i64) -> Read<'b> {
+        Read { content, size: content.len(), weight, ..Read::NOTHING }
     }
 
     /// The number of bytes or elements that follow a length.
     pub fn length(&self) -> Result<usize, Stop> {
         match self.value {
-            Value::Length(length) => usize::try_from(length.max(0)).map_err(|_| Stop::Misfit),
+            Value::Length(length) => usize::try_from(length).map_err(|_| Stop::Misfit),
+            Value::Null => Ok(0),
             _ => Err(Stop::Misfit),
         }
+    }
+
+    pub fn number(&self) -> Option<i64> {
+        if let Value::Number(number) = self.value { Some(number) } else { None }
     }
 }
 
@@ -94,10 +121,12 @@ pub fn no_tags() -> Read<'static> {
     Read::new(Value::Length(0), 1, 7)
 }
 
-/// Reads bytes that belong to no field. Zeros and small integers are more likely than others.
-pub fn stray(bytes: &[u8], size: usize) -> Result<Read<'static>, Stop> {
+/// Reads bytes that belong to no field. Zeros and small integers are more likely than others, and the rest of a
+/// text that ends with the byte `before` is less likely.
+pub fn stray(before: Option<u8>, bytes: &[u8], size: usize) -> Result<Read<'static>, Stop> {
     let bytes = bytes.get(..size).ok_or(Stop::Misfit)?;
     let bits = match size {
+        _ if text_run(before.as_slice()) == 1 && text_run(bytes) == size => -SHORTENED / 2,
         1 | 2 | 4 | 8 => {
             let (number, _) = Encoding::Fixed(size).read(bytes).ok_or(Stop::Misfit)?;
             // A number other than zero was probably meant for some field.
@@ -107,7 +136,7 @@ pub fn stray(bytes: &[u8], size: usize) -> Result<Read<'static>, Stop> {
         _ if bytes.iter().all(|byte| *byte == 0) => number_bits(None, 0, size as i32),
         _ => 0,
     };
-    Ok(Read::new(Value::Other, size, bits))
+    Ok(Read::new(Value::Nothing, size, bits))
 }
 
 /// Reads a string that belongs to no field, or to one of another type.
@@ -116,10 +145,9 @@ pub fn stray_text<'b>(field: &Field, bytes: &'b [u8], encoding: Encoding) -> Res
     let text = usize::try_from(length).ok().and_then(|length| bytes[prefix..].get(..length));
     match text {
         Some(text) if (1..=256).contains(&text.len()) && text_run(text) == text.len() => {
-            let mut read =
-                Read::new(Value::Text(text), prefix + text.len(), length_bits(length, prefix as i32));
-            read.weight += text_weight(field, text, COUNTED);
-            Ok(read)
+            let weight =
+                i64::from(length_bits(length, prefix as i32) * BIT) + text_weight(field, text, COUNTED);
+            Ok(Read { size: prefix + text.len(), ..Read::verbatim(text, weight) })
         }
         _ => Err(Stop::Misfit),
     }
@@ -136,27 +164,24 @@ pub fn scalar<'b>(site: &Site<'_>, bytes: &'b [u8], change: Option<Change<'_>>) 
     let size = op.fixed_size().ok_or(Stop::Misfit)?;
     match change {
         Some(Change::Text(encoding)) => {
-            let read = stray_text(site.definition(), bytes, encoding)?;
-            let Value::Text(text) = read.value else { return Err(Stop::Misfit) };
-            let is_number = text.iter().all(|byte| matches!(byte, b'0'..=b'9' | b'-'));
-            return if op == Op::Uuid || is_number { Ok(read) } else { Err(Stop::Misfit) };
+            return from_text(op, stray_text(site.definition(), bytes, encoding)?);
         }
         Some(Change::BareText(size)) => {
             let text = bytes.get(..size).filter(|text| text_run(text) == size).ok_or(Stop::Misfit)?;
-            let weight = text_weight(site.definition(), text, COUNTED);
-            return Ok(Read { value: Value::Text(text), size, weight, is_odd: false });
+            return from_text(op, Read::verbatim(text, text_weight(site.definition(), text, COUNTED)));
         }
         _ => {}
     }
     let Some(encoding) = change.map_or(site.encoding(), |change| change.encoding(site)) else {
         let bytes = bytes.get(..size).ok_or_else(|| Stop::within(bytes))?;
         let bits = if op == Op::Uuid { uuid_bits(bytes) } else { 0 };
-        return Ok(Read { is_odd: text_run(bytes) == 16, ..Read::new(Value::Other, size, bits) });
+        return Ok(Read { is_odd: text_run(bytes) == 16, ..Read::verbatim(bytes, (bits * BIT).into()) });
     };
-    let (mut number, written) = encoding.read(bytes).ok_or_else(|| Stop::within(bytes))?;
-    if matches!(op, Op::Uint16 | Op::Uint32) && written == size {
+    let (mut number, written) = site.read(encoding, bytes).ok_or_else(|| Stop::within(bytes))?;
+    let is_unsigned = matches!(op, Op::Uint16 | Op::Uint32);
+    if is_unsigned && written == size {
         number &= (1 << (8 * size)) - 1;
-    } else if !matches!(number >> (8 * size - 1), 0 | -1) {
+    } else if !has_size(number, size + usize::from(is_unsigned)) {
         return Err(Stop::Misfit);
     }
     let bits = match op {
@@ -166,6 +191,25 @@ pub fn scalar<'b>(site: &Site<'_>, bytes: &'b [u8], change: Option<Change<'_>>) 
     };
     let read = Read::new(Value::Number(number), written, bits + 8 * (written as i32 - size as i32));
     Ok(Read { is_odd: bits <= ODD_NUMBER, ..read })
+}
+
+/// Whether a signed integer of `size` bytes can have a value.
+fn has_size(number: i64, size: usize) -> bool {
+    matches!(number >> (8 * size - 1), 0 | -1)
+}
+
+/// Takes the content of `text` for a uuid or a number.
+fn from_text(op: Op, text: Read<'_>) -> Result<Read<'static>, Stop> {
+    let letters = str::from_utf8(text.content).map_err(|_| Stop::Misfit)?;
+    let value = if op == Op::Uuid {
+        let digits = || hex::parse(letters.replace('-', "").as_bytes())?.try_into().ok();
+        // The sender may have written the name of a topic, which says nothing about its id.
+        default::uuid(letters).or_else(digits).map_or(Value::Missing, Value::Uuid)
+    } else {
+        let number = letters.parse().ok().filter(|number| has_size(*number, op.fixed_size().unwrap_or(8)));
+        Value::Number(number.ok_or(Stop::Misfit)?)
+    };
+    Ok(Read { value, size: text.size, weight: text.weight, ..Read::NOTHING })
 }
 
 /// Weighs an integer. The ranking favors small numbers, so that an edit would gain by cutting a large one in two.
@@ -194,14 +238,37 @@ fn integer_bits(field: &Field, number: i64, size: i32) -> i32 {
 
 /// Reads a length or a count.
 pub fn length(site: &Site<'_>, bytes: &[u8], change: Option<Change<'_>>) -> Result<Read<'static>, Stop> {
-    let encoding = change.map_or(site.encoding(), |change| change.encoding(site)).ok_or(Stop::Misfit)?;
-    let (length, size) = match change {
-        Some(Change::NoLength(length)) => (length, 0),
-        _ => encoding.read(bytes).ok_or_else(|| Stop::within(bytes))?,
+    let usual = site.encoding().ok_or(Stop::Misfit)?;
+    let encoding = change.and_then(|change| change.encoding(site)).unwrap_or(usual);
+    let found = match change {
+        Some(Change::NoLength(length)) => Some((length, 0)),
+        Some(Change::Null(null)) if bytes.starts_with(null) => {
+            Some((-i64::from(site.is_nullable()), null.len()))
+        }
+        _ => site.read(encoding, bytes),
     };
-    let length = if let Some(Change::Off(by)) = change { length.saturating_sub(by) } else { length };
-    let is_nullable = site.step().is_some_and(|step| step.nullable);
-    if length < -i64::from(is_nullable) {
+    // Senders often have a line of code for null, which a mistake in their other lengths does not affect.
+    let is_absurd = |(length, _): (i64, usize)| !(-1..=bytes.len() as i64).contains(&length);
+    if site.is_nullable()
+        && found.is_none_or(is_absurd)
+        && let Some((-1, size)) = usual.read(bytes)
+    {
+        return Ok(Read::new(Value::Null, size, length_bits(-1, size as i32) - USUAL_NULL));
+    }
+    let (stated, size) = found.ok_or_else(|| Stop::within(bytes))?;
+    let length = match change {
+        Some(Change::Off(by)) if stated != -1 || by < 0 => stated.saturating_sub(by),
+        // The number itself is not believed.
+        Some(Change::Miscalculated) => {
+            return Ok(Read::new(
+                Value::Length(stated),
+                size,
+                length_bits(stated, size as i32).max(-DISBELIEVED),
+            ));
+        }
+        _ => stated,
+    };
+    if length < -i64::from(site.is_nullable()) {
         return Err(Stop::Misfit);
     }
     let bits = match site.kind {
@@ -215,64 +282,89 @@ pub fn length(site: &Site<'_>, bytes: &[u8], change: Option<Change<'_>>) -> Resu
             missing: usize::try_from(length).unwrap_or(usize::MAX) - bytes.len(),
         });
     }
-    Ok(Read::new(Value::Length(length), size, bits))
+    Ok(Read::new(if length == -1 { Value::Null } else { Value::Length(length) }, size, bits))
 }
 
-/// Reads a string, bytes or records, with their length.
-pub fn content<'b>(site: &Site<'_>, bytes: &'b [u8], change: Option<Change<'_>>) -> Result<Read<'b>, Stop> {
-    let prefix = length(site, bytes, change)?;
-    if prefix.value == Value::Length(-1) {
+/// Reads the content of a string or of bytes that have no structure. `bytes` begin with its length, the `prefix`.
+pub fn content<'b>(
+    site: &Site<'_>,
+    bytes: &'b [u8],
+    prefix: Read<'b>,
+    change: Option<Change<'_>>,
+) -> Result<Read<'b>, Stop> {
+    if matches!(prefix.value, Value::Null) {
         return Ok(prefix);
     }
-    let (field, rest) = (site.definition(), &bytes[prefix.size..]);
-    let Some((content, after)) = rest.split_at_checked(prefix.length()?) else {
-        let weight = match site.op() {
-            Some(Op::String) if rest.is_empty() => 0,
-            Some(Op::String) => text_weight(field, rest, COUNTED),
-            Some(Op::Records) => i64::from(WHOLE_BATCH * BIT),
+    let field = site.definition();
+    let rest = &bytes[prefix.size..];
+    let length = match change {
+        Some(Change::Characters(unit)) => size_of_text(rest, prefix.length()?, unit),
+        // Only a structure shows where the content ends.
+        Some(Change::Miscalculated) => return Err(Stop::Misfit),
+        _ => prefix.length()?,
+    };
+    let is_string = site.op() == Some(Op::String);
+    let Some((content, after)) = rest.split_at_checked(length) else {
+        let weight = match rest {
+            [] => 0,
+            _ if is_string => text_weight(field, rest, COUNTED),
             _ => bytes_weight(field, rest),
         };
-        return Err(Stop::Cut { weight: prefix.weight + weight, missing: prefix.length()? - rest.len() });
+        return Err(Stop::Cut { weight: prefix.weight + weight, missing: length - rest.len() });
     };
-    let mut read = Read { size: prefix.size + content.len(), ..prefix };
-    match site.op() {
-        Some(Op::String) => {
-            read.value = Value::Text(content);
-            read.is_odd = !is_text(content);
-            // The bytes after a client id must not disappear in it, although it can be any text.
-            let is_spared = read.is_odd && field.role == Some(Role::ClientId);
-            read.weight += text_weight(field, content, COUNTED) - i64::from(is_spared) * i64::from(16 * BIT);
-            if content.last().is_some_and(is_in_name) && after.first().is_some_and(is_in_name) {
-                read.weight -= i64::from(SHORTENED * BIT);
-            }
-        }
-        Some(Op::Records) => read.weight += i64::from(records_bits(site, content)? * BIT),
-        _ => read.weight += bytes_weight(field, content),
+    let mut read = Read { content, size: prefix.size + content.len(), ..prefix };
+    if !is_string {
+        read.weight +=
+            if site.is_in_entry() { record_weight(field, content) } else { bytes_weight(field, content) };
+        return Ok(read);
+    }
+    read.is_odd = !is_text(content);
+    // The bytes after a client id must not disappear in it, although it can be any text.
+    let is_spared = read.is_odd && field.role == Some(Role::ClientId);
+    read.weight += text_weight(field, content, COUNTED) - i64::from(is_spared) * i64::from(16 * BIT);
+    if content.last().is_some_and(is_in_name) && after.first().is_some_and(is_in_name) {
+        read.weight -= i64::from(SHORTENED * BIT);
     }
     Ok(read)
 }
 
-fn is_text(bytes: &[u8]) -> bool {
+/// Weighs a key or a value. A text must count as much as it would in a string, and all of it, or else an edit gains by
+/// reading it as one, or as several.
+fn record_weight(field: &Field, content: &[u8]) -> i64 {
+    let start = &content[..content.len().min(COUNTED_IN_RECORD)];
+    let whole_letters = start.utf8_chunks().next().map_or("", |chunk| chunk.valid());
+    if content.is_empty() {
+        // Null is far more common.
+        i64::from(-EMPTY_IN_RECORD * BIT)
+    } else if whole_letters.len() + 3 >= start.len()
+        && is_text(whole_letters.as_bytes())
+        && !whole_letters.is_empty()
+    {
+        text_weight(field, whole_letters.as_bytes(), COUNTED_IN_RECORD).max(bytes_weight(field, content))
+    } else {
+        bytes_weight(field, content)
+    }
+}
+
+/// The number of bytes of a text of `count` units at the start of `bytes`. If they are not text, each is a unit.
+pub fn size_of_text(bytes: &[u8], count: usize, unit: TextUnit) -> usize {
+    let longest = &bytes[..bytes.len().min(count.saturating_mul(4))];
+    let text = longest.utf8_chunks().next().map_or("", |chunk| chunk.valid());
+    let mut units = 0;
+    for (at, letter) in text.char_indices() {
+        units += if unit == TextUnit::Utf16 { letter.len_utf16() } else { 1 };
+        if units == count {
+            return at + letter.len_utf8();
+        }
+    }
+    count
+}
+
+pub fn is_text(bytes: &[u8]) -> bool {
     let is_control = |byte: &u8| byte.is_ascii_control() && !byte.is_ascii_whitespace();
     !bytes.iter().any(is_control) && str::from_utf8(bytes).is_ok()
 }
 
 fn is_in_name(byte: &u8) -> bool {
     byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'.' | b'_')
-}
-
-/// Weighs records by the lengths of their batches. Mistakes inside these are not searched.
-fn records_bits(site: &Site<'_>, records: &[u8]) -> Result<i32, Stop> {
-    let whole = whole_entries(records);
-    let bits = if whole > 0 { WHOLE_BATCH } else { 0 };
-    if whole == records.len() || Rules::get().unaligned_records(&site.layout.name).is_some() {
-        return Ok(bits);
-    }
-    // Only a broker may cut the last batch.
-    let is_batch = records.get(whole + MAGIC_OFFSET).is_none_or(|magic| *magic <= 2);
-    if is_batch && site.layout.kind != MessageKind::Request {
-        Ok(bits - TORN_BATCH)
-    } else {
-        Err(Stop::Misfit)
-    }
 }

@@ -1,6 +1,6 @@
 //! The fields in which a layout differs from its other versions. Senders confuse these more often than others.
 
-use super::edit::{Site, SiteKind};
+use super::site::{Site, SiteId, SiteKind};
 use crate::protocol::layout::Layout;
 use crate::protocol::layout::compiled::{Body, Op, Step};
 
@@ -8,9 +8,9 @@ use crate::protocol::layout::compiled::{Body, Op, Step};
 #[derive(Default)]
 pub struct Differences<'l> {
     /// The fields that only another version has, each with the id of the site before which it would be.
-    foreign: Vec<(usize, Site<'l>)>,
+    foreign: Vec<(SiteId, Site<'l>)>,
     /// The ids of the fields that another version does not have.
-    lacking: Vec<usize>,
+    lacking: Vec<SiteId>,
 }
 
 /// A structure of a layout.
@@ -23,8 +23,7 @@ struct Structure<'l> {
 
 impl<'l> Structure<'l> {
     fn fields(self) -> Vec<Site<'l>> {
-        let site =
-            |step: &Step| Site { layout: self.layout, field: step.field, kind: SiteKind::Field(*step) };
+        let site = |step: &Step| Site::of(self.layout, step.field, SiteKind::Field(*step));
         self.layout.steps_of(self.body).iter().map(site).collect()
     }
 
@@ -73,7 +72,7 @@ impl<'l> Differences<'l> {
             }
         }
         let kind = if structure.body.flexible { SiteKind::TagCount } else { SiteKind::End };
-        let mut next = Site { layout: structure.layout, field: structure.field, kind };
+        let mut next = Site::of(structure.layout, structure.field, kind);
         for field in other_fields.iter().rev() {
             match find(&fields, field) {
                 Some(same) => next = same,

@@ -13,6 +13,7 @@ pub(super) use patch::{length_of, reseal};
 
 use super::draft::Byte;
 use super::{Decoded, Draft, Reading};
+use crate::inspect::matching::repair::Repaired;
 use crate::protocol::codec::hex;
 use patch::Patch;
 
@@ -79,6 +80,31 @@ pub struct Edited {
     pub draft: Draft,
     /// What the edit did besides, such as the fields that another version lacks.
     pub notes: Vec<String>,
+}
+
+impl Edited {
+    /// The draft with the bytes of a repair.
+    ///
+    /// # Errors
+    /// If it exceeds the limits of the playground.
+    pub fn of_repair(old: &Decoded<'_>, repaired: Repaired) -> Result<Edited, String> {
+        let mut notes = Vec::new();
+        if repaired.has_defaults() {
+            notes.push("A field that was missing has its default.".to_owned());
+        }
+        // The repair may have moved a secret, so from the first change on, any byte can be part of one.
+        let marked = old.draft.marked();
+        let same =
+            marked.iter().zip(&repaired.bytes).skip(4).take_while(|(old, new)| old.value == **new).count()
+                + 4;
+        let is_secret = Byte::any_secret(marked.get(same..).unwrap_or_default());
+        let mut bytes = Byte::all(&repaired.bytes, is_secret);
+        for (byte, old) in bytes.iter_mut().zip(&marked).take(same) {
+            byte.is_secret = old.is_secret;
+        }
+        bytes.extend(marked.get(repaired.replaces..).unwrap_or_default());
+        Ok(Edited { draft: Draft::edited(bytes, old.draft.reading)?, notes })
+    }
 }
 
 impl Edit {

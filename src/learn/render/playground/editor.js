@@ -2,7 +2,7 @@
 // The controls that change the selected field and the selected byte.
 
 /**
- * @typedef {{kind: string} & Record<string, unknown>} Edit An `Edit` of `playground/edit/mod.rs`.
+ * @typedef {{kind: string} & Record<string, unknown>} Edit An `Edit` of `playground/edit/mod.rs`, or the kind "repair".
  *
  * @typedef {object} Form A `Form` of `playground/edit/form.rs`.
  * @property {string | null} text

@@ -102,6 +102,7 @@ const draw = (keep) => {
   version.disabled = view.problems.length > 0 || view.versions.length < 2;
   selectById("reading").selectedIndex = readings.findIndex(([, reading]) => readingKey(reading) === readingKey(draft.reading));
   byId("secrets-label").hidden = !view.hasSecrets;
+  byId("repair").hidden = !view.hasRepair;
   byId("undo").disabled = byId("reset").disabled = shown === 0;
   byId("redo").disabled = shown === steps.length - 1;
 };
@@ -111,7 +112,7 @@ const apply = (edit, group) => {
   const base = group !== undefined && group === lastGroup ? shown - 1 : shown;
   try {
     /** @type {Step} */
-    const step = ask("edit", { draft: steps[base].draft, edit });
+    const step = edit.kind === "repair" ? ask("repair", { draft: steps[base].draft }) : ask("edit", { draft: steps[base].draft, edit });
     if (edit.kind === "bytes") {
       const at = Number(edit.at);
       step.typed = [at, at + Number(edit.delete) + step.draft.bytes.length - steps[base].draft.bytes.length];
@@ -251,6 +252,8 @@ const listen = () => {
     if (!apply({ kind: "version", version: Number(byId("version").value) }, "version")) byId("version").value = "";
   });
   on("secrets", "change", () => draw("field"));
+  // The button goes away with the mistake, and cannot keep the focus.
+  on("repair", "click", () => { if (apply({ kind: "repair" })) panes?.tree.element.focus(); });
   on("undo", "click", () => goTo(shown - 1));
   on("redo", "click", () => goTo(shown + 1));
   on("reset", "click", () => goTo(0));

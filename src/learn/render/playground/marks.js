@@ -13,6 +13,7 @@ const linkTo = () => undefined;
  * @property {number[]} changed The lines that the last edit has changed.
  * @property {string[]} problems
  * @property {string | null} hint
+ * @property {boolean} hasRepair
  * @property {boolean} hasSecrets
  * @property {number | null} version
  * @property {number[]} versions

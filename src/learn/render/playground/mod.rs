@@ -10,15 +10,16 @@ use serde_json::{Value as Json, json};
 
 pub use page::{page, script};
 
+use crate::inspect::matching::repair::Suspect;
 use crate::learn::encodings::encodings;
 use crate::learn::playground::{
-    Decoded, Draft, Exercise, Reading, Request, Samples, catalogue, frames, link,
+    Decoded, Draft, Edited, Exercise, Reading, Request, Samples, catalogue, frames, link,
 };
 use crate::protocol::schema::Direction;
 use crate::render::message::diagnostics::malformed_texts;
 use crate::render::message::html::{Words, write_data};
 use crate::render::message::page::title;
-use crate::render::message::repair::Hints;
+use crate::render::message::repair::{Diagnosis, Hints};
 use crate::render::{Options, View};
 use crate::support::sort::IndexSort;
 
@@ -40,6 +41,14 @@ pub fn answer(request: &[u8], samples: Samples<'_>) -> Result<String, String> {
         }
         Request::Input { bytes, name } => text(&frames(&bytes, &name)?),
         Request::Edit { draft, edit } => text(&edit.apply(&draft)?),
+        Request::Repair { draft } => {
+            let decoded = draft.decode()?;
+            let suspect = Suspect::certain(decoded.frame(), &decoded.heading, &decoded.tree);
+            let found =
+                Hints::default().diagnose(catalogue(), &suspect).ok_or("The frame has no mistake.")?;
+            let repaired = found.repair.map_err(|reason| format!("There is no repair: {reason}."))?;
+            text(&Edited::of_repair(&decoded, repaired)?)
+        }
         Request::View { draft, before, exercise, secrets } => {
             let exercise =
                 exercise.map(|id| Exercise::find(&id).ok_or("There is no such exercise.")).transpose()?;
@@ -105,7 +114,9 @@ fn view(
     let has_secrets = !tree.secret_ranges(frame.bytes).is_empty();
     // A hint would solve an exercise, and could quote what only an earlier draft showed to be secret.
     let may_hint = exercise.is_none() && (secrets || !has_secrets);
-    let hint = may_hint.then(|| Hints::default().of(catalogue(), frame.bytes, frame, &decoded.heading, tree));
+    let suspect = Suspect::certain(frame, &decoded.heading, tree);
+    let diagnosis = if may_hint { Hints::default().diagnose(catalogue(), &suspect) } else { None };
+    let has_repair = diagnosis.as_ref().is_some_and(|found| found.repair.is_ok());
     Ok(json!({
         "title": title(view),
         "data": String::from_utf8_lossy(&data),
@@ -113,7 +124,8 @@ fn view(
         "words": format!("[{}]", String::from_utf8_lossy(&words.take_new())),
         "changed": before.map(Draft::decode).transpose()?.map_or_else(Vec::new, |before| decoded.changed_since(&before)),
         "problems": malformed_texts(tree),
-        "hint": hint.flatten(),
+        "hint": diagnosis.and_then(Diagnosis::words),
+        "hasRepair": has_repair,
         "hasSecrets": has_secrets,
         "version": decoded.heading.api_version,
         "versions": decoded.versions(),

@@ -226,7 +226,7 @@ impl<'b, R: Receiver> FieldDecoder<'b, R> {
             self.cursor.report(at, self.cursor.pos(), DiagnosticKind::Unaligned { reason });
             return self.cursor.raw(builtin::RECORD_BYTES, length);
         }
-        let (topic, scope) = (self.topic(), self.scope_of_topic());
+        let (topic, scope) = (self.context.topic(self.cursor.scope.topic), self.scope_of_topic());
         let mut content = self.cursor.sub(length, Limit::Input);
         content.topic = topic;
         if let Some(scope) = &scope {

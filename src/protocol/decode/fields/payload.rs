@@ -8,7 +8,7 @@ use crate::protocol::decode::payload::recognize;
 use crate::protocol::decode::receiver::Receiver;
 use crate::protocol::layout::compiled::{Op, Step};
 use crate::protocol::layout::{Field, Kind};
-use crate::protocol::schema::{Bindings, Secrecy, Slot, Topic};
+use crate::protocol::schema::{Bindings, Secrecy, Slot};
 use crate::protocol::tree::{FieldAt, Limit};
 
 /// Returns the content of an encoded field without its length prefix; `None` for null.
@@ -58,16 +58,6 @@ impl<'b, R: Receiver> FieldDecoder<'b, R> {
         reading.decode(&mut FieldDecoder { cursor: inner, context, shape: Shape::default() });
         self.cursor.receiver.close(mark, self.cursor.pos());
         Ok(true)
-    }
-
-    /// The topic of the records that come next.
-    pub(super) fn topic(&self) -> Option<Topic> {
-        let named = self.context.get(Slot::Topic).filter(|name| !name.is_empty());
-        let id = || self.context.get(Slot::TopicId).and_then(Topic::of_id);
-        match named {
-            Some(name) => Topic::named(name),
-            None => id().or(self.cursor.scope.topic),
-        }
     }
 
     /// The scope of the records that come next, if the user provides schemas.

@@ -43,12 +43,28 @@ fn of_group<'b, R: Receiver>(
         Some("consumer") => versioned(CONSUMER[part], version, cursor),
         Some("connect") => versioned(CONNECT[part], version, cursor),
         Some(other) if !other.is_empty() => None,
-        // Older responses do not contain the protocol type.
-        _ => [CONSUMER[part], CONNECT[part]].into_iter().find_map(|name| {
-            let (layout, _) = cursor.layout(name, version)?;
-            if fits(layout, after) { versioned(name, version, cursor) } else { None }
-        }),
+        // Older versions do not contain the protocol type.
+        _ => {
+            let fitting = [CONSUMER[part], CONNECT[part]]
+                .into_iter()
+                .find(|name| cursor.layout(name, version).is_some_and(|(layout, _)| fits(layout, after)));
+            // A subscription is only a list of names, which any protocol can have.
+            let flawed = || (part == 1 && begins_like_assignment(content)).then_some(CONSUMER[part]);
+            versioned(fitting.or_else(flawed)?, version, cursor)
+        }
     }
+}
+
+/// Whether bytes begin as the assignments of consumers do: with a small version, a count, the name of a topic after
+/// its length, and small numbers. No other known protocol does, so they are taken for one even with a mistake.
+fn begins_like_assignment(content: &[u8]) -> bool {
+    /// A shorter name can appear by chance.
+    const MIN_NAME: usize = 3;
+    let [0, 0..=3, 0, 0, high, low, rest @ ..] = content else { return false };
+    let Ok((after, Some(name))) = primitive::nullable_string(rest) else { return false };
+    let is_legal = |byte: &u8| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-');
+    let has_numbers = after.iter().take(6).filter(|byte| **byte == 0).count() >= 3;
+    [*high, *low] != [0, 0] && name.len() >= MIN_NAME && name.iter().all(is_legal) && has_numbers
 }
 
 pub(super) fn subscription_user_data<'b, R: Receiver>(

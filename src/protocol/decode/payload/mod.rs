@@ -8,6 +8,7 @@
 pub(crate) mod avro;
 pub(crate) mod connect;
 mod context;
+mod embedded;
 mod framing;
 mod group;
 mod named;
@@ -24,6 +25,7 @@ pub(crate) mod value;
 use crate::protocol::schema::Bindings;
 
 pub(crate) use context::Context;
+pub(crate) use embedded::{Embedded, Source, embedded};
 pub(crate) use reading::{Reading, recognize};
 pub use sasl::sender as token_sender;
 pub(crate) use sasl::{Part as SaslPart, is_token as is_sasl_token, part as sasl_part, token as sasl_token};

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::reading::{Known, Reading, fits};
+use super::reading::{Known, Reading, fits, nearly_fits};
 use super::topics;
 use crate::protocol::codec::primitive;
 use crate::protocol::decode::cursor::Cursor;
@@ -33,6 +33,12 @@ impl Payload {
             found.push(only);
         }
         if found.is_empty() {
+            let is_near = |name: &&str| {
+                catalogue.layout(name, version).is_some_and(|layout| nearly_fits(layout, after))
+            };
+            found.extend(names.iter().copied().filter(is_near));
+        }
+        if found.is_empty() {
             return itself();
         }
         let versioned =
@@ -60,7 +66,7 @@ impl Payload {
         }
     }
 
-    fn reading<'b, R: Receiver>(&self, cursor: &mut Cursor<'b, R>) -> Option<Reading<'b>> {
+    pub(super) fn reading<'b, R: Receiver>(&self, cursor: &mut Cursor<'b, R>) -> Option<Reading<'b>> {
         let content = cursor.rest;
         let version = primitive::int16(content).map(|(_, version)| version);
         let name = || self.definition.as_deref();

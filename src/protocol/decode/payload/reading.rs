@@ -221,11 +221,23 @@ fn metrics<R: Receiver>(cursor: &mut Cursor<'_, R>) {
 
 /// Whether a layout matches the bytes exactly and without diagnostics.
 pub(super) fn fits(layout: &Layout, bytes: &[u8]) -> bool {
+    left_after(layout, bytes) == Some(0)
+}
+
+/// Whether a layout matches all but the last few of so many bytes that this is no coincidence.
+pub(super) fn nearly_fits(layout: &Layout, bytes: &[u8]) -> bool {
+    /// The maximum number of bytes that are left, and the minimum number that are read for each of them.
+    const FEW: usize = 8;
+    left_after(layout, bytes).is_some_and(|left| left <= FEW && left * FEW < bytes.len())
+}
+
+/// The number of bytes after the fields of a layout, if these have no diagnostics.
+fn left_after(layout: &Layout, bytes: &[u8]) -> Option<usize> {
     let mut probe = Probe::default();
     let mut fields = FieldDecoder::new(Cursor::new(bytes, 0, &Scope::FIELDS, &mut probe));
     let result = fields.message(&Route { layout, id: LayoutId::FIRST, flags: Flags::empty() });
     let left = fields.cursor.left();
-    result.is_ok() && left == 0 && probe.diagnostics == 0
+    (result.is_ok() && probe.diagnostics == 0).then_some(left)
 }
 
 impl Context<'_> {

@@ -55,7 +55,7 @@ pub(super) fn versioned<'b, R: Receiver>(
 
 /// Reads the uvarints before a record of the metadata log: frame version, type and version
 /// (`MetadataRecordSerde`). Returns the type, the version and the remaining bytes.
-fn metadata_numbers(value: &[u8]) -> Option<(i16, i16, &[u8])> {
+pub(super) fn metadata_numbers(value: &[u8]) -> Option<(i16, i16, &[u8])> {
     let (rest, _) = primitive::uvarint(value).ok().filter(|(_, frame)| *frame == 1)?;
     let (rest, number) = primitive::uvarint(rest).ok()?;
     let (rest, version) = primitive::uvarint(rest).ok()?;

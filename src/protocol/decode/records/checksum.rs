@@ -3,10 +3,10 @@
 //! Any mismatch of 32 bits can be explained by some change of 4 bytes. Only few changes are therefore accepted, so
 //! that fewer than one in 5,000 entries with random damage gets a cause.
 
-use crate::protocol::codec::primitive::signed_of;
+use crate::protocol::codec::primitive::{parsed, signed_of, uint32};
 use crate::protocol::codec::record_batch::{
     ATTRIBUTES_OFFSET, CRC_OFFSET, LOG_OVERHEAD, MAGIC_OFFSET, MESSAGE_CRC_OFFSET, RECORD_BATCH_OVERHEAD,
-    SIZE_OFFSET,
+    SIZE_OFFSET, SMALLEST_SIZES,
 };
 use crate::protocol::decode::fast::batch_header::NODES;
 use crate::protocol::layout::{Kind, builtin};
@@ -37,10 +37,7 @@ struct Mismatch<'e> {
 /// Explains the checksum of a complete batch or message.
 #[cold]
 pub(super) fn cause(entry: &[u8], stored: u32, computed: u32) -> Option<ChecksumCause> {
-    let (crc, at) = match entry.get(MAGIC_OFFSET)? {
-        2 => (Crc::Castagnoli, CRC_OFFSET),
-        _ => (Crc::Ieee, MESSAGE_CRC_OFFSET),
-    };
+    let (crc, at) = checksum_of(*entry.get(MAGIC_OFFSET)?);
     match stored {
         0 => return Some(ChecksumCause::Unset),
         _ if stored == computed.swap_bytes() => return Some(ChecksumCause::LittleEndian),
@@ -52,9 +49,35 @@ pub(super) fn cause(entry: &[u8], stored: u32, computed: u32) -> Option<Checksum
     mismatch.other_calculation().or_else(|| mismatch.new_producer()).or_else(|| mismatch.change())
 }
 
+/// The algorithm and the offset of the checksum in an entry with this magic.
+pub(super) fn checksum_of(magic: u8) -> (Crc, usize) {
+    if magic == 2 { (Crc::Castagnoli, CRC_OFFSET) } else { (Crc::Ieee, MESSAGE_CRC_OFFSET) }
+}
+
+/// Whether the wrong checksum of an entry is the mistake of its sender. If it can be damage instead, a new checksum
+/// would hide that.
+pub(crate) fn is_miscalculated(entry: &[u8]) -> bool {
+    let Some(&magic @ 0..=2) = entry.get(MAGIC_OFFSET) else { return false };
+    let (crc, at) = checksum_of(magic);
+    let Some(stored) = entry.get(at..).and_then(|bytes| parsed(uint32(bytes))) else { return false };
+    if entry.len() < LOG_OVERHEAD + SMALLEST_SIZES[usize::from(magic)] as usize {
+        return stored == 0;
+    }
+    match cause(entry, stored, crc.append(0, &entry[at + 4..])) {
+        Some(
+            ChecksumCause::Unset
+            | ChecksumCause::LittleEndian
+            | ChecksumCause::Inverted
+            | ChecksumCause::Calculation { .. },
+        ) => true,
+        // The checksum is right for other bytes. Nothing says whether the sender has changed them, or damage.
+        _ => false,
+    }
+}
+
 impl Crc {
     /// Continues a checksum with more bytes.
-    fn append(self, crc: u32, bytes: &[u8]) -> u32 {
+    pub(crate) fn append(self, crc: u32, bytes: &[u8]) -> u32 {
         match self {
             Crc::Castagnoli => crc32c::crc32c_append(crc, bytes),
             Crc::Ieee => {

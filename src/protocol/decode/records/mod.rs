@@ -11,14 +11,17 @@ mod compressed;
 mod control;
 mod count;
 mod entry;
+mod extent;
 mod inside;
 mod internal;
 mod message;
 
 pub use base::{RecordBase, SetBase};
+pub(crate) use checksum::is_miscalculated;
 pub(crate) use compressed::compressed;
 pub(crate) use count::messages_in;
 pub use entry::Entry;
+pub(crate) use extent::length_by_checksum;
 
 use super::cursor::{Cursor, Stopped};
 use super::receiver::Receiver;
@@ -89,9 +92,16 @@ fn next_entry<R: Receiver>(cursor: &mut Cursor<'_, R>, ending: Ending) {
         let usual = ending == Ending::UpToLimit;
         (ending != Ending::Cut).then_some(DiagnosticKind::PartialBatch { stated, found, usual })
     };
-    let Ok((_, (_, length))) = entry_start(bytes) else {
+    let Ok((_, (_, mut length))) = entry_start(bytes) else {
         return beginning(cursor, partial(None));
     };
+    // The cause comes first. With the right length, the errors that would follow from the wrong one do not arise.
+    if let Some(right) = extent::other_length(bytes, length, ending) {
+        let kind = DiagnosticKind::WrongBatchLength { length, right: Some(right) };
+        let field = if bytes[MAGIC_OFFSET] == 2 { builtin::BATCH_LENGTH } else { builtin::MESSAGE_SIZE };
+        cursor.report(field, cursor.pos() + SIZE_OFFSET, kind);
+        length = right.cast_signed();
+    }
     let Some(length) = u32::try_from(length).ok().filter(|length| *length >= MIN_LEN) else {
         cursor.report(
             builtin::BATCH_LENGTH,

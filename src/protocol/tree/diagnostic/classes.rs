@@ -84,6 +84,7 @@ impl DiagnosticKind {
             Concealed { severity } => *severity,
             TagOrder { .. }
             | Violation(_)
+            | Repaired(_)
             | BoolByte { .. }
             | Padding { .. }
             | Downgraded { .. }

@@ -279,7 +279,7 @@ pub enum DiagnosticKind {
         /// The maximum length in bytes.
         most: u32,
     },
-    /// The length of a batch in a log file does not lead to the next batch.
+    /// The length of a batch does not lead to its end.
     WrongBatchLength {
         /// The stated length.
         length: i32,
@@ -379,6 +379,8 @@ pub enum DiagnosticKind {
         /// The severity of the concealed diagnostic.
         severity: Severity,
     },
+    /// A field of a repaired message that differs from what was written.
+    Repaired(Box<super::Correction>),
     /// A header version that is an exception to the usual rule.
     HeaderException {
         /// The header's version.

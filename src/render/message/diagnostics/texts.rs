@@ -2,6 +2,7 @@
 
 use crate::protocol::tree::{Diagnostic, DiagnosticKind, Limit, Tree, Violation};
 use crate::render::message::checksum::cause_text;
+use crate::render::message::repair::correction_text;
 use crate::render::text::bytes_counted;
 
 /// Says what was found, and what was expected or what follows from it.
@@ -34,6 +35,7 @@ pub(super) fn text_of(tree: &Tree, diagnostic: &Diagnostic) -> String {
         Kind::Violation(Violation { rule, ref found, ref outcome }) => {
             format!("[{}] {}; found {found}; {outcome}", rule.id, rule.requires)
         }
+        Kind::Repaired(ref correction) => correction_text(correction),
         Kind::Concealed { .. } => "invalid value; details are hidden because it may contain a secret".into(),
 
         // Tagged fields.

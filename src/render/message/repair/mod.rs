@@ -1,68 +1,148 @@
-//! Hints for malformed messages: the mistake without which all bytes would be valid.
+//! Hints for flawed messages: the mistake without which all bytes would be valid.
 
+mod corrections;
 mod wording;
+
+pub(crate) use corrections::correction_text;
+use thiserror::Error;
 
 use crate::capture::file::is_capture;
 use crate::inspect::matching::instead::instead;
-use crate::inspect::matching::repair::{
-    Repair, body_repairs, little_endian, payload_repairs, repairs, size_hint,
-};
+use crate::inspect::matching::repair::{Repair, Repaired, Repairer, Suspect, is_flawed, size_hint};
 use crate::protocol::decode::{Frame, Heading};
-use crate::protocol::layout::{Catalogue, Kind, LayoutId, Node};
+use crate::protocol::layout::{Catalogue, Node};
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::{DiagnosticKind, ReadAs, Tree};
-use crate::support::escape;
 
-/// The maximum number of malformed messages for which a hint is searched. Each search takes thousands of attempts
+/// The maximum number of flawed messages for which a hint is searched. Each search takes thousands of attempts
 /// to read the message. Later messages are still reported as malformed.
 const MAX_SEARCHES: usize = 20;
 
-/// Finds hints for the malformed messages of an input.
+/// What is known about the cause of a flaw.
+#[derive(Clone, Debug)]
+pub struct Diagnosis {
+    /// The mistake, or another advice.
+    pub hint: Option<String>,
+    /// The message as its sender meant it.
+    pub repair: Result<Repaired, NoRepair>,
+}
+
+/// The reason why it is not known what a sender meant.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
+pub enum NoRepair {
+    /// No edits make the message sound.
+    #[error("no correction was found that makes the whole message sound")]
+    NotFound,
+    /// This many different messages are about equally likely.
+    #[error("{0} corrections with different bytes fit about equally well")]
+    Several(usize),
+    /// Not all edits were tried.
+    #[error("the search for a mistake stopped at its limit")]
+    Limit,
+    /// All single edits were tried, but not all pairs.
+    #[error("no single correction fits, and the search for two stopped at its limit")]
+    LimitOfPairs,
+}
+
+impl Diagnosis {
+    fn without_repair(hint: String) -> Diagnosis {
+        Diagnosis { hint: Some(hint), repair: Err(NoRepair::NotFound) }
+    }
+
+    /// Whether the hint accounts for all errors of the message.
+    pub fn is_explanation(&self) -> bool {
+        matches!(self.repair, Ok(_) | Err(NoRepair::Several(_)))
+    }
+
+    /// The hint, or the reason why there may be a mistake without one.
+    pub fn words(self) -> Option<String> {
+        match (self.hint, self.repair) {
+            (None, Err(limit @ (NoRepair::Limit | NoRepair::LimitOfPairs))) => Some(limit.to_string()),
+            (hint, _) => hint,
+        }
+    }
+
+    /// The same for a user of the program, who can ask for the repair.
+    pub fn advice(self) -> Option<String> {
+        let flag = if self.repair.is_ok() { " (--repair applies this)" } else { "" };
+        self.words().map(|words| words + flag)
+    }
+}
+
+/// Finds hints for the flawed messages of an input.
 #[derive(Default)]
 pub struct Hints {
     searches: usize,
+    /// Whether only the work is limited, and not the number of searches.
+    wants_all: bool,
+    work: usize,
 }
 
 impl Hints {
-    /// A hint for a malformed message of a capture. One with missing bytes was valid when it was sent.
-    pub fn of_captured(
-        &mut self,
-        catalogue: &Catalogue,
-        message: &crate::capture::Message<'_>,
-    ) -> Option<String> {
-        (message.missing == 0)
-            .then(|| self.of(catalogue, message.frame.bytes, message.frame, message.heading, message.tree))?
+    /// Searches in any number of messages, as far as the limit of work for an input allows.
+    pub fn for_all() -> Hints {
+        Hints { wants_all: true, ..Hints::default() }
     }
 
-    /// The hint for a frame, if it is malformed. `input` starts with the frame and includes the bytes after it.
-    pub fn of(
-        &mut self,
-        catalogue: &Catalogue,
-        input: &[u8],
-        frame: Frame<'_>,
-        heading: &Heading,
-        tree: &Tree,
-    ) -> Option<String> {
-        if tree.is_sound() {
+    /// The [advice](Diagnosis::advice) for a message, if it is flawed.
+    pub fn of(&mut self, catalogue: &Catalogue, suspect: &Suspect<'_>) -> Option<String> {
+        self.diagnose(catalogue, suspect)?.advice()
+    }
+
+    /// Searches the mistake in a message. Returns `None` if it is not [flawed](is_flawed).
+    pub fn diagnose(&mut self, catalogue: &Catalogue, suspect: &Suspect<'_>) -> Option<Diagnosis> {
+        let Suspect { input, frame, heading, tree, .. } = *suspect;
+        if !is_flawed(tree) {
             return None;
         }
         if is_capture(frame.bytes) {
             let hint = "this is a packet capture; pass it as a file or on standard input, without --input and --no-size";
-            return Some(hint.to_owned());
+            return Some(Diagnosis::without_repair(hint.to_owned()));
         }
         let is_part = tree.is_body() || tree.payload().is_some();
         if !is_part && let Some(missing) = missing_after_id(input, frame, heading) {
-            return Some(format!("the frame is cut off after its correlation id; {missing}"));
-        }
-        if self.searches == MAX_SEARCHES {
-            return None;
+            return Some(Diagnosis::without_repair(format!(
+                "the frame is cut off after its correlation id; {missing}"
+            )));
         }
         self.searches += 1;
-        if is_part {
-            part_hint(catalogue, frame.bytes, tree)
-        } else {
-            hint(catalogue, input, frame, heading, tree)
+        if self.searches > MAX_SEARCHES && !self.wants_all {
+            let is_first = self.searches == MAX_SEARCHES + 1;
+            let hint = format!(
+                "mistakes were searched for in {MAX_SEARCHES} messages, but not in this and later ones"
+            );
+            return Some(Diagnosis { hint: is_first.then_some(hint), repair: Err(NoRepair::NotFound) });
         }
+        let mut repairer = Repairer::new(catalogue);
+        repairer.topic = suspect.topic;
+        repairer.is_guess = suspect.is_guess;
+        repairer.is_inside = tree.is_sound();
+        repairer.work = self.work;
+        let (hint, repairs) = if is_part {
+            in_part(&mut repairer, catalogue, frame.bytes, tree)
+        } else {
+            in_frame(&mut repairer, suspect)
+        };
+        self.work = repairer.work;
+        Some(Diagnosis { hint, repair: only(repairs, &repairer) })
+    }
+}
+
+/// The message that all repairs agree on.
+fn only(repairs: Vec<Repair<'_>>, repairer: &Repairer<'_>) -> Result<Repaired, NoRepair> {
+    if repairs.is_empty() && repairer.is_limited {
+        return Err(NoRepair::Limit);
+    }
+    if repairs.is_empty() && repairer.has_untried_pairs {
+        return Err(NoRepair::LimitOfPairs);
+    }
+    let mut all = Vec::from_iter(repairs.into_iter().flat_map(Repair::into_repaired));
+    all.sort_by(|one, other| one.bytes.cmp(&other.bytes));
+    all.dedup_by(|one, other| one.bytes == other.bytes);
+    match all.len() {
+        0 => Err(NoRepair::NotFound),
+        1 => Ok(all.remove(0)),
+        count => Err(NoRepair::Several(count)),
     }
 }
 
@@ -79,22 +159,17 @@ fn missing_after_id(input: &[u8], frame: Frame<'_>, heading: &Heading) -> Option
     }
 }
 
-/// The hint for a malformed message.
-fn hint(
-    catalogue: &Catalogue,
-    input: &[u8],
-    frame: Frame<'_>,
-    heading: &Heading,
-    tree: &Tree,
-) -> Option<String> {
+/// The hint and the repairs for a flawed frame.
+fn in_frame<'c>(repairer: &mut Repairer<'c>, suspect: &Suspect<'_>) -> (Option<String>, Vec<Repair<'c>>) {
+    let Suspect { input, frame, heading, tree, .. } = *suspect;
     const REFUSAL: &str = "a response with UNSUPPORTED_VERSION must have the layout of v0 (KIP-511)";
     let is_refusal =
         tree.diagnostics.iter().any(|found| matches!(found.kind, DiagnosticKind::Downgraded { .. }));
     let message = heading.api_key.zip(heading.api_version);
     let message = message.map(|(key, version)| (heading.direction, key, version));
-    let mut found = message.map(|message| repairs(catalogue, input, frame, message)).unwrap_or_default();
+    let mut found = message.map(|message| repairer.frame(input, frame, message)).unwrap_or_default();
     if found.is_empty() {
-        found.extend(little_endian(catalogue, frame));
+        found.extend(repairer.little_endian(frame));
     }
     let version = heading.api_version.unwrap_or_default();
     let other_version = |names: &str| match heading.direction {
@@ -103,57 +178,48 @@ fn hint(
         Direction::Response => format!("the message is valid as {names}, but v{version} was requested"),
     };
     let Some(mut text) = describe(&found, tree, &other_version) else {
-        return is_refusal.then(|| REFUSAL.to_owned());
+        return (is_refusal.then(|| REFUSAL.to_owned()), found);
     };
     match (&found[..], frame.size()) {
-        ([Repair::Version(_)], _) if is_refusal => text += &format!(", but {REFUSAL}"),
+        ([Repair::Version { .. }], _) if is_refusal => text += &format!(", but {REFUSAL}"),
         _ if is_refusal => text += &format!("; {REFUSAL}"),
         ([.., Repair::Edits(edits)], Some(size))
-            if i64::from(size) + 4 != edits.end as i64 && !tree.hides_size() =>
+            if i64::from(size) + 4 != edits.repaired.replaces as i64 && !tree.hides_size() =>
         {
-            text += &format!("; the size field is {size}, but {} bytes follow it", edits.end - 4);
+            text +=
+                &format!("; the size field is {size}, but {} bytes follow it", edits.repaired.replaces - 4);
         }
         _ => {}
     }
-    Some(text)
+    (Some(text), found)
 }
 
-/// The hint for a malformed body or payload: its mistake, or what else it is.
-fn part_hint(catalogue: &Catalogue, bytes: &[u8], tree: &Tree) -> Option<String> {
+/// The hint for a flawed body or payload, which is its mistake or what else it is, and its repairs.
+fn in_part<'c>(
+    repairer: &mut Repairer<'c>,
+    catalogue: &Catalogue,
+    bytes: &[u8],
+    tree: &Tree,
+) -> (Option<String>, Vec<Repair<'c>>) {
     let other = instead(catalogue, bytes, tree);
     if other.as_ref().is_some_and(|other| other.is_whole_frame) {
-        return other.map(|other| other.hint);
+        return (other.map(|other| other.hint), Vec::new());
     }
-    let repaired = match tree.read_as {
+    let (found, version) = match &tree.read_as {
         ReadAs::Body(direction, key, version) => {
-            let found = body_repairs(catalogue, bytes, (direction, key, version));
-            let text =
-                describe(&found, tree, &|names| format!("the body is valid as {names}, not as v{version}"));
-            // The other reading would be the same one.
-            if let [Repair::Version(_), ..] = found[..] {
-                return text;
-            }
-            text
+            (repairer.body(bytes, (*direction, *key, *version)), *version)
         }
-        _ => payload_hint(catalogue, bytes, tree),
+        ReadAs::Payload(payload) => (repairer.payload(bytes, payload, tree), 0),
+        _ => (Vec::new(), 0),
     };
-    match (repaired, other) {
-        (Some(repaired), Some(other)) => Some(format!("{repaired}; or {}", other.hint)),
-        (repaired, other) => repaired.or(other.map(|other| other.hint)),
-    }
-}
-
-/// The mistake in the fields of a payload that is given alone.
-fn payload_hint(catalogue: &Catalogue, bytes: &[u8], tree: &Tree) -> Option<String> {
-    let layout = tree.layout(tree.nodes.first()?.layout())?;
-    // A length and a version may come before the fields. The first of these may be an error.
-    let mut children = tree.children(0).map(|child| tree.nodes[child]);
-    let first =
-        children.find(|node| node.layout() != LayoutId::BUILTIN || node.kind() == Kind::Diagnostic)?;
-    let repairs = payload_repairs(catalogue, bytes, first.start() as usize, layout);
-    let name = escape::line(&layout.name);
-    let other_version = |names: &str| format!("the {name} is valid as {names}, not as v{}", layout.version);
-    describe(&repairs, tree, &other_version)
+    let text = describe(&found, tree, &|names| format!("the body is valid as {names}, not as v{version}"));
+    let hint = match (text, other) {
+        // The other reading would be the same one.
+        (text, _) if matches!(found[..], [Repair::Version { .. }, ..]) => text,
+        (Some(text), Some(other)) => Some(format!("{text}; or {}", other.hint)),
+        (text, other) => text.or(other.map(|other| other.hint)),
+    };
+    (hint, found)
 }
 
 /// Describes repairs as alternatives. `other_version` has the sentence for the names of versions.
@@ -162,8 +228,8 @@ fn describe(found: &[Repair<'_>], tree: &Tree, other_version: &dyn Fn(&str) -> S
     let mut explanations = Vec::new();
     for repair in found {
         match repair {
-            Repair::Size { says, should } => texts.push(size_hint(*says, *should)),
-            Repair::Version(versions) => {
+            Repair::Size { says, should, .. } => texts.push(size_hint(*says, *should)),
+            Repair::Version { versions, .. } => {
                 let names = Vec::from_iter(versions.iter().map(|version| format!("v{version}")));
                 texts.push(other_version(&names.join(" or ")));
             }

@@ -1,20 +1,21 @@
 //! The sentences of hints: what was written, where, and what follows if it is corrected.
 
 use crate::inspect::matching::repair::{
-    Change, Consequence, Encoding, Explanation, Mistake, Reach, Shown, Site, SiteKind,
+    Change, Code, Consequence, Duty, Encoding, Explanation, Miscount, Mistake, Place, Reach, Shown, Site,
+    SiteKind,
 };
+use crate::protocol::codec::hex;
+use crate::protocol::compression::{Compression, Packing};
 use crate::protocol::layout::compiled::Op;
 use crate::support::escape;
 
-/// Describes explanations that fit equally well. The values of the message are only quoted if `may_quote`.
+/// Describes explanations that fit equally well. Values other than lengths and counts are only quoted if
+/// `may_quote`.
 pub fn explanations(all: &[&Explanation<'_>], may_quote: bool) -> String {
     let mut texts = Vec::new();
-    for count in [1, 2] {
-        let alike: Vec<_> = all.iter().filter(|found| found.mistakes.len() == count).collect();
-        if !alike.is_empty() {
-            let nth = |index: usize| any_of(alike.iter().map(|found| sentence(&found.mistakes[index])));
-            texts.push(Vec::from_iter((0..count).map(nth)).join("; also, "));
-        }
+    for alike in all.chunk_by(|one, other| one.mistakes.len() == other.mistakes.len()) {
+        let nth = |index: usize| any_of(alike.iter().map(|found| sentence(&found.mistakes[index])));
+        texts.push(Vec::from_iter((0..alike[0].mistakes.len()).map(nth)).join("; also, "));
     }
     let mut text = texts.join("; or ");
     let consequences: Vec<_> = all.iter().map(|found| found.consequence.as_ref().map(consequence)).collect();
@@ -50,13 +51,22 @@ fn any_of(sentences: impl Iterator<Item = Sentence>) -> String {
 fn sentence(mistake: &Mistake<'_>) -> Sentence {
     let edit = &mistake.edit;
     let site = &edit.site;
-    let at = format!("at {:#06x}", edit.at);
+    let at = format!("at {}", place(edit.place));
     let value = format!("{} {at}", name(site));
     let number = format!("{} {at}", number_name(site));
+    if let (Change::Missing, Reach::Through(last)) = (edit.change, edit.reach) {
+        let subject = format!("the fields from {value} to {}", field_name(site, last));
+        return Sentence { subject, predicate: "seem to be missing".to_owned() };
+    }
     let (subject, mut predicate) = match edit.change {
-        Change::LittleEndian if edit.reach == Reach::Numbers => {
-            let predicate = "are little-endian, but must be big-endian".to_owned();
-            return Sentence { subject: "the integers".to_owned(), predicate };
+        Change::LittleEndian if matches!(edit.reach, Reach::Numbers | Reach::Everything) => {
+            let is_all = edit.reach == Reach::Everything || site.is_in_header();
+            let subject =
+                if is_all { "the integers".to_owned() } else { format!("the integers from {value} on") };
+            return Sentence { subject, predicate: "are little-endian, but must be big-endian".to_owned() };
+        }
+        Change::Missing if site.code == Code::Record && site.op() == Some(Op::Array) => {
+            (number, "seems to be missing".to_owned())
         }
         Change::Missing => (value, "seems to be missing".to_owned()),
         Change::Twice => (value, "seems to be written twice".to_owned()),
@@ -90,17 +100,39 @@ fn sentence(mistake: &Mistake<'_>) -> Sentence {
             let right = if site.op() == Some(Op::Uuid) { "the 16 bytes of a uuid" } else { "an integer" };
             (value, format!("seems to be text instead of {right}"))
         }
-        Change::NoLength(_) => (number, "seems to be missing".to_owned()),
-        Change::Off(by) => {
-            let stated = mistake.stated.unwrap_or_default();
-            let shown = if stated == -1 { "null".to_owned() } else { stated.to_string() };
-            (number, format!("is {shown}, but seems to be meant as {}", stated - by))
+        Change::NoLength(_) | Change::Uncounted | Change::Null([]) => {
+            (number, "seems to be missing".to_owned())
         }
+        Change::Miscalculated if site.duty == Some(Duty::Checksum) => {
+            (value, "seems to be miscalculated".to_owned())
+        }
+        Change::Off(_) | Change::Miscalculated | Change::Meant(_) => (number, other_number(mistake)),
+        Change::CountInBytes => (number, "seems to count bytes instead of elements".to_owned()),
+        Change::Characters(_) => (number, "seems to count characters instead of bytes".to_owned()),
+        Change::Null(written) if site.is_nullable() => {
+            let right =
+                site.encoding().map_or_else(|| vec![site.null_marker()], |encoding| encoding.bytes(-1));
+            (
+                number,
+                format!("seems to be {} for null instead of {}", hex::pairs(written), hex::pairs(&right)),
+            )
+        }
+        Change::Null(_) => (number, "seems to be null instead of 0".to_owned()),
+        Change::Absolute => {
+            let base = if site.duty == Some(Duty::OffsetDelta) { "baseOffset" } else { "baseTimestamp" };
+            (value, format!("seems to be absolute instead of relative to {base}"))
+        }
+        Change::Packed(packing) => (value, other_packing(mistake, packing)),
+        Change::Compressed => (value, "seems to be compressed along with the records".to_owned()),
         Change::Encoded(_) | Change::NotCompact | Change::LittleEndian => (number, other_encoding(mistake)),
     };
     let others = match edit.reach {
-        Reach::Once | Reach::Field => "element",
-        Reach::Type | Reach::Lengths | Reach::Numbers => "place",
+        Reach::Once | Reach::Field if site.code == Code::Fields => "element",
+        Reach::Once | Reach::Field if matches!(site.kind, SiteKind::Element(_)) && !site.is_in_entry() => {
+            "element"
+        }
+        Reach::Encoding => "varint",
+        _ => "place",
     };
     match mistake.places {
         0 | 1 => {}
@@ -108,6 +140,53 @@ fn sentence(mistake: &Mistake<'_>) -> Sentence {
         places => predicate += &format!(" (likewise in {} more {others}s)", places - 1),
     }
     Sentence { subject, predicate }
+}
+
+fn place(place: Place) -> String {
+    match place.unpacked {
+        Some((offset, codec)) => format!("{codec}+{offset:#06x}"),
+        None => format!("{:#06x}", place.at),
+    }
+}
+
+/// Says which number was written and which is right, and how they came to differ.
+fn other_number(mistake: &Mistake<'_>) -> String {
+    let site = &mistake.edit.site;
+    let can_be_null =
+        site.has_length() && site.duty.is_none_or(|duty| matches!(duty, Duty::Key | Duty::Value));
+    let shown = |number: Option<i64>| match number.unwrap_or(-1) {
+        -1 if can_be_null => "null".to_owned(),
+        number => number.to_string(),
+    };
+    let text = format!("is {}, but seems to be meant as {}", shown(mistake.stated), shown(mistake.meant));
+    let reason = match mistake.miscount {
+        None => return text,
+        Some(Miscount::Unset) => "perhaps it was never filled in".to_owned(),
+        // That is also what a compact length or any slip by one looks like.
+        Some(Miscount::Itself) if mistake.stated == mistake.meant.map(|meant| meant + 1) => {
+            "perhaps it includes itself".to_owned()
+        }
+        Some(Miscount::Itself) => "it includes itself".to_owned(),
+        Some(Miscount::WholeEntry) => format!("it includes {} and itself", site.layout.fields[1].name),
+        Some(Miscount::Without(last)) if last == site.field + 1 => {
+            format!("it leaves out {}", field_name(site, last))
+        }
+        Some(Miscount::Without(last)) => {
+            format!("it leaves out {} to {}", field_name(site, site.field + 1), field_name(site, last))
+        }
+        Some(Miscount::Elements) if site.is_in_entry() => "it counts the records, not the bytes".to_owned(),
+        Some(Miscount::Elements) => "it counts the batches, not the bytes".to_owned(),
+    };
+    format!("{text}: {reason}")
+}
+
+fn other_packing(mistake: &Mistake<'_>, packing: Option<Packing>) -> String {
+    let stated = match Compression::of(mistake.stated.unwrap_or_default() as i16) {
+        Compression::None => "no compression".to_owned(),
+        Compression::With(codec) => codec.name().to_owned(),
+        Compression::Unknown(number) => format!("codec {number}"),
+    };
+    format!("says {stated}, but the records are {}", packing.map_or("not compressed", Packing::name))
 }
 
 fn other_encoding(mistake: &Mistake<'_>) -> String {
@@ -137,6 +216,7 @@ fn encoding(encoding: Encoding) -> String {
         Encoding::Uvarint => "an unsigned varint".to_owned(),
         Encoding::Compact => "compact (n+1)".to_owned(),
         Encoding::Zigzag => "a zigzag varint".to_owned(),
+        Encoding::CompactZigzag => "a zigzag varint of n+1".to_owned(),
     }
 }
 
@@ -152,7 +232,9 @@ fn consequence(Consequence { site, value }: &Consequence<'_>) -> String {
 /// The name of what is read at a site.
 fn name(site: &Site<'_>) -> String {
     match site.kind {
-        SiteKind::Field(_) => escape::line(&site.definition().name).into_owned(),
+        _ if site.duty == Some(Duty::Version) => format!("the version of {}", structure(site)),
+        SiteKind::Field(_) => field_name(site, site.field),
+        SiteKind::Element(_) if site.field == 0 => structure(site),
         SiteKind::Element(_) => format!("an element of {}", array(site).unwrap_or_default()),
         SiteKind::TagCount => format!("the tagged_fields byte of {}", structure(site)),
         SiteKind::Tag => format!("a tagged field of {}", structure(site)),
@@ -160,11 +242,20 @@ fn name(site: &Site<'_>) -> String {
     }
 }
 
+/// The name of a field in the layout of a site.
+fn field_name(site: &Site<'_>, field: u16) -> String {
+    let field = &site.layout.fields[usize::from(field)];
+    // Batches, messages, records and headers have fields of the same names.
+    let name = if site.is_in_entry() && !field.doc.is_empty() { &field.doc } else { &field.name };
+    escape::line(name).into_owned()
+}
+
 /// The name of the number that a site begins with.
 fn number_name(site: &Site<'_>) -> String {
     match (site.kind, site.op()) {
         (SiteKind::TagCount, _) => format!("the count of the tagged fields of {}", structure(site)),
         (SiteKind::Tag, _) => format!("the size of {}", name(site)),
+        _ if matches!(site.duty, Some(Duty::Length | Duty::RecordCount)) => name(site),
         (_, Some(Op::Array)) => format!("the count of {}", name(site)),
         (_, Some(Op::Struct)) => format!("the presence byte of {}", name(site)),
         _ if site.has_length() => format!("the length of {}", name(site)),
@@ -186,7 +277,7 @@ fn structure(site: &Site<'_>) -> String {
         let direction = if site.layout.name.starts_with("Request") { "request" } else { "response" };
         return format!("{direction} header v{}", site.layout.version);
     }
-    escape::line(&site.definition().name).into_owned()
+    field_name(site, site.field)
 }
 
 /// The name of the array that has a site as its element.
@@ -195,5 +286,5 @@ fn array(site: &Site<'_>) -> Option<String> {
     let index = layout.arrays.iter().position(|array| array.element.field == site.field)?;
     let mut steps = layout.steps.iter().chain(layout.tagged.iter().map(|tagged| &tagged.step));
     let step = steps.find(|step| step.op == Op::Array && usize::from(step.target) == index)?;
-    Some(escape::line(&layout.fields[usize::from(step.field)].name).into_owned())
+    Some(field_name(site, step.field))
 }

@@ -1,0 +1,149 @@
+//! Hints for the messages that are shown, and `--repair`.
+
+use std::fmt::Display;
+use std::io::{self, Read};
+
+use super::dissect::{Dissector, RunError};
+use super::exit::Error;
+use super::inputs::LogInput;
+use super::log_files::unreadable;
+use kdissect::capture::reader::{Frames, Stated};
+use kdissect::input::frame_stream::FrameStream;
+use kdissect::inspect::matching::Part;
+use kdissect::inspect::matching::repair::{Repaired, Suspect, is_flawed};
+use kdissect::protocol::decode::Frame;
+use kdissect::protocol::decode::fragment::whole_entries;
+use kdissect::protocol::schema::{Payload, Topic};
+use kdissect::protocol::tree::Tree;
+use kdissect::render::message::repair::Diagnosis;
+use kdissect::render::printer::Form;
+
+/// The maximum size of a file of batches in which a mistake is searched.
+const MAX_BATCHES: usize = 16 << 20;
+/// The same without `--repair`. Such a file is decoded twice.
+pub(super) const MAX_FOR_HINT: usize = 256 << 10;
+/// Fewer zeros after the last batch may be the end of a record that its length leaves out.
+const MIN_PREALLOCATED: usize = 64;
+
+/// What there is to say about a message besides its tree.
+#[derive(Default)]
+pub(super) struct Examined {
+    pub hint: Option<String>,
+    /// Whether the hint accounts for all errors of the message.
+    pub is_explained: bool,
+    /// The message to show instead.
+    pub repaired: Option<Repaired>,
+    /// What `--repair` has done, or why it has not.
+    pub remark: Option<String>,
+    /// Whether nothing is shown, since the output would be taken for corrected bytes.
+    pub is_withheld: bool,
+}
+
+impl Dissector<'_> {
+    /// Searches the mistake in a message, if it has one. A frame that `lacks_size` has at least that one.
+    pub(super) fn examine(&mut self, suspect: &Suspect<'_>, lacks_size: bool) -> Examined {
+        let diagnosis = self.hints.diagnose(self.catalogue, suspect);
+        let is_explained = diagnosis.as_ref().is_some_and(Diagnosis::is_explanation);
+        if !self.args.output.repair {
+            return Examined {
+                hint: diagnosis.and_then(Diagnosis::advice),
+                is_explained,
+                ..Examined::default()
+            };
+        }
+        const NO_SIZE: &str = "the size field is missing";
+        let (hint, repaired) = match diagnosis {
+            None if lacks_size => {
+                (NO_SIZE.to_owned(), Repaired::of_unsized(suspect.frame.bytes, suspect.tree))
+            }
+            None => {
+                let refusal = suspect.tree.violations().find(|(_, found)| !found.rule.is_tolerated);
+                let remark = refusal.map(|(_, found)| {
+                    format!("unchanged: the encoding is sound, but {}", found.rule.requires)
+                });
+                return Examined { remark, ..Examined::default() };
+            }
+            Some(Diagnosis { hint, repair: Err(reason) }) => {
+                return Examined { is_explained, ..self.without_repair(hint, &reason) };
+            }
+            Some(Diagnosis { hint, repair: Ok(repaired) }) if lacks_size => {
+                (format!("{NO_SIZE}; also, {}", hint.unwrap_or_default()), repaired.with_size())
+            }
+            Some(Diagnosis { hint, repair: Ok(repaired) }) => (hint.unwrap_or_default(), repaired),
+        };
+        let defaults = if repaired.has_defaults() { "; what was missing has its default" } else { "" };
+        let remark = Some(format!("repaired: {hint}{defaults}"));
+        Examined { hint: Some(hint), repaired: Some(repaired), remark, ..Examined::default() }
+    }
+
+    /// Gives up the repair of a message.
+    pub(super) fn without_repair(&mut self, hint: Option<String>, reason: &dyn Display) -> Examined {
+        self.set_malformed();
+        let is_withheld = self.gives_bytes();
+        Examined { hint, remark: Some(format!("not repaired: {reason}")), is_withheld, ..Examined::default() }
+    }
+
+    fn gives_bytes(&self) -> bool {
+        self.printer.form == Form::Raw || self.args.output.literal.is_some()
+    }
+
+    /// The batches of a file as the content of a records field.
+    fn as_records(&self, input: &LogInput) -> Option<Part> {
+        let topic = input.file.topic.as_ref().and_then(|name| Topic::named(name.as_bytes()));
+        Some(Part::Payload(Payload::named("records", self.catalogue)?, topic))
+    }
+
+    /// Shows the batches of a file as their sender meant them.
+    pub(super) fn repair_batches(&mut self, input: &LogInput, read: &mut dyn Read) -> Result<(), RunError> {
+        let LogInput { name, .. } = input;
+        let mut bytes = Vec::new();
+        read.take(MAX_BATCHES as u64 + 1)
+            .read_to_end(&mut bytes)
+            .map_err(|error| unreadable(name, &error))?;
+        if bytes.len() > MAX_BATCHES {
+            let reason = format!("{name}: --repair takes up to {} MiB of batches", MAX_BATCHES >> 20);
+            return Err(RunError::Input(Error(reason)));
+        }
+        // A broker can preallocate a segment.
+        let (whole, rest) = bytes.split_at(whole_entries(&bytes));
+        let zeros =
+            if rest.len() >= MIN_PREALLOCATED && rest.iter().all(|byte| *byte == 0) { rest.len() } else { 0 };
+        let batches = if zeros > 0 { whole } else { &bytes };
+        let is_sound = |suspect: &Suspect<'_>| !is_flawed(suspect.tree) && !suspect.tree.has_next_section();
+        if !self.gives_bytes()
+            && self.with_batches(input, batches, |_, suspect| is_sound(suspect)) == Some(true)
+        {
+            return self.show_log(input, &mut &bytes[..]);
+        }
+        if zeros > 0 {
+            self.remark(name, &format!("the {zeros} zeros after the last batch are left out"))?;
+            bytes.truncate(bytes.len() - zeros);
+        }
+        let batches = Frames::of(Stated { part: self.as_records(input), ..Stated::default() });
+        let conversation = std::mem::replace(&mut self.conversation, batches);
+        let result = self.frames(name, FrameStream::new(bytes, io::empty()), false);
+        self.conversation = conversation;
+        self.decoder.topic = None;
+        result
+    }
+
+    /// Searches the mistake in the batches of a file.
+    pub(super) fn examine_batches(&mut self, input: &LogInput, bytes: &[u8]) -> Examined {
+        self.with_batches(input, bytes, |this, suspect| this.examine(suspect, false)).unwrap_or_default()
+    }
+
+    /// Decodes the batches of a file as one message, for `judge`.
+    fn with_batches<T>(
+        &mut self,
+        input: &LogInput,
+        bytes: &[u8],
+        judge: impl FnOnce(&mut Self, &Suspect<'_>) -> T,
+    ) -> Option<T> {
+        let part = self.as_records(input)?;
+        let frame = Frame::unsized_bytes(bytes);
+        let mut tree = Tree::new();
+        let (heading, _) = part.decode(&mut self.decoder, frame, &mut tree);
+        let topic = self.decoder.topic.take();
+        Some(judge(self, &Suspect { topic, ..Suspect::certain(frame, &heading, &tree) }))
+    }
+}

@@ -1,0 +1,520 @@
+//! Writes the bytes that a sender meant: follows an alignment once more, and encodes each value as its layout says.
+//!
+//! Bytes that are right are copied. Lengths, counts and checksums are calculated from what they cover, so that
+//! the values within a structure are written before its own.
+
+use std::iter::Peekable;
+
+use super::edit::{Change, Edit, Reach};
+use super::formats::Duty;
+use super::mistake::{Consequence, Miscount, Mistake};
+use super::search::Alignment;
+use super::site::{Code, Encoding, Site, SiteKind};
+use super::values::{Read, Value};
+use super::walk::{BatchSums, Packed, Seal, Visit, Walk};
+use crate::protocol::compression::{Compression, Packing};
+use crate::protocol::decode::records::is_miscalculated;
+use crate::protocol::encode::message::encode_value;
+use crate::protocol::layout::compiled::Op;
+use crate::protocol::layout::{default, value};
+use crate::protocol::tree::{Correction, Crc};
+
+/// A value further from the last edit than this number of sites is not shown as its consequence.
+const NEARBY: usize = 12;
+
+/// Bytes as they should be, and where they differ from those that were written.
+#[derive(Clone, Default, Debug)]
+pub struct Output {
+    pub bytes: Vec<u8>,
+    pub marks: Vec<Mark>,
+}
+
+/// A correction, and the place of its field.
+#[derive(Clone, Debug)]
+pub struct Mark {
+    /// The offset of the field, or of the compressed data that it is in.
+    pub at: usize,
+    /// Its offset in the decompressed data.
+    pub unpacked: Option<usize>,
+    pub correction: Correction,
+}
+
+/// The result of following an alignment.
+pub struct Rewritten<'l> {
+    pub output: Output,
+    pub mistakes: Vec<Mistake<'l>>,
+    pub consequence: Option<Consequence<'l>>,
+    /// Whether a checksum is not valid for the bytes as they were written, but for the corrected ones.
+    pub is_confirmed: bool,
+}
+
+/// Data is lost or changed, and no mistake in its encoding explains that. New counts and checksums would hide it.
+pub struct Damaged;
+
+/// Writes the bytes of an alignment. Also returns the number of sites that were written.
+pub fn rewrite<'l>(alignment: &Alignment<'l, '_>) -> (Result<Rewritten<'l>, Damaged>, usize) {
+    let subject = alignment.subject;
+    let walk = Walk::new(subject);
+    let mut content = Output { bytes: subject.bytes[subject.start..walk.at].to_vec(), marks: Vec::new() };
+    let mut writer = Writer {
+        visits: Replay { walk, edits: &alignment.edits }.peekable(),
+        edits: &alignment.edits,
+        count: 0,
+        tallies: Vec::new(),
+        nearby: Vec::new(),
+        since_edit: None,
+        is_sensitive: false,
+        is_confirmed: false,
+    };
+    let Ok(pieces) = writer.pieces(0) else { return (Err(Damaged), writer.count) };
+    content.append(writer.join(pieces));
+    let mut output = Output::default();
+    if let Some(encoding) = subject.size {
+        output.bytes = encoding.bytes(content.bytes.len() as i64);
+        if output.bytes != subject.bytes[..subject.start] {
+            let written = subject.bytes[..subject.start].into();
+            output.mark(0, Correction::Recalculated { written, meant: output.bytes.as_slice().into() });
+        }
+    }
+    output.append(content);
+    writer.tallies.sort_by_key(|tally| tally.first);
+    let consequence = writer.nearby.into_iter().min_by_key(Consequence::rank);
+    let rewritten = Rewritten {
+        output,
+        mistakes: writer.tallies.into_iter().map(|tally| tally.mistake).collect(),
+        consequence: if writer.is_sensitive { None } else { consequence },
+        is_confirmed: writer.is_confirmed,
+    };
+    (Ok(rewritten), writer.count)
+}
+
+impl Output {
+    fn mark(&mut self, at: usize, correction: Correction) {
+        self.marks.push(Mark { at, unpacked: None, correction });
+    }
+
+    pub fn append(&mut self, other: Output) {
+        let start = self.bytes.len();
+        self.marks.extend(other.marks.into_iter().map(|mark| Mark { at: start + mark.at, ..mark }));
+        self.bytes.extend(other.bytes);
+    }
+
+    /// Compresses the records that were read from `packed`. Data whose records are right stays as it is.
+    fn packed(self, packed: Packed<'_>) -> Output {
+        let codec = packed.packing.codec();
+        let is_foreign = packed.packing != Packing::Kafka(codec);
+        if !is_foreign && self.bytes == packed.plain {
+            return Output { bytes: packed.data.to_vec(), marks: Vec::new() };
+        }
+        let marks =
+            self.marks.into_iter().map(|mark| Mark { at: 0, unpacked: Some(mark.at), ..mark }).collect();
+        let mut output = Output { bytes: codec.compress(&self.bytes), marks };
+        output.mark(0, Correction::Compressed { was: is_foreign.then(|| packed.packing.name()) });
+        output
+    }
+}
+
+/// The visits of a walk that takes up each edit at its place.
+struct Replay<'a, 'l, 'b> {
+    walk: Walk<'l, 'b>,
+    edits: &'a [Edit<'l>],
+}
+
+impl<'l, 'b> Iterator for Replay<'_, 'l, 'b> {
+    type Item = Visit<'l, 'b>;
+
+    fn next(&mut self) -> Option<Visit<'l, 'b>> {
+        let site = self.walk.site()?;
+        if let Some(edit) = self.edits.get(self.walk.edit_count())
+            && edit.place == self.walk.place()
+            && edit.site.id() == site.id()
+        {
+            self.walk = self.walk.with(*edit);
+        }
+        self.walk.step().ok()?
+    }
+}
+
+/// A value as it should be.
+struct Piece<'l, 'b> {
+    visit: Visit<'l, 'b>,
+    /// The number of visits before it.
+    number: usize,
+    /// Its own bytes: a number, or what comes before its content.
+    head: Vec<u8>,
+    /// The number in them.
+    meant: Option<i64>,
+    body: Output,
+    /// The number of elements in what it counts the bytes of.
+    elements: Option<i64>,
+    /// Whether it is wrong by itself although it was read without an edit.
+    is_miscalculated: bool,
+    is_moved: bool,
+}
+
+impl<'b> Piece<'_, 'b> {
+    /// The bytes that were written in place of the head.
+    fn written(&self) -> &'b [u8] {
+        let Visit { written, read, .. } = self.visit;
+        &written[..written.len() - read.content.len()]
+    }
+
+    /// The number of bytes of the head before its number: those of the tag before the size of a tagged field.
+    fn tag_size(&self) -> usize {
+        match self.visit.site.kind {
+            SiteKind::Tag => Encoding::Uvarint.read(self.written()).map_or(0, |(_, size)| size),
+            _ => 0,
+        }
+    }
+
+    /// The number that was written, as the layout reads it.
+    fn stated(&self) -> Option<i64> {
+        Some(self.visit.site.encoding()?.read(&self.written()[self.tag_size()..])?.0)
+    }
+
+    fn set(&mut self, number: i64) {
+        self.meant = Some(number);
+        // A varint that is longer than it need be is no mistake.
+        self.head = if self.visit.edit.is_none() && self.stated() == Some(number) {
+            self.written().to_vec()
+        } else {
+            [&self.written()[..self.tag_size()], &encoded(&self.visit.site, number)].concat()
+        };
+    }
+
+    fn size(&self) -> usize {
+        self.head.len() + self.body.bytes.len()
+    }
+}
+
+/// The occurrences of a mistake.
+struct Tally<'l> {
+    /// The index of its edit. Without one, its duty identifies it.
+    edit: Option<usize>,
+    /// The number of the first visit.
+    first: usize,
+    mistake: Mistake<'l>,
+}
+
+struct Writer<'a, 'l, 'b> {
+    visits: Peekable<Replay<'a, 'l, 'b>>,
+    edits: &'a [Edit<'l>],
+    /// The number of visits so far.
+    count: usize,
+    tallies: Vec<Tally<'l>>,
+    /// The values after the first use of the latest edit; the index of that edit, and the number of that visit.
+    nearby: Vec<Consequence<'l>>,
+    since_edit: Option<(usize, usize)>,
+    is_sensitive: bool,
+    is_confirmed: bool,
+}
+
+/// Whether a batch or a compressed message lacks records that its fields speak of.
+fn lacks_records(fields: &[Piece<'_, '_>], sums: Option<BatchSums>) -> bool {
+    let field = |duty| fields.iter().find(|field| field.visit.site.duty == Some(duty));
+    if let Some(sums) = sums {
+        let stated = |duty| field(duty).and_then(Piece::stated);
+        let offsets = stated(Duty::LastOffsetDelta).map(|last| last + 1);
+        // One field can be miscalculated, but not two in the same way.
+        return stated(Duty::RecordCount).is_some_and(|count| count > sums.count && Some(count) == offsets);
+    }
+    let attributes = field(Duty::Attributes).and_then(|attributes| attributes.meant).unwrap_or(0);
+    Compression::of(attributes as i16) != Compression::None
+        && field(Duty::Value).is_some_and(|value| value.body.bytes.is_empty())
+}
+
+impl<'l, 'b> Writer<'_, 'l, 'b> {
+    /// Writes the next values at a depth, and puts the fields of each structure among them in order.
+    fn pieces(&mut self, depth: u16) -> Result<Vec<Piece<'l, 'b>>, Damaged> {
+        let mut pieces = Vec::new();
+        while let Some(visit) = self.visits.next_if(|visit| visit.site.depth == depth) {
+            pieces.push(self.piece(visit)?);
+        }
+        for fields in pieces.split_inclusive_mut(|piece| matches!(piece.visit.site.kind, SiteKind::End)) {
+            self.restore_order(fields);
+        }
+        Ok(pieces)
+    }
+
+    fn restore_order(&self, fields: &mut [Piece<'l, 'b>]) {
+        let moved = fields.iter().filter_map(|piece| {
+            let edit = &self.edits[piece.visit.before?.edit];
+            match edit.change {
+                Change::Early(other) => Some(other.id()),
+                Change::Late(_) => Some(edit.site.id()),
+                _ => None,
+            }
+        });
+        let moved = Vec::from_iter(moved);
+        if moved.is_empty() {
+            return;
+        }
+        for piece in fields.iter_mut() {
+            piece.is_moved = moved.contains(&piece.visit.site.id());
+        }
+        fields.sort_by_key(|piece| match piece.visit.site.kind {
+            SiteKind::End => u32::MAX,
+            SiteKind::TagCount => u32::MAX - 1,
+            _ => piece.visit.site.field.into(),
+        });
+    }
+
+    /// Writes a value with all that is within it.
+    fn piece(&mut self, visit: Visit<'l, 'b>) -> Result<Piece<'l, 'b>, Damaged> {
+        let Visit { site, read, .. } = visit;
+        let number = self.count;
+        self.count += 1;
+        self.look_for_consequence(&visit, number);
+        let mut inner = self.pieces(site.depth + 1)?;
+        let elements = inner.len() as i64;
+        if site.is_in_entry() && site.op() == Some(Op::Struct) {
+            self.calculate(&mut inner)?;
+        }
+        let mut body = Output { bytes: read.content.to_vec(), marks: Vec::new() };
+        body.append(self.join(inner));
+        if let Value::Packed(packed) = read.value {
+            body = body.packed(packed);
+        }
+        let is_count = site.op() == Some(Op::Array) || matches!(site.kind, SiteKind::TagCount);
+        let meant = match read.value {
+            Value::Length(_) if is_count => Some(elements),
+            Value::Length(stated) if matches!(site.duty, Some(Duty::Length | Duty::RecordCount)) => {
+                Some(stated)
+            }
+            Value::Length(_) | Value::Packed(_) => Some(body.bytes.len() as i64),
+            Value::Number(number) => Some(number),
+            _ => None,
+        };
+        let mut piece = Piece {
+            visit,
+            number,
+            head: Vec::new(),
+            meant: None,
+            body,
+            elements: (site.op() == Some(Op::Records)).then_some(elements),
+            is_miscalculated: matches!(site.duty, Some(Duty::OffsetDelta | Duty::LastOffsetDelta)),
+            is_moved: false,
+        };
+        match meant {
+            Some(meant) => piece.set(meant),
+            None => piece.head = head_without_number(&site, read.value),
+        }
+        Ok(piece)
+    }
+
+    fn look_for_consequence(&mut self, visit: &Visit<'l, 'b>, number: usize) {
+        self.is_sensitive |= visit.site.layout.is_sensitive;
+        let edit = visit.edit.max(visit.before.map(|before| before.edit));
+        if let Some(edit) = edit
+            && self.since_edit.is_none_or(|(latest, _)| latest < edit)
+        {
+            self.since_edit = Some((edit, number));
+            self.nearby.clear();
+        }
+        let Some((edit, first)) = self.since_edit else { return };
+        // The values within a structure were right before its length was.
+        if number < first + NEARBY && !matches!(self.edits[edit].change, Change::Miscalculated) {
+            self.nearby.extend(Consequence::of(visit));
+        }
+    }
+
+    /// Sets the fields of a batch, a message or a record that follow from the others.
+    fn calculate(&mut self, fields: &mut [Piece<'l, 'b>]) -> Result<(), Damaged> {
+        let Some(end) = fields.last().map(|end| end.visit) else { return Ok(()) };
+        let sums = if let Value::BatchEnd(sums) = end.read.value { Some(sums) } else { None };
+        if lacks_records(fields, sums) {
+            return Err(Damaged);
+        }
+        for field in fields.iter_mut() {
+            match (field.visit.site.duty, sums) {
+                (Some(Duty::RecordCount), Some(sums)) => field.set(sums.count),
+                (Some(Duty::LastOffsetDelta), Some(sums)) => field.set(sums.last_offset_delta),
+                (Some(Duty::BaseTimestamp), Some(sums)) => field.set(sums.base_timestamp),
+                (Some(Duty::MaxTimestamp), Some(sums)) => field.set(sums.max_timestamp),
+                _ => {}
+            }
+        }
+        let find = |fields: &[Piece<'_, '_>], duty| {
+            fields.iter().position(|field| field.visit.site.duty == Some(duty))
+        };
+        if let Some(index) = find(fields, Duty::Length) {
+            let length = fields[index + 1..].iter().map(Piece::size).sum::<usize>();
+            fields[index].set(length as i64);
+            fields[index].elements = sums.map(|sums| sums.count);
+        }
+        match find(fields, Duty::Checksum) {
+            Some(index) => self.seal(fields, index, end.seal),
+            None => Ok(()),
+        }
+    }
+
+    /// Sets the checksum at `index`. The one that was written must be valid, for the written or for the corrected
+    /// bytes, or else be wrong in a way that only a sender can be.
+    fn seal(
+        &mut self,
+        fields: &mut [Piece<'l, 'b>],
+        index: usize,
+        seal: Option<Seal<'b>>,
+    ) -> Result<(), Damaged> {
+        let crc = if fields[index].visit.site.code == Code::Batch { Crc::Castagnoli } else { Crc::Ieee };
+        let covered = fields[index + 1..].iter().flat_map(|field| [&field.head, &field.body.bytes]);
+        let right = covered.fold(0, |sum, bytes| crc.append(sum, bytes));
+        let stored = fields[index].visit.read.number().map(|stored| stored as u32);
+        match (stored, seal) {
+            (None, _) | (_, Some(Seal { is_valid: true, .. })) => {}
+            (Some(stored), _) if stored == right => self.is_confirmed = true,
+            (Some(_), Some(Seal { covered, .. })) => {
+                let mut entry =
+                    Vec::from_iter(fields[..=index].iter().flat_map(|field| &field.head).copied());
+                entry.extend(covered);
+                if !is_miscalculated(&entry) {
+                    return Err(Damaged);
+                }
+                fields[index].is_miscalculated = true;
+            }
+            (Some(_), None) => return Err(Damaged),
+        }
+        fields[index].set(right.into());
+        Ok(())
+    }
+
+    /// Puts values together, and notes those that differ from what was written.
+    fn join(&mut self, pieces: Vec<Piece<'l, 'b>>) -> Output {
+        let mut output = Output::default();
+        for piece in pieces {
+            let at = output.bytes.len();
+            if let Some(before) = piece.visit.before {
+                let edit = self.edits[before.edit];
+                let is_end = matches!(piece.visit.site.kind, SiteKind::End);
+                let site = if before.extra.is_empty() { edit.site } else { piece.visit.site };
+                self.tally(Some(before.edit), Edit { site, place: before.place, ..edit }, &piece);
+                if !before.extra.is_empty() {
+                    let at = if is_end { at.saturating_sub(1) } else { at };
+                    output.mark(at, Correction::Removed { extra: before.extra.into(), is_after: is_end });
+                }
+                if matches!(edit.change, Change::Compressed) {
+                    output.mark(at, Correction::Moved);
+                }
+            }
+            if piece.is_moved {
+                output.mark(at, Correction::Moved);
+            }
+            if let Some(correction) = self.correction(&piece) {
+                output.mark(at, correction);
+            }
+            output.bytes.extend(&piece.head);
+            output.append(piece.body);
+        }
+        output
+    }
+
+    /// Compares the head of a value with what was written, and counts the mistake if it is one.
+    fn correction(&mut self, piece: &Piece<'l, 'b>) -> Option<Correction> {
+        let Visit { site, place, read, .. } = piece.visit;
+        let edit = piece.visit.edit.map(|index| Edit { site, place, ..self.edits[index] });
+        if piece.head == piece.written() {
+            // The attributes can name the right codec for data in a form that Kafka does not read.
+            if let Some(edit @ Edit { change: Change::Packed(Some(packing)), .. }) = edit
+                && packing != Packing::Kafka(packing.codec())
+            {
+                self.tally(piece.visit.edit, edit, piece);
+            }
+            return None;
+        }
+        let written = piece.written().into();
+        let meant = piece.head.as_slice().into();
+        if let Some(edit) = edit {
+            self.tally(piece.visit.edit, edit, piece);
+        }
+        // An edit of the encoding does not account for a wrong value.
+        let is_explained = edit.is_some() && site.duty != Some(Duty::Checksum);
+        if piece.is_miscalculated && !is_explained {
+            self.tally(
+                None,
+                Edit { change: Change::Miscalculated, reach: Reach::Field, site, place, cost: 0 },
+                piece,
+            );
+        }
+        Some(match read.value {
+            Value::Missing if piece.meant.is_none() => Correction::Defaulted { written, meant },
+            _ if edit.is_some()
+                || piece.is_miscalculated
+                || !site.has_length() && site.duty != Some(Duty::Checksum) =>
+            {
+                Correction::Replaced { written, meant }
+            }
+            _ => Correction::Recalculated { written, meant },
+        })
+    }
+
+    fn tally(&mut self, index: Option<usize>, edit: Edit<'l>, piece: &Piece<'l, 'b>) {
+        let (stated, meant) = (piece.stated(), piece.meant);
+        let mut miscount = None;
+        if let (Change::Miscalculated | Change::Off(_), Some(stated), Some(meant)) =
+            (edit.change, stated, meant)
+            && edit.site.has_length()
+        {
+            miscount = Miscount::of(&edit.site, piece.written().len(), stated, meant, piece.elements);
+        }
+        let mistake = Mistake { edit, places: 1, stated, meant, miscount };
+        let is_same = |tally: &&mut Tally<'l>| {
+            tally.edit == index && (index.is_some() || tally.mistake.edit.site.duty == edit.site.duty)
+        };
+        let Some(tally) = self.tallies.iter_mut().find(is_same) else {
+            return self.tallies.push(Tally { edit: index, first: piece.number, mistake });
+        };
+        let places = tally.mistake.places + 1;
+        if miscount != tally.mistake.miscount {
+            miscount = None;
+        }
+        // A structure is written after the values within it.
+        if piece.number < tally.first {
+            tally.first = piece.number;
+            tally.mistake = mistake;
+        }
+        tally.mistake.places = places;
+        tally.mistake.miscount = miscount;
+    }
+}
+
+/// The number of bytes that a value should have before its content.
+pub fn size_of_head(site: &Site<'_>, read: &Read<'_>) -> usize {
+    match read.value {
+        Value::Length(_) if !read.content.is_empty() => encoded(site, read.content.len() as i64).len(),
+        Value::Length(number) | Value::Number(number) => encoded(site, number).len(),
+        value => head_without_number(site, value).len(),
+    }
+}
+
+fn encoded(site: &Site<'_>, number: i64) -> Vec<u8> {
+    site.encoding().map_or_else(Vec::new, |encoding| encoding.bytes(number))
+}
+
+fn head_without_number(site: &Site<'_>, value: Value<'_>) -> Vec<u8> {
+    let is_struct = site.op() == Some(Op::Struct);
+    match value {
+        Value::Missing => default_of(site),
+        Value::Null if is_struct => vec![site.null_marker()],
+        Value::Null => encoded(site, -1),
+        Value::Uuid(uuid) => uuid.to_vec(),
+        Value::Nothing if is_struct && site.is_nullable() => vec![1],
+        _ => Vec::new(),
+    }
+}
+
+/// The bytes of the default of a field.
+fn default_of(site: &Site<'_>) -> Vec<u8> {
+    let Some(step) = site.step() else { return encoded(site, 0) };
+    let value = default::value(site.layout, &step);
+    match value {
+        value::Value::Int(number) => encoded(site, number),
+        value::Value::Null => head_without_number(site, Value::Null),
+        _ if site.code == Code::Record => encoded(site, 0),
+        _ => {
+            let mut bytes = Vec::new();
+            // A default that does not fit its field leaves bytes that the proof refuses.
+            _ = encode_value(site.layout, &step, &value, &mut bytes);
+            bytes
+        }
+    }
+}
