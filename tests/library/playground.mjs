@@ -48,7 +48,7 @@ try {
   assert.match(await text("#status"), /hint: size field is 215, expected 211/);
   await page.click("#repair");
   assert.equal(await text("#status"), "The frame is well-formed.");
-  assert.deepEqual(await page.texts(".byte.changed"), ["d3"]);
+  assert.deepEqual(await page.texts(".byte.changed"), ["00", "00", "00", "d3"]);
   assert.equal(await offersRepair(), false);
   await page.click("#reset");
 
