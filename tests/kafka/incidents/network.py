@@ -9,9 +9,11 @@ import os
 import socket
 import subprocess
 import threading
+import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
+from pathlib import Path
 
 from brokers import FILTERED, MARKED
 
@@ -60,6 +62,23 @@ def unrecorded() -> Iterator[None]:
         yield
     finally:
         set_mark(previous)
+
+
+class Capture:
+    """A running tcpdump, which writes the TCP packets that match a filter."""
+
+    def __init__(self, file: Path, packets: str) -> None:
+        command = ["tcpdump", "-i", "lo", "-Z", "root", "-U", "-w", str(file), f"tcp and ({packets})"]
+        self._tcpdump = subprocess.Popen(command, stderr=subprocess.PIPE, text=True)
+        assert self._tcpdump.stderr and "listening" in self._tcpdump.stderr.readline()
+
+    def stop(self) -> None:
+        if self._tcpdump.returncode is not None:
+            return
+        # The kernel hands packets to tcpdump once a second.
+        time.sleep(1.2)
+        self._tcpdump.terminate()
+        assert "\n0 packets dropped by kernel" in self._tcpdump.communicate()[1]
 
 
 def endpoint(address: str) -> tuple[str, int]:

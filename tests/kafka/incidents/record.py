@@ -36,6 +36,7 @@ def main() -> int:
     if unknown := set(options.names) - set(SCENARIOS):
         parser.error(f"unknown scenarios: {', '.join(unknown)}")
     if subprocess.check_output(["ip", "netns", "identify"], text=True).strip() != network.NAMESPACE:
+        install_tls()
         return run_in_namespace(options.keep)
 
     chosen = [SCENARIOS[name] for name in options.names or SCENARIOS]
@@ -50,6 +51,15 @@ def main() -> int:
                 broker.stop()
 
 
+def install_tls() -> None:
+    WORK.mkdir(parents=True, exist_ok=True)
+    if not (WORK / "authority.key").exists():
+        certificates.write(WORK, brokers.SINGLE.host, brokers.SOLO.host)
+    if not brokers.TLS_AGENT_PATH.exists():
+        maven = ["mvn", "-q", "-B", "-f", str(HERE.parent / "clients" / "pom-agent.xml"), "dependency:build-classpath"]
+        subprocess.run([*maven, f"-Dmdep.outputFile={brokers.TLS_AGENT_PATH}"], check=True)
+
+
 def run_in_namespace(keep: bool) -> int:
     """Installs what needs the network, and runs this script again where there is none."""
     WORK.mkdir(parents=True, exist_ok=True)
@@ -61,11 +71,6 @@ def run_in_namespace(keep: bool) -> int:
             subprocess.run(["javac", "-proc:none", "-cp", class_path, "-d", compiled.parent, source], check=True)
     if not (WORK / "node_modules").exists():
         subprocess.run(["npm", "install", "--silent", "--prefix", WORK, "kafkajs@2.2.4"], check=True)
-    if not (WORK / "authority.key").exists():
-        certificates.write(WORK, brokers.SINGLE.host, brokers.SOLO.host)
-    if not brokers.TLS_AGENT_PATH.exists():
-        maven = ["mvn", "-q", "-B", "-f", str(HERE.parent / "clients" / "pom-agent.xml"), "dependency:build-classpath"]
-        subprocess.run([*maven, f"-Dmdep.outputFile={brokers.TLS_AGENT_PATH}"], check=True)
     if not Path("/run/netns", network.NAMESPACE).exists():
         subprocess.run(["ip", "netns", "add", network.NAMESPACE], check=True)
         subprocess.run([*network.INSIDE, "ip", "link", "set", "lo", "up"], check=True)

@@ -185,9 +185,7 @@ class Scene:
         packets = f"ip[8] = {self.mark}" + (f" or (ip[8] = {network.UNMARKED_TTL} and {also})" if also else "")
         if replication:
             packets += "".join(f" or (ip[8] = {broker.mark} and port 9092)" for broker in self.staged.brokers)
-        command = ["tcpdump", "-i", "lo", "-Z", "root", "-U", "-w", str(self._file), f"tcp and ({packets})"]
-        self._tcpdump = subprocess.Popen(command, stderr=subprocess.PIPE, text=True)
-        assert self._tcpdump.stderr and "listening" in self._tcpdump.stderr.readline()
+        self._capture = network.Capture(self._file, packets)
         network.set_mark(self.mark)
 
     def size(self) -> int:
@@ -215,12 +213,7 @@ class Scene:
 
     def stop(self) -> None:
         """Ends the capture."""
-        if self._tcpdump.returncode is not None:
-            return
-        # The kernel hands packets to tcpdump once a second.
-        time.sleep(1.2)
-        self._tcpdump.terminate()
-        assert "\n0 packets dropped by kernel" in self._tcpdump.communicate()[1]
+        self._capture.stop()
 
     def save(self) -> None:
         self.stop()
