@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Scanner;
+import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -40,6 +41,15 @@ public class Remote {
                 }
             }
             case "send" -> producer.send(new ProducerRecord<>(topic, command[1].isEmpty() ? null : command[1], command[2]));
+            case "deliver" -> {
+                var record = new ProducerRecord<>(topic, command[1].isEmpty() ? null : command[1], command[2]);
+                try {
+                    var written = producer.send(record).get();
+                    return written.partition() + " " + written.offset();
+                } catch (ExecutionException error) {
+                    throw new IllegalStateException(error.getCause());
+                }
+            }
             case "poll" -> {
                 for (var record : consumer.poll(Duration.ofMillis(300))) {
                     return record.partition() + " " + record.offset();

@@ -30,6 +30,8 @@ class Broker:
     # Marks the connections that the broker opens. See network.py.
     mark: int = 0
     logs_keys: bool = False
+    # The start is complete when the first two answer.
+    ports: str = "9092 9093 9099"
 
     def address(self, listener: str = "PLAINTEXT") -> str:
         return f"{self.host}:{self._all_listeners()[listener].port}"
@@ -86,7 +88,7 @@ class Broker:
         environment = {
             "BROKER_HOST": self.host,
             "CLUSTER_ID": self.cluster_id,
-            "PORTS": "9092 9093 9099",
+            "PORTS": self.ports,
             "EXTRA_PROPERTIES": "\n".join(f"{name}={value}" for name, value in properties.items()),
         }
         if self.logs_keys:

@@ -206,6 +206,10 @@ class Remote:
     def send(self, key: str, value: str) -> None:
         self._ask("send", key, value)
 
+    def deliver(self, key: str, value: str) -> Position:
+        """Sends a record and waits for its acknowledgment."""
+        return Position(*map(int, self._ask("deliver", key, value)))
+
     def poll(self) -> Position | None:
         answer = self._ask("poll")
         return Position(*map(int, answer)) if answer else None

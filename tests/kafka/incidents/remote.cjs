@@ -19,6 +19,8 @@ const client =
     : kafka.consumer({
         groupId: settings["group.id"],
         sessionTimeout: settings["session.timeout.ms"],
+        heartbeatInterval: settings["heartbeat.interval.ms"],
+        rebalanceTimeout: settings["max.poll.interval.ms"],
         maxWaitTimeInMs: settings["fetch.max.wait.ms"],
       });
 
@@ -38,6 +40,11 @@ const commands = {
   },
   send(key, value) {
     client.send({ topic, messages: [{ key: key || null, value }] }).catch((error) => console.error(error.message));
+  },
+  async deliver(key, value) {
+    const acks = settings["acks"];
+    const [written] = await client.send({ topic, acks, messages: [{ key: key || null, value }] });
+    return `${written.partition} ${written.baseOffset}`;
   },
   async poll() {
     current?.done();

@@ -1,0 +1,259 @@
+"""The applications. Each run has a process of its own, and a journal of what it sent, got and committed."""
+
+import asyncio
+import itertools
+import json
+import os
+import signal
+import sys
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+import aiokafka.coordinator.assignors.range
+import aiokafka.coordinator.assignors.roundrobin
+import kafka.coordinator.assignors.range
+import kafka.coordinator.assignors.roundrobin
+
+import clients
+import cluster
+from clients import AIOKAFKA, JAVA, KAFKA_PYTHON, KAFKAJS, LIBRDKAFKA, Library, Position, Settings
+from plan import Commits, Group, Producer
+
+CLOSE, STALL = signal.SIGTERM, signal.SIGUSR1
+RESUME = signal.SIGUSR2
+
+ASSIGNORS: dict[Library, dict[str, Any]] = {
+    LIBRDKAFKA: {name: name for name in ("range", "roundrobin", "cooperative-sticky")},
+    KAFKA_PYTHON: {
+        "range": [kafka.coordinator.assignors.range.RangePartitionAssignor],
+        "roundrobin": [kafka.coordinator.assignors.roundrobin.RoundRobinPartitionAssignor],
+    },
+    AIOKAFKA: {
+        "range": [aiokafka.coordinator.assignors.range.RangePartitionAssignor],
+        "roundrobin": [aiokafka.coordinator.assignors.roundrobin.RoundRobinPartitionAssignor],
+    },
+    KAFKAJS: {"roundrobin": "roundrobin"},
+    JAVA: {
+        "range": "org.apache.kafka.clients.consumer.RangeAssignor",
+        "roundrobin": "org.apache.kafka.clients.consumer.RoundRobinAssignor",
+        "cooperative-sticky": "org.apache.kafka.clients.consumer.CooperativeStickyAssignor",
+    },
+}
+
+
+@dataclass
+class Launch:
+    """What a process needs to know. Its mark identifies it in the capture and in its records."""
+
+    name: str
+    mark: int
+    client_id: str
+    topic: str
+    group_id: str | None
+    metadata_max_age_ms: int
+    # None is the monitor.
+    role: Producer | Group | None
+    journal: Path
+
+
+class Application:
+    def __init__(self, launch: Launch) -> None:
+        self.launch = launch
+        self.is_closing, self.is_stalled = False, False
+        # Unbuffered, since the process can be killed at any time.
+        self._journal = os.open(launch.journal, os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+
+    def note(self, did: str, **facts: object) -> None:
+        os.write(self._journal, (json.dumps({"time": time.time(), "did": did} | facts) + "\n").encode())
+
+    @contextmanager
+    def carrying_on(self) -> Iterator[None]:
+        try:
+            yield
+        except Exception as error:
+            self.note("error", text=repr(error)[:200])
+            time.sleep(0.3)
+
+    def settings(self) -> Settings:
+        return {
+            "bootstrap_servers": cluster.BOOTSTRAP,
+            "client_id": self.launch.client_id,
+            "metadata_max_age_ms": self.launch.metadata_max_age_ms,
+        }
+
+
+def main(launch: Launch) -> None:
+    # A process group, so that signals also reach the process of a Java or KafkaJS client.
+    os.setpgid(0, 0)
+    os.setgid(launch.mark)
+    with launch.journal.with_suffix(".log").open("w") as log:
+        os.dup2(log.fileno(), sys.stderr.fileno())
+    os.environ["JAVA_TOOL_OPTIONS"] = cluster.JAVA_OPTIONS
+    application = Application(launch)
+    signal.signal(CLOSE, lambda *_: setattr(application, "is_closing", True))
+    signal.signal(STALL, lambda *_: setattr(application, "is_stalled", True))
+    signal.signal(RESUME, lambda *_: setattr(application, "is_stalled", False))
+    if isinstance(launch.role, Producer):
+        produce(application, launch.role)
+    elif isinstance(launch.role, Group):
+        consume(application, launch.role)
+    else:
+        monitor(application)
+    application.note("closed")
+    os._exit(0)
+
+
+def produce(application: Application, producer: Producer) -> None:
+    launch, library = application.launch, Library(producer.library)
+    settings = application.settings() | {
+        "acks": str(producer.acks) if library == JAVA else producer.acks,
+        "enable_idempotence": producer.is_idempotent,
+        "linger_ms": producer.linger_ms,
+        "request_timeout_ms": producer.request_timeout_ms,
+    }
+    if library == LIBRDKAFKA:
+        # Its request.timeout.ms is only for the broker.
+        settings["socket_timeout_ms"] = producer.request_timeout_ms
+        settings["topic_metadata_refresh_interval_ms"] = launch.metadata_max_age_ms
+        del settings["metadata_max_age_ms"]
+    writer = None
+    while not writer:
+        with application.carrying_on():
+            writer = clients.producer(library, launch.topic, settings)
+    application.note("ready")
+
+    def report(record: str, outcome: Position | object) -> None:
+        if isinstance(outcome, Position):
+            application.note("acknowledged", record=record, **outcome._asdict())
+        else:
+            application.note("failed", record=record, text=repr(outcome)[:200])
+
+    for number in itertools.count():
+        if number % producer.burst == 0:
+            idle(writer, producer.pause)
+            if application.is_closing:
+                break
+        record = f"{launch.mark}.{number}"
+        key = f"customer-{number % 12}" if producer.has_keys else ""
+        application.note("sent", record=record)
+        with application.carrying_on():
+            send(writer, key, f"{record} ".ljust(producer.size, "-"), partial(report, record))
+    application.note("closing")
+    writer.close()
+
+
+def idle(writer: clients.Producer, seconds: float) -> None:
+    end = time.time() + seconds
+    while (left := end - time.time()) > 0:
+        if isinstance(writer, clients.RdProducer):
+            # It reports acknowledgments only here.
+            writer.client.poll(left)
+        else:
+            time.sleep(left)
+
+
+def send(writer: clients.Producer, key: str, value: str, report: Callable[[Position | object], None]) -> None:
+    """Sends a record, and reports its position or an error when the library knows it."""
+    if isinstance(writer, clients.RdProducer):
+
+        def delivered(error: object, message: Any) -> None:
+            offset = message.offset()
+            report(error or Position(message.partition(), -1 if offset is None else offset))
+
+        writer.client.produce(writer.topic, value, key or None, on_delivery=delivered)
+    elif isinstance(writer, clients.PythonProducer):
+        future = writer.client.send(writer.topic, value.encode(), key.encode() or None)
+        future.add_callback(lambda written: report(Position(written.partition, written.offset)))
+        future.add_errback(report)
+    elif isinstance(writer, clients.Aio):
+
+        def done(future: asyncio.Future[Any]) -> None:
+            if future.exception():
+                report(future.exception())
+            elif written := future.result():
+                report(Position(written.partition, written.offset))
+
+        async def enqueue(client: Any, topic: str) -> None:
+            (await client.send(topic, value.encode(), key.encode() or None)).add_done_callback(done)
+
+        asyncio.run_coroutine_threadsafe(enqueue(writer.client, writer.topic), writer.loop).result()
+    else:
+        assert isinstance(writer, clients.Remote)
+        try:
+            report(writer.deliver(key, value))
+        except RuntimeError as error:
+            report(error)
+
+
+def consumer_settings(application: Application, group: Group) -> Settings:
+    launch, library = application.launch, Library(group.library)
+    settings = application.settings() | {
+        "group_id": launch.group_id,
+        "auto_offset_reset": group.reset,
+        "enable_auto_commit": group.commits == Commits.AUTO,
+        "auto_commit_interval_ms": group.commit_interval_ms,
+        "max_poll_interval_ms": group.max_poll_interval_ms,
+    }
+    if group.protocol == "consumer":
+        settings |= {"group_protocol": "consumer", "group_remote_assignor": group.assignor}
+    else:
+        settings |= {
+            "session_timeout_ms": group.session_timeout_ms,
+            "heartbeat_interval_ms": 1000,
+            "partition_assignment_strategy": ASSIGNORS[library][group.assignor],
+        }
+    if group.is_static:
+        settings["group_instance_id"] = launch.name
+    if library == LIBRDKAFKA:
+        settings["topic_metadata_refresh_interval_ms"] = settings.pop("metadata_max_age_ms")
+    if library == KAFKAJS:
+        # By default, a fetch waits longer than the session lasts.
+        settings["fetch_max_wait_ms"] = 500
+    return settings
+
+
+def consume(application: Application, group: Group) -> None:
+    launch = application.launch
+    reader = None
+    while not reader:
+        with application.carrying_on():
+            reader = clients.consumer(Library(group.library), launch.topic, consumer_settings(application, group))
+    application.note("ready")
+    counts = itertools.count(1)
+    while not application.is_closing:
+        if application.is_stalled:
+            time.sleep(0.05)
+            continue
+        with application.carrying_on():
+            if not (position := reader.poll()):
+                continue
+            application.note("got", **position._asdict())
+            time.sleep(group.processing)
+            application.note("processed", **position._asdict())
+            is_fifth = next(counts) % 5 == 0
+            if group.commits in (Commits.AUTO, Commits.NEVER):
+                continue
+            if group.commits == Commits.EVERY_FIFTH and not is_fifth:
+                continue
+            if group.commits != Commits.OFF_BY_ONE:
+                position = Position(position.partition, position.offset + 1)
+            reader.commit(position)
+            application.note("committed", **position._asdict())
+    application.note("closing")
+    reader.close()
+
+
+def monitor(application: Application) -> None:
+    settings = {"client_id": application.launch.client_id, "request_timeout_ms": 5000}
+    application.note("ready")
+    while True:
+        with application.carrying_on(), cluster.tool(**settings) as admin:
+            while True:
+                admin.describe_topic_partitions([application.launch.topic])
+                admin.list_partition_reassignments()
+                time.sleep(2)

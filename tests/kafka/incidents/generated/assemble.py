@@ -1,0 +1,65 @@
+"""Makes a recording of what a stage has left: cuts the capture, and gathers the truth on one clock."""
+
+import base64
+import json
+import subprocess
+from datetime import datetime
+from pathlib import Path
+from typing import Any
+
+import audit
+import metadata_log
+import packets
+import recording
+import wire
+from plan import MIDSTREAM, SECONDS, Plan
+from recording import Decision, Recording, Run, Staged
+
+TIMES = ("time", "began", "gone", "ended", "started", "killed")
+
+
+def assemble(plan: Plan, raw: Path, folder: Path) -> None:
+    notes = json.loads((raw / "notes.json").read_text())
+    topic, origin = notes["topic"], notes["origin"]
+    topic_ids, states = metadata_log.read((raw / "metadata.log").read_bytes())
+    for state in states:
+        state.time = round(state.time - origin, 3)
+    # The coordinators' partitions are older than the topic.
+    before = {state.partition: state for state in states if state.topic.startswith("__") and state.time < 0}
+    during = [state for state in states if state.topic == topic or state.topic.startswith("__") and state.time >= 0]
+    whole = (raw / "whole.pcap").read_bytes()
+    captured = list(packets.read(whole, origin))
+    truth = Recording(
+        plan=plan,
+        topic=topic,
+        topic_id=base64.urlsafe_b64encode(topic_ids[topic]).decode().rstrip("="),
+        origin=origin,
+        begin=MIDSTREAM if plan.is_midstream else round(notes["runs"][0]["started"] - origin, 3),
+        end=SECONDS,
+        events=recording.convert(list[Staged], since(origin, notes["events"])),
+        runs=recording.convert(list[Run], since(origin, notes["runs"])),
+        states=[*before.values(), *during],
+        decisions=[
+            Decision(round(datetime.strptime(time, "%Y-%m-%d_%H:%M:%S.%f%z").timestamp() - origin, 3), group, text)
+            for group, lines in notes["coordinator"].items()
+            for time, text in lines
+        ],
+        connections=wire.read(captured, topic, topic_ids[topic]),
+    )
+    if found := audit.disagreements(truth):
+        raise ValueError("\n".join(found))
+    folder.mkdir(exist_ok=True)
+    kept = b"".join(packet.stored for packet in captured if truth.begin <= packet.time <= truth.end)
+    command: list[str | Path] = ["zstd", "-qf", "-15", "-o", folder / recording.CAPTURE]
+    subprocess.run(command, input=whole[: packets.FILE_HEADER] + kept, check=True)
+    recording.save(truth, folder)
+
+
+def since(origin: float, value: Any) -> Any:
+    """Replaces the Unix times in JSON."""
+    if isinstance(value, list):
+        return [since(origin, each) for each in value]
+    if isinstance(value, dict):
+        times = {name: round(value[name] - origin, 4) for name in TIMES if value.get(name)}
+        return {name: since(origin, each) for name, each in value.items()} | times
+    return value

@@ -1,0 +1,28 @@
+"""Holds the decoded exchanges against the clients' journals, so that the judge can rely on either."""
+
+from ledger import Ledger
+from recording import Recording
+from truth import Truth
+
+
+def disagreements(recording: Recording) -> list[str]:
+    ledger = Ledger(Truth(recording))
+    found = []
+    for run in recording.runs:
+        writes = [each for each in ledger.writes if each.call.run is run]
+        on_wire: dict[str, set[tuple[int, int | None]]] = {
+            "acknowledged": {(each.partition, each.offset) for each in writes},
+            "got": {(each.record.partition, each.record.offset) for each in ledger.fetched if each.call.run is run},
+            "committed": {(each.partition, each.offset) for each in ledger.commits if each.call.run is run},
+        }
+        producer = ledger.truth.producer(run.client_id)
+        if producer and producer.acks == 0:
+            # Its library makes up the acknowledgments.
+            del on_wire["acknowledged"]
+        for entry in run.journal:
+            is_checked = entry.did in on_wire and entry.time <= recording.end
+            if is_checked and (entry.partition, entry.offset) not in on_wire[entry.did]:
+                found.append(f"{run.name} noted {entry}, which is not on the wire")
+        sent = {entry.record for entry in run.journal if entry.did == "sent"}
+        found += [f"{run.name} did not note that it sent {each.name}" for each in writes if each.name not in sent]
+    return found

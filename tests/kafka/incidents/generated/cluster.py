@@ -1,0 +1,202 @@
+"""Three brokers and a separate controller, which stay up across seeds and are healed between them."""
+
+import dataclasses
+import os
+import re
+import socket
+import time
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor, wait
+from contextlib import contextmanager, suppress
+from pathlib import Path
+from typing import Any
+
+from confluent_kafka import KafkaException
+from confluent_kafka.admin import AdminClient
+from confluent_kafka.cimpl import NewTopic
+from kafka import KafkaAdminClient, TopicPartition
+from kafka.errors import KafkaError
+from kafka.protocol.admin import AlterClientQuotasRequest
+
+import network
+from brokers import MARKED, WORK, Broker
+from plan import BROKER_SESSION_MS, MEMBER_SESSION_MS, REPLICA_LAG_MS, Plan
+
+OFFSETS = "__consumer_offsets"
+PREFERRED, UNCLEAN = 0, 1
+# Other work on the machine must not cause incidents of its own.
+NICE = -10
+
+CONTROLLER = Broker(
+    "127.0.0.59",
+    MARKED[0].cluster_id,
+    node=9,
+    ports="9099 9099 9099",
+    properties={
+        "process.roles": "controller",
+        "listeners": "CONTROLLER://127.0.0.59:9099",
+        "advertised.listeners": "CONTROLLER://127.0.0.59:9099",
+        "broker.session.timeout.ms": BROKER_SESSION_MS,
+        "broker.heartbeat.interval.ms": 500,
+        "auto.leader.rebalance.enable": "false",
+    },
+)
+BROKERS = {
+    broker.node: dataclasses.replace(
+        broker,
+        controller=CONTROLLER.host,
+        properties={
+            "offsets.topic.replication.factor": 3,
+            "offsets.topic.num.partitions": 3,
+            "broker.session.timeout.ms": BROKER_SESSION_MS,
+            "broker.heartbeat.interval.ms": 500,
+            "replica.lag.time.max.ms": REPLICA_LAG_MS,
+            "group.min.session.timeout.ms": 3000,
+            "group.consumer.min.session.timeout.ms": MEMBER_SESSION_MS,
+            "group.consumer.session.timeout.ms": MEMBER_SESSION_MS,
+            "group.consumer.heartbeat.interval.ms": 1000,
+            "log.cleaner.backoff.ms": 60_000,
+            "file.delete.delay.ms": 1000,
+        },
+    )
+    for broker in MARKED
+}
+BOOTSTRAP = ",".join(broker.address() for broker in BROKERS.values())
+METADATA_LOG = WORK / CONTROLLER.host / "data" / "__cluster_metadata-0"
+
+ARCHIVE = WORK / "broker.jsa"
+JAVA_OPTIONS = (
+    "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xshare:auto -XX:-UsePerfData "
+    "-Dorg.slf4j.simpleLogger.showDateTime=true -Dorg.slf4j.simpleLogger.dateTimeFormat=yyyy-MM-dd_HH:mm:ss.SSSXXX"
+)
+
+
+def boot() -> None:
+    """Starts the cluster. The first time, it archives a broker's classes, which speeds up restarts."""
+    os.environ["JAVA_TOOL_OPTIONS"] = JAVA_OPTIONS
+    start(CONTROLLER)
+    if not ARCHIVE.exists():
+        os.environ["JAVA_TOOL_OPTIONS"] = f"{JAVA_OPTIONS} -XX:ArchiveClassesAtExit={ARCHIVE}"
+        start(BROKERS[1])
+        BROKERS[1].stop()
+    os.environ["JAVA_TOOL_OPTIONS"] = f"{JAVA_OPTIONS} -XX:SharedArchiveFile={ARCHIVE}"
+
+
+def shut_down() -> None:
+    for broker in [*BROKERS.values(), CONTROLLER]:
+        broker.stop()
+
+
+def start(broker: Broker) -> None:
+    # A start empties the log, of which the coordinator's decisions are needed later.
+    log, pid = WORK / broker.host / "broker.log", WORK / broker.host / "pid"
+    if log.exists() and not pid.exists():
+        log.replace(log.with_name("previous.log"))
+    with ThreadPoolExecutor() as pool:
+        starting = pool.submit(broker.start)
+        # The start itself needs the priority most.
+        while wait([starting], timeout=0.3).not_done:
+            with suppress(OSError, ValueError):
+                prefer_session(int(pid.read_text()))
+        starting.result()
+
+
+def prefer_session(pid: int) -> None:
+    """Linux may share the processors between sessions first, and ignore a process's own priority."""
+    with suppress(OSError):
+        Path(f"/proc/{pid}/autogroup").write_text(str(NICE))
+
+
+@contextmanager
+def tool(**settings: Any) -> Iterator[KafkaAdminClient]:
+    admin = KafkaAdminClient(bootstrap_servers=BOOTSTRAP, **settings)
+    try:
+        yield admin
+    finally:
+        admin.close()
+
+
+def retry(what: str, attempt: Callable[[], object]) -> None:
+    deadline = time.time() + 60
+    while time.time() < deadline:
+        with suppress(KafkaError, KafkaException):
+            if attempt():
+                return
+        time.sleep(0.3)
+    raise TimeoutError(what)
+
+
+def is_healthy(admin: AdminClient, topic: str) -> bool:
+    metadata = admin.list_topics(timeout=5)
+    if len(metadata.brokers) < len(BROKERS) or topic not in metadata.topics:
+        return False
+    partitions = metadata.topics[topic].partitions.values()
+    return all(len(each.isrs) == len(each.replicas) and each.leader == each.replicas[0] for each in partitions)
+
+
+def heal(has_eligible_leaders: bool) -> None:
+    """Starts the brokers that are down, deletes the topics, and returns the coordinators to their places."""
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(start, BROKERS.values()))
+    admin = AdminClient({"bootstrap.servers": BOOTSTRAP})
+
+    def attempt() -> bool:
+        topics = admin.list_topics(timeout=5).topics
+        with tool() as other:
+            if old := [topic for topic in topics if topic != OFFSETS]:
+                other.delete_topics(old)
+            change = ("UPGRADE", 1) if has_eligible_leaders else ("SAFE_DOWNGRADE", 0)
+            outcome = other.update_features({"eligible.leader.replicas.version": change})
+            assert set(outcome.values()) == {"OK"}, outcome
+            if OFFSETS not in topics:
+                # Asking for a coordinator creates the topic.
+                admin.describe_consumer_groups(["any"], request_timeout=3)["any"].result()
+            other.elect_leaders(PREFERRED, [OFFSETS], raise_errors=False)
+        return is_healthy(admin, OFFSETS)
+
+    retry("the cluster did not heal", attempt)
+
+
+def create_topic(topic: str, plan: Plan) -> None:
+    admin = AdminClient({"bootstrap.servers": BOOTSTRAP})
+    config = {
+        "min.insync.replicas": str(plan.min_insync_replicas),
+        "unclean.leader.election.enable": str(plan.allows_unclean).lower(),
+    }
+    new = NewTopic(topic, len(plan.replicas), replica_assignment=plan.replicas, config=config)
+    admin.create_topics([new])[topic].result()
+    retry("the topic has no leaders", lambda: is_healthy(admin, topic))
+    # The followers need a moment more.
+    time.sleep(1)
+
+
+def reassign(admin: KafkaAdminClient, topic: str, replicas: list[list[int]] | list[None]) -> None:
+    """Moves the partitions. None cancels a move."""
+    admin.alter_partition_reassignments({TopicPartition(topic, index): each for index, each in enumerate(replicas)})
+
+
+def set_quota(client_id: str, rate: float | None) -> None:
+    """Limits the bytes per second of a client id, or removes the limit. The Python clients lack this."""
+    entry = AlterClientQuotasRequest.EntryData
+    changes = [
+        entry.OpData(key=key, value=float(rate or 0), remove=rate is None)
+        for key in ("producer_byte_rate", "consumer_byte_rate")
+    ]
+    entity = [entry.EntityData(entity_type="client-id", entity_name=client_id)]
+    request = AlterClientQuotasRequest(entries=[entry(entity=entity, ops=changes)], validate_only=False)
+    request.API_VERSION = 1
+    request.with_header(1, "quotas")
+    for broker in BROKERS.values():
+        with suppress(OSError), socket.create_connection(network.endpoint(broker.address()), 1) as connection:
+            connection.sendall(request.encode(header=True, framed=True))
+            network.read_frame(connection)
+            return
+    raise ConnectionError("no broker took the quota")
+
+
+def coordinator_lines(group: str) -> list[tuple[str, str]]:
+    """The times and texts of the lines that the brokers logged about a group."""
+    logs = [log for broker in BROKERS.values() for log in (WORK / broker.host).glob("*.log")]
+    lines = [line for log in logs for line in log.read_text().splitlines() if group in line]
+    matches = [re.match(r"(\d{4}-\S+) .*? - (.*)", line) for line in lines]
+    return sorted((match[1], match[2]) for match in matches if match)

@@ -1,0 +1,89 @@
+"""The packets and Kafka frames of a complete capture of the loopback interface."""
+
+import struct
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+
+FILE_HEADER, PACKET_HEADER, ETHERNET_HEADER = 24, 16, 14
+FIN, SYN, RST = 1, 2, 4
+KAFKA_PORT = 9092
+
+
+@dataclass
+class Packet:
+    time: float
+    mark: int
+    is_request: bool
+    client_port: int
+    # The last digit of the broker's address is its node id.
+    broker: int
+    sequence: int
+    flags: int
+    payload: bytes
+    stored: bytes
+
+
+@dataclass
+class Frame:
+    first: float
+    last: float
+    body: bytes
+
+
+def read(capture: bytes, origin: float) -> Iterator[Packet]:
+    at = FILE_HEADER
+    while at < len(capture):
+        seconds, microseconds, size, _ = struct.unpack_from("=IIII", capture, at)
+        stored = capture[at : at + PACKET_HEADER + size]
+        at += len(stored)
+        ip = stored[PACKET_HEADER + ETHERNET_HEADER :]
+        tcp = ip[(ip[0] & 15) * 4 :]
+        source, destination, sequence = struct.unpack_from("!HHI", tcp)
+        is_request = destination == KAFKA_PORT
+        yield Packet(
+            time=round(seconds - origin + microseconds / 1e6, 6),
+            mark=ip[8],
+            is_request=is_request,
+            client_port=source if is_request else destination,
+            broker=ip[19 if is_request else 15] % 10,
+            sequence=sequence,
+            flags=tcp[13],
+            payload=tcp[(tcp[12] >> 4) * 4 :],
+            stored=stored,
+        )
+
+
+@dataclass
+class Stream:
+    """One direction of a connection."""
+
+    expected: int | None = None
+    early: list[Packet] = field(default_factory=list)
+    pending: bytes = b""
+    pending_since: float = 0
+
+    def add(self, packet: Packet) -> Iterator[Frame]:
+        if packet.flags & SYN and self.expected is None:
+            self.expected = (packet.sequence + 1) % 2**32
+        if not packet.payload:
+            return
+        if self.expected is None:
+            # Followers connect before the capture. They are joined at a packet that is exactly one frame.
+            if int.from_bytes(packet.payload[:4]) != len(packet.payload) - 4:
+                return
+            self.expected = packet.sequence
+        self.early.append(packet)
+        while ready := next((each for each in self.early if self._known_bytes(each) < 2**31), None):
+            self.early.remove(ready)
+            new = ready.payload[self._known_bytes(ready) :]
+            self.expected = (self.expected + len(new)) % 2**32
+            if not self.pending:
+                self.pending_since = packet.time
+            self.pending += new
+        while len(self.pending) >= (size := 4 + int.from_bytes(self.pending[:4])):
+            yield Frame(self.pending_since, packet.time, self.pending[4:size])
+            self.pending, self.pending_since = self.pending[size:], packet.time
+
+    def _known_bytes(self, packet: Packet) -> int:
+        assert self.expected is not None
+        return (self.expected - packet.sequence) % 2**32

@@ -1,0 +1,249 @@
+"""The clients, settings and schedule of a seed. Times are seconds since the clients are ready."""
+
+import random
+from dataclasses import dataclass, field
+from enum import StrEnum
+
+NODES = (1, 2, 3)
+SECONDS = 26.0
+# A late capture begins here, when the groups have formed. The events leave time for their effects.
+MIDSTREAM = 5.0
+FIRST_EVENT, LAST_EVENT = 7.0, 15.0
+# The brokers' timers, shortened so that an outage has consequences within a recording.
+BROKER_SESSION_MS = 3000
+REPLICA_LAG_MS = 5000
+MEMBER_SESSION_MS = 6000
+
+PYTHON_LIBRARIES = ["librdkafka"] * 9 + ["kafka-python"] * 4 + ["aiokafka"] * 4
+# The last two need a process of their own, which costs more.
+LIBRARIES = PYTHON_LIBRARIES + ["kafkajs"] * 2 + ["java"] * 2
+
+
+class Kind(StrEnum):
+    KILL_BROKER = "kill-broker"
+    RESTART_BROKER = "restart-broker"
+    PAUSE_BROKER = "pause-broker"
+    KILL_CLIENT = "kill-client"
+    RESTART_CLIENT = "restart-client"
+    PAUSE_CLIENT = "pause-client"
+    # The application stops polling, while the threads of its library go on.
+    STALL_CLIENT = "stall-client"
+    SCALE_UP = "scale-up"
+    SCALE_DOWN = "scale-down"
+    REASSIGN = "reassign"
+    # The next replica becomes the preferred one, and is elected.
+    ELECT = "elect"
+    ELECT_UNCLEAN = "elect-unclean"
+    # These two apply to the responses of one broker, or to those for one client.
+    DELAY = "delay"
+    LIMIT_RATE = "limit-rate"
+    QUOTA = "quota"
+
+
+class Commits(StrEnum):
+    AUTO = "auto"
+    EACH = "each"
+    EVERY_FIFTH = "every-fifth"
+    # A bug: the offset of the record instead of the next one.
+    OFF_BY_ONE = "off-by-one"
+    NEVER = "never"
+
+
+@dataclass
+class Producer:
+    name: str
+    library: str
+    acks: int
+    is_idempotent: bool
+    linger_ms: int
+    request_timeout_ms: int
+    # It sends a burst of records after each pause.
+    pause: float
+    burst: int
+    size: int
+    has_keys: bool
+
+
+@dataclass
+class Group:
+    name: str
+    library: str
+    protocol: str
+    assignor: str
+    commits: Commits
+    commit_interval_ms: int
+    reset: str
+    session_timeout_ms: int
+    max_poll_interval_ms: int
+    processing: float
+    is_static: bool
+    shares_client_id: bool
+    members: list[str]
+
+
+@dataclass
+class Event:
+    kind: Kind
+    at: float
+    # How long it lasts, or how long its target stays away. None is until the end.
+    seconds: float | None = None
+    broker: int | None = None
+    client: str | None = None
+    # The delay in seconds, or the rate in bytes per second.
+    amount: float = 0
+    replicas: list[list[int]] = field(default_factory=list)
+
+
+@dataclass
+class Plan:
+    seed: int
+    has_eligible_leaders: bool
+    is_midstream: bool
+    # The producers stop three seconds before the end.
+    is_drained: bool
+    # A tool describes the partitions and lists the reassignments every two seconds.
+    has_monitor: bool
+    metadata_max_age_ms: int
+    replicas: list[list[int]]
+    min_insync_replicas: int
+    allows_unclean: bool
+    backlog: int
+    producers: list[Producer]
+    groups: list[Group]
+    events: list[Event]
+
+
+def choose(seed: int) -> Plan:
+    dice = random.Random(seed)
+    factor = dice.choice([2, 2, 3, 3, 3])
+    plan = Plan(
+        seed=seed,
+        # By parity, so that two clusters can share the seeds without changing the feature.
+        has_eligible_leaders=seed % 2 == 1,
+        is_midstream=dice.random() < 0.5,
+        is_drained=dice.random() < 0.4,
+        has_monitor=dice.random() < 0.35,
+        metadata_max_age_ms=dice.choice([5000, 300_000]),
+        replicas=[dice.sample(NODES, factor) for _ in range(dice.choice([1, 2, 2, 3, 4]))],
+        min_insync_replicas=dice.choice([1, 2]),
+        allows_unclean=dice.random() < 0.4,
+        backlog=dice.choice([0, 0, 24]),
+        producers=[choose_producer(dice, f"writer-{number}") for number in range(1, dice.choice([2, 2, 3]))],
+        groups=[choose_group(dice, name) for name in ["billing", "audit"][: dice.choice([1, 1, 2])]],
+        events=[],
+    )
+    # Independent events would hardly ever leave a partition with nothing but a stale replica.
+    if dice.random() < 0.15:
+        plan.replicas = [replicas[:2] for replicas in plan.replicas]
+        plan.events = lose_both_replicas(dice, plan)
+        return plan
+    for _ in range(dice.choice([0, 1, 1, 1, 1, 2, 2, 2, 3, 3])):
+        plan.events.append(choose_event(dice, plan))
+    plan.events.sort(key=lambda event: event.at)
+    return plan
+
+
+def choose_producer(dice: random.Random, name: str) -> Producer:
+    library = dice.choice(LIBRARIES)
+    # These two wait for each acknowledgment.
+    acks = dice.choice([-1, -1, 1] if library in ("kafkajs", "java") else [-1] * 6 + [1] * 3 + [0])
+    return Producer(
+        name=name,
+        library=library,
+        acks=acks,
+        is_idempotent=acks == -1 and library != "kafkajs" and dice.random() < 0.5,
+        linger_ms=dice.choice([0, 5, 5, 100]),
+        request_timeout_ms=dice.choice([2000, 30_000]),
+        pause=dice.choice([0.25, 0.4, 0.6]),
+        burst=dice.choice([1, 1, 3]),
+        size=dice.choice([40, 300, 2000]),
+        has_keys=dice.random() < 0.7,
+    )
+
+
+def choose_group(dice: random.Random, name: str) -> Group:
+    library = dice.choice(LIBRARIES)
+    has_both_protocols = library in ("librdkafka", "java")
+    protocol = dice.choice(["classic", "consumer"]) if has_both_protocols else "classic"
+    assignors = ["range", "roundrobin", "cooperative-sticky"] if has_both_protocols else ["range", "roundrobin"]
+    if protocol == "consumer":
+        assignors = ["range", "uniform"]
+    elif library == "kafkajs":
+        assignors = ["roundrobin"]
+    ways = [Commits.AUTO] * 6 + [Commits.EACH] * 3 + [Commits.EVERY_FIFTH] * 2 + [Commits.OFF_BY_ONE, Commits.NEVER]
+    return Group(
+        name=name,
+        library=library,
+        protocol=protocol,
+        assignor=dice.choice(assignors),
+        commits=dice.choice(ways),
+        commit_interval_ms=dice.choice([500, 2000, 5000]),
+        reset=dice.choice(["earliest", "earliest", "latest"]),
+        session_timeout_ms=MEMBER_SESSION_MS if protocol == "consumer" else dice.choice([4000, 6000]),
+        max_poll_interval_ms=dice.choice([6000, 300_000]),
+        processing=dice.choice([0, 0, 0, 0.02, 0.02, 0.1, 0.6]),
+        is_static=library != "kafkajs" and dice.random() < 0.12,
+        shares_client_id=dice.random() < 0.35,
+        members=[f"{name}-{number}" for number in range(1, dice.choice([2, 2, 3, 3, 3, 4]))],
+    )
+
+
+def choose_event(dice: random.Random, plan: Plan) -> Event:
+    """An event for a broker or client that no other event has."""
+    taken = {event.broker for event in plan.events} | {event.client for event in plan.events}
+    brokers = [node for node in NODES if node not in taken]
+    members = [name for group in plan.groups for name in group.members if name not in taken]
+    producers = [producer.name for producer in plan.producers if producer.name not in taken]
+    while True:
+        kind = dice.choice([kind for kind in Kind if kind != Kind.ELECT_UNCLEAN])
+        event = Event(kind, round(dice.uniform(FIRST_EVENT, LAST_EVENT), 1))
+        clients = members * 2 + producers
+        match kind:
+            case Kind.KILL_BROKER | Kind.RESTART_BROKER:
+                event.broker, event.seconds = dice.choice(brokers), dice.choice([0, 4, None])
+            case Kind.PAUSE_BROKER:
+                event.broker, event.seconds = dice.choice(brokers), dice.choice([2, 5, 8])
+            case Kind.KILL_CLIENT if clients:
+                event.client, event.seconds = dice.choice(clients), dice.choice([0.5, 3, None])
+            case Kind.RESTART_CLIENT if clients:
+                event.client, event.seconds = dice.choice(clients), dice.choice([0.5, 3])
+            case Kind.PAUSE_CLIENT if clients:
+                event.client, event.seconds = dice.choice(clients), dice.choice([2, 8, 8])
+            case Kind.STALL_CLIENT if members:
+                event.client, event.seconds = dice.choice(members), dice.choice([8, 8, None])
+            case Kind.SCALE_UP:
+                event.client = f"{dice.choice(plan.groups).name}-{7 + len(plan.events)}"
+            case Kind.SCALE_DOWN if members:
+                event.client = dice.choice(members)
+            case Kind.REASSIGN:
+                event.replicas = [dice.sample(NODES, 2) for _ in plan.replicas]
+                # If it is still in progress by then, it is canceled.
+                event.seconds = dice.choice([3, None])
+            case Kind.ELECT:
+                pass
+            case Kind.DELAY | Kind.LIMIT_RATE:
+                if clients and dice.random() < 0.6:
+                    event.client = dice.choice(clients)
+                else:
+                    event.broker = dice.choice(brokers)
+                event.seconds = dice.choice([8, None])
+                event.amount = dice.choice([0.15, 0.6, 1.5] if kind == Kind.DELAY else [800, 3000])
+            case Kind.QUOTA if clients:
+                event.client, event.amount = dice.choice(clients), 200
+            case _:
+                continue
+        return event
+
+
+def lose_both_replicas(dice: random.Random, plan: Plan) -> list[Event]:
+    """The follower of partition 0 is away until it has left the ISR, and returns when the leader has gone."""
+    leader, follower = plan.replicas[0]
+    plan.allows_unclean = dice.random() < 0.6
+    kind = dice.choice([Kind.KILL_BROKER, Kind.KILL_BROKER, Kind.RESTART_BROKER])
+    events = [
+        Event(Kind.PAUSE_BROKER, FIRST_EVENT, seconds=dice.choice([7, 9]), broker=follower),
+        Event(kind, FIRST_EVENT + 6, seconds=dice.choice([4, None]), broker=leader),
+    ]
+    if not plan.allows_unclean and dice.random() < 0.5:
+        events.append(Event(Kind.ELECT_UNCLEAN, FIRST_EVENT + 11.5))
+    return events

@@ -1,0 +1,167 @@
+"""The truth of a recording, as it is stored beside its capture.
+
+Times are seconds since the clients are ready. The truth covers the whole run, of which the capture is the
+part from `begin` to `end`.
+"""
+
+import dataclasses
+import json
+import lzma
+import types
+import typing
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from plan import Event, Plan
+
+CAPTURE, TRUTH = "capture.pcap.zst", "truth.json.xz"
+
+
+@dataclass(kw_only=True)
+class Staged(Event):
+    """An event with its real times."""
+
+    began: float
+    # When the target's process had ended.
+    gone: float | None
+    # When the event was complete, or its target was started again. None is after the recording.
+    ended: float | None
+    error: str | None
+
+
+@dataclass
+class Entry:
+    """A line of a journal."""
+
+    time: float
+    # ready, sent, acknowledged, failed, got, processed, committed, error, closing or closed
+    did: str
+    record: str | None = None
+    partition: int | None = None
+    offset: int | None = None
+    text: str | None = None
+
+
+@dataclass
+class Run:
+    """One process of a client."""
+
+    name: str
+    mark: int
+    client_id: str
+    group_id: str | None
+    started: float
+    killed: float | None
+    journal: list[Entry]
+
+
+@dataclass
+class PartitionState:
+    """A record of the controller's log, applied to the previous state."""
+
+    time: float
+    topic: str
+    partition: int
+    leader: int
+    epoch: int
+    replicas: list[int]
+    isr: list[int]
+    elr: list[int]
+    adding: list[int]
+    removing: list[int]
+    is_unclean: bool
+
+
+@dataclass
+class Decision:
+    """A line that a coordinator logged about a group."""
+
+    time: float
+    group_id: str
+    text: str
+
+
+@dataclass
+class Batch:
+    offset: int
+    epoch: int
+    records: list[str]
+
+
+@dataclass
+class Part:
+    """One partition of the topic in an exchange."""
+
+    partition: int
+    error: int | None = None
+    # The offset that is fetched, committed or assigned, or that a lookup found.
+    offset: int | None = None
+    high_watermark: int | None = None
+    batches: list[Batch] = field(default_factory=list)
+
+
+@dataclass
+class Exchange:
+    """A request and its response, each with the times of its first and last byte."""
+
+    api: int
+    asking: float
+    asked: float
+    answering: float | None = None
+    answered: float | None = None
+    errors: list[int] = field(default_factory=list)
+    throttle_ms: int = 0
+    parts: list[Part] = field(default_factory=list)
+
+
+@dataclass
+class Connection:
+    # The mark of a run, of the administrator, or of a follower.
+    mark: int
+    port: int
+    broker: int
+    client_id: str | None = None
+    opened: float | None = None
+    accepted: float | None = None
+    closed: float | None = None
+    is_closed_by_broker: bool = False
+    exchanges: list[Exchange] = field(default_factory=list)
+
+
+@dataclass
+class Recording:
+    plan: Plan
+    topic: str
+    topic_id: str
+    # The Unix time of second 0.
+    origin: float
+    begin: float
+    end: float
+    events: list[Staged]
+    runs: list[Run]
+    states: list[PartitionState]
+    decisions: list[Decision]
+    connections: list[Connection]
+
+
+def save(recording: Recording, folder: Path) -> None:
+    text = json.dumps(dataclasses.asdict(recording), separators=(",", ":"))
+    (folder / TRUTH).write_bytes(lzma.compress(text.encode()))
+
+
+def load(folder: Path) -> Recording:
+    recording: Recording = convert(Recording, json.loads(lzma.decompress((folder / TRUTH).read_bytes())))
+    return recording
+
+
+def convert(kind: Any, value: Any) -> Any:
+    """Turns JSON into a value of the given type."""
+    if value is None or isinstance(kind, types.UnionType):
+        return value
+    if typing.get_origin(kind) is list:
+        return [convert(typing.get_args(kind)[0], each) for each in value]
+    if isinstance(kind, type) and dataclasses.is_dataclass(kind):
+        kinds = {each.name: each.type for each in dataclasses.fields(kind)}
+        return kind(**{name: convert(kinds[name], each) for name, each in value.items()})
+    return kind(value)

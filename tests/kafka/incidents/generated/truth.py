@@ -1,0 +1,243 @@
+"""Questions about a recording: who did what, when, and which part of that the capture has."""
+
+import math
+from collections.abc import Iterable
+from dataclasses import dataclass
+from datetime import datetime
+
+from plan import Group, Kind, Producer
+from recording import Connection, Decision, Exchange, PartitionState, Recording, Run, Staged
+
+APIS = {
+    "Produce": 0,
+    "Fetch": 1,
+    "ListOffsets": 2,
+    "Metadata": 3,
+    "OffsetCommit": 8,
+    "OffsetFetch": 9,
+    "FindCoordinator": 10,
+    "JoinGroup": 11,
+    "Heartbeat": 12,
+    "LeaveGroup": 13,
+    "SyncGroup": 14,
+    "ApiVersions": 18,
+    "InitProducerId": 22,
+    "OffsetForLeaderEpoch": 23,
+    "ElectLeaders": 43,
+    "AlterPartitionReassignments": 45,
+    "ListPartitionReassignments": 46,
+    "DescribeCluster": 60,
+    "ConsumerGroupHeartbeat": 68,
+    "GetTelemetrySubscriptions": 71,
+    "DescribeTopicPartitions": 75,
+}
+HEARTBEATS = ("Heartbeat", "ConsumerGroupHeartbeat")
+
+BROKER_STOPS = (Kind.KILL_BROKER, Kind.RESTART_BROKER)
+BROKER_FAULTS = (*BROKER_STOPS, Kind.PAUSE_BROKER)
+CLIENT_STOPS = (Kind.KILL_CLIENT, Kind.RESTART_CLIENT, Kind.SCALE_DOWN)
+CLIENT_FAULTS = (*CLIENT_STOPS, Kind.PAUSE_CLIENT, Kind.STALL_CLIENT)
+LINKS = (Kind.DELAY, Kind.LIMIT_RATE)
+
+
+@dataclass(frozen=True)
+class Span:
+    first: float
+    last: float
+
+    def __contains__(self, time: float | None) -> bool:
+        return time is not None and self.first <= time <= self.last
+
+    def widened(self, before: float, after: float) -> "Span":
+        return Span(self.first - before, self.last + after)
+
+    def overlaps(self, other: "Span") -> bool:
+        return self.first <= other.last and other.first <= self.last
+
+
+@dataclass(frozen=True)
+class Bounds:
+    """The lowest and highest value that a number can have. They are equal if it is known exactly."""
+
+    low: int
+    high: int
+
+    def __contains__(self, value: int) -> bool:
+        return self.low <= value <= self.high
+
+    def __add__(self, other: "Bounds") -> "Bounds":
+        return Bounds(self.low + other.low, self.high + other.high)
+
+    def __str__(self) -> str:
+        return str(self.low) if self.low == self.high else f"{self.low} to {self.high}"
+
+
+@dataclass(eq=False)
+class Call:
+    """An exchange with its circumstances."""
+
+    exchange: Exchange
+    connection: Connection
+    # None for a follower and for the administrator.
+    run: Run | None
+    has_request: bool
+    has_response: bool
+    # When the waiting ended: with the response, the connection, or the capture.
+    until: float
+
+    @property
+    def span(self) -> Span:
+        return Span(self.exchange.asked, self.until)
+
+    @property
+    def wait(self) -> float:
+        return self.until - self.exchange.asked
+
+    @property
+    def is_success(self) -> bool:
+        return self.has_response and not self.exchange.errors
+
+    @property
+    def is_abandoned(self) -> bool:
+        """Whether the client had closed the connection when the response came."""
+        closed, answered = self.connection.closed, self.exchange.answered
+        return closed is not None and answered is not None and closed < answered
+
+
+def lifetime(event: Staged) -> Span:
+    return Span(event.began, math.inf if event.ended is None else event.ended)
+
+
+class Truth:
+    def __init__(self, recording: Recording) -> None:
+        self.recording, self.plan = recording, recording.plan
+        self.capture = Span(recording.begin, recording.end)
+        self.partitions = range(len(self.plan.replicas))
+        runs = {run.mark: run for run in recording.runs}
+        self.all_calls = sorted(
+            (self._call(each, one, runs.get(one.mark)) for one in recording.connections for each in one.exchanges),
+            key=lambda call: call.exchange.asked,
+        )
+
+    def _call(self, exchange: Exchange, connection: Connection, run: Run | None) -> Call:
+        has_request = exchange.asking in self.capture and exchange.asked in self.capture
+        has_response = exchange.answering in self.capture and exchange.answered in self.capture
+        # A response can still begin after the client has closed the connection.
+        until = exchange.answered or max(exchange.answering or 0, connection.closed or self.capture.last)
+        return Call(exchange, connection, run, has_request, has_response, until)
+
+    def since_origin(self, time: str) -> float:
+        """Converts a time of the program's output, which has nanoseconds."""
+        return datetime.fromisoformat(f"{time[:26]}+00:00").timestamp() - self.recording.origin
+
+    def calls(
+        self,
+        *apis: str,
+        client: str | None = None,
+        group: str | None = None,
+        broker: int | None = None,
+        run: Run | None = None,
+        during: Span | None = None,
+    ) -> list[Call]:
+        """The exchanges of the whole run that meet all conditions. A client is given by its client id."""
+        keys = [APIS[name] for name in apis]
+        return [
+            call
+            for call in self.all_calls
+            if (not keys or call.exchange.api in keys)
+            and client in (None, call.connection.client_id)
+            and (group is None or call.run is not None and call.run.group_id == group)
+            and broker in (None, call.connection.broker)
+            and (run is None or call.run is run)
+            and (during is None or during.overlaps(call.span))
+        ]
+
+    def events(
+        self,
+        kinds: Iterable[Kind],
+        during: Span,
+        broker: int | None = None,
+        runs: list[Run] | None = None,
+    ) -> list[Staged]:
+        kinds = tuple(kinds)
+        return [
+            event
+            for event in self.recording.events
+            if event.kind in kinds
+            and lifetime(event).overlaps(during)
+            and broker in (None, event.broker)
+            and (runs is None or any(self.is_target(event, run) for run in runs))
+        ]
+
+    def is_target(self, event: Staged, run: Run) -> bool:
+        # A quota applies to all clients with the id.
+        if event.kind == Kind.QUOTA:
+            return any(each.name == event.client and each.client_id == run.client_id for each in self.recording.runs)
+        return event.client == run.name
+
+    def runs(self, client: str | None = None, group: str | None = None) -> list[Run]:
+        return [run for run in self.recording.runs if client in (None, run.client_id) and group in (None, run.group_id)]
+
+    def group_ids(self) -> list[str]:
+        return sorted({run.group_id for run in self.recording.runs if run.group_id})
+
+    def group(self, group_id: str | None) -> Group | None:
+        return next((each for each in self.plan.groups if group_id and group_id.startswith(each.name)), None)
+
+    def producer(self, client: str | None) -> Producer | None:
+        return next((each for each in self.plan.producers if each.name == client), None)
+
+    def life(self, run: Run) -> Span:
+        closed = next((entry.time for entry in run.journal if entry.did == "closed"), None)
+        return Span(run.started, run.killed or closed or math.inf)
+
+    def decisions(self, group: str | None, *texts: str) -> list[Decision]:
+        logged = [each for each in self.recording.decisions if each.group_id == group]
+        return [each for each in logged if any(text in each.text for text in texts)]
+
+    def expiries(self, group: str | None) -> list[Decision]:
+        return self.decisions(group, "has failed, removing it", "member session expired")
+
+    def history(self, partition: int, topic: str | None = None) -> list[PartitionState]:
+        key = (topic or self.recording.topic, partition)
+        return [state for state in self.recording.states if (state.topic, state.partition) == key]
+
+    def states(self, partition: int, during: Span, topic: str | None = None) -> list[PartitionState]:
+        """The states that a partition was in at some time of a span."""
+        history = self.history(partition, topic)
+        ends = [state.time for state in history[1:]] + [math.inf]
+        return [state for state, end in zip(history, ends, strict=True) if Span(state.time, end).overlaps(during)]
+
+    def failed_attempts(self, broker: int | None) -> list[Connection]:
+        attempts = [each for each in self.recording.connections if each.opened in self.capture]
+        return [each for each in attempts if each.broker == broker and each.accepted not in self.capture]
+
+    def members(self, group: str, at_end: bool = False) -> Bounds:
+        """The highest number of members at one time, or their number at the end."""
+        beats = [
+            [call.until for call in self.calls(*HEARTBEATS, run=run) if call.has_request and call.is_success]
+            for run in self.runs(group=group)
+        ]
+
+        def is_member(times: list[float], now: float) -> bool:
+            # Heartbeats are a second apart, and no member is removed and back within two of them.
+            return any(now - 1.2 < time <= now for time in times) and any(now < time < now + 1.2 for time in times)
+
+        low = max((sum(is_member(times, now) for times in beats) for own in beats for now in own), default=0)
+        if at_end:
+            end = self.capture.last
+            are_running = [end in self.life(run) for run in self.runs(group=group)]
+            low = sum(
+                is_running and any(time > end - 1.2 for time in times)
+                for is_running, times in zip(are_running, beats, strict=True)
+            )
+        # A process that has ended stays a member until its session expires.
+        settings = self.group(group)
+        assert settings
+        lives = [self.life(run).widened(0, settings.session_timeout_ms / 1000) for run in self.runs(group=group)]
+        present = max(sum(max(life.first, self.capture.first) in other for other in lives) for life in lives)
+        if at_end:
+            present = sum(self.capture.last in life for life in lives)
+        # One that loses its connection can join under a new id while the old one is still known.
+        ids = len(self.decisions(group, "Created a new member", "joins the consumer group"))
+        return Bounds(low, present + max(0, ids - len(lives)))
