@@ -1,0 +1,120 @@
+"""Which events can be behind a finding, and which events a capture can show at all."""
+
+from claims import Claim
+from ledger import Ledger
+from plan import Kind
+from recording import Staged
+from truth import APIS, BROKER_STOPS, CLIENT_FAULTS, LINKS, Call, Span, lifetime
+from verdict import Verdict
+
+# Sessions expire, leaders move and clients catch up for some seconds after an event has ended.
+AFTERMATH = 8
+# A finding can begin with the last healthy message, such as a commit, which is this much earlier.
+LEAD = 5
+# A response is noticeably late after this time, not counting the time for which a broker may hold a fetch.
+NOTICEABLE, FETCH_WAIT = 0.5, 0.5
+# The time for which a record must go unread to show that its consumer is away.
+UNREAD = 5
+
+
+def reaches(event: Staged, claim: Claim) -> bool:
+    """Whether an event can have an effect on the subject of a finding, at its time."""
+    truth = claim.truth
+    if not lifetime(event).widened(0, AFTERMATH).overlaps(claim.around):
+        return False
+    # A cause begins before its effect. The time of an unanswered request is earlier than its failure.
+    if claim.id not in ("no-response", "request-timeout") and event.began > claim.span.first + LEAD:
+        return False
+    targets = [run for run in truth.recording.runs if truth.is_target(event, run)]
+    if not targets:
+        # While a broker is paused, nothing about another one changes what happens there.
+        onset = Span(claim.span.first - FETCH_WAIT, claim.span.first + FETCH_WAIT)
+        pauses = truth.events([Kind.PAUSE_BROKER], onset, claim.place) if claim.place else []
+        return not pauses or event in pauses or event.broker == claim.place
+    if claim.broker:
+        api = [claim.facts["api"]] if "api" in claim.facts else []
+        return any(truth.calls(*api, run=run, broker=claim.broker, during=claim.around) for run in targets)
+    if targets[0].group_id:
+        return targets[0].group_id == claim.group_id
+    # A producer has an effect on itself, and on whoever reads.
+    return claim.client in (None, targets[0].client_id) or claim.group_id is not None
+
+
+def suspects(claim: Claim) -> list[Staged]:
+    if claim.is_setting:
+        return []
+    events = claim.truth.recording.events
+    return [each for each in events if each in claim.named] or [each for each in events if reaches(each, claim)]
+
+
+def judge_consequence(root: Claim, consequence: Claim) -> Verdict:
+    """A finding led to another only if the same event is behind both, or the same group's settings."""
+    is_shared = any(event in suspects(consequence) for event in suspects(root))
+    is_same_group = root.group_id is not None and root.group_id == consequence.group_id
+    is_by_settings = is_same_group and (root.is_setting or not root.named and not consequence.named)
+    reason = None
+    if not is_shared and not is_by_settings:
+        reason = (
+            f"behind the first is {describe(suspects(root))}, and behind the second {describe(suspects(consequence))}"
+        )
+    return Verdict(f"{root.id} led to", f"{consequence.id}: {consequence.finding['detail']}", reason)
+
+
+def describe(events: list[Staged]) -> str:
+    names = [
+        f"{event.kind} {event.broker or event.client or ''}".strip() + f" at {event.began:.1f} s" for event in events
+    ]
+    return " or ".join(names) or "no event"
+
+
+def is_shown(event: Staged, ledger: Ledger) -> bool:
+    """Whether an event has left harm in the capture. This is decided without the program.
+
+    Reassignments, clean elections and members that join or leave in good order are routine, for which no
+    finding is right. A producer that stops looks like one that has nothing to send.
+    """
+    truth = ledger.truth
+    during = Span(event.began, min(lifetime(event).last, truth.capture.last))
+    runs = [run for run in truth.recording.runs if truth.is_target(event, run)]
+    calls = [call for run in runs for call in truth.calls(run=run, during=during)]
+    if event.broker:
+        calls = truth.calls(broker=event.broker, during=during)
+    if event.kind in BROKER_STOPS:
+        return any(each.opened in during for each in truth.failed_attempts(event.broker))
+    if event.kind in (Kind.PAUSE_BROKER, *LINKS):
+        return any(is_late(call, during) for call in calls)
+    if event.kind == Kind.QUOTA:
+        return any(call.has_response and call.exchange.throttle_ms for call in calls)
+    if event.kind == Kind.ELECT_UNCLEAN:
+        return any(each.state.is_unclean and each.state.time in during for each in ledger.elections)
+    if event.kind not in CLIENT_FAULTS or not runs[0].group_id:
+        return False
+    # A static member does not leave when it is closed, so its partitions wait for it.
+    group = truth.group(runs[0].group_id)
+    is_orderly = event.kind in (Kind.RESTART_CLIENT, Kind.SCALE_DOWN) and not (group and group.is_static)
+    return not is_orderly and leaves_records_unread(event, ledger)
+
+
+def is_late(call: Call, during: Span) -> bool:
+    waited = min(call.until, during.last) - max(call.exchange.asked, during.first)
+    if call.exchange.api in (APIS["JoinGroup"], APIS["SyncGroup"]):
+        return False
+    if call.exchange.api == APIS["Produce"] and call.exchange.answered is None and call.connection.closed is None:
+        # It has acks=0, or the capture ends first.
+        return False
+    return waited >= NOTICEABLE + (FETCH_WAIT if call.exchange.api == APIS["Fetch"] else 0)
+
+
+def leaves_records_unread(event: Staged, ledger: Ledger) -> bool:
+    """Whether the group stopped getting a partition that the member had, although records arrived."""
+    truth = ledger.truth
+    run = next(run for run in truth.recording.runs if truth.is_target(event, run))
+    fetches = truth.calls("Fetch", run=run, during=Span(event.began - 3, event.began))
+    entries = [entry for each in truth.runs(group=run.group_id) for entry in each.journal if entry.did == "got"]
+    # An application finishes the record that it has.
+    gap = Span(event.began + 1, event.began + UNREAD)
+    for partition in {part.partition for call in fetches for part in call.exchange.parts}:
+        has_arrived = ledger.log_end(partition, gap.last) > ledger.log_end(partition, gap.first)
+        if has_arrived and not any(entry.partition == partition and entry.time in gap for entry in entries):
+            return True
+    return False

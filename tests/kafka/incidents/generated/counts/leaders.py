@@ -1,0 +1,36 @@
+"""The table of leaders, against the log of the controller."""
+
+from collections.abc import Iterator
+
+from counts.tables import Tables
+from truth import Span
+from verdict import Verdict
+
+# Brokers learn of the controller's decisions at once, unless they are paused. Responses can be slow, too.
+STALE_SECONDS = 12
+
+
+class Leaders(Tables):
+    def judge(self) -> Iterator[Verdict]:
+        for row in self.rows("leaders"):
+            time = self.truth.since_origin(row["time"])
+            states = self.truth.states(row["partition"], Span(time - STALE_SECONDS, time))
+            subject = f"partition {row['partition']} at {time:.1f} s"
+            leader, epoch = -1 if row["leader"] is None else row["leader"], row["leaderEpoch"]
+            states = [each for each in states if each.leader == leader and epoch in (None, each.epoch)]
+            reason = None if states else "the controller has no such state"
+            yield Verdict("leaders.leader", f"{subject}: leader {leader} in epoch {epoch}", reason)
+            if not states:
+                continue
+            for key, field in {"isInSync": "isr", "isBeingAdded": "adding", "isBeingRemoved": "removing"}.items():
+                stated = {each["nodeId"] for each in row["replicas"] if each[key]}
+                true = [set(getattr(each, field)) for each in states]
+                # Only a tool's requests show a reassignment, so a row need not have it.
+                if row["replicas"] and (stated or key == "isInSync"):
+                    reason = None if stated in true else f"the controller has {[sorted(each) for each in true]}"
+                    yield Verdict(f"leaders.{key}", f"{subject}: {sorted(stated)}", reason)
+            if row.get("isUncleanElection"):
+                history = self.truth.history(row["partition"])
+                is_unclean = any(each.is_unclean and each.leader == leader and each.time <= time for each in history)
+                reason = None if is_unclean else "the controller elected it cleanly"
+                yield Verdict("leaders.isUncleanElection", f"{subject}: unclean", reason)

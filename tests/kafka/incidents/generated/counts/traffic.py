@@ -1,0 +1,108 @@
+"""The numbers of requests and records by API, topic, partition, follower and client."""
+
+from collections.abc import Iterator
+
+from counts.tables import Row, Tables, compare, exactly, total
+from ledger import is_certain
+from truth import APIS, Bounds
+from verdict import Verdict
+
+
+class Traffic(Tables):
+    def judge(self) -> Iterator[Verdict]:
+        yield from self.messages()
+        yield from self.records("topics", self.rows("topics"), list(self.truth.partitions))
+        for partition in self.truth.partitions:
+            yield from self.records("partitions", self.rows("partitions", partition), [partition])
+            yield from self.followers(partition)
+        yield from self.clients()
+
+    def messages(self) -> Iterator[Verdict]:
+        for name, key in APIS.items():
+            rows = [row for row in self.tables.get("apis", []) if row["apiKey"] == key]
+            calls = self.truth.calls(name)
+            if not rows and not any(call.has_request for call in calls):
+                continue
+            yield compare("apis.requests", name, total(rows, "requests"), self.requests(calls))
+            # A response whose request precedes the capture does not always show its API.
+            low = sum(call.has_request and call.has_response and not call.is_abandoned for call in calls)
+            arriving = [each.exchange for each in calls if each.exchange.answering is not None]
+            high = sum(each.answering in self.truth.capture or each.answered in self.truth.capture for each in arriving)
+            yield compare("apis.responses", name, total(rows, "responses"), Bounds(low, high))
+        for broker in sorted({each.broker for each in self.truth.recording.connections}):
+            rows = [row for row in self.tables.get("failedConnections", []) if row["broker"].endswith(f"{broker}:9092")]
+            failed = self.truth.failed_attempts(broker)
+            refused = sum(each.is_closed_by_broker and each.closed in self.truth.capture for each in failed)
+            if rows or refused:
+                stated = total(rows, "attempts")
+                yield compare("failedConnections.attempts", f"broker {broker}", stated, Bounds(refused, len(failed)))
+
+    def records(self, table: str, rows: list[Row], partitions: list[int]) -> Iterator[Verdict]:
+        subject = "topic" if table == "topics" else f"partition {partitions[0]}"
+        if table == "partitions":
+            sides = [(row, row.get("produced") or {}, row.get("fetched") or {}) for row in rows]
+            rows = [
+                row | {"producedRecords": produced.get("records"), "fetchedRecords": fetched.get("records")}
+                for row, produced, fetched in sides
+            ]
+        sent = [each for each in self.ledger.writes if each.partition in partitions and each.call.has_request]
+        refused = sum(bool(each.error) and each.call.has_response for each in sent)
+        delivered = [self.ledger.delivered(group, partitions) for group in self.truth.group_ids()]
+        true = {
+            "producedRecords": exactly(len(sent) - refused),
+            "refusedRecords": exactly(refused),
+            "fetchedRecords": sum((first for first, _ in delivered), exactly(0)),
+            "repeatedRecords": sum((again for _, again in delivered), exactly(0)),
+            "replicatedRecords": self.replicated(partitions),
+        }
+        # Without its request, a response to a follower can be taken for a consumer's, if the table says so.
+        copies = [each for each in self.ledger.fetched if each.record.partition in partitions and not each.call.run]
+        unknown = sum(each.call.has_response and not each.call.has_request for each in copies)
+        true["fetchedRecords"] += Bounds(0, min(unknown, total(rows, "unconfirmedFetchedRecords")))
+        for key, bounds in true.items():
+            yield compare(f"{table}.{key}", subject, total(rows, key), bounds)
+
+    def replicated(self, partitions: list[int], follower: str | None = None) -> Bounds:
+        copies = [each for each in self.ledger.fetched if each.record.partition in partitions and not each.call.run]
+        copies = [each for each in copies if each.call.has_response]
+        copies = [each for each in copies if follower in (None, each.call.connection.client_id)]
+        return Bounds(
+            sum(each.call.has_request and is_certain(each) and each.is_wanted for each in copies), len(copies)
+        )
+
+    def followers(self, partition: int) -> Iterator[Verdict]:
+        rows = self.rows("followers", partition)
+        for node in sorted({row["follower"] for row in rows}):
+            stated = total([row for row in rows if row["follower"] == node], "records")
+            true = self.replicated([partition], f"broker-{node}-fetcher-0")
+            yield compare("followers.records", f"broker {node} in partition {partition}", stated, true)
+
+    def clients(self) -> Iterator[Verdict]:
+        for client in sorted({each.client_id for each in self.truth.recording.connections if each.client_id}):
+            rows = [row for row in self.tables.get("clients", []) if row["clientId"] == client]
+            yield compare(
+                "clients.requests", client, total(rows, "requests"), self.requests(self.truth.calls(client=client))
+            )
+            profiles = [row for row in self.tables.get("profiles", []) if row["clientId"] == client]
+            if any(run.group_id for run in self.truth.runs(client)):
+                got = [each for each in self.ledger.fetched if each.call.connection.client_id == client]
+                got = [each for each in got if each.is_wanted and each.call.has_response]
+                true = Bounds(sum(map(is_certain, got)), len(got))
+                yield compare("profiles.fetchedRecords", client, total(profiles, "fetchedRecords"), true)
+            if not self.truth.producer(client):
+                continue
+            sent = [each for each in self.ledger.writes if each.call.connection.client_id == client]
+            sent = [each for each in sent if each.call.has_request]
+            acknowledged = sum(each.is_acknowledged_in_capture for each in sent)
+            unanswered = sum(not each.call.has_response for each in sent)
+            yield compare("profiles.sentRecords", client, total(profiles, "sentRecords"), exactly(len(sent)))
+            for row in self.rows("flows"):
+                if row["producer"] == client:
+                    true = Bounds(acknowledged, acknowledged + unanswered)
+                    yield compare("flows.writtenRecords", client, row["writtenRecords"], true)
+        for group in self.truth.group_ids():
+            rows = [row for row in self.rows("flows") if self.group_of(row) == group]
+            by_reader = {row["reader"]: row["deliveredRecords"] for row in rows}
+            if by_reader:
+                first, _ = self.ledger.delivered(group, self.truth.partitions)
+                yield compare("flows.deliveredRecords", group, sum(by_reader.values()), first)

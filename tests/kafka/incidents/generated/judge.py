@@ -1,0 +1,114 @@
+#!/usr/bin/env python3
+"""Holds the output of kdissect against the truth of recordings. See ../README.md.
+
+The exit status is 1 if a statement is false, and 2 if the program or a recording cannot be used.
+"""
+
+import argparse
+import json
+import subprocess
+import sys
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import causes
+import recording
+from claims import Claim, judge_finding
+from counts import TABLES, judge_tables
+from ledger import Ledger
+from recording import Recording, Staged
+from truth import Truth
+from verdict import Verdict
+
+
+@dataclass
+class Judgment:
+    counts: list[Verdict]
+    sentences: list[Verdict]
+    # The events that have left harm in the capture.
+    shown: list[Staged]
+    first_finding: str
+    is_cause_first: bool
+    is_cause_named: bool
+
+    def false(self) -> list[Verdict]:
+        return [each for each in self.counts + self.sentences if each.reason]
+
+
+def judge(truth: Recording, report: dict[str, Any], tables: dict[str, Any]) -> Judgment:
+    """Judges the JSON of `check` and of `stats`."""
+    ledger = Ledger(Truth(truth))
+    claims = [Claim(ledger, finding) for finding in report["findings"]]
+    verdicts = [list(judge_finding(claim)) for claim in claims]
+    sentences = [each for own in verdicts for each in own]
+    for claim in claims:
+        if cause := claim.finding["cause"]:
+            sentences.append(causes.judge_consequence(claims[cause["index"]], claim))
+    # A finding that names the cause but also says something false does not count.
+    is_naming = [
+        bool(claim.named) and not any(each.reason for each in own) for claim, own in zip(claims, verdicts, strict=True)
+    ]
+    return Judgment(
+        counts=list(judge_tables(ledger, tables)),
+        sentences=sentences,
+        shown=[event for event in truth.events if causes.is_shown(event, ledger)],
+        first_finding=claims[0].id if claims else "none",
+        is_cause_first=any(is_naming[:1]),
+        is_cause_named=any(is_naming),
+    )
+
+
+def run(program: Path, folder: Path) -> Judgment:
+    outputs, statuses = [], []
+    for arguments in (["check"], ["stats", "--by", TABLES, "--top", "1000"]):
+        command: list[str | Path] = [program, *arguments, "--format", "json", folder / recording.CAPTURE]
+        done = subprocess.run(command, capture_output=True, text=True)
+        if done.returncode not in (0, 1):
+            raise OSError(f"{arguments[0]} ended with status {done.returncode}: {done.stderr}")
+        outputs.append(json.loads(done.stdout))
+        reason = "real clients and brokers sent every message, and the capture has all packets"
+        statuses.append(
+            Verdict("exit status", f"{arguments[0]}: malformed or incomplete", reason if done.returncode else None)
+        )
+    judgment = judge(recording.load(folder), *outputs)
+    judgment.counts += statuses
+    return judgment
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("program", type=Path, metavar="KDISSECT")
+    parser.add_argument("folders", type=Path, nargs="+", metavar="RECORDING")
+    options = parser.parse_args()
+    judgments = []
+    for folder in options.folders:
+        try:
+            judgment = run(options.program, folder)
+        except OSError as error:
+            print(f"{folder}: {error}", file=sys.stderr)
+            return 2
+        judgments.append(judgment)
+        for each in judgment.false():
+            print(f"{folder.name}: false: {each.source}: {each.statement} -- {each.reason}")
+        if judgment.shown and not judgment.is_cause_first:
+            where = "named later" if judgment.is_cause_named else "not named"
+            events = causes.describe(judgment.shown)
+            print(f"{folder.name}: missed: {events} -- {where}; first is {judgment.first_finding}")
+    summarize(judgments)
+    return 1 if any(each.false() for each in judgments) else 0
+
+
+def summarize(judgments: list[Judgment]) -> None:
+    print(f"recordings: {len(judgments)}, with a false statement: {sum(bool(each.false()) for each in judgments)}")
+    sentences = [one for each in judgments for one in each.sentences]
+    counts = [one for each in judgments for one in each.counts]
+    for name, verdicts in {"statements in findings": sentences, "statements in tables": counts}.items():
+        print(f"{name}: {len(verdicts)}, false: {sum(bool(each.reason) for each in verdicts)}")
+    incidents = [each for each in judgments if each.shown]
+    first, named = sum(each.is_cause_first for each in incidents), sum(each.is_cause_named for each in incidents)
+    print(f"recordings that show an event: {len(incidents)}, cause first: {first}, named at all: {named}")
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,166 @@
+"""Tests of the judge with the stored recordings and made-up output. Run them with `python3 -m unittest`."""
+
+import copy
+import unittest
+from datetime import UTC, datetime
+from functools import cache
+from pathlib import Path
+from typing import Any
+
+import audit
+import plan
+import recording
+from judge import Judgment, judge
+from recording import Recording
+
+RECORDINGS = Path(__file__).resolve().parent / "recordings"
+# Nothing happens.
+HEALTHY = 17
+# Broker 1 is paused from 7 to 14 s, broker 3 is killed at 13 s, and broker 1 is elected from the ELR.
+ELIGIBLE = 21
+# Broker 3 is paused from 7 to 14 s, broker 1 is killed at 13 s, and broker 3 is elected uncleanly.
+UNCLEAN = 31
+# A member with automatic commits is killed.
+AUTOMATIC = 53
+
+
+@cache
+def load(seed: int) -> Recording:
+    return recording.load(RECORDINGS / str(seed))
+
+
+def finding(seed: int, kind: str, subject: dict[str, str], detail: str, first: float, last: float) -> dict[str, Any]:
+    def time(second: float) -> str:
+        return datetime.fromtimestamp(load(seed).origin + second, UTC).strftime("%Y-%m-%dT%H:%M:%S.%f000Z")
+
+    times = {"firstTime": time(first), "lastTime": time(last)}
+    return {
+        "id": kind,
+        "subject": subject,
+        "detail": detail,
+        "count": 1,
+        "facts": {},
+        "action": "",
+        "cause": None,
+    } | times
+
+
+def judged(seed: int, *findings: dict[str, Any]) -> Judgment:
+    return judge(load(seed), {"findings": list(findings)}, {})
+
+
+def reasons(judgment: Judgment) -> list[str | None]:
+    return [each.reason for each in judgment.sentences]
+
+
+def down(broker: int, *clauses: str) -> dict[str, Any]:
+    detail = "; ".join(["connections are refused", *clauses])
+    return finding(UNCLEAN, "broker-down", {"broker": f"127.0.0.5{broker}:9092"}, detail, 13.1, 16.5)
+
+
+def frozen() -> dict[str, Any]:
+    detail = "no response of any kind for at least 6.50 s"
+    return finding(UNCLEAN, "broker-frozen", {"broker": "127.0.0.53:9092"}, detail, 7, 14)
+
+
+class Causes(unittest.TestCase):
+    def test_only_the_killed_broker_is_down(self) -> None:
+        self.assertEqual(reasons(judged(UNCLEAN, down(1))), [None])
+        self.assertEqual(reasons(judged(UNCLEAN, down(2))), ["only 0 attempts failed, not 1"])
+
+    def test_a_crash_is_not_a_shutdown(self) -> None:
+        crash = "it was still named as leader after 3.09 s, as after a crash"
+        shutdown = "it had handed over its partitions, as in a controlled shutdown"
+        expected = [None, None, "the broker had no controlled shutdown"]
+        self.assertEqual(reasons(judged(UNCLEAN, down(1, crash, shutdown))), expected)
+
+    def test_the_controller_says_which_election_was_unclean(self) -> None:
+        def elected(seed: int, broker: int) -> list[str | None]:
+            topic = load(seed).topic
+            detail = f"broker {broker} became the leader of {topic}-0"
+            return reasons(judged(seed, finding(seed, "unclean-election", {"topic": topic}, detail, 16, 16)))
+
+        self.assertEqual(elected(UNCLEAN, 3), [None])
+        self.assertRegex(str(elected(ELIGIBLE, 1)[0]), "elected broker 1 cleanly")
+
+    def test_commits_are_off_by_one_only_by_the_settings(self) -> None:
+        def off_by_one(seed: int) -> list[str | None]:
+            group = {"group": str(load(seed).runs[-1].group_id or load(seed).runs[1].group_id)}
+            return reasons(
+                judged(seed, finding(seed, "commit-mismatch", group, "its commits are off by one: ...", 5, 7))
+            )
+
+        self.assertEqual(off_by_one(ELIGIBLE), [None])
+        self.assertEqual(off_by_one(AUTOMATIC), ["it commits the next offset (auto)"])
+
+    def test_what_the_table_does_not_know_is_false(self) -> None:
+        unknown = "the table has no justification for this sentence"
+        self.assertEqual(reasons(judged(UNCLEAN, down(1, "its disk is full"))), [None, unknown])
+        self.assertEqual(reasons(judged(UNCLEAN, down(1) | {"id": "two-clusters"})), [unknown])
+
+    def test_a_consequence_needs_the_event_of_its_cause(self) -> None:
+        late = finding(
+            UNCLEAN, "slow-responses", {"broker": "127.0.0.53:9092"}, "1 Fetch response is late, by 6.50 s", 14, 14
+        )
+        late["cause"] = {"index": 0}
+        self.assertEqual(reasons(judged(UNCLEAN, frozen(), late)), [None, None, None])
+        self.assertRegex(str(reasons(judged(UNCLEAN, down(1), late))[-1]), "kill-broker 1 .* pause-broker 3")
+
+    def test_a_cause_is_first_only_in_a_true_first_finding(self) -> None:
+        self.assertTrue(judged(UNCLEAN, down(1)).is_cause_first)
+        self.assertFalse(judged(UNCLEAN, down(1, "its disk is full")).is_cause_first)
+        second = judged(UNCLEAN, down(2), frozen())
+        self.assertEqual((second.is_cause_first, second.is_cause_named), (False, True))
+
+    def test_only_a_recording_with_harm_needs_a_cause(self) -> None:
+        self.assertEqual(judged(HEALTHY).shown, [])
+        self.assertEqual([each.kind for each in judged(UNCLEAN).shown], ["pause-broker", "kill-broker"])
+
+
+class Counts(unittest.TestCase):
+    def test_counts_must_equal_the_journals(self) -> None:
+        # This capture has the clients' start, and its producer stops in time for the journals to be complete.
+        truth = load(AUTOMATIC)
+        sent = sum(entry.did == "acknowledged" for run in truth.runs for entry in run.journal)
+        billing = [run for run in truth.runs if run.name.startswith("billing")]
+        got = sum((entry.did, entry.partition) == ("got", 0) for run in billing for entry in run.journal)
+
+        def false(produced: int, delivered: int) -> set[str]:
+            empty: dict[str, Any] = {"ranges": []}
+            ranges = dict.fromkeys(
+                ["delivered", "written", "skipped", "deleted", "notCaptured", "unread", "repeated"], empty
+            )
+            unknown = dict.fromkeys(["committedOffset", "startOffset", "position", "logEndOffset"])
+            account = {
+                "topic": truth.topic,
+                "partition": 0,
+                "group": billing[0].group_id,
+                "deliveredRecords": delivered,
+            }
+            tables = {
+                "topics": [{"topic": truth.topic, "producedRecords": produced}],
+                "ledger": [account | ranges | unknown | {"lostRecords": 0}],
+            }
+            verdicts = [each for each in judge(truth, {"findings": []}, tables).counts if each.reason]
+            own = [
+                each for each in verdicts if each.statement.startswith(("topic", f"{account['group']} in partition 0"))
+            ]
+            return {each.source for each in own} & {"topics.producedRecords", "ledger.deliveredRecords"}
+
+        self.assertEqual(false(sent, got), set())
+        self.assertEqual(false(sent + 1, got), {"topics.producedRecords"})
+        self.assertEqual(false(sent, got - 1), {"ledger.deliveredRecords"})
+
+
+class Recordings(unittest.TestCase):
+    def test_each_has_the_plan_of_its_seed_and_agrees_with_its_journals(self) -> None:
+        for folder in RECORDINGS.iterdir():
+            with self.subTest(folder.name):
+                truth = load(int(folder.name))
+                self.assertEqual(truth.plan, plan.choose(int(folder.name)))
+                self.assertEqual(audit.disagreements(truth), [])
+
+    def test_a_record_that_was_never_on_the_wire_is_noticed(self) -> None:
+        truth = copy.deepcopy(load(HEALTHY))
+        next(entry for run in truth.runs for entry in run.journal if entry.did == "got").offset = 9999
+        self.assertEqual(len(audit.disagreements(truth)), 1)
