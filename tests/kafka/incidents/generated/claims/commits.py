@@ -1,5 +1,6 @@
 """Sentences about commits."""
 
+from claims.groups import require_rebalance
 from claims.table import ACTIONS, PRECISION, Claim, advises, never, require, says, seconds
 from ledger import Commit
 from plan import Commits, Kind
@@ -28,9 +29,12 @@ def leaves_out_last(claim: Claim, offset: str, name: str) -> None:
             require(commit.offset < fetched, f"its commit of {commit.offset} had all records that it got")
 
 
-@says("commit-mismatch", r"it got that record again after a restart")
-def repeats_after_restart(claim: Claim) -> None:
-    require(claim.truth.events(CLIENT_STOPS, claim.truth.capture, runs=claim.runs), "no member was restarted")
+@says("commit-mismatch", r"it got that record again after (a restart|a rebalance|a restart or a rebalance)")
+def repeats_last_record(claim: Claim, occasion: str) -> None:
+    if occasion == "a restart":
+        require(claim.truth.events(CLIENT_STOPS, claim.truth.capture, runs=claim.runs), "no member was restarted")
+    else:
+        require_rebalance(claim, claim.truth.capture)
     require(claim.ledger.delivered(claim.group_id, claim.truth.partitions)[1].high, "it got no record again")
 
 

@@ -21,6 +21,11 @@ def busy_time(run: Run, during: Span) -> float:
     return sum(max(0, min(done.time, during.last) - max(got.time, during.first)) for got, done in pairs)
 
 
+def require_rebalance(claim: Claim, during: Span) -> None:
+    decisions = claim.truth.decisions(claim.group_id, "Stabilized group", "Bumped group epoch", "Replacing previously")
+    require(any(each.time in during for each in decisions), "the group had no rebalance then")
+
+
 @says("session-expired", r"sent no heartbeat for {time}, and was removed from group {name}")
 def expires(claim: Claim, time: str, group: str) -> None:
     before = claim.span.widened(seconds(time) + 1, 0)
@@ -86,6 +91,14 @@ def wait_for_partitions(claim: Claim, time: str) -> None:
         times = [run.started, *fetches, claim.truth.capture.last]
         waits += [last - first for first, last in itertools.pairwise(times)]
     require(max(waits) >= seconds(time) - PRECISION, f"no member was without partitions for over {max(waits):.2f} s")
+
+
+@says("slow-rebalance", r"it takes {time} until a member is replaced")
+def replaces_late(claim: Claim, time: str) -> None:
+    expiries = claim.truth.expiries(claim.group_id)
+    require(any(each.time in claim.around for each in expiries), "no session expired then")
+    quiet = [each for run in claim.runs for each in silences(claim, run) if each.first in claim.around]
+    require(any(each.last - each.first >= seconds(time) - 1 for each in quiet), "no member was silent that long")
 
 
 @says("slow-rebalance", r"an earlier member \({name}\) fell silent without leaving, and the group waits for .*")

@@ -4,7 +4,7 @@ import itertools
 import re
 
 from claims.commits import accepted
-from claims.groups import busy_time
+from claims.groups import busy_time, require_rebalance
 from claims.table import ACTIONS, Claim, never, remark, require, says
 from plan import Kind
 from truth import CLIENT_FAULTS, CLIENT_STOPS, Span
@@ -17,12 +17,33 @@ def gets_again(claim: Claim, count: str, place: str) -> None:
     require(int(count) <= true.high, f"it got {true} again")
 
 
-@says("records-repeated", r"after a restart or a rebalance it went back to its committed offset, {n} in partition {n}")
+@says(
+    "records-repeated",
+    r"after (?:a restart or )?a rebalance it went back to its committed offset, {n} in partition {n}",
+)
 def resumes(claim: Claim, offset: str, partition: str) -> None:
     calls = claim.truth.calls("OffsetFetch", group=claim.group_id, during=claim.span.widened(5, 0))
     found = [(part.partition, part.offset) for call in calls for part in call.exchange.parts]
     require((int(partition), int(offset)) in found, "it did not look up that offset")
     claim.credit(claim.truth.events((*CLIENT_STOPS, Kind.SCALE_UP), claim.span.widened(8, 0), runs=claim.runs))
+
+
+@says("records-repeated", r"right after an assignment it went back, last to offset {n} of partition {n}")
+def returns_after_assignment(claim: Claim, offset: str, partition: str) -> None:
+    require_rebalance(claim, claim.span.widened(3, 0))
+    calls = claim.truth.calls("Fetch", group=claim.group_id, during=claim.around)
+    asked = [(part.partition, part.offset) for call in calls for part in call.exchange.parts]
+    require((int(partition), int(offset)) in asked, "it did not fetch that offset")
+
+
+@says("records-repeated", r"the rebalance came when another member \({name}\) joined")
+def follows_join(claim: Claim, client: str) -> None:
+    before = claim.span.widened(8, 0)
+    joins = claim.truth.decisions(claim.group_id, "Adding new member", "joins the consumer group", "joins group")
+    require(any(each.time in before for each in joins), "no member joined then")
+    runs = claim.truth.runs(client, claim.group_id)
+    require(runs, "the group has no such member")
+    claim.credit(claim.truth.events((*CLIENT_STOPS, Kind.SCALE_UP), before, runs=runs))
 
 
 @says("records-repeated", r"it had no committed offset yet, so it started from the beginning again")
