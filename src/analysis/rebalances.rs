@@ -3,11 +3,7 @@
 use super::Protocol;
 use super::events::{Exchange, MemberAction, Membership, Status};
 use crate::capture::Time;
-
-/// The error code REBALANCE_IN_PROGRESS: the member has to join again.
-const REBALANCE_IN_PROGRESS: i16 = 27;
-/// The error code MEMBER_ID_REQUIRED: the member has to join again with the id in the response.
-const MEMBER_ID_REQUIRED: i16 = 79;
+use crate::protocol::error_codes::{MEMBER_ID_REQUIRED, REBALANCE_IN_PROGRESS};
 
 /// The rebalances of a group.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]

@@ -17,6 +17,7 @@ pub mod codec;
 pub mod compression;
 pub mod decode;
 pub mod encode;
+pub(crate) mod error_codes;
 pub mod layout;
 pub mod schema;
 pub mod tree;

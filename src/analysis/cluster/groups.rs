@@ -9,6 +9,7 @@ use crate::analysis::Protocol;
 use crate::analysis::events::{Details, Exchange, MemberAction, MemberFacts, Membership, Outcome, Status};
 use crate::analysis::names::short;
 use crate::capture::Time;
+use crate::protocol::error_codes::{FENCED_INSTANCE_ID, REBALANCE_IN_PROGRESS, UNKNOWN_MEMBER_ID};
 use crate::support::budget::{Account, HeapSize, Table};
 
 const SECOND: i64 = 1_000_000_000;
@@ -18,9 +19,8 @@ const SESSION_TIMEOUT_MS: i32 = 45_000;
 const OLD: i64 = 10 * SECOND;
 /// Without Metadata, an index up to this is taken as proof that the partitions before it exist.
 const MAX_INDEX: u32 = 10_000;
-const REBALANCE_IN_PROGRESS: i16 = 27;
-/// UNKNOWN_MEMBER_ID and FENCED_INSTANCE_ID.
-const NO_MEMBER: [i16; 2] = [25, 82];
+/// The answers to someone who is not a member.
+const NO_MEMBER: [i16; 2] = [UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID];
 
 #[derive(Debug)]
 pub struct Group {

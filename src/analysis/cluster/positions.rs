@@ -8,9 +8,8 @@ use std::ops::Range;
 use super::{ClientKey, Cluster, GroupKey, Known, PartitionKey, TopicKey, table};
 use crate::analysis::events::{CutRecords, Details, Exchange, Fetched, Handling, Status, batches};
 use crate::capture::Time;
+use crate::protocol::error_codes::OFFSET_OUT_OF_RANGE;
 use crate::support::budget::{Account, Budget, Table};
-
-const OFFSET_OUT_OF_RANGE: i16 = 1;
 
 pub(super) struct Positions {
     sessions: Table<u64, Session>,

@@ -14,10 +14,11 @@ use login::Login;
 
 use super::Api;
 use super::cluster::Cluster;
-use super::events::{Details, Event, Exchange, Outcome, Sent, Stamp, error_name};
+use super::events::{Details, Event, Exchange, Outcome, Sent, Stamp};
 use super::periods::between;
 use crate::capture::Time;
 use crate::protocol::api_keys::{API_VERSIONS, SASL_AUTHENTICATE, SASL_HANDSHAKE};
+use crate::protocol::error_codes::AUTHORIZATION_ERRORS;
 use crate::protocol::schema::Direction;
 use crate::support::budget::{Budget, Share, Table};
 
@@ -133,9 +134,7 @@ impl ConnectionHistories {
         Timer::note(&mut open.timers, exchange);
         if exchange.outcome == Outcome::Answered && !is_greeting(exchange.api) {
             open.served.get_or_insert(exchange.last().time);
-            let is_denial =
-                |code| error_name(code).is_some_and(|name| name.ends_with("_AUTHORIZATION_FAILED"));
-            open.is_denied |= exchange.errors.iter().any(|error| is_denial(error.code));
+            open.is_denied |= exchange.errors.iter().any(|error| AUTHORIZATION_ERRORS.contains(&error.code));
             if let Some(login) = &mut open.login {
                 login.is_over = true;
             }

@@ -9,8 +9,9 @@ use super::episode_log::note;
 use super::rows::Rows;
 use super::time::{MILLISECOND, Periods, SECOND, after, between};
 use crate::analysis::cluster::{Cluster, ClusterKey};
-use crate::analysis::events::{Closed, Details, Exchange, Node, Sent, error_name};
+use crate::analysis::events::{Closed, Details, Exchange, Node, Sent};
 use crate::capture::{ConnectFailure, Endpoint, Side, Time};
+use crate::protocol::error_codes::{FENCED_LEADER_EPOCH, NOT_COORDINATOR, NOT_LEADER_OR_FOLLOWER};
 use crate::support::budget::{Account, Budget, Share};
 
 /// The longest time that clients wait between attempts to connect, by default.
@@ -127,10 +128,7 @@ impl Availability {
     /// Follows the roles of a broker, to find the start of a controlled shutdown.
     pub fn completed(&mut self, exchange: &Exchange) {
         let resigns = exchange.errors.iter().any(|error| {
-            matches!(
-                error_name(error.code),
-                Some("NOT_LEADER_OR_FOLLOWER" | "FENCED_LEADER_EPOCH" | "NOT_COORDINATOR")
-            )
+            matches!(error.code, NOT_LEADER_OR_FOLLOWER | FENCED_LEADER_EPOCH | NOT_COORDINATOR)
         });
         let leads =
             matches!(exchange.details, Details::Produce(_) | Details::Membership(_)) && exchange.succeeded();

@@ -7,7 +7,8 @@ use super::failures::view_since;
 use super::rows::Rows;
 use crate::analysis::Protocol;
 use crate::analysis::cluster::{ClientKey, Cluster, GroupKey};
-use crate::analysis::events::{Exchange, MemberAction, Membership, Stamp, error_name};
+use crate::analysis::events::{Exchange, MemberAction, Membership, Stamp};
+use crate::protocol::error_codes::REBALANCE_IN_PROGRESS;
 use crate::support::budget::Budget;
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -54,12 +55,12 @@ impl Members {
 
     pub fn add(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership) {
         let key = MemberKey::new(group, &member.member.id);
-        let error = exchange.status().code().and_then(error_name);
+        let error = exchange.status().code();
         // A member that waits for a response is not silent, and one that is sent elsewhere can be out of sight.
         let is_waiting = exchange.response.is_none() && member.action != MemberAction::Heartbeat;
         if member.action == MemberAction::Leaves
             || is_waiting
-            || error.is_some_and(|name| name != "REBALANCE_IN_PROGRESS")
+            || error.is_some_and(|code| code != REBALANCE_IN_PROGRESS)
         {
             self.0.remove(key);
         } else if !member.member.id.is_empty()

@@ -6,9 +6,10 @@ use super::delays::{Mark, age};
 use super::readers::Track;
 use super::{Account, AccountKey, Charged, Delays, Delivery, Entry, Ledger, Reader, Transit};
 use crate::analysis::cluster::{ClientKey, Cluster, TopicKey};
-use crate::analysis::events::{Exchange, Fetch, Fetched, Handling, Status, batches, error_name};
+use crate::analysis::events::{Exchange, Fetch, Fetched, Handling, Status, batches};
 use crate::analysis::periods::between;
 use crate::analysis::ranges::length;
+use crate::protocol::error_codes::OFFSET_OUT_OF_RANGE;
 use crate::support::budget::{Budget, Table};
 
 /// The number of open transactions of a partition whose delivered records are counted.
@@ -92,7 +93,7 @@ impl Ledger {
         let is_current = is_latest && account.connection == exchange.connection;
         account.is_selected |= response.is_selected;
         if let Status::Refused(code) = row.status {
-            account.is_out_of_range = error_name(code) == Some("OFFSET_OUT_OF_RANGE");
+            account.is_out_of_range = code == OFFSET_OUT_OF_RANGE;
             account.is_exact &= account.is_out_of_range;
             return None;
         }

@@ -1,22 +1,19 @@
 //! The steps of a client, from its first connection to its last.
 
 use crate::analysis::cluster::{Cluster, GroupKey, PartitionKey, TopicKey};
-use crate::analysis::events::{
-    Closed, Details, Exchange, MemberAction, Membership, Outcome, Sent, Stamp, error_name,
-};
+use crate::analysis::events::{Closed, Details, Exchange, MemberAction, Membership, Outcome, Sent, Stamp};
 use crate::analysis::periods::{MILLISECOND, after};
 use crate::capture::{Side, Time};
 use crate::protocol::api_keys::{
     END_TXN, GET_TELEMETRY_SUBSCRIPTIONS, INIT_PRODUCER_ID, PUSH_TELEMETRY, SASL_AUTHENTICATE,
 };
+use crate::protocol::error_codes::{
+    CONCURRENT_TRANSACTIONS, COORDINATOR_LOAD_IN_PROGRESS, MEMBER_ID_REQUIRED, REBALANCE_IN_PROGRESS,
+};
 
 /// The errors that are part of an ordinary start.
-const ROUTINE: [&str; 4] = [
-    "MEMBER_ID_REQUIRED",
-    "REBALANCE_IN_PROGRESS",
-    "COORDINATOR_LOAD_IN_PROGRESS",
-    "CONCURRENT_TRANSACTIONS",
-];
+const ROUTINE: [i16; 4] =
+    [MEMBER_ID_REQUIRED, REBALANCE_IN_PROGRESS, COORDINATOR_LOAD_IN_PROGRESS, CONCURRENT_TRANSACTIONS];
 
 /// The part that a client plays.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
@@ -246,8 +243,8 @@ impl Life {
             }
             _ => self.has_other_requests = true,
         }
-        let is_routine = |code| error_name(code).is_some_and(|name| ROUTINE.contains(&name));
-        self.was_refused = self.was_refused || exchange.errors.iter().any(|error| !is_routine(error.code));
+        self.was_refused =
+            self.was_refused || exchange.errors.iter().any(|error| !ROUTINE.contains(&error.code));
     }
 
     fn sent_records(&mut self, exchange: &Exchange, records: u64) {

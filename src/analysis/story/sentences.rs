@@ -14,6 +14,10 @@ use crate::analysis::names::short;
 use crate::analysis::{Protocol, is_selected};
 use crate::capture::duration;
 use crate::protocol::api_keys::{API_VERSIONS, METADATA, SASL_AUTHENTICATE, SHARE_ACKNOWLEDGE};
+use crate::protocol::error_codes::{
+    INCONSISTENT_GROUP_PROTOCOL, MEMBER_ID_REQUIRED, REBALANCE_IN_PROGRESS, UNKNOWN_MEMBER_ID,
+    UNSUPPORTED_VERSION,
+};
 
 /// Waiting for less than this is not worth a word, in nanoseconds.
 const WAITED: i64 = 100_000_000;
@@ -253,23 +257,22 @@ impl Sentences<'_> {
         {
             codes.entry(error.code).or_default().extend(error.topic);
         }
-        codes.iter().map(|(code, topics)| plain(self.refusal(&error_text(*code), topics))).collect()
+        codes.iter().map(|(code, topics)| plain(self.refusal(*code, topics))).collect()
     }
 
-    fn refusal(&self, name: &str, topics: &BTreeSet<TopicKey>) -> String {
+    fn refusal(&self, code: i16, topics: &BTreeSet<TopicKey>) -> String {
+        let name = error_text(code);
         let group = self.group();
         let list = |names: &[String]| limited(names.iter().map(|name| short(name)));
-        match (self.exchange.api, name, &self.exchange.details) {
-            (API_VERSIONS, "UNSUPPORTED_VERSION", _) => {
+        match (self.exchange.api, code, &self.exchange.details) {
+            (API_VERSIONS, UNSUPPORTED_VERSION, _) => {
                 "asked for the API versions in a version that the broker does not support".to_owned()
             }
             (SASL_AUTHENTICATE, ..) => format!("failed to authenticate: {name}"),
-            (_, "MEMBER_ID_REQUIRED", _) => format!("got a member id and must join {group} again: {name}"),
-            (_, "REBALANCE_IN_PROGRESS", _) => format!("was asked to join {group} again: {name}"),
-            (_, "UNKNOWN_MEMBER_ID", _) => format!("is no longer a member of {group}: {name}"),
-            (_, "INCONSISTENT_GROUP_PROTOCOL", Details::Membership(member))
-                if !member.assignors.is_empty() =>
-            {
+            (_, MEMBER_ID_REQUIRED, _) => format!("got a member id and must join {group} again: {name}"),
+            (_, REBALANCE_IN_PROGRESS, _) => format!("was asked to join {group} again: {name}"),
+            (_, UNKNOWN_MEMBER_ID, _) => format!("is no longer a member of {group}: {name}"),
+            (_, INCONSISTENT_GROUP_PROTOCOL, Details::Membership(member)) if !member.assignors.is_empty() => {
                 let known = self.exchange.group().and_then(|key| self.cluster.group(key));
                 let used = known.filter(|known| !known.assignor.is_empty());
                 let used = used.map(|known| format!(", and {group} uses {}", known.assignor));

@@ -19,8 +19,9 @@ pub use truncation::{Sign, Truncation};
 
 use super::{Cluster, PartitionKey, TopicKey};
 use crate::analysis::events::{
-    Details, Election, Exchange, Fetch, Listed, Replicas, Statement, Status, TopicMetadata, error_name,
+    Details, Election, Exchange, Fetch, Listed, Replicas, Statement, Status, TopicMetadata,
 };
+use crate::protocol::error_codes::{OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION};
 use crate::support::budget::Account;
 use leaders::Leaders;
 use log::{EpochEnd, Log, Witness};
@@ -146,13 +147,12 @@ impl Entry<'_> {
     }
 
     fn add_refusal(&mut self, code: i16, exchange: &Exchange) {
-        let name = error_name(code);
-        let is_missing = matches!(name, Some("UNKNOWN_TOPIC_OR_PARTITION" | "UNKNOWN_TOPIC_ID"));
+        let is_missing = matches!(code, UNKNOWN_TOPIC_OR_PARTITION | UNKNOWN_TOPIC_ID);
         if is_missing {
             self.history.delete();
         }
         if let Some(traffic) = &mut self.history.traffic {
-            traffic.log.refuse(exchange, is_missing || name == Some("OFFSET_OUT_OF_RANGE"));
+            traffic.log.refuse(exchange, is_missing || code == OFFSET_OUT_OF_RANGE);
         }
     }
 }
@@ -237,7 +237,7 @@ impl Cluster {
                     entry.add_period(replicas, true, exchange);
                 }
             }
-        } else if metadata.status.code().and_then(error_name) == Some("UNKNOWN_TOPIC_OR_PARTITION") {
+        } else if metadata.status.code() == Some(UNKNOWN_TOPIC_OR_PARTITION) {
             self.delete_topic(topic);
         }
     }

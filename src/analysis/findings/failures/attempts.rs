@@ -10,6 +10,7 @@ use crate::analysis::events::{Exchange, Produced, Stamp};
 use crate::analysis::findings::time::{SECOND, after, between};
 use crate::capture::Endpoint;
 use crate::protocol::api_keys::METADATA;
+use crate::protocol::error_codes::COORDINATOR_NOT_AVAILABLE;
 
 /// The attempts in a row, and their duration, from which on an operation keeps failing.
 const ATTEMPTS: u64 = 3;
@@ -143,7 +144,7 @@ impl Attempts {
     fn lasts(&self, duration: i64) -> bool {
         let evidence = &self.failure.evidence;
         // Some clients wait for seconds before they look for a coordinator again.
-        let attempts = if self.failure.name() == "COORDINATOR_NOT_AVAILABLE" { 2 } else { ATTEMPTS };
+        let attempts = if self.failure.code == COORDINATOR_NOT_AVAILABLE { 2 } else { ATTEMPTS };
         evidence.count >= attempts && self.observed >= duration.max(evidence.duration() / 2)
     }
 }

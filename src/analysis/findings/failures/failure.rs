@@ -6,12 +6,16 @@ use super::attempts::LONG;
 use super::meaning::Meaning;
 use crate::analysis::Protocol;
 use crate::analysis::cluster::{ClientKey, ClusterKey, GroupKey, PartitionKey, TopicKey, TransactionKey};
-use crate::analysis::events::{Batches, Details, Exchange, Produced, Refusal, Stamp, error_name};
+use crate::analysis::events::{Batches, Details, Exchange, Produced, Refusal, Stamp};
 use crate::analysis::findings::diagnosis::Key;
 use crate::analysis::findings::{Evidence, Severity};
 use crate::analysis::names::shortened;
 use crate::capture::{Endpoint, Time};
 use crate::protocol::api_keys::PRODUCE;
+use crate::protocol::error_codes::{
+    INVALID_RECORD, INVALID_TIMESTAMP, MESSAGE_TOO_LARGE, POLICY_VIOLATION, RECORD_LIST_TOO_LARGE,
+    UNSUPPORTED_COMPRESSION_TYPE,
+};
 
 /// The partitions of a request that are searched for a refused batch. Beyond them, a finding lacks its size.
 const SEARCHED: usize = 1024;
@@ -20,13 +24,13 @@ pub(in crate::analysis::findings) const MAX_MESSAGE: usize = 500;
 /// The number of refusals from which on a final error keeps coming back.
 const RECURRING: u64 = 3;
 /// The codes that are about the records themselves, so the success of other records is no recovery.
-const ABOUT_RECORDS: [&str; 6] = [
-    "INVALID_RECORD",
-    "INVALID_TIMESTAMP",
-    "MESSAGE_TOO_LARGE",
-    "POLICY_VIOLATION",
-    "RECORD_LIST_TOO_LARGE",
-    "UNSUPPORTED_COMPRESSION_TYPE",
+const ABOUT_RECORDS: [i16; 6] = [
+    INVALID_RECORD,
+    INVALID_TIMESTAMP,
+    MESSAGE_TOO_LARGE,
+    POLICY_VIOLATION,
+    RECORD_LIST_TOO_LARGE,
+    UNSUPPORTED_COMPRESSION_TYPE,
 ];
 
 /// The episodes in which a client got one error code for one topic, group or transactional id.
@@ -117,11 +121,6 @@ pub(super) struct Identity {
 }
 
 impl Failure {
-    /// The name of the error code; empty if it is unknown.
-    pub fn name(&self) -> &'static str {
-        error_name(self.code).unwrap_or_default()
-    }
-
     /// Whether it kept failing until the client gave up or the capture ended.
     pub fn persists(&self) -> bool {
         self.ending == Ending::Persists
@@ -161,7 +160,7 @@ impl Failure {
     /// The severity that follows from the outcome.
     pub fn severity(&self) -> Severity {
         let is_final = self.meaning == Meaning::Final;
-        let is_about_records = self.api == PRODUCE && ABOUT_RECORDS.contains(&self.name());
+        let is_about_records = self.api == PRODUCE && ABOUT_RECORDS.contains(&self.code);
         let recurs = self.evidence.count >= RECURRING && self.evidence.duration() >= LONG;
         match self.ending {
             Ending::Soon if is_final && recurs => Severity::Warning,
@@ -230,14 +229,14 @@ impl Failure {
         let Some((refused, accepted)) = self.request.sent.zip(accepted) else {
             return !self.request.is_admin || self.request.size == exchange.request.size;
         };
-        let is_same = if self.name() == "MESSAGE_TOO_LARGE" && accepted.sent.bytes < refused.bytes {
+        let is_same = if self.code == MESSAGE_TOO_LARGE && accepted.sent.bytes < refused.bytes {
             accepted.sent.records < refused.records
         } else {
             accepted.sent.bytes == refused.bytes
         };
         match self.request.timestamp.zip(accepted.batch) {
             Some((timestamp, batch)) => is_same && timestamp == batch.base_timestamp,
-            None => !ABOUT_RECORDS.contains(&self.name()),
+            None => !ABOUT_RECORDS.contains(&self.code),
         }
     }
 

@@ -4,6 +4,16 @@ use crate::analysis::events::{Details, Exchange, MemberAction, Refusal};
 use crate::protocol::api_keys::{
     API_VERSIONS, GET_TELEMETRY_SUBSCRIPTIONS, HEARTBEAT, LEAVE_GROUP, METADATA, OFFSET_COMMIT,
 };
+use crate::protocol::error_codes::{
+    DELEGATION_TOKEN_AUTH_DISABLED, DELEGATION_TOKEN_REQUEST_NOT_ALLOWED, ELECTION_NOT_NEEDED,
+    ELIGIBLE_LEADERS_NOT_AVAILABLE, FENCED_MEMBER_EPOCH, GROUP_ID_NOT_FOUND, ILLEGAL_GENERATION,
+    KAFKA_STORAGE_ERROR, MEMBER_ID_REQUIRED, NEW_LEADER_ELECTED, NO_REASSIGNMENT_IN_PROGRESS,
+    OFFSET_MOVED_TO_TIERED_STORAGE, OFFSET_OUT_OF_RANGE, OPERATION_NOT_ATTEMPTED,
+    PREFERRED_LEADER_NOT_AVAILABLE, REBALANCE_IN_PROGRESS, REPLICA_NOT_AVAILABLE, RESOURCE_NOT_FOUND,
+    SECURITY_DISABLED, STALE_MEMBER_EPOCH, TOPIC_ALREADY_EXISTS, TRANSACTIONAL_ID_NOT_FOUND,
+    UNKNOWN_MEMBER_ID, UNKNOWN_SUBSCRIPTION_ID, UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION,
+    UNSUPPORTED_VERSION,
+};
 use crate::protocol::schema::error_codes::ErrorCode;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -64,64 +74,62 @@ impl Meaning {
     }
 
     fn of_code(api: i16, code: i16, details: Option<&Details>, is_admin: bool) -> Meaning {
-        let Some(code) = described(code) else { return Meaning::Final };
+        let Some(description) = described(code) else { return Meaning::Final };
         let is_question =
             !is_admin && matches!(details, None | Some(Details::Other(_) | Details::CommittedOffsets(_)));
-        match code.name {
-            "ELECTION_NOT_NEEDED" | "NO_REASSIGNMENT_IN_PROGRESS" | "NEW_LEADER_ELECTED" => Meaning::Answer,
+        match code {
+            ELECTION_NOT_NEEDED | NO_REASSIGNMENT_IN_PROGRESS | NEW_LEADER_ELECTED => Meaning::Answer,
             // Another part of the response has the reason.
-            "OPERATION_NOT_ATTEMPTED" => Meaning::Answer,
+            OPERATION_NOT_ATTEMPTED => Meaning::Answer,
             // Applications create their topics at each start.
-            "TOPIC_ALREADY_EXISTS" => Meaning::Answer,
+            TOPIC_ALREADY_EXISTS => Meaning::Answer,
             // A follower is down, and the leader serves the partition.
-            "REPLICA_NOT_AVAILABLE" if api == METADATA => Meaning::Answer,
-            "GROUP_ID_NOT_FOUND"
-            | "TRANSACTIONAL_ID_NOT_FOUND"
-            | "RESOURCE_NOT_FOUND"
-            | "SECURITY_DISABLED"
-            | "DELEGATION_TOKEN_AUTH_DISABLED"
-            | "DELEGATION_TOKEN_REQUEST_NOT_ALLOWED"
+            REPLICA_NOT_AVAILABLE if api == METADATA => Meaning::Answer,
+            GROUP_ID_NOT_FOUND
+            | TRANSACTIONAL_ID_NOT_FOUND
+            | RESOURCE_NOT_FOUND
+            | SECURITY_DISABLED
+            | DELEGATION_TOKEN_AUTH_DISABLED
+            | DELEGATION_TOKEN_REQUEST_NOT_ALLOWED
                 if is_question =>
             {
                 Meaning::Answer
             }
-            "UNSUPPORTED_VERSION" => match api {
+            UNSUPPORTED_VERSION => match api {
                 // The broker names its versions, and the client continues with one of them.
                 API_VERSIONS => Meaning::Step,
                 GET_TELEMETRY_SUBSCRIPTIONS | CONSUMER_GROUP_DESCRIBE => Meaning::Answer,
                 _ => Meaning::Final,
             },
-            "MEMBER_ID_REQUIRED" | "OFFSET_MOVED_TO_TIERED_STORAGE" | "UNKNOWN_SUBSCRIPTION_ID" => {
-                Meaning::Step
-            }
-            "OFFSET_OUT_OF_RANGE" => match details {
+            MEMBER_ID_REQUIRED | OFFSET_MOVED_TO_TIERED_STORAGE | UNKNOWN_SUBSCRIPTION_ID => Meaning::Step,
+            OFFSET_OUT_OF_RANGE => match details {
                 _ if is_admin => Meaning::Final,
                 Some(Details::Fetch(fetch)) if fetch.is_share => Meaning::Step,
                 Some(Details::Fetch(_)) | None => Meaning::Retriable,
                 _ => Meaning::Answer,
             },
-            "REBALANCE_IN_PROGRESS"
-            | "UNKNOWN_MEMBER_ID"
-            | "ILLEGAL_GENERATION"
-            | "FENCED_MEMBER_EPOCH"
-            | "STALE_MEMBER_EPOCH" => match details {
-                _ if is_admin && code.name != "REBALANCE_IN_PROGRESS" => Meaning::Final,
+            REBALANCE_IN_PROGRESS
+            | UNKNOWN_MEMBER_ID
+            | ILLEGAL_GENERATION
+            | FENCED_MEMBER_EPOCH
+            | STALE_MEMBER_EPOCH => match details {
+                _ if is_admin && code != REBALANCE_IN_PROGRESS => Meaning::Final,
                 Some(Details::Membership(member)) if member.action == MemberAction::Leaves => Meaning::Answer,
                 // This is how a member learns that it must join again.
                 _ if api == HEARTBEAT => Meaning::Step,
                 _ => Meaning::Retriable,
             },
             // Producers and consumers would retry these.
-            "UNKNOWN_TOPIC_OR_PARTITION"
-            | "UNKNOWN_TOPIC_ID"
-            | "PREFERRED_LEADER_NOT_AVAILABLE"
-            | "ELIGIBLE_LEADERS_NOT_AVAILABLE"
-            | "KAFKA_STORAGE_ERROR"
+            UNKNOWN_TOPIC_OR_PARTITION
+            | UNKNOWN_TOPIC_ID
+            | PREFERRED_LEADER_NOT_AVAILABLE
+            | ELIGIBLE_LEADERS_NOT_AVAILABLE
+            | KAFKA_STORAGE_ERROR
                 if is_admin =>
             {
                 Meaning::Final
             }
-            _ if code.retriable => Meaning::Retriable,
+            _ if description.retriable => Meaning::Retriable,
             _ => Meaning::Final,
         }
     }

@@ -21,14 +21,13 @@ use super::rows::Rows;
 use crate::analysis::cluster::{
     ClientKey, Cluster, ClusterKey, GroupKey, PartitionKey, TopicKey, TransactionKey,
 };
-use crate::analysis::events::{
-    Details, Exchange, MemberAction, Outcome, Produced, Refusal, Status, error_name,
-};
+use crate::analysis::events::{Details, Exchange, MemberAction, Outcome, Produced, Refusal, Status};
 use crate::capture::Endpoint;
 use crate::protocol::api_keys::{
     API_VERSIONS, FETCH, FIND_COORDINATOR, HEARTBEAT, JOIN_GROUP, LIST_OFFSETS, PRODUCE, SASL_AUTHENTICATE,
     SASL_HANDSHAKE, SHARE_FETCH,
 };
+use crate::protocol::error_codes::MEMBER_ID_REQUIRED;
 use crate::support::budget::Budget;
 
 /// The codes of one operation that are followed at a time. With one more, the outcome of the oldest is unknown.
@@ -255,8 +254,8 @@ impl Failures {
         if member.action != MemberAction::Heartbeat {
             self.end_if(earlier(HEARTBEAT), is_step);
         }
-        let error = exchange.status().code().and_then(error_name);
-        if exchange.api == JOIN_GROUP && !member.is_new && error != Some("MEMBER_ID_REQUIRED") {
+        let error = exchange.status().code();
+        if exchange.api == JOIN_GROUP && !member.is_new && error != Some(MEMBER_ID_REQUIRED) {
             self.end_if(earlier(JOIN_GROUP), is_step);
         }
         if exchange.succeeded() {

@@ -14,8 +14,8 @@ use crate::protocol::api_keys::PRODUCE;
 
 impl<'r> Report<'r> {
     /// The failures with these error codes.
-    pub fn refused(&self, codes: &'static [&'static str]) -> impl Iterator<Item = &'r Failure> + use<'r> {
-        self.failures.iter().filter(move |failure| codes.contains(&failure.name()))
+    pub fn refused(&self, codes: &'static [i16]) -> impl Iterator<Item = &'r Failure> + use<'r> {
+        self.failures.iter().filter(move |failure| codes.contains(&failure.code))
     }
 
     pub fn failures_of(&self, client: ClientKey) -> &'r [Failure] {

@@ -16,8 +16,8 @@ pub(super) static KIND: Kind = Kind {
     explains: &[(Link::Client, &["connection-churn", "reconnect-loop", "no-response"])],
 };
 
-pub(super) const CODES: &[&str] =
-    &["UNSUPPORTED_SASL_MECHANISM", "ILLEGAL_SASL_STATE", "SASL_AUTHENTICATION_FAILED"];
+pub(super) const CODES: &[i16] =
+    &[UNSUPPORTED_SASL_MECHANISM, ILLEGAL_SASL_STATE, SASL_AUTHENTICATION_FAILED];
 
 /// The time within which a login makes the failures before it a short disturbance.
 const SOON: i64 = 10 * SECOND;
@@ -48,21 +48,21 @@ fn report_refusals(report: &mut Report<'_>) {
         }
         let Some(asked) = &traits.identity.mechanism else { continue };
         let offered = &cohort.offered;
-        match failure.name() {
-            "UNSUPPORTED_SASL_MECHANISM" => finding
+        match failure.code {
+            UNSUPPORTED_SASL_MECHANISM => finding
                 .and(format!("the client asks for {asked}, and {broker} offers {offered}"))
                 .advise(
                     "Set sasl.mechanism to one that the broker offers (PLAIN without TLS exposes the \
                      password), or add the client's to sasl.enabled.mechanisms.",
                 )
                 .fact("offered", &**offered),
-            "ILLEGAL_SASL_STATE" if failure.api == SASL_HANDSHAKE => {
+            ILLEGAL_SASL_STATE if failure.api == SASL_HANDSHAKE => {
                 finding.and(format!("the client asks for {asked}, and {broker} does not expect SASL")).advise(
                     "Connect to a listener with SASL. Or remove SASL from security.protocol, but then \
                      the client has no user name, and without TLS its data is unencrypted.",
                 )
             }
-            "ILLEGAL_SASL_STATE" => finding
+            ILLEGAL_SASL_STATE => finding
                 .and(format!("{broker} does not expect a token for {asked} at this point"))
                 .advise("Send SaslHandshake once, and then SaslAuthenticate until the login is complete."),
             _ => finding.and(format!("{broker} refuses the credentials for {asked}")).advise(advice(asked)),

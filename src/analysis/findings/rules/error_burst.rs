@@ -23,13 +23,28 @@ const BURST: Threshold = Threshold::times(20).within(10 * SECOND);
 /// The codes of a burst that are counted separately.
 const KINDS: usize = 16;
 /// Codes after which clients just repeat the request.
-const NORMAL: [&str; 6] = [
-    "LEADER_NOT_AVAILABLE",
-    "REBALANCE_IN_PROGRESS",
-    "CONCURRENT_TRANSACTIONS",
-    "FETCH_SESSION_ID_NOT_FOUND",
-    "MEMBER_ID_REQUIRED",
-    "UNSTABLE_OFFSET_COMMIT",
+const NORMAL: [i16; 6] = [
+    LEADER_NOT_AVAILABLE,
+    REBALANCE_IN_PROGRESS,
+    CONCURRENT_TRANSACTIONS,
+    FETCH_SESSION_ID_NOT_FOUND,
+    MEMBER_ID_REQUIRED,
+    UNSTABLE_OFFSET_COMMIT,
+];
+/// Codes that clients get while a leader, a coordinator or a topic moves.
+const OF_A_MOVE: [i16; 12] = [
+    UNKNOWN_TOPIC_OR_PARTITION,
+    NOT_LEADER_OR_FOLLOWER,
+    COORDINATOR_LOAD_IN_PROGRESS,
+    COORDINATOR_NOT_AVAILABLE,
+    NOT_COORDINATOR,
+    TRANSACTION_COORDINATOR_FENCED,
+    FENCED_LEADER_EPOCH,
+    UNKNOWN_LEADER_EPOCH,
+    OFFSET_NOT_AVAILABLE,
+    PREFERRED_LEADER_NOT_AVAILABLE,
+    ELIGIBLE_LEADERS_NOT_AVAILABLE,
+    UNKNOWN_TOPIC_ID,
 ];
 
 pub(super) struct State(Rows<(ClientKey, ClusterKey), Episodes<Codes>, 512>);
@@ -48,7 +63,7 @@ impl Observer for State {
     fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
         let error = exchange.errors.iter().find(|error| {
             exchange.api != API_VERSIONS
-                && !NORMAL.contains(&error_name(error.code).unwrap_or_default())
+                && !NORMAL.contains(&error.code)
                 && !Meaning::is_answer(exchange, error)
         });
         if let Some(error) = error
@@ -71,21 +86,17 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let Some((burst, first)) = mixed.and_then(|burst| Some((burst, burst.facts.first?))) else {
             continue;
         };
-        let mut codes: Vec<_> =
-            burst.facts.counts.iter().map(|(code, count)| (error_text(*code), *count)).collect();
+        let mut codes: Vec<(i16, u64)> =
+            burst.facts.counts.iter().map(|(code, count)| (*code, *count)).collect();
         codes.index_sort_by_key(|(_, count)| std::cmp::Reverse(*count));
         // If one of these lasts, its own rule reports it.
-        let is_move = codes.iter().all(|(name, _)| {
-            ["LEADER", "COORDINATOR", "UNKNOWN_TOPIC", "OFFSET_NOT_AVAILABLE"]
-                .iter()
-                .any(|part| name.contains(part))
-        });
+        let is_move = codes.iter().all(|(code, _)| OF_A_MOVE.contains(code));
         let failures: Vec<&Failure> = report
             .failures_of(client)
             .iter()
             .filter(|failure| failure.cluster == cluster && failure.overlaps(&burst.evidence))
             .collect();
-        let codes = listed(codes.iter().map(|(name, count)| format!("{name} ({count})")));
+        let codes = listed(codes.iter().map(|(code, count)| format!("{} ({count})", error_text(*code))));
         report
             .add(&KIND, client, &burst.evidence, format!("the first was {}; {codes}", error_text(first)))
             .may_begin_at(burst.evidence.last())

@@ -17,7 +17,7 @@ pub(super) static KIND: Kind = Kind {
     ],
 };
 
-pub(super) const CODES: &[&str] = &["FENCED_INSTANCE_ID", "UNRELEASED_INSTANCE_ID"];
+pub(super) const CODES: &[i16] = &[FENCED_INSTANCE_ID, UNRELEASED_INSTANCE_ID];
 
 /// The instance id of each client whose request failed.
 pub(super) struct State(Rows<(ClientKey, GroupKey), String, 256>);
@@ -29,7 +29,7 @@ impl Observer for State {
 
     fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, _: &Cluster) {
         if let Some(id) = member.member.instance_id.as_ref()
-            && exchange.status().code().and_then(error_name).is_some_and(|name| CODES.contains(&name))
+            && exchange.status().code().is_some_and(|code| CODES.contains(&code))
         {
             self.0.set((exchange.client, group), short(id));
         }
@@ -42,7 +42,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         if let Some(id) = failure.group.and_then(|group| state.0.get((failure.client, group))) {
             finding.and(format!("its instance id is {id}")).fact("instanceId", &**id);
         }
-        if failure.name() == "UNRELEASED_INSTANCE_ID" {
+        if failure.code == UNRELEASED_INSTANCE_ID {
             finding.and("this member is refused, and the older one keeps its partitions");
             finding.action.push_str(
                 " If the older one has crashed, its id is free after the broker's \

@@ -16,8 +16,8 @@ pub(super) static KIND: Kind = Kind {
     explains: &[],
 };
 
-pub(super) const CODES: &[&str] =
-    &["OUT_OF_ORDER_SEQUENCE_NUMBER", "DUPLICATE_SEQUENCE_NUMBER", "UNKNOWN_PRODUCER_ID"];
+pub(super) const CODES: &[i16] =
+    &[OUT_OF_ORDER_SEQUENCE_NUMBER, DUPLICATE_SEQUENCE_NUMBER, UNKNOWN_PRODUCER_ID];
 
 /// A broker remembers this many batches of a producer in each partition.
 const REMEMBERED: u32 = 5;
@@ -25,8 +25,7 @@ const REMEMBERED: u32 = 5;
 pub(super) fn report(report: &mut Report<'_>) {
     let (coverage, start) = (report.cluster.coverage(), report.cluster.start());
     let mut others: foldhash::HashMap<_, Vec<&Failure>> = Default::default();
-    for other in report.failures.iter().filter(|other| other.api == PRODUCE && !CODES.contains(&other.name()))
-    {
+    for other in report.failures.iter().filter(|other| other.api == PRODUCE && !CODES.contains(&other.code)) {
         others.entry((other.client, other.topic)).or_default().push(other);
     }
     for failure in report.refused(CODES) {
@@ -37,12 +36,12 @@ pub(super) fn report(report: &mut Report<'_>) {
             .find(|other| precedes(other, failure));
         let in_flight = report.profiles.of(failure.client).map_or(0, |profile| profile.life.most_in_flight);
         let finding = report.add_failure(&KIND, failure);
-        match (failure.name(), earlier) {
-            ("DUPLICATE_SEQUENCE_NUMBER", _) => finding.rate(Info, !failure.persists()).advise(
+        match (failure.code, earlier) {
+            (DUPLICATE_SEQUENCE_NUMBER, _) => finding.rate(Info, !failure.persists()).advise(
                 "The records are in the log already. Treat this as a success: sending them again duplicates \
                  them.",
             ),
-            ("UNKNOWN_PRODUCER_ID", _) => finding.advise(
+            (UNKNOWN_PRODUCER_ID, _) => finding.advise(
                 "The broker has forgotten the producer. Keep the broker's producer.id.expiration.ms \
                  and the topic's retention.ms above the longest pause between writes.",
             ),

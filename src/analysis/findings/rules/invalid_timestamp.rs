@@ -13,7 +13,7 @@ pub(super) static KIND: Kind = Kind {
     explains: &[(Link::Client, &["future-timestamps"])],
 };
 
-pub(super) const CODES: &[&str] = &["INVALID_TIMESTAMP"];
+pub(super) const CODES: &[i16] = &[INVALID_TIMESTAMP];
 
 pub(super) fn report(report: &mut Report<'_>) {
     for failure in report.refused(CODES) {

@@ -23,7 +23,7 @@ pub(super) fn report(report: &mut Report<'_>) {
             if failure.meaning == Meaning::Step {
                 finding.and("this code is normal once, but the client never gets past it");
                 // A busy member has until its rebalance timeout to join.
-                finding.rate(Warning, failure.name() == "REBALANCE_IN_PROGRESS");
+                finding.rate(Warning, failure.code == REBALANCE_IN_PROGRESS);
             }
         }
     }

@@ -44,7 +44,7 @@ impl Observer for State {
 
     fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster) {
         let key = MemberKey::new(group, &member.member.id);
-        let has_expired = exchange.status().code().and_then(error_name) == Some("UNKNOWN_MEMBER_ID");
+        let has_expired = exchange.status().code() == Some(UNKNOWN_MEMBER_ID);
         let known = self.members.0.get(key);
         let is_interval = member.heartbeat_interval_ms.is_some() && member.action == MemberAction::Heartbeat;
         let limit_ms = match known {

@@ -141,6 +141,7 @@ mod prelude {
     pub(super) use crate::analysis::names::short;
     pub(super) use crate::capture::{CaptureNote, Endpoint, Segment, Side, Time, duration};
     pub(super) use crate::protocol::api_keys::*;
+    pub(super) use crate::protocol::error_codes::*;
     pub(super) use crate::support::budget::Budget;
 }
 

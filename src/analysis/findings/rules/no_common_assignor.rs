@@ -14,7 +14,7 @@ pub(super) static KIND: Kind = Kind {
     explains: &[(Link::Client, &["connection-churn", "metadata-storm"])],
 };
 
-pub(super) const CODES: &[&str] = &["INCONSISTENT_GROUP_PROTOCOL", "UNSUPPORTED_ASSIGNOR"];
+pub(super) const CODES: &[i16] = &[INCONSISTENT_GROUP_PROTOCOL, UNSUPPORTED_ASSIGNOR];
 
 /// The advice for applications that share a group by mistake.
 pub(super) const OWN_GROUP: &str = "Give each application its own group.id, and copy its offsets first: a new group skips or repeats \
@@ -37,7 +37,7 @@ impl Observer for State {
     }
 
     fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster) {
-        if exchange.status().code().and_then(error_name).is_some_and(|name| CODES.contains(&name))
+        if exchange.status().code().is_some_and(|code| CODES.contains(&code))
             && let Some(mismatch) = self.0.at((group, exchange.client))
         {
             mismatch.own_type = short(&member.protocol_type);
@@ -64,7 +64,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         }
         finding.fact("offered", &**offered);
         let protocol = cluster.group(group).and_then(|known| known.protocol);
-        if failure.name() == "UNSUPPORTED_ASSIGNOR" {
+        if failure.code == UNSUPPORTED_ASSIGNOR {
             finding.advise("Set group.remote.assignor to one of the broker's group.consumer.assignors.");
         } else if let Some(other @ (Protocol::Share | Protocol::Streams)) = protocol {
             finding.and(format!("the group is a {} group", other.name())).advise(OWN_GROUP);

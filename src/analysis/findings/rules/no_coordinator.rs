@@ -19,7 +19,7 @@ pub(super) static KIND: Kind = Kind {
     ],
 };
 
-pub(super) const CODES: &[&str] = &["COORDINATOR_NOT_AVAILABLE"];
+pub(super) const CODES: &[i16] = &[COORDINATOR_NOT_AVAILABLE];
 
 /// The topic in which a coordinator keeps its state, and the configs for it.
 struct Log {

@@ -15,7 +15,7 @@ pub(super) static KIND: Kind = Kind {
     explains: &[(Link::Client, &["metadata-storm", "error-burst"]), (Link::Topic, &["wrong-broker"])],
 };
 
-pub(super) const CODES: &[&str] = &["LEADER_NOT_AVAILABLE"];
+pub(super) const CODES: &[i16] = &[LEADER_NOT_AVAILABLE];
 
 pub(super) fn report(report: &mut Report<'_>) {
     let cluster = report.cluster;

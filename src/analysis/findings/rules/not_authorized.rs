@@ -16,13 +16,7 @@ pub(super) static KIND: Kind = Kind {
     explains: &[(Link::Client, &["metadata-storm", "connection-churn", "error-burst", "idle-members"])],
 };
 
-pub(super) const CODES: &[&str] = &[
-    "TOPIC_AUTHORIZATION_FAILED",
-    "GROUP_AUTHORIZATION_FAILED",
-    "CLUSTER_AUTHORIZATION_FAILED",
-    "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
-    "DELEGATION_TOKEN_AUTHORIZATION_FAILED",
-];
+pub(super) const CODES: &[i16] = &AUTHORIZATION_ERRORS;
 
 pub(super) fn report(report: &mut Report<'_>) {
     let Report { cluster, catalogue, .. } = *report;
@@ -87,24 +81,29 @@ pub(super) fn report(report: &mut Report<'_>) {
 /// The operation and the resource that a request needs an ACL for.
 fn needed(failure: &Failure, api: &str) -> Option<&'static str> {
     let is_member = failure.request.protocol.is_some();
-    Some(match (failure.name().strip_suffix("_AUTHORIZATION_FAILED")?, api) {
-        ("TOPIC", "Produce" | "AddPartitionsToTxn") => "Write on the topic",
-        ("TOPIC", "Fetch" | "ShareFetch" | "OffsetCommit" | "TxnOffsetCommit") => "Read on the topic",
-        ("TOPIC", "Metadata" | "ListOffsets" | "OffsetFetch") => {
+    Some(match (failure.code, api) {
+        (TOPIC_AUTHORIZATION_FAILED, "Produce" | "AddPartitionsToTxn") => "Write on the topic",
+        (TOPIC_AUTHORIZATION_FAILED, "Fetch" | "ShareFetch" | "OffsetCommit" | "TxnOffsetCommit") => {
+            "Read on the topic"
+        }
+        (TOPIC_AUTHORIZATION_FAILED, "Metadata" | "ListOffsets" | "OffsetFetch") => {
             "Describe on the topic (Read and Write include it)"
         }
-        ("TOPIC", "CreateTopics") => "Create on the topic",
-        ("TOPIC", "DescribeConfigs") => "DescribeConfigs on the topic",
-        ("TOPIC", _) if is_member => "Read on the subscribed topics",
-        ("GROUP", "FindCoordinator" | "OffsetFetch") => "Read on the group (Describe for a monitoring tool)",
-        ("GROUP", "DescribeGroups" | "ConsumerGroupDescribe") => "Describe on the group",
-        ("GROUP", "OffsetCommit" | "TxnOffsetCommit" | "AddOffsetsToTxn" | "ShareFetch") => {
-            "Read on the group"
+        (TOPIC_AUTHORIZATION_FAILED, "CreateTopics") => "Create on the topic",
+        (TOPIC_AUTHORIZATION_FAILED, "DescribeConfigs") => "DescribeConfigs on the topic",
+        (TOPIC_AUTHORIZATION_FAILED, _) if is_member => "Read on the subscribed topics",
+        (GROUP_AUTHORIZATION_FAILED, "FindCoordinator" | "OffsetFetch") => {
+            "Read on the group (Describe for a monitoring tool)"
         }
-        ("GROUP", _) if is_member => "Read on the group",
-        ("TRANSACTIONAL_ID", "DescribeTransactions") => "Describe on the transactional id",
-        ("TRANSACTIONAL_ID", _) => "Write on the transactional id",
-        ("CLUSTER", "InitProducerId") => {
+        (GROUP_AUTHORIZATION_FAILED, "DescribeGroups" | "ConsumerGroupDescribe") => "Describe on the group",
+        (
+            GROUP_AUTHORIZATION_FAILED,
+            "OffsetCommit" | "TxnOffsetCommit" | "AddOffsetsToTxn" | "ShareFetch",
+        ) => "Read on the group",
+        (GROUP_AUTHORIZATION_FAILED, _) if is_member => "Read on the group",
+        (TRANSACTIONAL_ID_AUTHORIZATION_FAILED, "DescribeTransactions") => "Describe on the transactional id",
+        (TRANSACTIONAL_ID_AUTHORIZATION_FAILED, _) => "Write on the transactional id",
+        (CLUSTER_AUTHORIZATION_FAILED, "InitProducerId") => {
             "Write on its topics (before Kafka 2.8, IdempotentWrite on the cluster)"
         }
         _ => return None,

@@ -15,13 +15,13 @@ pub(super) static KIND: Kind = Kind {
     explains: &[(Link::Client, &["metadata-storm", "error-burst"]), (Link::Topic, &["invalid-sequence"])],
 };
 
-pub(super) const CODES: &[&str] = &["NOT_ENOUGH_REPLICAS", "NOT_ENOUGH_REPLICAS_AFTER_APPEND"];
+pub(super) const CODES: &[i16] = &[NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS_AFTER_APPEND];
 
 pub(super) fn report(report: &mut Report<'_>) {
     let cluster = report.cluster;
     for failure in report.refused(CODES) {
         let finding = report.add_failure(&KIND, failure);
-        if failure.name() == "NOT_ENOUGH_REPLICAS_AFTER_APPEND" {
+        if failure.code == NOT_ENOUGH_REPLICAS_AFTER_APPEND {
             finding.and("the leader has the records, so a retry without idempotence duplicates them");
         }
         if failure.success.is_some() {

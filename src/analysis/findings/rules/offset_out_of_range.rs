@@ -20,7 +20,7 @@ pub(super) static KIND: Kind = Kind {
     ],
 };
 
-pub(super) const CODES: &[&str] = &["OFFSET_OUT_OF_RANGE"];
+pub(super) const CODES: &[i16] = &[OFFSET_OUT_OF_RANGE];
 
 pub(super) struct State(Rows<(ClientKey, PartitionKey), Resets, 128>);
 
@@ -117,7 +117,7 @@ impl Observer for State {
         for fetched in &fetch.partitions {
             let Some(from) = fetched.offset else { continue };
             let key = (exchange.client, fetched.partition);
-            if fetched.status.code().and_then(error_name).is_some_and(|name| CODES.contains(&name)) {
+            if fetched.status.code().is_some_and(|code| CODES.contains(&code)) {
                 let Exchange { connection, broker, .. } = *exchange;
                 let reset =
                     Reset { from, to: Target::Pending, time: exchange.last().time, connection, broker };

@@ -19,10 +19,10 @@ pub(super) static KIND: Kind = Kind {
     explains: &[(Link::Transaction, &["transactions-aborted", "transaction-open", "request-refused"])],
 };
 
-pub(super) const CODES: &[&str] =
-    &["INVALID_PRODUCER_EPOCH", "PRODUCER_FENCED", "INVALID_TXN_STATE", "TRANSACTION_ABORTABLE"];
+pub(super) const CODES: &[i16] =
+    &[INVALID_PRODUCER_EPOCH, PRODUCER_FENCED, INVALID_TXN_STATE, TRANSACTION_ABORTABLE];
 /// Since KIP-890, these can also be the answer after a timeout. They have other causes too.
-const AMBIGUOUS: [&str; 2] = ["INVALID_TXN_STATE", "TRANSACTION_ABORTABLE"];
+const AMBIGUOUS: [i16; 2] = [INVALID_TXN_STATE, TRANSACTION_ABORTABLE];
 
 pub(super) struct State {
     ids: Rows<TransactionKey, Usage, 0>,
@@ -144,11 +144,7 @@ impl Observer for State {
     fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
         let Some(id) = exchange.transactional_id else { return };
         let Some(usage) = self.ids.at(id) else { return };
-        match exchange
-            .errors
-            .iter()
-            .find(|error| error_name(error.code).is_some_and(|name| CODES.contains(&name)))
-        {
+        match exchange.errors.iter().find(|error| CODES.contains(&error.code)) {
             Some(error) => {
                 // The repetition of a commit that took effect would succeed.
                 usage.may_be_committed &= !step(exchange).is_some_and(is_commit);
@@ -174,7 +170,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             }
             known => known.copied().unwrap_or(Fencing::Unknown),
         };
-        let finding = if matches!(fencing, Fencing::Unknown) && AMBIGUOUS.contains(&failure.name()) {
+        let finding = if matches!(fencing, Fencing::Unknown) && AMBIGUOUS.contains(&failure.code) {
             super::request_refused::add(report, &super::request_refused::KIND, &failure)
         } else {
             report.add_failure(&KIND, &failure)
@@ -242,7 +238,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
 fn rate_recovery(finding: &mut Finding, failure: &Failure, committed: Option<Time>) {
     finding.severity = finding.severity.max(Warning);
     // After PRODUCER_FENCED, the commit can be that of the successor.
-    if committed > failure.evidence.last() && failure.name() != "PRODUCER_FENCED" {
+    if committed > failure.evidence.last() && failure.code != PRODUCER_FENCED {
         finding.and("a later transaction was committed").rate(Warning, true);
     }
 }

@@ -98,7 +98,7 @@ impl Observer for State {
 
     fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster) {
         let Some(group) = self.groups.get_mut(group) else { return };
-        if exchange.status().code().and_then(error_name) == Some("UNKNOWN_MEMBER_ID") {
+        if exchange.status().code() == Some(UNKNOWN_MEMBER_ID) {
             group.cause = Some(Cause::TimedOut);
         }
         let Some(generation) =

@@ -17,7 +17,7 @@ pub(super) static KIND: Kind = Kind {
     explains: &[(Link::Topic, &["invalid-sequence"]), (Link::Transaction, &["transactions-aborted"])],
 };
 
-pub(super) const CODES: &[&str] = &["MESSAGE_TOO_LARGE", "RECORD_LIST_TOO_LARGE"];
+pub(super) const CODES: &[i16] = &[MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE];
 
 pub(super) fn report(report: &mut Report<'_>) {
     for failure in combined(report.refused(CODES)) {
@@ -33,7 +33,7 @@ pub(super) fn report(report: &mut Report<'_>) {
                     .insert_str(0, "Keep batch.size below the limit, which applies to a whole batch. ");
             }
         }
-        if failure.name() == "RECORD_LIST_TOO_LARGE" {
+        if failure.code == RECORD_LIST_TOO_LARGE {
             finding.advise("Increase segment.bytes of the topic above the size of a batch.");
         }
     }

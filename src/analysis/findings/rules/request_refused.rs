@@ -24,7 +24,7 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// The codes that other rules judge, whatever the request.
-const OF_OTHER_RULES: [&[&str]; 14] = [
+const OF_OTHER_RULES: [&[i16]; 14] = [
     super::authentication_failed::CODES,
     super::instance_fenced::CODES,
     super::invalid_sequence::CODES,
@@ -50,9 +50,9 @@ pub(super) fn report(report: &mut Report<'_>) {
     {
         // Scripts delete what may be left of an earlier run.
         let is_gone = matches!(
-            (&*report.catalogue.api_name(failure.api), failure.name()),
-            ("DeleteTopics", "UNKNOWN_TOPIC_OR_PARTITION" | "UNKNOWN_TOPIC_ID")
-                | ("DeleteGroups", "GROUP_ID_NOT_FOUND")
+            (&*report.catalogue.api_name(failure.api), failure.code),
+            ("DeleteTopics", UNKNOWN_TOPIC_OR_PARTITION | UNKNOWN_TOPIC_ID)
+                | ("DeleteGroups", GROUP_ID_NOT_FOUND)
         );
         add(report, &KIND, failure).rate(Info, is_gone);
     }
@@ -65,7 +65,7 @@ pub(super) fn report(report: &mut Report<'_>) {
             && between(failure.evidence.last(), report.end()) > GIVEN_UP
         {
             // Some clients send a timeout of 0 so as not to wait for the change.
-            let may_be_done = failure.name() == "REQUEST_TIMED_OUT";
+            let may_be_done = failure.code == REQUEST_TIMED_OUT;
             add(report, &KIND, failure)
                 .and("it did not try again")
                 .rate(Warning, true)
@@ -76,7 +76,7 @@ pub(super) fn report(report: &mut Report<'_>) {
 
 /// Whether a rule about its error code judges a failure.
 pub(super) fn has_own_rule(failure: &Failure) -> bool {
-    let has_code = |codes: &&[&str]| codes.contains(&failure.name());
+    let has_code = |codes: &&[i16]| codes.contains(&failure.code);
     OF_OTHER_RULES.iter().any(has_code)
         || failure.meaning == Meaning::Retriable
             && [super::offset_out_of_range::CODES, super::unknown_topic::CODES].iter().any(has_code)
@@ -97,7 +97,7 @@ pub(super) fn add<'r>(report: &'r mut Report<'_>, kind: &'static Kind, failure: 
         format!("it sent {}{compression} to {}", report.catalogue.api_name(failure.api), failure.broker);
     let finding = report.add_failure(kind, failure).and(request);
     if let Some(timeout) = failure.request.timeout_ms
-        && matches!(failure.name(), "INVALID_SESSION_TIMEOUT" | "INVALID_TRANSACTION_TIMEOUT")
+        && matches!(failure.code, INVALID_SESSION_TIMEOUT | INVALID_TRANSACTION_TIMEOUT)
     {
         finding.and(format!("it asks for {timeout} ms")).fact("timeoutMs", timeout);
     }
@@ -112,117 +112,117 @@ pub(super) fn add<'r>(report: &'r mut Report<'_>, kind: &'static Kind, failure: 
 /// The advice for a code whose remedy depends on the request, or has a risk.
 fn advice(failure: &Failure) -> Option<&'static str> {
     let request = &failure.request;
-    Some(match failure.name() {
-        "GROUP_MAX_SIZE_REACHED" => match request.protocol? {
+    Some(match failure.code {
+        GROUP_MAX_SIZE_REACHED => match request.protocol? {
             Protocol::Classic => "Run fewer members, or increase the broker's group.max.size.",
             Protocol::Consumer => "Run fewer members, or increase the broker's group.consumer.max.size.",
             Protocol::Share => "Run fewer members, or increase the broker's group.share.max.size.",
             Protocol::Streams => "Run fewer members, or increase the broker's group.streams.max.size.",
         },
-        "GROUP_ID_NOT_FOUND" if request.protocol.is_some() => {
+        GROUP_ID_NOT_FOUND if request.protocol.is_some() => {
             "The group was deleted, or has another type: check with kafka-groups.sh --list. Another \
              group.id has no offsets, so it skips or repeats records."
         }
-        "UNKNOWN_MEMBER_ID" if request.is_admin && failure.api == LEAVE_GROUP => {
+        UNKNOWN_MEMBER_ID if request.is_admin && failure.api == LEAVE_GROUP => {
             "The group has no member with this instance id. List them with kafka-consumer-groups.sh \
              --describe --members."
         }
-        "UNKNOWN_MEMBER_ID" | "ILLEGAL_GENERATION" | "STALE_MEMBER_EPOCH" if request.is_admin => {
+        UNKNOWN_MEMBER_ID | ILLEGAL_GENERATION | STALE_MEMBER_EPOCH if request.is_admin => {
             "The group has members, and the sender is not one of them. To reset its offsets, stop all \
              members first; they will then skip or repeat the records between the old and the new offsets."
         }
-        "NON_EMPTY_GROUP" | "GROUP_SUBSCRIBED_TO_TOPIC" => {
+        NON_EMPTY_GROUP | GROUP_SUBSCRIBED_TO_TOPIC => {
             "The group is in use. If it is the right one, stop its members and try again; without their \
              offsets they will skip or repeat records."
         }
-        "OFFSET_OUT_OF_RANGE" if request.is_admin => {
+        OFFSET_OUT_OF_RANGE if request.is_admin => {
             "The offset is beyond the high watermark. Check the partition and the offset before trying \
              again: all records before it are deleted for good."
         }
-        "OFFSET_OUT_OF_RANGE" => {
+        OFFSET_OUT_OF_RANGE => {
             "The fetcher should move to an offset that the leader has. Look for the reason in the broker's \
              log."
         }
-        "UNKNOWN_TOPIC_OR_PARTITION" | "UNKNOWN_TOPIC_ID" => {
+        UNKNOWN_TOPIC_OR_PARTITION | UNKNOWN_TOPIC_ID => {
             "The topic or the partition does not exist. Check the name, the number and the cluster."
         }
-        "MEMBER_ID_REQUIRED" => {
+        MEMBER_ID_REQUIRED => {
             "The client must repeat JoinGroup with the member id of the response. Upgrade its library, and \
              check that it is not restarted in between."
         }
-        "REBALANCE_IN_PROGRESS" if failure.api == HEARTBEAT => {
+        REBALANCE_IN_PROGRESS if failure.api == HEARTBEAT => {
             "The member must join again, which most clients do at their next poll. Let it poll sooner."
         }
-        "REPLICA_NOT_AVAILABLE" => {
+        REPLICA_NOT_AVAILABLE => {
             "The broker has no usable replica of the partition. Check its log directories and any \
              reassignment, and that the client refreshes its metadata."
         }
         // The general advice for the next codes is to try again, which their client has done in vain.
-        "UNSTABLE_OFFSET_COMMIT" => {
+        UNSTABLE_OFFSET_COMMIT => {
             "A transaction with offsets of this group stays open. Find it with kafka-transactions.sh list, and let \
              its producer commit; its timeout or an abort discards its records."
         }
-        "CONCURRENT_TRANSACTIONS" => {
+        CONCURRENT_TRANSACTIONS => {
             "The coordinator cannot finish the last transaction. Check that the partitions of that transaction and \
              of __transaction_state have leaders and enough in-sync replicas."
         }
-        "COORDINATOR_LOAD_IN_PROGRESS" => {
+        COORDINATOR_LOAD_IN_PROGRESS => {
             "The coordinator takes a long time to read its internal topic. Check the size of that topic, and \
              that the log cleaner compacts it."
         }
-        "UNKNOWN_LEADER_EPOCH" => {
+        UNKNOWN_LEADER_EPOCH => {
             "The broker's metadata stays behind that of the client. Check its connection to the controller, and \
              that the client does not reach two clusters."
         }
-        "OFFSET_NOT_AVAILABLE" => {
+        OFFSET_NOT_AVAILABLE => {
             "The high watermark of the new leader does not advance. Check that its in-sync followers fetch from it."
         }
-        "NOT_CONTROLLER" => {
+        NOT_CONTROLLER => {
             "Check with kafka-metadata-quorum.sh describe --status that the controllers have a stable leader."
         }
-        "SHARE_SESSION_LIMIT_REACHED" => {
+        SHARE_SESSION_LIMIT_REACHED => {
             "Run fewer share consumers, or increase the broker's group.share.max.share.sessions."
         }
-        "INVALID_TXN_STATE" => {
+        INVALID_TXN_STATE => {
             "Check whether the transaction outlasted transaction.timeout.ms, or had ended already. Send its \
              records again only if it was aborted: after a commit, that duplicates them."
         }
-        "TRANSACTION_ABORTABLE" => {
+        TRANSACTION_ABORTABLE => {
             "Abort the transaction, which discards its records, and send them again in a new one."
         }
-        "INVALID_TRANSACTION_TIMEOUT" => {
+        INVALID_TRANSACTION_TIMEOUT => {
             "Lower transaction.timeout.ms, which aborts transactions that take longer. Or increase the \
              broker's transaction.max.timeout.ms, which lets a crashed producer block read_committed \
              consumers for longer."
         }
-        "INVALID_REPLICATION_FACTOR" => {
+        INVALID_REPLICATION_FACTOR => {
             "Start or add brokers. A lower replication factor also works, but with fewer copies a failed \
              disk can lose records."
         }
-        "TOPIC_DELETION_DISABLED" => {
+        TOPIC_DELETION_DISABLED => {
             "Keep the topic, or set the broker's delete.topic.enable, after which a deletion loses all its \
              records for good."
         }
-        "REQUEST_TIMED_OUT" if failure.api == PRODUCE => {
+        REQUEST_TIMED_OUT if failure.api == PRODUCE => {
             "Look for a slow follower. The leader may have the records, so a retry without idempotence \
              duplicates them."
         }
-        "REQUEST_TIMED_OUT" if request.is_admin => {
+        REQUEST_TIMED_OUT if request.is_admin => {
             "The change can still take effect. Check whether it has before you repeat it."
         }
-        "POLICY_VIOLATION" if failure.api == DELETE_RECORDS => {
+        POLICY_VIOLATION if failure.api == DELETE_RECORDS => {
             "Kafka refuses this for a topic that is only compacted. Adding delete to its cleanup.policy allows it, \
              but then retention also deletes the last records of keys."
         }
-        "INVALID_RECORD" if failure.says("without key") => {
+        INVALID_RECORD if failure.says("without key") => {
             "The topic is compacted, so give each record a key; of the records with the same key, \
              compaction deletes all but the last."
         }
-        "INVALID_RECORD" if failure.message.is_none() => {
+        INVALID_RECORD if failure.message.is_none() => {
             "Look for the reason in the broker's log. The usual one is a record without a key for a \
              compacted topic."
         }
-        "CORRUPT_MESSAGE" if failure.api == PRODUCE && failure.message.is_none() => {
+        CORRUPT_MESSAGE if failure.api == PRODUCE && failure.message.is_none() => {
             "Look for the reason in the broker's log: a damaged batch or, before Kafka 2.4, a record \
              without a key for a compacted topic."
         }

@@ -206,9 +206,7 @@ impl Observer for State {
                 writer.end_time = now;
             }
             let Some(attempt) = writer.take(exchange.request.number) else { continue };
-            if let Some("REQUEST_TIMED_OUT" | "NOT_ENOUGH_REPLICAS_AFTER_APPEND") =
-                sent.status.code().and_then(error_name)
-            {
+            if let Some(REQUEST_TIMED_OUT | NOT_ENOUGH_REPLICAS_AFTER_APPEND) = sent.status.code() {
                 writer.doubtful.push_back(Attempt { has_timed_out: true, ..attempt });
                 continue;
             }

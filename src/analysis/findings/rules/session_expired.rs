@@ -68,7 +68,7 @@ impl Observer for State {
 
 impl State {
     fn judge(&mut self, exchange: &Exchange, key: MemberKey, cluster: &Cluster) {
-        if exchange.status().code().and_then(error_name) != Some("UNKNOWN_MEMBER_ID") {
+        if exchange.status().code() != Some(UNKNOWN_MEMBER_ID) {
             return;
         }
         let member = self.members.0.remove(key);

@@ -43,8 +43,9 @@ impl Observer for State {
     }
 
     fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
-        let mut names = exchange.errors.iter().filter_map(|error| error_name(error.code));
-        if let Some(name) = names.find(|name| super::wrong_broker::CODES.contains(name)) {
+        let mut codes = exchange.errors.iter().map(|error| error.code);
+        if let Some(name) = codes.find(|code| super::wrong_broker::CODES.contains(code)).and_then(error_name)
+        {
             let key = (exchange.cluster, exchange.broker, exchange.client);
             self.misrouted.update(key, |episodes| *episodes.add(exchange.last(), &MISROUTED) = name);
         }

@@ -113,9 +113,7 @@ impl Observer for State {
         let (key, now) = (MemberKey::new(group, &member.member.id), exchange.request.time);
         if matches!(member.protocol, Protocol::Consumer | Protocol::Streams) {
             self.follow_assignment(exchange, key, member, cluster);
-        } else if exchange.api != HEARTBEAT
-            || exchange.status().code().and_then(error_name) != Some("REBALANCE_IN_PROGRESS")
-        {
+        } else if exchange.api != HEARTBEAT || exchange.status().code() != Some(REBALANCE_IN_PROGRESS) {
             self.told.remove(key);
         } else if self.told.at_or(key, || now).is_some_and(|first| between(*first, now) >= SLOW / 2) {
             self.busy.set(group, (exchange.client, now));

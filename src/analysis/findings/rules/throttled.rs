@@ -22,7 +22,7 @@ pub(super) static KIND: Kind = Kind {
     ],
 };
 
-pub(super) const CODES: &[&str] = &["THROTTLING_QUOTA_EXCEEDED"];
+pub(super) const CODES: &[i16] = &[THROTTLING_QUOTA_EXCEEDED];
 
 const THROTTLED: Threshold = Threshold::times(1).pause(60 * SECOND);
 

@@ -113,7 +113,7 @@ impl Observer for State {
             let (key, topic) =
                 ((exchange.client, exchange.cluster, sent.partition.index), sent.partition.topic);
             let Some((id, batch)) = sent.topic_id.zip(sent.batch.as_ref()) else { continue };
-            if sent.status.code().and_then(error_name) == Some("UNKNOWN_TOPIC_ID") {
+            if sent.status.code() == Some(UNKNOWN_TOPIC_ID) {
                 if cluster.topic(topic).is_some_and(|topic| !topic.is_named) {
                     self.refused.at_or(key, || Interruption {
                         topic,
@@ -144,8 +144,8 @@ impl Observer for State {
             let (key, topic) =
                 ((exchange.client, exchange.cluster, fetched.partition.index), fetched.partition.topic);
             let Some(offset) = fetched.offset else { continue };
-            if let Some("UNKNOWN_TOPIC_ID" | "UNKNOWN_TOPIC_OR_PARTITION" | "INCONSISTENT_TOPIC_ID") =
-                fetched.status.code().and_then(error_name)
+            if let Some(UNKNOWN_TOPIC_ID | UNKNOWN_TOPIC_OR_PARTITION | INCONSISTENT_TOPIC_ID) =
+                fetched.status.code()
             {
                 self.interrupted.at_or(key, || Interruption {
                     topic,

@@ -16,7 +16,7 @@ pub(super) static KIND: Kind = Kind {
     explains: &[(Link::Client, &["metadata-storm", "error-burst", "idle-members", "connection-churn"])],
 };
 
-pub(super) const CODES: &[&str] = &["UNKNOWN_TOPIC_OR_PARTITION", "UNKNOWN_TOPIC_ID"];
+pub(super) const CODES: &[i16] = &[UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID];
 /// Clients ask for a new topic several times until it exists.
 const REPEATED: u64 = 10;
 
@@ -38,7 +38,7 @@ pub(super) fn report(report: &mut Report<'_>) {
             finding.advise(
                 "It exists now. To avoid the wait, create topics and partitions before their clients start.",
             );
-        } else if failure.name() == "UNKNOWN_TOPIC_ID" {
+        } else if failure.code == UNKNOWN_TOPIC_ID {
             finding.advise(
                 "The topic with this id was deleted. If it was created again, restart clients that \
                  keep the old topic id.",

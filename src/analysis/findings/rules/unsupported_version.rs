@@ -16,7 +16,7 @@ pub(super) static KIND: Kind = Kind {
     explains: &[(Link::Client, &["connection-churn"])],
 };
 
-pub(super) const CODES: &[&str] = &["UNSUPPORTED_VERSION"];
+pub(super) const CODES: &[i16] = &[UNSUPPORTED_VERSION];
 
 pub(super) fn report(report: &mut Report<'_>) {
     let catalogue = report.catalogue;

@@ -18,8 +18,8 @@ pub(super) static KIND: Kind = Kind {
     explains: &[(Link::Client, &["metadata-storm", "connection-churn", "error-burst"])],
 };
 
-pub(super) const CODES: [&str; 4] =
-    ["NOT_LEADER_OR_FOLLOWER", "NOT_COORDINATOR", "FENCED_LEADER_EPOCH", "REBOOTSTRAP_REQUIRED"];
+pub(super) const CODES: [i16; 4] =
+    [NOT_LEADER_OR_FOLLOWER, NOT_COORDINATOR, FENCED_LEADER_EPOCH, REBOOTSTRAP_REQUIRED];
 /// Clients learn of a new leader or coordinator by one such error for each connection, and need a metadata
 /// update, which takes less than a second.
 const REPEATED: u64 = 5;
