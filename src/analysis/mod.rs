@@ -11,13 +11,13 @@
 //! fit is reported there.
 
 mod api_versions;
+pub mod charts;
 pub mod cluster;
 mod connections;
 mod counts;
 pub mod coverage;
 pub mod events;
 pub mod findings;
-pub mod history;
 mod keys;
 mod latencies;
 pub mod ledger;

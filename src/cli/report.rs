@@ -14,10 +14,10 @@ use super::output_files;
 use super::settings;
 use super::source::{Source, definitions};
 use super::streams::{Output, say, written};
+use kdissect::analysis::charts::{Charts, INTERVAL};
 use kdissect::analysis::cluster::Cluster;
 use kdissect::analysis::events::Event;
 use kdissect::analysis::findings::{Check, Findings, Listener};
-use kdissect::analysis::history::{Charts, INTERVAL};
 use kdissect::analysis::ledger::Ledger;
 use kdissect::analysis::render::findings::WORDING;
 use kdissect::analysis::render::report::{Messages, Report, evidence};
@@ -126,7 +126,7 @@ pub fn write_of(
     let mut check = Check::new(catalogue, &filter, budget::get(), WORDING, collected);
     check.ignored = ignored.to_vec();
     let (outcome, origin) = inputs.read(args, (catalogue, &filter), &mut check)?;
-    let (findings, (tables, history, failed)) =
+    let (findings, (tables, charts, failed)) =
         check.finish(|Collected { tables, charts, failed }, cluster, ledger| {
             (tables.finish(cluster), charts.finish(top, cluster, ledger), failed)
         });
@@ -134,7 +134,7 @@ pub fn write_of(
     let messages = match is_kept {
         None => Messages::default(),
         Some(true) => {
-            let mut wanted = evidence(&findings, &history);
+            let mut wanted = evidence(&findings, &charts);
             // What the client asked for often explains an error.
             wanted.extend(wanted.clone().iter().filter_map(|response| failed.get(response)));
             messages(args, catalogue, &printer, &findings, wanted)?
@@ -150,7 +150,7 @@ pub fn write_of(
         findings: &findings,
         origin: &origin,
         tables: &tables,
-        history: &history,
+        charts: &charts,
         evidence: &messages,
     };
     output.write(false, |out| printer.report(out, &report))?;

@@ -3,7 +3,7 @@
 use super::{Counter, Partition};
 use crate::analysis::cluster::{ClientKey, Cluster, PartitionHistory, PartitionKey, TopicKey};
 use crate::analysis::events::Event;
-use crate::analysis::ledger::{Account, Delays, Ledger, OffsetRanges, Reader, StartReason, Tally};
+use crate::analysis::ledger::{Delays, Ledger, OffsetRanges, Reader, ReaderAccount, StartReason, Tally};
 use crate::analysis::rows::{Counts, Top};
 use crate::analysis::{Table, is_selected};
 use crate::capture::Filter;
@@ -194,7 +194,7 @@ impl Books {
         Table::Ledger(rows.finish())
     }
 
-    fn counts(&self, account: &Account, of_log: LedgerCounts) -> LedgerCounts {
+    fn counts(&self, account: &ReaderAccount, of_log: LedgerCounts) -> LedgerCounts {
         let exceptions = account.exceptions();
         LedgerCounts {
             start: account.start.map(|start| (start.to, start.reason)),

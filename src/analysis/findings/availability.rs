@@ -28,9 +28,9 @@ const OUTAGE_MEMORY: usize = 2 * size_of::<Outage>() + 128;
 /// The connections of a host to a broker.
 type Route = (IpAddr, Endpoint);
 
-/// The history of endpoints, regardless of a filter.
+/// The uptime of endpoints, regardless of a filter.
 pub(super) struct Availability {
-    endpoints: Rows<Endpoint, History, 512>,
+    endpoints: Rows<Endpoint, Uptime, 512>,
     routes: Rows<Route, Use, 64>,
     /// The endpoints in `routes` by their host.
     hosts: Rows<IpAddr, Vec<Endpoint>, 0>,
@@ -45,7 +45,7 @@ struct Use {
 }
 
 #[derive(Default)]
-pub(super) struct History {
+pub(super) struct Uptime {
     pub answers: Periods,
     pub outages: Vec<Outage>,
     pub is_kafka_port: bool,
@@ -93,19 +93,19 @@ impl Availability {
 
     /// Adds a response.
     pub fn answered(&mut self, sent: &Sent) {
-        self.endpoints.update(sent.ends[1], |history| {
-            history.answered(sent.began);
-            history.is_plaintext |= !sent.is_encrypted && !sent.may_be_encrypted;
-            history.may_be_plaintext |= sent.may_be_encrypted;
+        self.endpoints.update(sent.ends[1], |uptime| {
+            uptime.answered(sent.began);
+            uptime.is_plaintext |= !sent.is_encrypted && !sent.may_be_encrypted;
+            uptime.may_be_plaintext |= sent.may_be_encrypted;
         });
     }
 
     /// Adds the first response of a connection.
     pub fn connected(&mut self, route @ (host, endpoint): Route, time: Option<Time>) {
         self.update_route(route, |used| used.is_answered = true);
-        let Some(history) = self.endpoints.get_mut(endpoint) else { return };
-        history.connections += 1;
-        for outage in history.recent() {
+        let Some(uptime) = self.endpoints.get_mut(endpoint) else { return };
+        uptime.connections += 1;
+        for outage in uptime.recent() {
             if outage.attempts.last() <= time && outage.callers.contains(&host) {
                 outage.reconnected = outage.reconnected.or(time);
             }
@@ -133,16 +133,16 @@ impl Availability {
         let leads =
             matches!(exchange.details, Details::Produce(_) | Details::Membership(_)) && exchange.succeeded();
         if (resigns || leads)
-            && let Some(history) = self.endpoints.get_mut(exchange.broker)
+            && let Some(uptime) = self.endpoints.get_mut(exchange.broker)
         {
             let time = exchange.last().time;
             // Partitions move one after the other, so a success right after a resignation does not undo it.
-            if between(history.resignations.last(), time) > if resigns { SHUTDOWN } else { SECOND } {
-                history.handover = None;
+            if between(uptime.resignations.last(), time) > if resigns { SHUTDOWN } else { SECOND } {
+                uptime.handover = None;
             }
             if resigns {
-                history.resignations.add(time);
-                history.handover = history.handover.or(exchange.request.time);
+                uptime.resignations.add(time);
+                uptime.handover = uptime.handover.or(exchange.request.time);
             }
         }
     }
@@ -152,10 +152,10 @@ impl Availability {
         let connection = closed.connection;
         let (host, endpoint, start) = (connection.client.address, connection.broker, connection.first.time);
         if let Some(failure) = connection.failure {
-            if is_selected && let Some(history) = self.endpoints.at(endpoint) {
-                history.connections += 1;
-                history.is_kafka_port |= connection.is_kafka_port;
-                if let Some(outage) = history.add_attempt(start, &mut self.outages) {
+            if is_selected && let Some(uptime) = self.endpoints.at(endpoint) {
+                uptime.connections += 1;
+                uptime.is_kafka_port |= connection.is_kafka_port;
+                if let Some(outage) = uptime.add_attempt(start, &mut self.outages) {
                     outage.refused += u64::from(failure != ConnectFailure::Unanswered);
                     note(&mut outage.callers, host);
                 }
@@ -164,24 +164,24 @@ impl Availability {
         }
         if connection.is_encrypted && connection.has_data[1] {
             for time in [start, closed.flows[1].last_data] {
-                self.endpoints.update(endpoint, |history| history.answered(time));
+                self.endpoints.update(endpoint, |uptime| uptime.answered(time));
             }
             if connection.is_kafka_port {
                 self.connected((host, endpoint), start);
             }
         }
         if connection.end.is_some_and(|end| end.by == Side::Broker)
-            && let Some(history) = self.endpoints.get_mut(endpoint)
+            && let Some(uptime) = self.endpoints.get_mut(endpoint)
         {
-            history.closings.add(closed.time());
+            uptime.closings.add(closed.time());
         }
     }
 
-    pub fn at(&self, endpoint: Endpoint) -> Option<&History> {
+    pub fn at(&self, endpoint: Endpoint) -> Option<&Uptime> {
         self.endpoints.get(endpoint)
     }
 
-    pub fn iter(&self) -> impl Iterator<Item = (Endpoint, &History)> {
+    pub fn iter(&self) -> impl Iterator<Item = (Endpoint, &Uptime)> {
         self.endpoints.iter()
     }
 
@@ -217,37 +217,36 @@ impl Availability {
 
     /// The other brokers of the cluster of an endpoint that have answered. Without cluster ids, these are the
     /// brokers that `hosts` use.
-    pub fn peers(&self, endpoint: Endpoint, hosts: &[IpAddr], cluster: &Cluster) -> Vec<&History> {
+    pub fn peers(&self, endpoint: Endpoint, hosts: &[IpAddr], cluster: &Cluster) -> Vec<&Uptime> {
         let own = identified(cluster, endpoint);
         let is_peer = |other: Endpoint| match own.zip(identified(cluster, other)) {
             Some((own, other)) => own == other,
             None => hosts.iter().any(|host| self.routes.get((*host, other)).is_some()),
         };
-        let others = self.iter().filter(|(at, history)| *at != endpoint && history.answers.last().is_some());
-        others.filter(|(at, _)| is_peer(*at)).map(|(_, history)| history).collect()
+        let others = self.iter().filter(|(at, uptime)| *at != endpoint && uptime.answers.last().is_some());
+        others.filter(|(at, _)| is_peer(*at)).map(|(_, uptime)| uptime).collect()
     }
 
     /// The endpoints that clients failed to connect to, and that never answered.
     pub fn unreachable(&self) -> impl Iterator<Item = (Endpoint, &Outage)> {
         // A name can have an address of each IP version, and clients try both.
-        let answering = self.iter().filter(|(_, history)| history.answers.last().is_some());
+        let answering = self.iter().filter(|(_, uptime)| uptime.answers.last().is_some());
         let mut ports: HashMap<_, u64> = HashMap::default();
-        for (at, history) in answering {
+        for (at, uptime) in answering {
             *ports.entry((at.port, at.address.is_ipv4(), at.address.is_loopback())).or_default() +=
-                history.connections.max(1);
+                uptime.connections.max(1);
         }
-        self.iter().filter_map(move |(at, history)| {
-            let outage = history.outages.first().filter(|_| history.answers.last().is_none())?;
+        self.iter().filter_map(move |(at, uptime)| {
+            let outage = uptime.outages.first().filter(|_| uptime.answers.last().is_none())?;
             let is_cut_off = || outage.callers.iter().any(|host| self.reached_by(*host).next().is_none());
             let twins = ports.get(&(at.port, !at.address.is_ipv4(), at.address.is_loopback()));
-            let has_twin =
-                twins.is_some_and(|connections| history.connections <= connections * TWIN_ATTEMPTS);
+            let has_twin = twins.is_some_and(|connections| uptime.connections <= connections * TWIN_ATTEMPTS);
             ((outage.is_lasting() || is_cut_off()) && !has_twin).then_some((at, outage))
         })
     }
 }
 
-impl History {
+impl Uptime {
     fn recent(&mut self) -> impl Iterator<Item = &mut Outage> {
         self.outages.iter_mut().rev().take(RECENT)
     }

@@ -6,7 +6,7 @@ use super::diagnosis::Key;
 use super::report::{Report, listed};
 use super::{Evidence, Finding, Kind};
 use crate::analysis::cluster::{Cluster, TopicKey};
-use crate::analysis::ledger::{Account, AccountKey, Move, Reader};
+use crate::analysis::ledger::{AccountKey, Move, Reader, ReaderAccount};
 use crate::analysis::names::short;
 use crate::support::sort::IndexSort;
 
@@ -15,11 +15,11 @@ pub(super) struct Imbalance<'r, T> {
     pub topic: TopicKey,
     pub reader: Reader,
     /// Never empty, and in the order of the partitions.
-    pub parts: Vec<(&'r Account, T)>,
+    pub parts: Vec<(&'r ReaderAccount, T)>,
 }
 
 impl<T> Imbalance<'_, T> {
-    pub fn sum(&self, count: impl Fn(&Account, &T) -> u64) -> u64 {
+    pub fn sum(&self, count: impl Fn(&ReaderAccount, &T) -> u64) -> u64 {
         self.parts.iter().map(|(account, facts)| count(account, facts)).fold(0, u64::saturating_add)
     }
 

@@ -109,7 +109,7 @@ impl Turns {
             times.zip(wait).map(|([start, end], wait)| between(start, end) - i64::from(wait) * MILLISECOND);
         let silence = delay.filter(|delay| *delay >= SECOND).zip(times).map(|(delay, [_, end])| {
             let due = [after(end, -delay), end];
-            availability.at(exchange.broker).map_or(due, |history| history.answers.longest_pause(due))
+            availability.at(exchange.broker).map_or(due, |uptime| uptime.answers.longest_pause(due))
         });
         let idle = before.zip(sent).filter(|(before, sent)| before >= sent || is_observed(*before, *sent));
         let turn = Turn {

@@ -81,7 +81,7 @@ impl Tally {
 }
 
 #[derive(Debug)]
-pub struct Account {
+pub struct ReaderAccount {
     pub key: AccountKey,
     pub partition: PartitionKey,
     pub(super) reader: Reader,
@@ -161,14 +161,14 @@ impl Exceptions {
     };
 }
 
-impl Account {
+impl ReaderAccount {
     pub(super) fn new(
         key: AccountKey,
         reader: Reader,
         partition: PartitionKey,
         client: ClientKey,
-    ) -> Account {
-        Account {
+    ) -> ReaderAccount {
+        ReaderAccount {
             key,
             partition,
             reader,

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::delays::{Mark, age};
 use super::readers::Track;
-use super::{Account, AccountKey, Charged, Delays, Delivery, Entry, Ledger, Reader, Transit};
+use super::{AccountKey, Charged, Delays, Delivery, Entry, Ledger, Reader, ReaderAccount, Transit};
 use crate::analysis::cluster::{ClientKey, Cluster, TopicKey};
 use crate::analysis::events::{Exchange, Fetch, Fetched, Handling, Status, batches};
 use crate::analysis::periods::between;
@@ -18,7 +18,7 @@ const UNDECIDED: usize = 64;
 impl Transit {
     pub(super) fn add(
         all: &mut Table<(Reader, (TopicKey, ClientKey)), Transit>,
-        account: &Account,
+        account: &ReaderAccount,
         topic: TopicKey,
         write: &Mark,
         delay: i64,
@@ -161,7 +161,7 @@ impl Ledger {
     }
 }
 
-impl Account {
+impl ReaderAccount {
     fn count(
         &mut self,
         delivery: &mut Delivery,

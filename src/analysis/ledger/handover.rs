@@ -1,6 +1,6 @@
 //! A consumer that looked up no offset turns out to read for a group that already has an account.
 
-use super::{Account, AccountKey, Delivery, Entry, Ledger, Move, Reader};
+use super::{AccountKey, Delivery, Entry, Ledger, Move, Reader, ReaderAccount};
 use crate::analysis::cluster::{ClientKey, Cluster};
 
 impl Ledger {
@@ -23,7 +23,7 @@ impl Ledger {
         if !is_plain || own.key == key {
             return None;
         }
-        let vacant = Account::new(own.key, reader, partition, client);
+        let vacant = ReaderAccount::new(own.key, reader, partition, client);
         let mut own = std::mem::replace(self.accounts.at_mut(vacant.key.index()), vacant);
         let group = self.accounts.at_mut(key.index());
         if group.last.number > start.request.number {

@@ -1,6 +1,6 @@
 //! The ledger: what became of the offsets of each partition, for each of its readers.
 //!
-//! A [`Log`] has what was written to a partition, and an [`Account`] what one reader was given, skipped and
+//! A [`Log`] has what was written to a partition, and an [`ReaderAccount`] what one reader was given, skipped and
 //! committed there. Both keep ranges of offsets and a few samples of times, so memory follows the partitions and the
 //! readers, not the records. Rules, stories and charts follow the changes as [`Entry`] values.
 
@@ -22,7 +22,7 @@ use std::collections::BTreeMap;
 use std::hash::Hash;
 use std::ops::Range;
 
-pub use account::{Account, AccountKey, Reader, Tally};
+pub use account::{AccountKey, Reader, ReaderAccount, Tally};
 pub use delays::Delays;
 pub use deletions::Deletion;
 pub use log::{Log, Sending};
@@ -39,7 +39,7 @@ use crate::support::sort::IndexSort;
 /// The accounts of all partitions.
 pub struct Ledger {
     logs: Table<Charged<PartitionKey>, Log>,
-    accounts: Table<Charged<(Reader, PartitionKey)>, Account>,
+    accounts: Table<Charged<(Reader, PartitionKey)>, ReaderAccount>,
     readers: readers::Readers,
     deletions: Table<TopicKey, Deletion>,
     sendings: Table<(TopicKey, ClientKey), Sending>,
@@ -178,11 +178,11 @@ impl Ledger {
         self.logs.iter().map(|(key, log)| (key.0, log))
     }
 
-    pub fn account(&self, key: AccountKey) -> &Account {
+    pub fn account(&self, key: AccountKey) -> &ReaderAccount {
         self.accounts.at(key.index()).1
     }
 
-    pub fn accounts(&self) -> impl Iterator<Item = &Account> {
+    pub fn accounts(&self) -> impl Iterator<Item = &ReaderAccount> {
         self.accounts.iter().map(|(_, account)| account).filter(|account| !account.is_vacant())
     }
 
@@ -191,7 +191,7 @@ impl Ledger {
     }
 
     /// The accounts of each topic and reader, in the order of their partitions.
-    pub fn readings(&self) -> BTreeMap<(TopicKey, Reader), Vec<&Account>> {
+    pub fn readings(&self) -> BTreeMap<(TopicKey, Reader), Vec<&ReaderAccount>> {
         let mut readings: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for account in self.accounts() {
             readings.entry((account.partition.topic, self.reader_of(account))).or_default().push(account);
@@ -236,20 +236,20 @@ impl Ledger {
     }
 
     /// The last sign that a reader fetches. A session does not list the partitions in which nothing happens.
-    pub fn last_fetch(&self, account: &Account) -> Option<Time> {
+    pub fn last_fetch(&self, account: &ReaderAccount) -> Option<Time> {
         let open = self.readers.connections.get(&account.connection).and_then(|fetcher| fetcher.answered);
         account.last.time.max(open).max(account.closed)
     }
 
     /// The time since which records wait for a reader that no Fetch request or response mentions any more.
-    pub fn neglected_since(&self, account: &Account) -> Option<Time> {
+    pub fn neglected_since(&self, account: &ReaderAccount) -> Option<Time> {
         let position = account.position.filter(|_| account.is_exact)?;
         let oldest = self.log(account.partition)?.writes.within(position..i64::MAX).next()?;
         Some(oldest.time).max(account.last.time).max(account.at_end)
     }
 
     /// The number of offsets from the position of a reader to the end of the log.
-    pub fn left(&self, account: &Account) -> Option<u64> {
+    pub fn left(&self, account: &ReaderAccount) -> Option<u64> {
         if account.read_replica.is_some() {
             return None;
         }

@@ -1,7 +1,7 @@
 //! Where a reader starts or jumps to, and why.
 
 use super::readers::{Answer, Fetcher, Lookup, Track};
-use super::{Account, Entry, Ledger};
+use super::{Entry, Ledger, ReaderAccount};
 use crate::analysis::cluster::{Cluster, PartitionKey};
 use crate::analysis::events::{Exchange, Fetch, Stamp};
 use crate::analysis::periods::{MILLISECOND, SECOND, after};
@@ -200,7 +200,7 @@ impl Ledger {
     }
 }
 
-impl Account {
+impl ReaderAccount {
     fn stand_at(&mut self, offset: i64, exchange: &Exchange) {
         (self.client, self.connection, self.last) = (exchange.client, exchange.connection, exchange.request);
         (self.position, self.is_exact, self.is_out_of_range) = (Some(offset), true, false);

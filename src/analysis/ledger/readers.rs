@@ -3,7 +3,7 @@
 //! A Fetch request does not name its group. It belongs to the group whose offset its client has just looked up, or
 //! whose offset it goes on to commit. A new connection continues the account that its client has left.
 
-use super::{Account, AccountKey, Charged, Ledger, Reader, table};
+use super::{AccountKey, Charged, Ledger, Reader, ReaderAccount, table};
 use crate::analysis::cluster::{ClientKey, Cluster, GroupKey, PartitionKey};
 use crate::analysis::events::{CutRecords, Details, Exchange, Listed, Status};
 use crate::capture::{Endpoint, Time};
@@ -117,7 +117,7 @@ impl Readers {
     }
 
     /// Whether another connection to the same broker still fetches for an account.
-    pub fn is_busy(&self, account: &Account, exchange: &Exchange) -> bool {
+    pub fn is_busy(&self, account: &ReaderAccount, exchange: &Exchange) -> bool {
         let other =
             self.connections.get(&account.connection).filter(|_| account.connection != exchange.connection);
         other.is_some_and(|other| other.broker == exchange.broker && other.due >= exchange.request.time)
@@ -126,7 +126,7 @@ impl Readers {
 
 impl Ledger {
     /// The reader of an account. A member whose offsets the capture does not show is known by its heartbeats.
-    pub fn reader_of(&self, account: &Account) -> Reader {
+    pub fn reader_of(&self, account: &ReaderAccount) -> Reader {
         let Reader::Client { client, instance: 0 } = account.reader else { return account.reader };
         let group = self.readers.group_of(client).map(Reader::Group);
         group.filter(|_| !self.has_twin(client, account.partition)).unwrap_or(account.reader)
@@ -140,7 +140,7 @@ impl Ledger {
         self.find(Reader::Client { client, instance: 1 }, partition).is_some()
     }
 
-    fn recent_accounts(&self, partition: PartitionKey) -> impl Iterator<Item = &Account> {
+    fn recent_accounts(&self, partition: PartitionKey) -> impl Iterator<Item = &ReaderAccount> {
         let keys = self.log(partition).into_iter().flat_map(|log| log.accounts.iter().rev());
         keys.take(SEARCHED).map(|key| self.account(*key)).filter(|account| !account.is_vacant())
     }
@@ -154,8 +154,9 @@ impl Ledger {
     ) -> Option<AccountKey> {
         let (log, key) =
             (self.open_log(partition, cluster)?, AccountKey(self.accounts.len().try_into().ok()?));
-        let is_added =
-            self.accounts.insert(Charged((reader, partition)), Account::new(key, reader, partition, client));
+        let is_added = self
+            .accounts
+            .insert(Charged((reader, partition)), ReaderAccount::new(key, reader, partition, client));
         self.logs.at_mut(log).accounts.extend(is_added.then_some(key));
         is_added.then_some(key)
     }
@@ -194,7 +195,7 @@ impl Ledger {
     ) -> Option<AccountKey> {
         let client = exchange.client;
         let group = self.readers.group_of(client).map(Reader::Group);
-        let is_free = |account: &&Account| match account.client == client {
+        let is_free = |account: &&ReaderAccount| match account.client == client {
             true => !self.readers.is_busy(account, exchange),
             false => Some(account.reader) == group,
         };

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use super::{Account, Delays, Ledger, Sending, StartReason};
+use super::{Delays, Ledger, ReaderAccount, Sending, StartReason};
 use crate::analysis::cluster::{ClientKey, Cluster, TopicKey};
 use crate::analysis::names::{counted, listed};
 use crate::analysis::periods::{SECOND, between};
@@ -157,7 +157,13 @@ fn silence(producers: &[(ClientKey, &Sending)], cluster: &Cluster) -> Option<i64
     (is_observed && silence >= SILENCE.max(pause.saturating_mul(3))).then_some(silence)
 }
 
-fn read(accounts: &[&Account], records: u64, transit: Delays, ledger: &Ledger, cluster: &Cluster) -> String {
+fn read(
+    accounts: &[&ReaderAccount],
+    records: u64,
+    transit: Delays,
+    ledger: &Ledger,
+    cluster: &Cluster,
+) -> String {
     if !accounts.iter().any(|account| account.has_fetched()) {
         return "commits offsets, but no fetch in the capture can be attributed to it".to_owned();
     }
@@ -166,7 +172,7 @@ fn read(accounts: &[&Account], records: u64, transit: Delays, ledger: &Ledger, c
             if records > 0 { format!("got {}, and ", counted(records, "record")) } else { String::new() };
         return format!("{own}was sent to a follower (broker {node}); its fetches there were not captured");
     }
-    let sum = |count: &dyn Fn(&Account) -> Option<u64>| {
+    let sum = |count: &dyn Fn(&ReaderAccount) -> Option<u64>| {
         accounts.iter().filter_map(|one| count(one)).reduce(u64::saturating_add)
     };
     let is_from_end = accounts
@@ -182,7 +188,7 @@ fn read(accounts: &[&Account], records: u64, transit: Delays, ledger: &Ledger, c
         ""
     };
     let commits = accounts.iter().any(|one| one.committed.is_some());
-    let uncommitted = |one: &Account| match one.committed {
+    let uncommitted = |one: &ReaderAccount| match one.committed {
         Some(committed) => one.given()?.saturating_sub(committed).try_into().ok(),
         // The partitions that a group leaves out of its commits must not look finished.
         None => (commits && cluster.coverage().is_whole(one.client)).then(|| one.passed.count()),

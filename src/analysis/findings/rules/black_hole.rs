@@ -93,10 +93,11 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for ((route, side), Episode { evidence, facts: lost, .. }) in state.found.iter() {
         let noun = if side == Side::Client.word() { "requests" } else { "responses" };
         let large = lost.smallest.filter(|size| *size >= LARGE);
-        let is_up =
-            report.availability.at(route.1).zip(evidence.times).is_some_and(|(history, [first, last])| {
-                history.answers.overlaps([after(first, SECOND), last])
-            });
+        let is_up = report
+            .availability
+            .at(route.1)
+            .zip(evidence.times)
+            .is_some_and(|(uptime, [first, last])| uptime.answers.overlaps([after(first, SECOND), last]));
         let finding = report
             .add(&KIND, route, evidence, format!("{noun} are retransmitted and never acknowledged"))
             .may_begin_at(lost.certain)

@@ -1,7 +1,7 @@
 //! Broker down.
 
 use super::prelude::*;
-use crate::analysis::findings::availability::{History, Outage};
+use crate::analysis::findings::availability::{Outage, Uptime};
 
 pub(super) static KIND: Kind = Kind {
     id: "broker-down",
@@ -54,21 +54,21 @@ const FENCED: i64 = 18 * SECOND;
 
 pub(super) fn report(report: &mut Report<'_>) {
     let availability = report.availability;
-    for (endpoint, history) in availability.iter() {
-        for outage in history.outages.iter().filter(|outage| outage.is_lasting()) {
-            judge(report, endpoint, history, outage);
+    for (endpoint, uptime) in availability.iter() {
+        for outage in uptime.outages.iter().filter(|outage| outage.is_lasting()) {
+            judge(report, endpoint, uptime, outage);
         }
     }
 }
 
-fn judge(report: &mut Report<'_>, endpoint: Endpoint, history: &History, outage: &Outage) {
+fn judge(report: &mut Report<'_>, endpoint: Endpoint, uptime: &Uptime, outage: &Outage) {
     let Report { availability, cluster, .. } = *report;
     let Some([start, end]) = outage.attempts.times else { return };
     let node = cluster
         .node_key_at(endpoint)
         .or_else(|| Some(super::advertised_unreachable::advertised_at(report, endpoint, outage)?.key()));
     let has_left = node.is_some_and(|node| cluster.has_left(node));
-    let is_broker = history.is_kafka_port || cluster.is_broker(endpoint);
+    let is_broker = uptime.is_kafka_port || cluster.is_broker(endpoint);
     if !(has_left || is_broker && availability.has_answered(endpoint)) {
         return;
     }
@@ -89,7 +89,7 @@ fn judge(report: &mut Report<'_>, endpoint: Endpoint, history: &History, outage:
             .advise("Look at max.connections and the open files of the broker, and at firewalls on the way.");
         return;
     }
-    finding.involves(node.map(Key::Node)).may_begin_at(history.first_sign(outage)).lasts_until(until);
+    finding.involves(node.map(Key::Node)).may_begin_at(uptime.first_sign(outage)).lasts_until(until);
 
     let coverage = cluster.coverage();
     let led = between(start, node.and_then(|node| cluster.last_led(node, end)));

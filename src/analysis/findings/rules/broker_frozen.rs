@@ -200,11 +200,11 @@ fn judge(state: &State, writes: &[&Write], report: &mut Report<'_>, pause: &Sile
     if length < SILENT {
         return;
     }
-    let (node, history) = (cluster.node_key_at(broker), availability.at(broker));
-    let back = history.and_then(|history| history.answers.next(end));
+    let (node, uptime) = (cluster.node_key_at(broker), availability.at(broker));
+    let back = uptime.and_then(|uptime| uptime.answers.next(end));
     // A broker that wakes up finds that others have taken over, and refuses what was sent to it meanwhile.
     let resigned =
-        history.zip(back).and_then(|(history, back)| history.resignations.period_before(after(back, SECOND)));
+        uptime.zip(back).and_then(|(uptime, back)| uptime.resignations.period_before(after(back, SECOND)));
     let until = back.or(report.end()).max(resigned.map(|[_, last]| last));
     let name = node.map_or(String::new(), |node| format!(" from broker {}", node.id));
     let detail = format!("no response of any kind{name} for at least {}", duration(length));
@@ -212,7 +212,7 @@ fn judge(state: &State, writes: &[&Write], report: &mut Report<'_>, pause: &Sile
         .add(&KIND, broker, &pause.evidence, detail)
         .involves(node.map(Key::Node))
         .involves(pause.clients.iter().copied().map(Key::Client))
-        .may_begin_at(history.and_then(|history| history.answers.previous(start)))
+        .may_begin_at(uptime.and_then(|uptime| uptime.answers.previous(start)))
         .may_begin_at(after(start, SILENT))
         .lasts_until(until)
         .episode(back.is_some(), length)

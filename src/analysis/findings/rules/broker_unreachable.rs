@@ -44,9 +44,9 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let Report { availability, cluster, .. } = *report;
-    let is_silent = availability.iter().all(|(_, history)| history.answers.last().is_none());
+    let is_silent = availability.iter().all(|(_, uptime)| uptime.answers.last().is_none());
     for (endpoint, outage) in availability.unreachable() {
-        if !availability.at(endpoint).is_some_and(|history| history.is_kafka_port)
+        if !availability.at(endpoint).is_some_and(|uptime| uptime.is_kafka_port)
             || super::advertised_unreachable::advertised_at(report, endpoint, outage).is_some()
         {
             continue;

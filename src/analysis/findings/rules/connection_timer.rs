@@ -35,9 +35,9 @@ pub(super) fn report(report: &mut Report<'_>) {
     let (mut by_listener, mut by_client) = (foldhash::HashMap::default(), foldhash::HashMap::default());
     for ((_, broker), route) in lifetimes.iter() {
         let is_stopping = |end: &ConnectionEnding| {
-            availability.at(broker).is_some_and(|history| {
-                history.stops_at(end.time)
-                    || history.was_down([after(end.time, -SECOND), after(end.time, OUTAGE)])
+            availability.at(broker).is_some_and(|uptime| {
+                uptime.stops_at(end.time)
+                    || uptime.was_down([after(end.time, -SECOND), after(end.time, OUTAGE)])
             })
         };
         for end in route.ends.iter().filter(|end| !is_stopping(end)) {

@@ -98,11 +98,11 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     all.index_sort_by_key(|lost| (lost.route, lost.sent));
     for same in all.chunk_by(|a, b| a.route == b.route) {
         let route = same[0].route;
-        let Some(history) = availability.at(route.1) else { continue };
+        let Some(uptime) = availability.at(route.1) else { continue };
         let is_dropped = |lost: &&Lost| {
             let Some(idle) = lost.idle.filter(|idle| *idle >= IDLE) else { return false };
             let around = [after(lost.sent, -idle), after(lost.end, IDLE)];
-            !history.was_down(around)
+            !uptime.was_down(around)
                 && !state.unanswered.get(route).is_some_and(|times| times.overlaps(around))
         };
         let mut dropped = Vec::new();
@@ -117,7 +117,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let mut evidence = Evidence::default();
         dropped.iter().for_each(|lost| evidence.add(lost.request));
         let sign = dropped.iter().rev().find_map(|lost| lost.sign);
-        if history.answers.last() >= evidence.first() && (sign.is_some() || evidence.duration() >= IDLE) {
+        if uptime.answers.last() >= evidence.first() && (sign.is_some() || evidence.duration() >= IDLE) {
             let detail = format!(
                 "after {} or more of idle time, the next request {}",
                 duration(idle),

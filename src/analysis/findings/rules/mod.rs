@@ -136,7 +136,7 @@ mod prelude {
     pub(super) use crate::analysis::findings::turns::Turn;
     pub(super) use crate::analysis::findings::{Evidence, Kind, Subject};
     pub(super) use crate::analysis::ledger::{
-        Account, AccountKey, Commit, Delivery, Entry, Ledger, Move, Reader, StartReason,
+        AccountKey, Commit, Delivery, Entry, Ledger, Move, Reader, ReaderAccount, StartReason,
     };
     pub(super) use crate::analysis::names::short;
     pub(super) use crate::capture::{CaptureNote, Endpoint, Segment, Side, Time, duration};

@@ -66,7 +66,7 @@ impl State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for ((route, client), Episode { evidence, facts: first_end, .. }) in state.0.iter() {
-        let is_plaintext = report.availability.at(route.1).is_some_and(|history| history.is_plaintext);
+        let is_plaintext = report.availability.at(route.1).is_some_and(|uptime| uptime.is_plaintext);
         let finding = report
             .add(&KIND, route, evidence, "connections in a row without a response")
             .involves(client.map(Key::Client))

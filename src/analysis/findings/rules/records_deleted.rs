@@ -94,7 +94,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         }
     }
     for found in report.readings().into_iter().filter(|found| !topics.contains_key(&found.topic)) {
-        let is_emptied = |account: &Account| {
+        let is_emptied = |account: &ReaderAccount| {
             account.passed.count() == 0
                 && ledger.left(account) == Some(0)
                 && account.start.is_some_and(|start| start.reason == StartReason::Beginning)

@@ -65,7 +65,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let Report { cluster, ledger, .. } = *report;
     let jumps = state.0.iter().filter(|(key, _)| ledger.account(*key).exceptions().skipped.count() > 0);
     for (cause, found) in report.imbalances(jumps.map(|(key, jump)| (key, cause(&jump.0), jump))) {
-        let offsets = |account: &Account| {
+        let offsets = |account: &ReaderAccount| {
             let mut offsets = account.exceptions().skipped.clone();
             // What precedes a new group is not due to a later jump.
             if let Some(start) = account.start.filter(|start| start.lacks_commit && cause != Cause::NewGroup)

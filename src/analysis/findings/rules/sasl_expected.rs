@@ -40,13 +40,13 @@ pub(super) fn report(report: &mut Report<'_>) {
             let action = match report
                 .availability
                 .at(route.1)
-                .filter(|history| history.answers.last().is_some())
+                .filter(|uptime| uptime.answers.last().is_some())
             {
-                Some(history) if history.is_plaintext => {
+                Some(uptime) if uptime.is_plaintext => {
                     "Set sasl.mechanism, the credentials and security.protocol=SASL_PLAINTEXT, which sends a PLAIN \
                      password or a token unencrypted. Prefer a listener with SASL_SSL if there is one."
                 }
-                Some(history) if !history.may_be_plaintext => {
+                Some(uptime) if !uptime.may_be_plaintext => {
                     "Set sasl.mechanism, the credentials and security.protocol=SASL_SSL."
                 }
                 _ => KIND.action,

@@ -30,14 +30,14 @@ pub(super) fn report(report: &mut Report<'_>) {
         let (route, evidence) = (found.key, &found.evidence);
         let has_ended =
             found.cohorts.iter().any(|(traits, _)| traits.fate == Fate::HelloUnanswered { has_ended: true });
-        let is_plaintext = report.availability.at(route.1).is_some_and(|history| history.is_plaintext);
+        let is_plaintext = report.availability.at(route.1).is_some_and(|uptime| uptime.is_plaintext);
         // A listener that completes other handshakes does use TLS. It was stopped, or the capture was.
         let has_tls = report.availability.has_answered(route.1) && !is_plaintext;
         if has_tls && !has_ended {
             continue;
         }
         let is_shut_out = evidence.count > 1
-            && report.availability.at(route.1).is_some_and(|history| history.outages.is_empty())
+            && report.availability.at(route.1).is_some_and(|uptime| uptime.outages.is_empty())
             && found.lacks_server_name()
             && evidence.duration() >= LASTING;
         let finding = report.add(&KIND, route, evidence, "ClientHello without a response");

@@ -5,14 +5,14 @@ use maud::{Markup, html};
 use super::chart::{ends, places};
 use super::groups::Lane;
 use super::table::{details, moment};
-use crate::analysis::history::{Client, Connection, History};
+use crate::analysis::charts::{ChartData, Client, Connection};
 use crate::analysis::render::findings::Timescale;
 use crate::capture::{Side, duration};
 use crate::render::table::{Cell, Table};
 
 /// A lane for each client and broker.
-pub fn section(history: &History, clock: Timescale) -> Markup {
-    let Some(times) = history.times.filter(|_| !history.clients.is_empty()) else { return html! {} };
+pub fn section(charts: &ChartData, clock: Timescale) -> Markup {
+    let Some(times) = charts.times.filter(|_| !charts.clients.is_empty()) else { return html! {} };
     let lane = |client: &Client| {
         let resets = client.connections.iter().filter(|connection| connection.is_reset).count();
         let plural = if client.count == 1 { "" } else { "s" };
@@ -29,8 +29,8 @@ pub fn section(history: &History, clock: Timescale) -> Markup {
         Lane { name, label, bars: client.connections.iter().map(bar).collect() }.markup(times)
     };
     html! {
-        div.lanes { @for client in &history.clients { (lane(client)) } (places(&ends(times, clock))) }
-        (details("connections-data", "Data", &table(history, clock)))
+        div.lanes { @for client in &charts.clients { (lane(client)) } (places(&ends(times, clock))) }
+        (details("connections-data", "Data", &table(charts, clock)))
     }
 }
 
@@ -55,9 +55,9 @@ fn end(connection: &Connection) -> String {
     format!("{} by the {side}", if connection.is_reset { "reset" } else { "closed" })
 }
 
-fn table(history: &History, clock: Timescale) -> Table {
+fn table(charts: &ChartData, clock: Timescale) -> Table {
     let mut table = Table::new(["connection", "client id", "address", "broker", "start", "duration", "end"]);
-    for client in &history.clients {
+    for client in &charts.clients {
         table.extend(client.connections.iter().map(|connection| {
             let nanoseconds = connection.times[1].0.saturating_sub(connection.times[0].0).max(0);
             [

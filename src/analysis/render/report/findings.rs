@@ -70,10 +70,10 @@ fn item(finding: &Finding, report: &Report<'_>) -> Markup {
 
 /// The times of a cause and of its consequences, below the chart that shows it best.
 fn illustration(cause: &Finding, consequences: &[Finding], report: &Report<'_>) -> Option<Markup> {
-    let (history, times) = (report.history, cause.evidence.times?);
+    let (charts, times) = (report.charts, cause.evidence.times?);
     let clock = report.clock();
-    let ends = history.times.map_or(times, |[start, end]| [start.min(times[0]), end.max(times[1])]);
-    let group = history.groups.iter().find(|group| cause.subject == Subject::Group(group.name.clone()));
+    let ends = charts.times.map_or(times, |[start, end]| [start.min(times[0]), end.max(times[1])]);
+    let group = charts.groups.iter().find(|group| cause.subject == Subject::Group(group.name.clone()));
     let lane = |finding: &Finding| {
         let about = report.origin.frequency(&finding.evidence, report.findings.start);
         let class = if finding.cause.is_none() { "errors" } else { "rebalances" };
@@ -84,7 +84,7 @@ fn illustration(cause: &Finding, consequences: &[Finding], report: &Report<'_>) 
         @if let Some((name, points)) = &cause.series {
             (series(name, points, ends, clock).figure(name))
         } @else {
-            @if group.is_none() { (over_time::around(history, times, clock)) }
+            @if group.is_none() { (over_time::around(charts, times, clock)) }
             div.lanes {
                 @for lane in std::iter::once(cause).chain(consequences.iter().take(OPEN)).filter_map(lane) { (lane) }
                 @if let Some(group) = group { (groups::lanes(group, ends, clock)) } @else { (chart::places(&chart::ends(ends, clock))) }

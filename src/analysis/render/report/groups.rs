@@ -5,7 +5,7 @@ use maud::{Markup, html};
 use super::chart::{self, places};
 use super::table::{details, moment};
 use super::{Escaped, Messages, folded, rebalance};
-use crate::analysis::history::{Group, History, Member, Rebalance};
+use crate::analysis::charts::{ChartData, Group, Member, Rebalance};
 use crate::analysis::render::findings::Timescale;
 use crate::capture::{Time, duration};
 use crate::protocol::layout::Catalogue;
@@ -56,9 +56,9 @@ pub fn place(time: Time, [start, end]: [Time; 2]) -> f64 {
 }
 
 /// The groups, and the sequence of the longest rebalance.
-pub fn section(history: &History, evidence: &Messages, clock: Timescale, catalogue: &Catalogue) -> Markup {
-    let Some(ends) = history.times else { return html! {} };
-    let numbered: Vec<_> = history.groups.iter().enumerate().collect();
+pub fn section(charts: &ChartData, evidence: &Messages, clock: Timescale, catalogue: &Catalogue) -> Markup {
+    let Some(ends) = charts.times else { return html! {} };
+    let numbered: Vec<_> = charts.groups.iter().enumerate().collect();
     let groups = |groups: &[(usize, &Group)]| {
         html! {
             @for (number, group) in groups {
@@ -72,7 +72,7 @@ pub fn section(history: &History, evidence: &Messages, clock: Timescale, catalog
     };
     html! {
         (folded(&numbered, OPEN, "Other groups", groups))
-        @if let Some((group, longest)) = rebalance::longest(history) {
+        @if let Some((group, longest)) = rebalance::longest(charts) {
             (rebalance::diagram(group, longest, evidence, catalogue))
         }
     }

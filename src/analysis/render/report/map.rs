@@ -4,7 +4,7 @@ use maud::{Markup, html};
 
 use super::Escaped;
 use super::table::{details, scrolled};
-use crate::analysis::history::{Flow, History, Party};
+use crate::analysis::charts::{ChartData, Flow, Party};
 use crate::render::shortened;
 use crate::render::table::{Cell, Table};
 
@@ -63,13 +63,13 @@ impl<'s> Side<'s> {
 }
 
 /// The map, and its numbers as a table.
-pub fn section(history: &History) -> Markup {
-    let flows = &history.flows[..history.flows.len().min(history.top)];
+pub fn section(charts: &ChartData) -> Markup {
+    let flows = &charts.flows[..charts.flows.len().min(charts.top)];
     if flows.is_empty() {
         return html! {};
     }
-    let producers = Side::new(flows.iter().map(|flow| &*flow.producers), history.top);
-    let readers = Side::new(flows.iter().map(|flow| &*flow.readers), history.top);
+    let producers = Side::new(flows.iter().map(|flow| &*flow.producers), charts.top);
+    let readers = Side::new(flows.iter().map(|flow| &*flow.readers), charts.top);
     let most =
         producers.lines.iter().chain(&readers.lines).filter_map(|line| line.records).max().unwrap_or(0);
     let rows = flows.len().max(producers.names.len()).max(readers.names.len());
@@ -85,11 +85,11 @@ pub fn section(history: &History) -> Markup {
             (readers.boxes(2, "got"))
         }
     };
-    let is_partial = producers.omitted + readers.omitted > 0 || flows.len() < history.flows.len();
+    let is_partial = producers.omitted + readers.omitted > 0 || flows.len() < charts.flows.len();
     html! {
         h3 id="map" { "From producers to readers" }
         (scrolled("map", map))
-        @if is_partial { p.when { "Only " (history.top) " of each column are shown; select others with --topic." } }
+        @if is_partial { p.when { "Only " (charts.top) " of each column are shown; select others with --topic." } }
         (details("map-data", "Data", &table(flows, [("wrote", &producers), ("got", &readers)])))
     }
 }

@@ -19,8 +19,8 @@ use maud::{Markup, PreEscaped, html};
 use super::columns::Described;
 use super::findings::{Origin, Timescale, checked, proof};
 use crate::analysis::Table;
+use crate::analysis::charts::ChartData;
 use crate::analysis::findings::Findings;
-use crate::analysis::history::History;
 use crate::capture::{Time, duration};
 use crate::protocol::layout::Catalogue;
 use crate::render::View;
@@ -43,7 +43,7 @@ pub struct Report<'r> {
     /// The statistics.
     pub tables: &'r [Table],
     /// The data of the charts.
-    pub history: &'r History,
+    pub charts: &'r ChartData,
     /// The messages that the report refers to.
     pub evidence: &'r Messages,
 }
@@ -101,9 +101,9 @@ impl Messages {
 }
 
 /// The numbers of the messages that findings and charts refer to.
-pub fn evidence(findings: &Findings, history: &History) -> BTreeSet<u64> {
+pub fn evidence(findings: &Findings, charts: &ChartData) -> BTreeSet<u64> {
     let named = findings.list.iter().flat_map(|finding| finding.evidence.messages.iter().copied());
-    let exchanges = rebalance::longest(history).into_iter().flat_map(|(_, rebalance)| &rebalance.exchanges);
+    let exchanges = rebalance::longest(charts).into_iter().flat_map(|(_, rebalance)| &rebalance.exchanges);
     named.chain(exchanges.flat_map(|exchange| exchange.messages)).collect()
 }
 
@@ -116,7 +116,7 @@ pub(crate) fn write_report(
     report: &Report<'_>,
     catalogue: &Catalogue,
 ) -> io::Result<()> {
-    let Report { title, findings, tables, history, evidence, .. } = report;
+    let Report { title, findings, tables, charts, evidence, .. } = report;
     let head = Head {
         title: &format!("{title} - kdissect report"),
         description: "Findings and statistics about the Kafka messages of a capture",
@@ -141,11 +141,11 @@ pub(crate) fn write_report(
     let mut sections = vec![
         ("summary", "What happened", summary),
         ("findings", "Diagnosis", findings::section(report)),
-        ("records", "Records", html! { (map::section(history)) (offsets::section(report)) }),
+        ("records", "Records", html! { (map::section(charts)) (offsets::section(report)) }),
         ("statistics", "Statistics", statistics),
-        ("over-time", "Over time", over_time::section(history, clock, catalogue)),
-        ("groups", "Groups", groups::section(history, evidence, clock, catalogue)),
-        ("connections", "Connections", connections::section(history, clock)),
+        ("over-time", "Over time", over_time::section(charts, clock, catalogue)),
+        ("groups", "Groups", groups::section(charts, evidence, clock, catalogue)),
+        ("connections", "Connections", connections::section(charts, clock)),
         ("evidence", "Evidence", messages),
     ];
     sections.retain(|(_, _, content)| !content.0.is_empty());
@@ -156,7 +156,7 @@ pub(crate) fn write_report(
     let content = html! {
         header {
             h1 { (Escaped(title)) }
-            p.title { (about(findings, history.times)) }
+            p.title { (about(findings, charts.times)) }
             nav aria-label="sections" { @for (id, name, _) in &sections { a href={ "#" (id) } { (name) } " " } }
         }
         main {

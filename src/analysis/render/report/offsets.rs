@@ -7,8 +7,8 @@ use maud::{Markup, html};
 use super::chart::{self, HEIGHT};
 use super::groups::place;
 use super::{Escaped, Report, folded};
+use crate::analysis::charts::{Level, Progress};
 use crate::analysis::findings::{Finding, Subject};
-use crate::analysis::history::{Level, Progress};
 use crate::analysis::render::findings::proof;
 use crate::capture::Time;
 use crate::support::sort::IndexSort;
@@ -20,8 +20,8 @@ const OPEN: usize = 4;
 
 /// The charts, those of findings first.
 pub fn section(report: &Report<'_>) -> Markup {
-    let (all, top) = (&report.history.offsets, report.history.top);
-    let Some(ends) = report.history.times.filter(|_| !all.is_empty()) else { return html! {} };
+    let (all, top) = (&report.charts.offsets, report.charts.top);
+    let Some(ends) = report.charts.times.filter(|_| !all.is_empty()) else { return html! {} };
     let findings = report.findings.list.iter().filter(|finding| proof::topic(finding).is_some()).take(top);
     let mut ranked: Vec<&Progress> = all.iter().collect();
     ranked.index_sort_by_key(|progress| {
@@ -41,10 +41,10 @@ pub fn of_finding(finding: &Finding, report: &Report<'_>) -> Option<Markup> {
     if proof::partitions(finding).is_empty() {
         return None;
     }
-    let progress = report.history.offsets.iter().filter(|progress| concerns(finding, progress)).min_by_key(
+    let progress = report.charts.offsets.iter().filter(|progress| concerns(finding, progress)).min_by_key(
         |progress| !matches!(&finding.subject, Subject::Client { id, .. } if *id == progress.client_id),
     )?;
-    Some(figure(progress, report.history.times?, finding.evidence.times, report))
+    Some(figure(progress, report.charts.times?, finding.evidence.times, report))
 }
 
 fn concerns(finding: &Finding, progress: &Progress) -> bool {

@@ -5,7 +5,7 @@ use maud::{Markup, html};
 use super::chart::{Bar, Chart, axis_ends};
 use super::table::details;
 use super::{Escaped, folded};
-use crate::analysis::history::History;
+use crate::analysis::charts::ChartData;
 use crate::analysis::render::findings::Timescale;
 use crate::analysis::render::timeline::{columns_table, name};
 use crate::analysis::timeline::{Axis, Buckets, IntervalCounts, Track};
@@ -20,9 +20,9 @@ const OPEN: usize = 6;
 const PER_DECADE: usize = 8;
 
 /// The charts.
-pub fn section(history: &History, clock: Timescale, catalogue: &Catalogue) -> Markup {
-    let Some(axis) = history.over_time.axis(COLUMNS) else { return html! {} };
-    let columns = history.over_time.total.columns(&axis);
+pub fn section(charts: &ChartData, clock: Timescale, catalogue: &Catalogue) -> Markup {
+    let Some(axis) = charts.over_time.axis(COLUMNS) else { return html! {} };
+    let columns = charts.over_time.total.columns(&axis);
     let most = columns.iter().map(|counts| counts.bytes).max().unwrap_or(0);
     let bars = amounts(&columns, most, "requests", |counts| counts.bytes);
     html! {
@@ -33,15 +33,15 @@ pub fn section(history: &History, clock: Timescale, catalogue: &Catalogue) -> Ma
             (plain(&axis, clock, bars, "throughput", rate(most, &axis)).figure("throughput"))
         }
         (details("over-time-data", "Data", &columns_table(&columns, &axis)))
-        (latencies(history, &axis, clock, catalogue))
-        (topics(history, &axis, clock))
+        (latencies(charts, &axis, clock, catalogue))
+        (topics(charts, &axis, clock))
     }
 }
 
 /// The messages and the longest latencies, with those of a period in the color of errors.
-pub fn around(history: &History, [from, to]: [Time; 2], clock: Timescale) -> Markup {
-    let Some(axis) = history.over_time.axis(COLUMNS) else { return html! {} };
-    let columns = history.over_time.total.columns(&axis);
+pub fn around(charts: &ChartData, [from, to]: [Time; 2], clock: Timescale) -> Markup {
+    let Some(axis) = charts.over_time.axis(COLUMNS) else { return html! {} };
+    let columns = charts.over_time.total.columns(&axis);
     let longest = |counts: &IntervalCounts| counts.latencies.max().unwrap_or(0);
     let most = columns.iter().map(longest).max().unwrap_or(0);
     let column = |time: Time| (time.0.saturating_sub(axis.start.0).max(0) / axis.length) as usize;
@@ -124,9 +124,9 @@ impl Scale {
     }
 }
 
-fn latencies(history: &History, axis: &Axis, clock: Timescale, catalogue: &Catalogue) -> Markup {
-    let Some(scale) = Scale::new(&history.over_time.total.all().latencies) else { return html! {} };
-    let apis = history.over_time.apis.iter().filter_map(|(api, track)| {
+fn latencies(charts: &ChartData, axis: &Axis, clock: Timescale, catalogue: &Catalogue) -> Markup {
+    let Some(scale) = Scale::new(&charts.over_time.total.all().latencies) else { return html! {} };
+    let apis = charts.over_time.apis.iter().filter_map(|(api, track)| {
         let (name, all) = (name(*api, catalogue), track.all().latencies);
         let max = all.max()?;
         let percentile = |percentage| duration_of(all.percentile(percentage).unwrap_or(max));
@@ -190,14 +190,14 @@ fn histogram(latencies: &Buckets, scale: &Scale, label: &str) -> Chart {
     }
 }
 
-fn topics(history: &History, axis: &Axis, clock: Timescale) -> Markup {
-    if history.topics.is_empty() {
+fn topics(charts: &ChartData, axis: &Axis, clock: Timescale) -> Markup {
+    if charts.topics.is_empty() {
         return html! {};
     }
     html! {
         h3 { "Throughput by topic" }
         div.multiples {
-            @for (topic, track) in &history.topics {
+            @for (topic, track) in &charts.topics {
                 @let columns = track.columns(axis);
                 @let most = columns.iter().map(|data| data.produced.max(data.fetched)).max().unwrap_or(0);
                 @let produced = amounts(&columns, most, "requests", |data| data.produced);

@@ -5,7 +5,7 @@ use maud::{Markup, html};
 use super::groups::member_name;
 use super::table::scrolled;
 use super::{Escaped, Messages};
-use crate::analysis::history::{Exchange, Group, History, Rebalance};
+use crate::analysis::charts::{ChartData, Exchange, Group, Rebalance};
 use crate::capture::{Time, duration};
 use crate::protocol::layout::Catalogue;
 use crate::support::sort::IndexSort;
@@ -37,9 +37,9 @@ impl Arrow<'_> {
 }
 
 /// The longest rebalance of all groups.
-pub fn longest(history: &History) -> Option<(&Group, &Rebalance)> {
+pub fn longest(charts: &ChartData) -> Option<(&Group, &Rebalance)> {
     let rebalances =
-        history.groups.iter().flat_map(|group| group.rebalances.iter().map(move |one| (group, one)));
+        charts.groups.iter().flat_map(|group| group.rebalances.iter().map(move |one| (group, one)));
     rebalances.filter(|(_, rebalance)| !rebalance.exchanges.is_empty()).max_by_key(|(_, one)| one.duration())
 }
 

@@ -40,7 +40,7 @@ pub struct Charts {
 }
 
 /// What the charts of a report show.
-pub struct History {
+pub struct ChartData {
     /// The times of the first and the last byte.
     pub times: Option<[Time; 2]>,
     /// The messages, in total and by API.
@@ -103,9 +103,9 @@ impl Charts {
     }
 
     /// Returns at most `top` APIs, topics, groups and clients.
-    pub fn finish(self, top: usize, cluster: &Cluster, ledger: &Ledger) -> History {
+    pub fn finish(self, top: usize, cluster: &Cluster, ledger: &Ledger) -> ChartData {
         let Charts { timeline, topics, offsets, groups, connections, times, .. } = self;
-        History {
+        ChartData {
             times,
             top,
             flows: flows::flows(ledger, cluster),
