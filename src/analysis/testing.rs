@@ -151,7 +151,7 @@ impl<O: Sink> Conversation<O> {
 
     /// Ends the capture.
     pub fn finish(mut self) -> O {
-        self.session.finish(&mut self.output);
+        self.session.finish(self.output.session_sink().expect("it follows a session"));
         self.output
     }
 
@@ -312,7 +312,7 @@ impl<O: Sink> Conversation<O> {
             original_length: packet.len() as u32,
             data: &packet[..packet.len().min(self.snap_length)],
         };
-        self.session.packet(&packet, &mut self.output);
+        self.session.packet(&packet, self.output.session_sink().expect("it follows a session"));
     }
 }
 

@@ -10,8 +10,8 @@ use std::sync::Arc;
 
 use super::tcp::{Opening, PacketRef};
 use super::{
-    CaptureNote, ClosedConnection, Endpoint, Gap, Identity, Latency, Message, RequestInfo, Segment, Side,
-    Sink, Summary, TopicNames,
+    CaptureNote, ClosedConnection, Endpoint, Gap, Identity, Latency, Message, RequestInfo, Segment,
+    SessionSink, Side, Sink, Summary, TopicNames,
 };
 use crate::protocol::codec::text;
 use crate::protocol::decode::{Frame, Heading};
@@ -283,7 +283,9 @@ impl Sink for Recorder {
         self.batch.add(message, omits_records);
         Ok(())
     }
+}
 
+impl SessionSink for Recorder {
     fn needs_summary(&mut self, _: Frame<'_>, _: &Tree) -> bool {
         false
     }
@@ -338,7 +340,7 @@ impl Replay {
     }
 
     /// Passes on everything in a batch, or until `is_over`.
-    pub fn batch<O: Sink + ?Sized>(
+    pub fn batch<O: SessionSink + ?Sized>(
         &mut self,
         batch: &mut Batch,
         output: &mut O,
@@ -419,7 +421,7 @@ impl Replay {
 
     /// Passes on a message whose tree has been restored. `client_id` is that of a message without an own one.
     #[inline]
-    fn message<O: Sink + ?Sized>(
+    fn message<O: SessionSink + ?Sized>(
         &mut self,
         message: &Recorded,
         identity: &Identity<RequestInfo>,
@@ -462,7 +464,7 @@ impl Replay {
     }
 
     /// Passes on a message that was not recorded. All earlier ones must have been passed on.
-    pub fn unrecorded<O: Sink + ?Sized>(
+    pub fn unrecorded<O: SessionSink + ?Sized>(
         &mut self,
         message: &mut Message<'_>,
         names: &TopicNames,

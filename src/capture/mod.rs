@@ -70,7 +70,7 @@ pub(crate) use rules::Violation;
 pub use segment::{Endpoint, Segment, Time, duration};
 pub use selection::{SelectedConnections, Selection};
 pub use session::{KeptSummaries, Session, Settings};
-pub use sink::{Note, Sink};
+pub use sink::{Note, SessionSink, Sink};
 pub(crate) use summary::FirstError;
 pub use summary::Summary;
 pub use tcp::ConnectFailure;

@@ -43,7 +43,7 @@ use super::dropped::Dropped;
 use super::file::Packet;
 use super::layers::LayerNote;
 use super::tcp::{Limits as TcpLimits, Tcp};
-use super::{CaptureNote, Layers, Segment, Sink, TopicNames};
+use super::{CaptureNote, Layers, Segment, SessionSink, TopicNames};
 use crate::protocol::layout::Catalogue;
 use crate::support::budget::Share;
 
@@ -63,7 +63,7 @@ impl<'c> Session<'c> {
     }
 
     /// Processes the next packet.
-    pub fn packet(&mut self, packet: &Packet<'_>, output: &mut dyn Sink) {
+    pub fn packet(&mut self, packet: &Packet<'_>, output: &mut dyn SessionSink) {
         self.advance_to(packet.number.max(self.state.progress.read + 1));
         let mut handler = StreamHandler { state: &mut self.state, output };
         match self.layers.segment(packet) {
@@ -84,14 +84,14 @@ impl<'c> Session<'c> {
     /// Processes the next TCP segment. With [`Session::layer_note`] and [`Session::advance_to`], this is an
     /// alternative to [`Session::packet`] for callers that have their own [`Layers`], for example in another
     /// thread.
-    pub fn segment(&mut self, segment: &Segment<'_>, output: &mut dyn Sink) {
+    pub fn segment(&mut self, segment: &Segment<'_>, output: &mut dyn SessionSink) {
         self.advance_to(segment.packet);
         StreamHandler { state: &mut self.state, output }.segment(segment, &mut self.tcp);
         self.after_segment(output);
     }
 
     /// Processes a note of [`Layers`]. `packet` is the number of the packet that was read last.
-    pub(crate) fn layer_note(&mut self, packet: u64, note: LayerNote, output: &mut dyn Sink) {
+    pub(crate) fn layer_note(&mut self, packet: u64, note: LayerNote, output: &mut dyn SessionSink) {
         self.advance_to(packet);
         StreamHandler { state: &mut self.state, output }.report(CaptureNote::Layer(note));
     }
@@ -106,7 +106,7 @@ impl<'c> Session<'c> {
     }
 
     #[inline]
-    fn after_segment(&mut self, output: &mut dyn Sink) {
+    fn after_segment(&mut self, output: &mut dyn SessionSink) {
         if !self.state.waits.responses.is_empty() && self.state.waits.events.is_empty() {
             self.state.release_overdue(output);
         }
@@ -115,7 +115,7 @@ impl<'c> Session<'c> {
 
     /// Processes all events that wait for missing data, or for other connections to be recognized. To be called
     /// when a live capture pauses.
-    pub fn pause(&mut self, output: &mut dyn Sink) {
+    pub fn pause(&mut self, output: &mut dyn SessionSink) {
         let mut handler = StreamHandler { state: &mut self.state, output };
         self.tcp.skip_missed(&mut handler);
         handler.process_events(Wait::No);
@@ -127,7 +127,7 @@ impl<'c> Session<'c> {
     }
 
     /// Processes the end of the capture.
-    pub fn finish(&mut self, output: &mut dyn Sink) {
+    pub fn finish(&mut self, output: &mut dyn SessionSink) {
         self.layers.finish();
         let mut handler = StreamHandler { state: &mut self.state, output };
         for note in self.layers.take_notes() {

@@ -25,59 +25,57 @@ pub trait Sink {
         Ok(())
     }
 
-    // The hooks below are internal: they show connections, segments and gaps in the types of a session.
-
-    /// Sees each message that does not match the filter.
+    /// Returns the sink itself if it is a `SessionSink`. This is not part of the API.
     #[doc(hidden)]
+    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
+        None
+    }
+}
+
+/// A sink that also sees connections, segments and gaps, in the types of a session.
+///
+/// A reader takes any [`Sink`], and only finds these methods if `session_sink` returns the sink.
+pub trait SessionSink: Sink {
+    /// Sees each message that does not match the filter.
     fn skip(&mut self, _message: &Message<'_>, _names: &TopicNames) {}
 
     /// Sees the end of each connection that does not match the filter.
-    #[doc(hidden)]
     fn skip_closed(&mut self, _connection: &ClosedConnection) {}
 
     /// Sees every new TCP connection with its number. It need not have any messages.
-    #[doc(hidden)]
     fn connection(&mut self, _number: u64, _opening: &Opening) {}
 
     /// Sees every note that matches the filter. Returns whether its text is to be passed to [`Sink::note`].
-    #[doc(hidden)]
     fn see_note(&mut self, _note: &CaptureNote) -> bool {
         true
     }
 
     /// Sees every connection at its end, after its messages.
-    #[doc(hidden)]
     fn see_closed(&mut self, _connection: &ClosedConnection) {}
 
     /// Sees what a connection lacks, before its later messages and whatever the filter.
-    #[doc(hidden)]
     fn see_gap(&mut self, _gap: &Gap) {}
 
     /// Sees every TCP segment, possibly before the messages of earlier ones.
-    #[doc(hidden)]
     fn see_segment(&mut self, _segment: &Segment<'_>) {}
 
-    /// Whether [`Sink::see_segment`] needs to be called. A sink that implements it must say so here.
-    #[doc(hidden)]
+    /// Whether [`SessionSink::see_segment`] needs to be called. A sink that implements it must say so here.
     fn needs_segments(&self) -> bool {
         false
     }
 
     /// Whether the bytes of records are needed. Otherwise they can be zeros.
-    #[doc(hidden)]
     fn needs_records(&self) -> bool {
         true
     }
 
     /// Whether the summary of the next message is needed. Otherwise it can be empty.
-    #[doc(hidden)]
     fn needs_summary(&mut self, _frame: Frame<'_>, _tree: &Tree) -> bool {
         true
     }
 
     /// Whether no more messages are needed. A session only asks this, and ignores errors: the reader's filter, which
     /// stands before every other sink, keeps the first error and is done from then on.
-    #[doc(hidden)]
     fn is_done(&self) -> bool {
         false
     }

@@ -11,6 +11,7 @@ use super::inputs::CaptureInput;
 use super::related;
 use super::repair::Examined;
 use super::streams::say;
+use kdissect::capture::SessionSink;
 use kdissect::capture::reader::workers::{Work, Workers};
 use kdissect::capture::{CaptureNote, Filter, Message, TopicNames};
 use kdissect::protocol::decode::{Frame, Heading};
@@ -318,6 +319,12 @@ impl<'scope, 'a: 'scope> Sink for Trees<'_, 'scope, '_, 'a> {
         self.dissector.out.flush()
     }
 
+    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
+        Some(self)
+    }
+}
+
+impl<'scope, 'a: 'scope> SessionSink for Trees<'_, 'scope, '_, 'a> {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         // Notes about all connections would bury the outline of a few messages.
         let is_excerpt =

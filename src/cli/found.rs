@@ -9,6 +9,7 @@ use super::exit::Error;
 use super::filter::FilterArgs;
 use super::inputs::captures;
 use super::packet_files::Failure;
+use kdissect::capture::SessionSink;
 use kdissect::capture::tcp::Opening;
 use kdissect::capture::{Filter, Message, SelectedConnections, Selection, TopicNames};
 use kdissect::protocol::layout::Catalogue;
@@ -135,6 +136,12 @@ impl Sink for Search {
         if note.failed_input.is_some() { tell(note) } else { Ok(()) }
     }
 
+    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
+        Some(self)
+    }
+}
+
+impl SessionSink for Search {
     fn connection(&mut self, _: u64, opening: &Opening) {
         if self.for_connections.take(CONNECTION) {
             self.connections.open(opening);

@@ -10,6 +10,7 @@ use super::capture::{reader, say_notes};
 use super::exit::Error;
 use super::inputs::{Source, sources};
 use super::{budget, settings};
+use kdissect::capture::SessionSink;
 use kdissect::capture::{CaptureNote, Filter, Identity, Message, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::support::budget::{Share, Table};
@@ -218,6 +219,12 @@ impl Sink for Search<'_> {
         Ok(())
     }
 
+    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
+        Some(self)
+    }
+}
+
+impl SessionSink for Search<'_> {
     fn skip(&mut self, message: &Message<'_>, _: &TopicNames) {
         self.relate(message);
     }

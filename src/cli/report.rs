@@ -22,6 +22,7 @@ use kdissect::analysis::ledger::Ledger;
 use kdissect::analysis::render::findings::WORDING;
 use kdissect::analysis::render::report::{Messages, Report, evidence};
 use kdissect::analysis::{TableKind, Tables};
+use kdissect::capture::SessionSink;
 use kdissect::capture::{CaptureNote, Filter, Identity, Message, TopicNames};
 use kdissect::protocol::decode::{Decoder, Heading, Interpretation};
 use kdissect::protocol::layout::Catalogue;
@@ -257,6 +258,12 @@ impl Sink for Evidence<'_> {
         Ok(())
     }
 
+    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
+        Some(self)
+    }
+}
+
+impl SessionSink for Evidence<'_> {
     // The notes and errors were shown when the captures were read for the first time.
     fn see_note(&mut self, _: &CaptureNote) -> bool {
         false

@@ -6,6 +6,7 @@ use crate::common;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use common::packets::{Layer, TcpSegment, wrap};
+use kdissect::capture::SessionSink;
 use kdissect::capture::{
     CaptureNote, Filter, Identity, KeptSummaries, Message, Packet, Session, Settings, Sink, Summary, Time,
     TopicNames,
@@ -50,7 +51,9 @@ impl Sink for Listed<'_> {
         self.summaries.push(message.summary.clone());
         Ok(())
     }
+}
 
+impl SessionSink for Listed<'_> {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         self.notes.push(note.to_string());
         true

@@ -8,6 +8,7 @@ use crate::common::packets::{Layer, TcpSegment, link_type, wrap};
 use std::fs;
 use std::io::Cursor;
 
+use kdissect::capture::SessionSink;
 use kdissect::capture::batch::{Recorder, Replay};
 use kdissect::capture::tcp::Opening;
 use kdissect::capture::{
@@ -60,6 +61,12 @@ impl Sink for Received {
         Ok(())
     }
 
+    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
+        Some(self)
+    }
+}
+
+impl SessionSink for Received {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         self.texts.push(format!("{note:?}"));
         true
@@ -110,6 +117,12 @@ impl Sink for Replayed {
         Ok(())
     }
 
+    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
+        Some(self)
+    }
+}
+
+impl SessionSink for Replayed {
     fn needs_summary(&mut self, frame: Frame<'_>, tree: &Tree) -> bool {
         !self.recorder.can_record(frame, tree)
     }
@@ -132,7 +145,7 @@ impl Sink for Replayed {
     }
 }
 
-fn read(catalogue: &Catalogue, settings: &Settings, capture: &[u8], output: &mut impl Sink) {
+fn read(catalogue: &Catalogue, settings: &Settings, capture: &[u8], output: &mut impl SessionSink) {
     let mut session = Session::new(catalogue, settings.clone());
     let mut packets = PacketReader::new(Cursor::new(capture));
     while let Some(packet) = packets.next_packet() {

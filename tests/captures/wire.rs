@@ -1,5 +1,6 @@
 //! Writes conversations packet by packet, and collects what a session makes of them.
 
+use kdissect::capture::SessionSink;
 use kdissect::capture::{
     CaptureNote, ClosedConnection, Endpoint, Message, Segment, Session, Settings, Side, Sink, Summary, Time,
     TopicNames,
@@ -176,7 +177,9 @@ impl Sink for Found {
         self.summaries.push(message.summary.clone());
         Ok(())
     }
+}
 
+impl SessionSink for Found {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         self.notes.push(note.clone());
         true

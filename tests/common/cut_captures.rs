@@ -4,6 +4,7 @@ use std::fs;
 use std::net::SocketAddr;
 use std::path::Path;
 
+use kdissect::capture::SessionSink;
 use kdissect::capture::{Layers, Message, PacketReader, Session, Settings, Sink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::Direction;
@@ -77,6 +78,8 @@ impl Sink for Collected {
         Ok(())
     }
 }
+
+impl SessionSink for Collected {}
 
 /// Reads the segments of a capture.
 pub fn read(path: &Path) -> Vec<Sent> {

@@ -5,6 +5,7 @@ use std::fs;
 use std::io::Cursor;
 use std::path::PathBuf;
 
+use kdissect::capture::SessionSink;
 use kdissect::capture::{Identity, Message, PacketReader, Session, Settings, Sink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 
@@ -58,6 +59,8 @@ impl Sink for Collected {
         Ok(())
     }
 }
+
+impl SessionSink for Collected {}
 
 /// Returns requests and responses from the sample captures, and optionally from those of the corpus.
 pub fn real_messages(catalogue: &Catalogue, corpus: bool) -> (Vec<Vec<u8>>, Vec<Response>) {

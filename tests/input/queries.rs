@@ -3,6 +3,7 @@
 use std::fs::File;
 use std::path::PathBuf;
 
+use kdissect::capture::SessionSink;
 use kdissect::capture::{
     Filter, Identity, KeptSummaries, Message, PacketReader, Session, Settings, Sink, TopicNames,
 };
@@ -55,6 +56,8 @@ impl Sink for Selected<'_> {
         Ok(())
     }
 }
+
+impl SessionSink for Selected<'_> {}
 
 fn selected(name: &str, filters: &[Filter], nodes: usize) -> Vec<Vec<u64>> {
     let limits = Limits { records: false, nodes, ..Limits::default() };

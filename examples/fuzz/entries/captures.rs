@@ -1,6 +1,7 @@
 //! Interprets any bytes as a capture, and as packets of any link type. Segments must not have more data than
 //! on the wire, and every byte of a message must be covered by exactly one leaf.
 
+use kdissect::capture::SessionSink;
 use kdissect::capture::file::is_capture;
 use kdissect::capture::{
     CaptureNote, Endpoint, Layers, Message, Packet, PacketReader, Segment, Session, Settings, Sink, Time,
@@ -26,6 +27,12 @@ impl Sink for Checked {
         Ok(())
     }
 
+    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
+        Some(self)
+    }
+}
+
+impl SessionSink for Checked {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         output::check(note.to_string().as_bytes());
         true

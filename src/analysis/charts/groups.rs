@@ -212,35 +212,29 @@ impl Group {
 mod tests {
     use super::*;
     use crate::analysis::events::Event;
-    use crate::analysis::pipeline::{Events, Patience};
+    use crate::analysis::pipeline::{EventReceiver, EventSink, Patience};
     use crate::analysis::testing::{CATALOGUE, Conversation};
-    use crate::capture::{ClosedConnection, Message, Sink, TopicNames};
     use crate::protocol::layout::value::Value;
 
-    struct Drawn(Events<'static>, Groups);
+    type Drawn = EventSink<'static, Groups>;
 
     impl Drawn {
-        fn new() -> Drawn {
+        fn of_groups() -> Drawn {
             let budget = Budget::default();
-            Drawn(Events::new(&CATALOGUE, Patience::None, &budget), Groups::new(&budget))
+            EventSink::new(&CATALOGUE, Patience::None, &budget, Groups::new(&budget))
         }
 
-        fn finish(self, top: usize) -> Vec<Group> {
-            self.1.finish(top, self.0.cluster())
+        fn groups(self, top: usize) -> Vec<Group> {
+            self.receiver.finish(top, self.events.cluster())
         }
     }
 
-    impl Sink for Drawn {
-        fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> std::io::Result<()> {
-            self.0.message(message, names, true, &mut |event, cluster| {
-                if let Event::Completed(exchange, _) = event {
-                    self.1.add(exchange, cluster);
-                }
-            });
-            Ok(())
+    impl EventReceiver for Groups {
+        fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
+            if let Event::Completed(exchange, _) = event {
+                self.add(exchange, cluster);
+            }
         }
-
-        fn see_closed(&mut self, _: &ClosedConnection) {}
     }
 
     fn send(
@@ -255,7 +249,7 @@ mod tests {
 
     #[test]
     fn rebalances_end_when_members_have_their_assignments() {
-        let mut talk = Conversation::new(Drawn::new());
+        let mut talk = Conversation::new(Drawn::of_groups());
         let generation = |number| [("GenerationId", Value::Int(number))];
         for (number, latency) in [(1, 100), (2, 300), (3, 200)] {
             // All join before the first of them gets its assignment.
@@ -272,7 +266,7 @@ mod tests {
             send(&mut talk, 50000, ("Heartbeat", 3), 1, &[]);
         }
         send(&mut talk, 50001, ("LeaveGroup", 3), 1, &[]);
-        let [group] = &talk.finish().finish(10)[..] else { panic!("one group") };
+        let [group] = &talk.finish().groups(10)[..] else { panic!("one group") };
         assert_eq!(group.name, "billing");
         let milliseconds = |rebalance: &Rebalance| rebalance.duration() / 1_000_000;
         let found: Vec<_> = group.rebalances.iter().map(|one| (one.generation, milliseconds(one))).collect();
@@ -286,7 +280,7 @@ mod tests {
 
     #[test]
     fn a_rebalance_does_not_begin_when_the_last_member_leaves() {
-        let mut talk = Conversation::new(Drawn::new());
+        let mut talk = Conversation::new(Drawn::of_groups());
         for number in [1, 2] {
             let port = 50000 + number as u16;
             send(&mut talk, port, ("JoinGroup", 5), 10, &[("GenerationId", Value::Int(number))]);
@@ -294,7 +288,7 @@ mod tests {
             send(&mut talk, port, ("LeaveGroup", 3), 1, &[]);
             talk.wait(60_000);
         }
-        let groups = talk.finish().finish(10);
+        let groups = talk.finish().groups(10);
         let found = groups[0].rebalances.iter().map(|one| (one.generation, one.duration() / 1_000_000));
         assert_eq!(found.collect::<Vec<_>>(), [(1, 20), (2, 20)]);
     }

@@ -3,7 +3,7 @@ use std::net::IpAddr;
 
 use super::*;
 use crate::analysis::testing::{Conversation, START};
-use crate::capture::{Message, Sink, TopicNames};
+use crate::capture::{Message, SessionSink, Sink, TopicNames};
 
 const SECOND: i64 = 1_000_000_000;
 
@@ -13,6 +13,12 @@ impl Sink for Coverage {
         Ok(())
     }
 
+    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
+        Some(self)
+    }
+}
+
+impl SessionSink for Coverage {
     fn see_gap(&mut self, gap: &Gap) {
         self.add_gap(gap, None);
     }

@@ -26,9 +26,9 @@ pub enum Event<'e> {
     Closed(&'e Closed<'e>),
     /// A connection that the filter leaves out has ended. The requests that it leaves unanswered have no event.
     Skipped(&'e Closed<'e>),
-    /// A note about the capture, for those who ask for it.
+    /// A note about the capture.
     Noted(&'e CaptureNote),
-    /// A segment without its data that announces a full receive window, for those who ask for it.
+    /// A segment without its data that announces a full receive window, for those who need segments.
     FullWindow(&'e Segment<'e>),
 }
 

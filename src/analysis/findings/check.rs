@@ -17,10 +17,10 @@ use crate::analysis::connections::ConnectionHistories;
 use crate::analysis::coverage::View;
 use crate::analysis::events::{Details, Event, Exchange, Outcome};
 use crate::analysis::ledger::{Ledger, summary};
-use crate::analysis::pipeline::{Events, Patience};
+use crate::analysis::pipeline::{EventReceiver, EventSink, Patience};
 use crate::analysis::profiles::{Profiles, Purpose};
-use crate::capture::reader::{Note, Sink};
-use crate::capture::{CaptureNote, ClosedConnection, Filter, Gap, Message, Segment, TopicNames};
+use crate::capture::reader::{Note, SessionSink, Sink};
+use crate::capture::{CaptureNote, Filter, Message, TopicNames};
 use crate::protocol::layout::Catalogue;
 use crate::support::budget::Budget;
 
@@ -28,11 +28,7 @@ use crate::support::budget::Budget;
 pub struct Check<'c, L = ()> {
     catalogue: &'c Catalogue,
     budget: Budget,
-    events: Events<'c>,
-    judge: Box<Judge>,
-    listener: L,
-    /// Receives the inputs that are not captures.
-    pub conformance: Conformance<'c>,
+    sink: EventSink<'c, Checked<'c, L>>,
     /// The ids of the findings and message rules to leave out.
     pub ignored: Vec<String>,
 }
@@ -53,7 +49,14 @@ pub trait Listener {
 
 impl Listener for () {}
 
-/// The receivers of events.
+/// All that follows the input of a check.
+struct Checked<'c, L> {
+    judge: Box<Judge>,
+    listener: L,
+    conformance: Conformance<'c>,
+}
+
+/// The views and the rules.
 struct Judge {
     /// Whether connections without a selected message are left out.
     is_filtered: bool,
@@ -81,14 +84,19 @@ impl<'c, L: Listener> Check<'c, L> {
         listener: L,
     ) -> Self {
         let judge = Box::new(Judge::new(filter.selects_messages(), budget));
-        let (events, conformance) =
-            (Events::new(catalogue, Patience::All, budget), Conformance::new(catalogue, budget, wording));
-        Check { catalogue, budget: budget.clone(), events, judge, listener, conformance, ignored: Vec::new() }
+        let checked = Checked { judge, listener, conformance: Conformance::new(catalogue, budget, wording) };
+        let sink = EventSink::new(catalogue, Patience::All, budget, checked);
+        Check { catalogue, budget: budget.clone(), sink, ignored: Vec::new() }
+    }
+
+    /// Receives the inputs that are not captures.
+    pub fn conformance(&mut self) -> &mut Conformance<'c> {
+        &mut self.sink.receiver.conformance
     }
 
     /// Sets the memory for events that wait for an identity, in bytes. By default it is a part of the budget.
     pub fn limit_backlog(&mut self, bytes: usize) {
-        self.events.limit_backlog(bytes);
+        self.sink.events.limit_backlog(bytes);
     }
 
     /// Returns the findings.
@@ -98,7 +106,8 @@ impl<'c, L: Listener> Check<'c, L> {
 
     /// Returns the findings, and what `finish` makes of the listener.
     pub fn finish<T>(mut self, finish: impl FnOnce(L, &Cluster, &Ledger) -> T) -> (Findings, T) {
-        self.events.finish(&mut self.judge.with(&mut self.listener));
+        self.sink.finish();
+        let Checked { judge, mut listener, conformance } = self.sink.receiver;
         let Judge {
             is_filtered,
             messages,
@@ -111,13 +120,13 @@ impl<'c, L: Listener> Check<'c, L> {
             rules,
             profiles,
             ..
-        } = *self.judge;
-        let cluster = self.events.cluster();
+        } = *judge;
+        let cluster = self.sink.events.cluster();
         // A listener that cannot take notes any more still gets its result.
         if let Some(note) = cluster.inference_note() {
-            _ = self.listener.note(&note);
+            _ = listener.note(&note);
         }
-        let result = finish(self.listener, cluster, &ledger);
+        let result = finish(listener, cluster, &ledger);
         let mut report = Report {
             catalogue: self.catalogue,
             profiles: &profiles,
@@ -133,19 +142,19 @@ impl<'c, L: Listener> Check<'c, L> {
             dropped: None,
             not_judged,
         };
-        self.conformance.report(&mut report, &self.ignored);
+        conformance.report(&mut report, &self.ignored);
         rules.report(&mut report);
         let mut findings = Findings {
             not_judged: report.not_judged.phrases(&report, messages),
             list: diagnose(report.finish(), &self.ignored),
-            messages: messages + self.conformance.frames,
+            messages: messages + conformance.frames,
             is_lower_bound: !cluster.coverage().is_whole(View::CAPTURE),
             summary: if messages > 0 {
                 summary::lines(&ledger, cluster, &profiles.null_shares())
             } else {
                 Vec::new()
             },
-            files: self.conformance.files,
+            files: conformance.files,
             incomplete: self.budget.incomplete(),
             start: cluster.start().or(cluster.times().map(|[start, _]| start)),
         };
@@ -156,25 +165,33 @@ impl<'c, L: Listener> Check<'c, L> {
 
 impl<L: Listener> Sink for Check<'_, L> {
     fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
-        let client = self.events.message(message, names, true, &mut self.judge.with(&mut self.listener));
-        self.conformance.message(message, client);
-        Ok(())
+        self.sink.message(message, names)
     }
 
     fn note(&mut self, note: &Note) -> io::Result<()> {
-        self.listener.note(note)
+        self.sink.note(note)
     }
 
-    fn skip(&mut self, message: &Message<'_>, names: &TopicNames) {
-        self.events.message(message, names, false, &mut self.judge.with(&mut self.listener));
+    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
+        Some(&mut self.sink)
+    }
+}
+
+impl<L: Listener> EventReceiver for Checked<'_, L> {
+    fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
+        self.listener.event(event, cluster);
+        self.judge.event(event, cluster);
+        self.listener.booked(event, &self.judge.ledger);
     }
 
-    fn see_note(&mut self, note: &CaptureNote) -> bool {
-        self.events.note(note, &mut self.judge.with(&mut self.listener));
-        // Notes have no client id or other properties to filter by.
-        if !self.judge.is_filtered {
-            self.events.pass_note(note, &mut self.judge.with(&mut self.listener));
+    fn read(&mut self, message: &Message<'_>, client: ClientKey, is_selected: bool) -> io::Result<()> {
+        if is_selected {
+            self.conformance.message(message, client);
         }
+        Ok(())
+    }
+
+    fn shows(&mut self, note: &CaptureNote, _: bool) -> bool {
         self.conformance.note(note, self.judge.is_filtered);
         self.judge.not_judged.note(note);
         // These are findings, or normal at the end of a connection.
@@ -186,30 +203,15 @@ impl<L: Listener> Sink for Check<'_, L> {
                 | CaptureNote::Connection { .. }
                 | CaptureNote::Tls { .. }
         );
-        !is_judged && !note.is_regular_tls()
+        !is_judged
     }
 
-    fn see_gap(&mut self, gap: &Gap) {
-        self.events.gap(gap, &mut self.judge.with(&mut self.listener));
-    }
-
-    fn see_closed(&mut self, connection: &ClosedConnection) {
-        self.events.closed(connection, &mut self.judge.with(&mut self.listener));
-    }
-
-    fn skip_closed(&mut self, connection: &ClosedConnection) {
-        self.events.skip_closed(connection, &mut self.judge.with(&mut self.listener));
+    fn note(&mut self, note: &Note) -> io::Result<()> {
+        self.listener.note(note)
     }
 
     fn needs_segments(&self) -> bool {
         true
-    }
-
-    fn see_segment(&mut self, segment: &Segment<'_>) {
-        self.events.segment(segment);
-        if segment.window == 0 && !segment.rst && !segment.syn {
-            self.events.pass_full_window(segment, &mut self.judge.with(&mut self.listener));
-        }
     }
 }
 
@@ -228,15 +230,6 @@ impl Judge {
             not_judged: NotJudged::default(),
             rules: Rules::new(budget),
             profiles: Profiles::new(Purpose::Check, budget),
-        }
-    }
-
-    /// Passes events to a listener, and judges them.
-    fn with(&mut self, listener: &mut impl Listener) -> impl FnMut(&Event<'_>, &Cluster) {
-        |event, cluster| {
-            listener.event(event, cluster);
-            self.event(event, cluster);
-            listener.booked(event, &self.ledger);
         }
     }
 
@@ -291,7 +284,8 @@ impl Judge {
                 self.turns.closed(closed.connection.number);
                 self.availability.closed(closed, false);
             }
-            Event::Noted(note) => self.rules.note(note),
+            // Notes have no client id or other properties to filter by.
+            Event::Noted(note) if !self.is_filtered => self.rules.note(note),
             Event::FullWindow(segment) => self.rules.full_window(segment),
             _ => {}
         }

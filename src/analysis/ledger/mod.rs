@@ -160,8 +160,8 @@ impl Ledger {
                 self.end_transactions(exchange, cluster);
                 self.add_to_logs(exchange, cluster);
             }
-            Event::Closed(closed) => self.close(closed.connection.number),
-            Event::Sent(_) | Event::Skipped(_) | Event::Noted(_) | Event::FullWindow(_) => {}
+            Event::Closed(closed) | Event::Skipped(closed) => self.close(closed.connection.number),
+            Event::Sent(_) | Event::Noted(_) | Event::FullWindow(_) => {}
         }
     }
 

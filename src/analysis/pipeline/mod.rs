@@ -2,16 +2,18 @@
 //!
 //! [`Events`] reads each message at once, and keeps each request until its outcome is known. What it has read goes
 //! through the `backlog`, then updates the [`Cluster`], and is passed to a function as an event. Statistics, findings
-//! and stories read only these two.
+//! and stories read only these two, each as the receiver of an [`EventSink`].
 
 mod backlog;
 mod exchanges;
 mod greetings;
 mod inference;
 mod naming;
+mod sink;
 mod step;
 
 pub use backlog::Patience;
+pub(super) use sink::{EventReceiver, EventSink};
 
 use super::cluster::{ClientKey, Cluster, Placement};
 use super::events::flows::Flows;
@@ -76,7 +78,7 @@ struct Extra {
 }
 
 impl<'c> Events<'c> {
-    pub fn new(catalogue: &'c Catalogue, patience: Patience, budget: &Budget) -> Events<'c> {
+    fn new(catalogue: &'c Catalogue, patience: Patience, budget: &Budget) -> Events<'c> {
         let account = || budget.account(Share::Tables, "some connections were not analyzed");
         Events {
             scanner: Scanner::new(catalogue),
@@ -110,7 +112,7 @@ impl<'c> Events<'c> {
 
     /// Adds a message. Those that a filter has not selected are needed too: they explain the others. Returns its
     /// client.
-    pub fn message(
+    fn message(
         &mut self,
         message: &Message<'_>,
         names: &TopicNames,
@@ -147,7 +149,14 @@ impl<'c> Events<'c> {
 
     /// Adds a note about the capture. Returns whether it is about a request that brokers hold on purpose, and that
     /// was not overdue when the capture ended.
-    pub fn note(&mut self, note: &CaptureNote, emit: Observer<'_>) -> bool {
+    fn note(&mut self, note: &CaptureNote, emit: Observer<'_>) -> bool {
+        let is_waiting = self.add_unanswered(note, emit);
+        // As an event, it keeps its place among the others.
+        self.backlog.push(Step::Note(Box::new(note.clone())), emit);
+        is_waiting
+    }
+
+    fn add_unanswered(&mut self, note: &CaptureNote, emit: Observer<'_>) -> bool {
         let CaptureNote::Unanswered { connection, request, reason, ended, may_be_missing, .. } = note else {
             self.add_greeting_note(note);
             return false;
@@ -164,40 +173,33 @@ impl<'c> Events<'c> {
         is_waiting
     }
 
-    /// Makes a note an event, so that it keeps its place among the others.
-    pub fn pass_note(&mut self, note: &CaptureNote, emit: Observer<'_>) {
-        self.backlog.push(Step::Note(Box::new(note.clone())), emit);
-    }
-
-    /// Makes a segment with a full receive window an event.
-    pub fn pass_full_window(&mut self, segment: &Segment<'_>, emit: Observer<'_>) {
-        self.backlog.push(Step::FullWindow(segment.with_payload(&[])), emit);
-    }
-
     /// Adds a TCP segment. Without segments, the [`Flow`](super::events::Flow)s of connections are empty.
-    pub fn segment(&mut self, segment: &Segment<'_>) {
+    fn segment(&mut self, segment: &Segment<'_>, emit: Observer<'_>) {
         extend(&mut self.backlog.times, segment.time);
         self.flows.add(segment);
+        if segment.window == 0 && !segment.rst && !segment.syn {
+            self.backlog.push(Step::FullWindow(segment.with_payload(&[])), emit);
+        }
     }
 
     /// Adds what a connection lacks.
-    pub fn gap(&mut self, gap: &Gap, emit: Observer<'_>) {
+    fn gap(&mut self, gap: &Gap, emit: Observer<'_>) {
         let client = self.connections.get(&gap.connection).map(|connection| connection.client);
         self.backlog.push(Step::Gap(*gap, client), emit);
     }
 
     /// Adds a connection at its end.
-    pub fn closed(&mut self, connection: &ClosedConnection, emit: Observer<'_>) {
+    fn closed(&mut self, connection: &ClosedConnection, emit: Observer<'_>) {
         self.end(connection, Stage::Completed, emit);
     }
 
     /// Adds the end of a connection that the filter leaves out.
-    pub fn skip_closed(&mut self, connection: &ClosedConnection, emit: Observer<'_>) {
+    fn skip_closed(&mut self, connection: &ClosedConnection, emit: Observer<'_>) {
         self.end(connection, Stage::Skipped, emit);
     }
 
     /// Passes on the remaining events. Requests still wait if reading has stopped before the end of the capture.
-    pub fn finish(&mut self, emit: Observer<'_>) {
+    fn finish(&mut self, emit: Observer<'_>) {
         let open: Vec<u64> = self.connections.iter().map(|(number, _)| *number).collect();
         for number in open {
             while let Some(labeled) = self.take_oldest(number) {

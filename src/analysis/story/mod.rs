@@ -1,6 +1,6 @@
 //! Stories: what happened to a connection, a group, a topic or a client, in sentences.
 //!
-//! [`Story`] takes the messages one by one, and returns [`Event`]s in the order in which they ended. A
+//! [`Story`] takes the messages one by one, and passes on [`Event`]s in the order in which they ended. A
 //! request and its response are one event. What clients do all the time, such as heartbeats, is folded until
 //! something else happens.
 
@@ -15,6 +15,7 @@ mod sentences;
 mod tests;
 
 use std::hash::Hash;
+use std::io;
 use std::net::IpAddr;
 
 use super::Api;
@@ -24,10 +25,10 @@ use super::events::{self, Details, Exchange, Outcome, Stamp};
 use super::ledger::{Entry, Ledger};
 use super::names::short;
 use super::omissions::Omissions;
-use super::pipeline::{Events, Patience};
+use super::pipeline::{EventReceiver, EventSink, Patience};
 use crate::capture::tcp::Opening;
 use crate::capture::{
-    CaptureNote, ClosedConnection, Endpoint, Gap, Message, Segment, Side, Time, TopicNames,
+    CaptureNote, ClosedConnection, Endpoint, Filter, Message, Note, SessionSink, Side, Sink, Time, TopicNames,
 };
 use crate::protocol::api_keys::{JOIN_GROUP, SASL_AUTHENTICATE};
 use crate::protocol::layout::Catalogue;
@@ -41,9 +42,33 @@ pub use selection::Selection;
 use sentences::{Sentences, authenticated, plain};
 
 /// Tells what happened in a capture.
-pub struct Story<'c> {
-    events: Events<'c>,
+pub struct Story<'c, A> {
+    sink: EventSink<'c, Telling<'c, A>>,
+}
+
+/// Gets the events of a story as soon as they are complete.
+pub trait Audience {
+    /// Receives an event. `start` is the time of the first message, selected or not.
+    fn event(&mut self, event: &Event, start: Option<Time>) -> io::Result<()>;
+
+    /// Receives the notes about the capture that are not part of the story.
+    fn note(&mut self, _note: &Note) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// Called whenever a stream has brought something new.
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+struct Telling<'c, A> {
     teller: Teller<'c>,
+    audience: A,
+    start: Option<Time>,
+    /// The filter without its groups, if it has any.
+    any_group: Option<Filter>,
+    has_messages: bool,
 }
 
 struct Teller<'c> {
@@ -66,7 +91,8 @@ struct Teller<'c> {
     known_topics: Table<(ClientKey, TopicKey), KnownTopic>,
     /// The topics that clients read for the selected groups.
     subscriptions: Table<(ClientKey, TopicKey), ()>,
-    /// Whether the current message was added by [`Story::add_without_group`].
+    /// Whether the current message would match the filter if it named one of its groups. Fetch, ListOffsets and
+    /// Metadata never do, but tell where the members read.
     lacks_group: bool,
 }
 
@@ -78,9 +104,15 @@ fn has_whole_answer(exchange: &Exchange) -> bool {
     exchange.outcome == Outcome::Answered && exchange.last().is_whole
 }
 
-impl<'c> Story<'c> {
-    /// Creates a story about the selected messages.
-    pub fn new(catalogue: &'c Catalogue, selection: Selection, budget: &Budget) -> Story<'c> {
+impl<'c, A: Audience> Story<'c, A> {
+    /// Creates a story about the selected messages, for a reader with this filter.
+    pub fn new(
+        catalogue: &'c Catalogue,
+        filter: &Filter,
+        selection: Selection,
+        budget: &Budget,
+        audience: A,
+    ) -> Self {
         let teller = Teller {
             catalogue,
             selection,
@@ -98,90 +130,113 @@ impl<'c> Story<'c> {
             subscriptions: table(budget),
             lacks_group: false,
         };
-        Story { events: Events::new(catalogue, Patience::None, budget), teller }
+        // The story selects the topics within a message itself.
+        let any_group = (!filter.groups.is_empty()).then(|| Filter {
+            groups: Vec::new(),
+            topics: Vec::new(),
+            ..filter.clone()
+        });
+        let telling = Telling { teller, audience, start: None, any_group, has_messages: false };
+        Story { sink: EventSink::new(catalogue, Patience::None, budget, telling) }
     }
 
-    /// Adds a TCP connection. It becomes part of the story with its first message.
-    pub fn add_connection(&mut self, number: u64, opening: &Opening) {
+    /// Whether any message matches the filter, which does not have the ids of producers.
+    pub fn has_messages(&self) -> bool {
+        self.sink.receiver.has_messages
+    }
+
+    /// Notes about records that the story of a topic lacks.
+    pub fn notes(&self) -> Vec<String> {
+        let teller = &self.sink.receiver.teller;
+        teller.omissions.notes(&teller.selection.topics, self.sink.events.cluster())
+    }
+
+    /// Passes on the remaining events, and returns the audience.
+    pub fn finish(self) -> (A, io::Result<()>) {
+        let Telling { mut teller, mut audience, start, .. } = self.sink.receiver;
+        teller.narrator.finish();
+        let mut events = teller.narrator.told.into_iter().map(Event::with_attempts);
+        let result = events.try_for_each(|event| audience.event(&event, start));
+        (audience, result)
+    }
+}
+
+impl<A: Audience> Sink for Story<'_, A> {
+    fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
+        self.sink.message(message, names)
+    }
+
+    fn note(&mut self, note: &Note) -> io::Result<()> {
+        self.sink.note(note)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.sink.flush()
+    }
+
+    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
+        Some(&mut self.sink)
+    }
+}
+
+impl<A: Audience> Telling<'_, A> {
+    fn pass_on(&mut self) -> io::Result<()> {
+        self.teller.narrator.take().try_for_each(|event| self.audience.event(&event, self.start))
+    }
+}
+
+impl<A: Audience> EventReceiver for Telling<'_, A> {
+    fn event(&mut self, event: &events::Event<'_>, cluster: &Cluster) {
+        self.start = cluster.start();
+        self.teller.event(event, cluster);
+        if let events::Event::Closed(_) = event {
+            // If this fails, so does passing on the events that are still held back.
+            _ = self.pass_on();
+        }
+    }
+
+    fn admits(&mut self, message: &Message<'_>, is_selected: bool) -> bool {
+        self.has_messages |= is_selected;
+        self.teller.lacks_group = !is_selected
+            && !self.teller.selection.is_by_producer()
+            && self.any_group.as_ref().is_some_and(|filter| filter.wants(message, None));
+        true
+    }
+
+    fn read(&mut self, _: &Message<'_>, _: ClientKey, _: bool) -> io::Result<()> {
+        self.teller.lacks_group = false;
+        self.pass_on()
+    }
+
+    /// A connection becomes part of the story with its first message.
+    fn opened(&mut self, number: u64, opening: &Opening) {
         if self.teller.selection.connections && opening.client_is_known {
             self.teller.opened.insert(number, opening.packet.time);
         }
     }
 
-    /// Whether the story needs the TCP segments, which have the times of handshakes.
-    pub fn needs_segments(&self) -> bool {
+    /// Requests without a response are part of the story.
+    fn shows(&mut self, note: &CaptureNote, _: bool) -> bool {
+        !matches!(note, CaptureNote::Unanswered { .. })
+    }
+
+    fn note(&mut self, note: &Note) -> io::Result<()> {
+        self.audience.note(note)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.audience.flush()
+    }
+
+    /// Segments have the times of handshakes.
+    fn needs_segments(&self) -> bool {
         self.teller.selection.connections
-    }
-
-    /// Adds a TCP segment.
-    pub fn add_segment(&mut self, segment: &Segment<'_>) {
-        if self.needs_segments() {
-            self.events.segment(segment);
-        }
-    }
-
-    /// Adds a message, whether or not it matches the filter.
-    pub fn add(&mut self, message: &Message<'_>, names: &TopicNames, is_selected: bool) {
-        self.events
-            .message(message, names, is_selected, &mut |event, cluster| self.teller.event(event, cluster));
-    }
-
-    /// Adds a message that would match the filter if it named one of its groups. Fetch, ListOffsets and Metadata
-    /// never do, but tell where the members read.
-    pub fn add_without_group(&mut self, message: &Message<'_>, names: &TopicNames) {
-        self.teller.lacks_group = !self.teller.selection.is_by_producer();
-        self.add(message, names, false);
-        self.teller.lacks_group = false;
-    }
-
-    /// Adds a connection at its end, whether or not it matches the filter.
-    pub fn add_closed(&mut self, closed: &ClosedConnection, is_selected: bool) {
-        self.events.closed(closed, &mut |event, cluster| {
-            if is_selected {
-                self.teller.event(event, cluster);
-            } else {
-                self.teller.ledger.event(event, cluster);
-                self.teller.histories.event(event, cluster);
-            }
-        });
-        self.teller.opened.remove(&closed.number);
-    }
-
-    /// Adds what a connection lacks.
-    pub fn add_gap(&mut self, gap: &Gap) {
-        self.events.gap(gap, &mut |event, cluster| self.teller.event(event, cluster));
-    }
-
-    /// Adds a note about the capture. Requests without a response are part of the story.
-    pub fn add_note(&mut self, note: &CaptureNote) {
-        self.events.note(note, &mut |event, cluster| self.teller.event(event, cluster));
-    }
-
-    /// The time of the first message, selected or not.
-    pub fn start(&self) -> Option<Time> {
-        self.events.cluster().start()
-    }
-
-    /// Returns the events that are complete.
-    pub fn events(&mut self) -> impl Iterator<Item = Event> {
-        self.teller.narrator.take()
-    }
-
-    /// Notes about records that the story of a topic lacks.
-    pub fn notes(&self) -> Vec<String> {
-        self.teller.omissions.notes(&self.teller.selection.topics, self.events.cluster())
-    }
-
-    /// Returns the remaining events.
-    pub fn finish(mut self) -> Vec<Event> {
-        self.teller.narrator.finish();
-        self.teller.narrator.told.into_iter().map(Event::with_attempts).collect()
     }
 }
 
 impl Teller<'_> {
     fn event(&mut self, event: &events::Event<'_>, cluster: &Cluster) {
-        use events::Event::{Completed, Requested, Sent, Unmatched};
+        use events::Event::{Closed, Completed, Requested, Sent, Skipped, Unmatched};
         if !self.selection.topics.is_empty() {
             self.omissions.event(event, cluster);
         }
@@ -189,10 +244,13 @@ impl Teller<'_> {
         if let Requested(exchange, _) | Completed(exchange, _) = event {
             self.moves(exchange, cluster);
         }
-        if let Some(history) = self.histories.event(event, cluster) {
+        if let Some(history) = self.histories.event(event, cluster)
+            && let Closed(_) = event
+        {
             self.closed(&history, cluster);
         }
         match event {
+            Closed(closed) | Skipped(closed) => _ = self.opened.remove(&closed.connection.number),
             Sent(sent)
                 if (sent.api, sent.direction) == (Api::Token, Direction::Request)
                     && sent.stamp.is_selected

@@ -1,36 +1,30 @@
 //! Stories of made-up conversations. `tests/cli/follow.md` has those of recorded ones.
 
-use super::{Selection, Story};
+use super::{Audience, Event, Selection, Story};
 use crate::analysis::testing::{CATALOGUE, Conversation, records};
-use crate::capture::tcp::Opening;
-use crate::capture::{CaptureNote, ClosedConnection, Message, Sink, TopicNames};
+use crate::capture::{Filter, Time};
 use crate::protocol::layout::value::Value;
 
-impl Sink for Story<'_> {
-    fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> std::io::Result<()> {
-        self.add(message, names, true);
+/// The client and the text of each event.
+type Told = Vec<(String, String)>;
+type Talk = Conversation<Story<'static, Told>>;
+
+impl Audience for Told {
+    fn event(&mut self, event: &Event, _: Option<Time>) -> std::io::Result<()> {
+        self.push((event.client.clone(), event.text.clone()));
         Ok(())
-    }
-
-    fn connection(&mut self, number: u64, opening: &Opening) {
-        self.add_connection(number, opening);
-    }
-
-    fn see_note(&mut self, note: &CaptureNote) -> bool {
-        self.add_note(note);
-        true
-    }
-
-    fn see_closed(&mut self, connection: &ClosedConnection) {
-        self.add_closed(connection, true);
     }
 }
 
-fn told(selection: Selection, talk: impl Fn(&mut Conversation<Story<'static>>)) -> Vec<String> {
-    let mut conversation = Conversation::new(Story::new(&CATALOGUE, selection, &Default::default()));
+fn begin(selection: Selection) -> Talk {
+    Conversation::new(Story::new(&CATALOGUE, &Filter::default(), selection, &Default::default(), Vec::new()))
+}
+
+fn told(selection: Selection, talk: impl Fn(&mut Talk)) -> Vec<String> {
+    let mut conversation = begin(selection);
     talk(&mut conversation);
-    let events = conversation.finish().finish();
-    events.into_iter().map(|event| format!("{} {}", event.client, event.text)).collect()
+    let (events, _) = conversation.finish().finish();
+    events.into_iter().map(|(client, text)| format!("{client} {text}")).collect()
 }
 
 #[test]
@@ -54,7 +48,7 @@ fn connections_and_requests_without_a_response() {
 
 #[test]
 fn producers_are_followed_by_either_of_their_ids() {
-    let talk = |talk: &mut Conversation<Story<'static>>| {
+    let talk = |talk: &mut Talk| {
         for (id, producer) in [("payments", 7), ("refunds", 8)] {
             let request = [("TransactionalId", Value::from(id))];
             let response = [("ProducerId", Value::Int(producer)), ("ProducerEpoch", Value::Int(3))];
@@ -102,14 +96,14 @@ fn offsets_and_groups_are_named() {
 }
 
 /// The names of the clients in the order of the events.
-fn names(talk: impl Fn(&mut Conversation<Story<'static>>)) -> Vec<String> {
-    let mut conversation =
-        Conversation::new(Story::new(&CATALOGUE, Selection::default(), &Default::default()));
+fn names(talk: impl Fn(&mut Talk)) -> Vec<String> {
+    let mut conversation = begin(Selection::default());
     talk(&mut conversation);
-    conversation.finish().finish().into_iter().map(|event| event.client).collect()
+    let (events, _) = conversation.finish().finish();
+    events.into_iter().map(|(client, _)| client).collect()
 }
 
-fn heartbeat(talk: &mut Conversation<Story<'_>>, port: u16, member: &str) {
+fn heartbeat(talk: &mut Talk, port: u16, member: &str) {
     let request = [("GroupId", Value::from("billing")), ("MemberId", Value::from(member))];
     // Errors are not folded.
     talk.exchange(port, ("Heartbeat", 4), 1, &request, &[("ErrorCode", Value::Int(27))]);
@@ -198,7 +192,7 @@ fn failed_connections_of_the_hosts_in_the_story_are_told() {
 fn records_of_a_topic_id_without_a_name_are_noted() {
     let notes = |topic: &str| {
         let selection = Selection { topics: vec![topic.to_owned()], ..Selection::default() };
-        let mut talk = Conversation::new(Story::new(&CATALOGUE, selection, &Default::default()));
+        let mut talk = begin(selection);
         let response = [
             ("Responses.TopicId", Value::Uuid([9; 16])),
             ("Responses.Partitions.Records", records(4, 1, |_| {})),

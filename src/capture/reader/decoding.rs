@@ -2,7 +2,7 @@
 
 use super::items::{Item, Items, Other};
 use super::read_ahead::ReadAhead;
-use super::{CaptureInput, Note, Sink};
+use super::{CaptureInput, Note, SessionSink};
 use crate::capture::file::Merged;
 use crate::capture::{CaptureNote, Session, Settings};
 use crate::protocol::layout::Catalogue;
@@ -27,7 +27,7 @@ impl<'d> CaptureDecoder<'d> {
     }
 
     /// Reads files until they end or the output is done. With `has_thread`, another thread reads their packets.
-    pub fn files(&mut self, mut inputs: Vec<CaptureInput>, has_thread: bool, output: &mut dyn Sink) {
+    pub fn files(&mut self, mut inputs: Vec<CaptureInput>, has_thread: bool, output: &mut dyn SessionSink) {
         if has_thread {
             match ReadAhead::start(inputs) {
                 Ok(items) => return items.for_each(|item| self.item(item, output)),
@@ -40,7 +40,7 @@ impl<'d> CaptureDecoder<'d> {
 
     /// Processes an item. Returns whether more are wanted.
     #[inline]
-    pub fn item(&mut self, item: Item<'_>, output: &mut dyn Sink) -> bool {
+    pub fn item(&mut self, item: Item<'_>, output: &mut dyn SessionSink) -> bool {
         match item {
             Item::Segment(segment) => {
                 self.has_segments = true;

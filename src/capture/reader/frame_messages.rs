@@ -7,7 +7,7 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use super::selected::Selection;
-use super::{Frames, Identified, LOST, NO_SIZE, Note, Outcome, Reader, Sink, Stated};
+use super::{Frames, Identified, LOST, NO_SIZE, Note, Outcome, Reader, SessionSink, Sink, Stated};
 use crate::capture::tcp::PacketRef;
 use crate::capture::{Endpoint, Identity, Message, PendingRequest, RequestInfo, Summary, TopicNames};
 use crate::input::conversation::{Reason, Wanted};

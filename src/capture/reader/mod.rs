@@ -29,7 +29,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-pub use crate::capture::{Note, Sink};
+pub use crate::capture::{Note, SessionSink, Sink};
 pub use connection::Connection;
 #[doc(hidden)]
 pub use frame_messages::{FrameInput, FrameMessages, FrameReader};

@@ -13,7 +13,7 @@ use super::items::{Item, Items, Other};
 use super::live::{Live, Watcher};
 use super::relay::relayed;
 use super::selected::Selection;
-use super::{CaptureInput, Note, Outcome, Reader, Sink};
+use super::{CaptureInput, Note, Outcome, Reader, SessionSink, Sink};
 use crate::capture::KeptSummaries;
 
 /// The state of reading. The sink is passed to each step, so that its owner can use it in between.

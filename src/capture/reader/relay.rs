@@ -13,7 +13,7 @@ use super::Note;
 use super::selected::Selected;
 use crate::capture::batch::{Batch, Recorder, Replay};
 use crate::capture::tcp::Opening;
-use crate::capture::{CaptureNote, ClosedConnection, Gap, Message, Segment, Sink, TopicNames};
+use crate::capture::{CaptureNote, ClosedConnection, Gap, Message, Segment, SessionSink, Sink, TopicNames};
 use crate::protocol::decode::Frame;
 use crate::protocol::tree::Tree;
 
@@ -188,7 +188,9 @@ impl<'env, 't: 'env> Sink for Relay<'_, 'env, 't> {
     fn note(&mut self, note: &Note) -> io::Result<()> {
         self.directly(|target| target.output.note(note))
     }
+}
 
+impl<'env, 't: 'env> SessionSink for Relay<'_, 'env, 't> {
     #[inline]
     fn needs_summary(&mut self, frame: Frame<'_>, tree: &Tree) -> bool {
         self.can_record = self.recorder.can_record(frame, tree);

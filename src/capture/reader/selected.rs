@@ -4,7 +4,7 @@ use std::io;
 
 use super::note_scope::NoteScope;
 use super::topic_ids::LateNames;
-use super::{Note, Outcome, Sieve, Sink};
+use super::{Note, Outcome, SessionSink, Sieve, Sink};
 use crate::capture::tcp::Opening;
 use crate::capture::{
     CaptureNote, CaptureNoteKind, ClosedConnection, Filter, Gap, Identity, Message, Segment, TopicNames,
@@ -140,12 +140,13 @@ pub(super) struct Selected<'s> {
 impl Selected<'_> {
     /// Whether the sink looks at TCP segments.
     pub fn passes_segments(&mut self) -> bool {
-        self.sink.needs_segments()
+        self.sink.session_sink().is_some_and(|sink| sink.needs_segments())
     }
 
     /// Whether the sink or the filter looks at the bytes of records.
     pub fn uses_records(&mut self) -> bool {
-        self.sink.needs_records() || self.state.filter().is_some_and(|filter| filter.query.is_some())
+        self.sink.session_sink().is_none_or(|sink| sink.needs_records())
+            || self.state.filter().is_some_and(|filter| filter.query.is_some())
     }
 
     /// Flushes the sink if it has received anything since the last time.
@@ -205,7 +206,9 @@ impl Sink for Selected<'_> {
             scope.see(sieve.filter(), message, is_wanted);
         }
         if !is_wanted {
-            self.sink.skip(message, names);
+            if let Some(sink) = self.sink.session_sink() {
+                sink.skip(message, names);
+            }
             return Ok(());
         }
         message.tree.report_limits(&self.state.budget);
@@ -218,14 +221,16 @@ impl Sink for Selected<'_> {
         self.state.keep(self.sink.message(message, names));
         Ok(())
     }
+}
 
+impl SessionSink for Selected<'_> {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         let state = &mut *self.state;
         if state.filter().is_some_and(|filter| !filter.wants_note(note)) {
             return true;
         }
         state.is_malformed |= note.is_error();
-        if !self.sink.see_note(note) {
+        if self.sink.session_sink().is_some_and(|sink| !sink.see_note(note)) {
             return true;
         }
         if state.scope.as_mut().is_some_and(|scope| !scope.admits(note)) {
@@ -245,27 +250,34 @@ impl Sink for Selected<'_> {
     }
 
     fn connection(&mut self, number: u64, opening: &Opening) {
-        self.sink.connection(number, opening);
+        if let Some(sink) = self.sink.session_sink() {
+            sink.connection(number, opening);
+        }
     }
 
     fn see_gap(&mut self, gap: &Gap) {
-        self.sink.see_gap(gap);
+        if let Some(sink) = self.sink.session_sink() {
+            sink.see_gap(gap);
+        }
     }
 
     fn see_closed(&mut self, connection: &ClosedConnection) {
         if let Some(scope) = &mut self.state.scope {
             scope.close(connection.number);
         }
+        let Some(sink) = self.sink.session_sink() else { return };
         if self.state.filter().is_none_or(|filter| filter.wants_connection(connection)) {
-            self.sink.see_closed(connection);
+            sink.see_closed(connection);
         } else {
-            self.sink.skip_closed(connection);
+            sink.skip_closed(connection);
         }
     }
 
     #[inline]
     fn see_segment(&mut self, segment: &Segment<'_>) {
-        self.sink.see_segment(segment);
+        if let Some(sink) = self.sink.session_sink() {
+            sink.see_segment(segment);
+        }
     }
 
     fn is_done(&self) -> bool {

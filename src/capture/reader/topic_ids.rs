@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::io;
 
 use super::decoding::CaptureDecoder;
-use super::{CaptureInput, Reader, Sink};
+use super::{CaptureInput, Reader, SessionSink, Sink};
 use crate::capture::topic_names::{TopicId, parse_topic_id};
 use crate::capture::{Filter, Message, Settings, Summary, TopicNames};
 use crate::protocol::decode::Frame;
@@ -61,6 +61,12 @@ impl Sink for Discard {
         Ok(())
     }
 
+    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
+        Some(self)
+    }
+}
+
+impl SessionSink for Discard {
     fn needs_summary(&mut self, _: Frame<'_>, _: &Tree) -> bool {
         false
     }

@@ -2,7 +2,7 @@
 
 use super::event_queue::{Event, Queued};
 use super::recognition::Reason;
-use super::{SessionState, Sink, StreamHandler};
+use super::{SessionSink, SessionState, StreamHandler};
 use crate::capture::connection::SessionConnection;
 use crate::capture::tcp::{ConnectionId, Flow, GapReason, StreamPosition};
 use crate::capture::{Gap, GapKind, Side, Stretch, Time};
@@ -18,7 +18,7 @@ impl SessionState<'_> {
         flow: Flow,
         kind: GapKind,
         stretch: Stretch,
-        output: &mut dyn Sink,
+        output: &mut dyn SessionSink,
     ) {
         if conn.is_foreign() && kind != GapKind::Blackout {
             return;

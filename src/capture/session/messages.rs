@@ -1,7 +1,7 @@
 //! The steps of each message, from its complete frame to the sink.
 
 use super::decoding::{DecodedFrame, SummaryScope};
-use super::{KeptSummaries, SessionState, Sink};
+use super::{KeptSummaries, SessionSink, SessionState};
 use crate::capture::connection::{FrameExtent, SessionConnection};
 use crate::capture::dropped::Loss;
 use crate::capture::exchange::Question;
@@ -18,7 +18,7 @@ impl SessionState<'_> {
         extent: &FrameExtent,
         conn: &mut SessionConnection,
         flow: Flow,
-        output: &mut dyn Sink,
+        output: &mut dyn SessionSink,
     ) {
         let message = self.current.decode(bytes, extent, conn, flow);
         self.record_losses(&message, conn);
@@ -53,7 +53,7 @@ impl SessionState<'_> {
         &mut self,
         message: &DecodedFrame<'_>,
         conn: &mut SessionConnection,
-        output: &mut dyn Sink,
+        output: &mut dyn SessionSink,
     ) -> Option<Question> {
         let request = match &message.identity {
             Identity::Response(request) => request,
@@ -90,7 +90,7 @@ impl SessionState<'_> {
         &self,
         message: &DecodedFrame<'_>,
         keeps_summary: bool,
-        output: &mut dyn Sink,
+        output: &mut dyn SessionSink,
     ) -> SummaryScope {
         if output.needs_summary(message.frame, &self.current.tree) {
             SummaryScope::Everything
@@ -111,7 +111,7 @@ impl SessionState<'_> {
         own_client_id: Option<&str>,
         question: Option<Question>,
         conn: &SessionConnection,
-        output: &mut dyn Sink,
+        output: &mut dyn SessionSink,
     ) {
         let extent = message.extent;
         let (from, to) = conn.endpoints(message.flow);
@@ -160,7 +160,7 @@ impl SessionState<'_> {
         client_id: Option<&str>,
         keeps_summary: bool,
         conn: &mut SessionConnection,
-        output: &mut dyn Sink,
+        output: &mut dyn SessionSink,
     ) {
         let end = message.extent.last.time;
         if matches!(message.identity, Identity::Token) {

@@ -1,7 +1,7 @@
 //! Checks each message against the rules of a conversation.
 
 use super::decoding::DecodedFrame;
-use super::{SessionState, Sink};
+use super::{SessionSink, SessionState};
 use crate::capture::connection::SessionConnection;
 use crate::capture::exchange::{Irregularity, Question};
 use crate::capture::rules::abandoned;
@@ -36,7 +36,7 @@ impl RuleState {
         message: &DecodedFrame<'_>,
         question: Option<Question>,
         conn: &SessionConnection,
-        output: &mut dyn Sink,
+        output: &mut dyn SessionSink,
     ) {
         while let Some((rule, text)) = self.violations.pop() {
             let violation = Violation {

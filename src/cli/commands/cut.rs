@@ -11,6 +11,7 @@ use crate::cli::key_log::key_log;
 use crate::cli::packet_files::{Failure, OutputFile, decrypt_item, read_packets, refuse_streams};
 use crate::cli::streams::Output;
 use crate::cli::{output_files, settings};
+use kdissect::capture::SessionSink;
 use kdissect::capture::file::PacketWriter;
 use kdissect::capture::reader::PacketItem;
 use kdissect::capture::tcp::{ConnectionId, Flow, Opening, PacketRef};
@@ -155,6 +156,12 @@ impl<W: Write> Sink for Copy<'_, W> {
         Ok(())
     }
 
+    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
+        Some(self)
+    }
+}
+
+impl<W: Write> SessionSink for Copy<'_, W> {
     fn see_closed(&mut self, connection: &ClosedConnection) {
         self.packets.end(ConnectionId(connection.number), None, connection.first);
     }

@@ -10,12 +10,11 @@ use crate::cli::filter::{CaptureArgs, listed};
 use crate::cli::settings;
 use crate::cli::source::{Source, definitions};
 use crate::cli::streams::{Output, say, written};
-use kdissect::analysis::story::{Event, Selection, Story};
-use kdissect::capture::tcp::Opening;
-use kdissect::capture::{CaptureNote, ClosedConnection, Filter, Gap, Message, Segment, Time, TopicNames};
+use kdissect::Note;
+use kdissect::analysis::story::{Audience, Event, Selection, Story};
+use kdissect::capture::Time;
 use kdissect::render::Options;
 use kdissect::render::printer::{FORMATS, Form, Printer};
-use kdissect::{Note, Sink};
 
 const EXAMPLES: &str = "\
 Each line has the time since the first message (see --time), and the numbers of the messages as in `kdissect list`.
@@ -77,23 +76,12 @@ pub fn run(args: &FollowArgs) -> Result<Outcome, Error> {
     let printer = Printer::new(catalogue, args.format, options, settings::theme(&args.capture.color));
     let out = BufWriter::new(Output::show(!args.capture.color.no_pager));
     let lines = Lines { printer, out, time: args.capture.filter.time, previous: None, has_events: false };
-    // The story selects the topics within a message itself.
-    let any_group = (!filter.groups.is_empty()).then(|| Filter {
-        groups: Vec::new(),
-        topics: Vec::new(),
-        ..filter.clone()
-    });
-    let mut told = Told {
-        story: Story::new(catalogue, selection, budget::get()),
-        lines,
-        any_group,
-        has_messages: false,
-    };
-    let (outcome, result) = source.read((catalogue, &filter), false, &mut told);
+    let mut story = Story::new(catalogue, &filter, selection, budget::get(), lines);
+    let (outcome, result) = source.read((catalogue, &filter), false, &mut story);
     written(result)?;
-    let Told { story, mut lines, has_messages, .. } = told;
-    let (start, notes) = (story.start(), story.notes());
-    let result = story.finish().iter().try_for_each(|event| lines.write(event, start));
+    let has_messages = story.has_messages();
+    let notes = story.notes();
+    let (mut lines, result) = story.finish();
     written(result.and_then(|()| lines.out.flush()))?;
     if has_messages && !lines.has_events {
         say("no message matches");
@@ -110,15 +98,6 @@ pub fn run(args: &FollowArgs) -> Result<Outcome, Error> {
 }
 
 /// Writes the events of a story as soon as they are complete.
-struct Told<'c> {
-    story: Story<'c>,
-    lines: Lines<'c>,
-    /// The filter without its groups, if it has any.
-    any_group: Option<Filter>,
-    /// Whether any message matches the filter, which does not have the ids of producers.
-    has_messages: bool,
-}
-
 struct Lines<'c> {
     printer: Printer<'c>,
     out: BufWriter<Output>,
@@ -128,8 +107,8 @@ struct Lines<'c> {
     has_events: bool,
 }
 
-impl Lines<'_> {
-    fn write(&mut self, event: &Event, start: Option<Time>) -> io::Result<()> {
+impl Audience for Lines<'_> {
+    fn event(&mut self, event: &Event, start: Option<Time>) -> io::Result<()> {
         let time = event.times.map(|[first, _]| first);
         let origin = match self.time {
             TimeArg::Absolute => None,
@@ -139,72 +118,15 @@ impl Lines<'_> {
         (self.previous, self.has_events) = (time.or(self.previous), true);
         self.printer.event(&mut self.out, event, origin)
     }
-}
-
-impl Told<'_> {
-    fn write(&mut self) -> io::Result<()> {
-        let start = self.story.start();
-        self.story.events().try_for_each(|event| self.lines.write(&event, start))
-    }
-}
-
-impl Sink for Told<'_> {
-    fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
-        self.has_messages = true;
-        self.story.add(message, names, true);
-        self.write()
-    }
 
     fn note(&mut self, note: &Note) -> io::Result<()> {
         if note.failed_input.is_some() {
-            self.lines.out.flush()?;
+            self.out.flush()?;
         }
         tell(note)
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        self.lines.out.flush()
-    }
-
-    fn connection(&mut self, number: u64, opening: &Opening) {
-        self.story.add_connection(number, opening);
-    }
-
-    fn skip(&mut self, message: &Message<'_>, names: &TopicNames) {
-        if self.any_group.as_ref().is_some_and(|filter| filter.wants(message, None)) {
-            self.story.add_without_group(message, names);
-            // If this fails, so does writing the events that are still held back.
-            _ = self.write();
-        } else {
-            self.story.add(message, names, false);
-        }
-    }
-
-    fn needs_segments(&self) -> bool {
-        self.story.needs_segments()
-    }
-
-    fn see_segment(&mut self, segment: &Segment<'_>) {
-        self.story.add_segment(segment);
-    }
-
-    fn see_note(&mut self, note: &CaptureNote) -> bool {
-        self.story.add_note(note);
-        // Requests without a response are part of the story.
-        !matches!(note, CaptureNote::Unanswered { .. }) && !note.is_regular_tls()
-    }
-
-    fn see_gap(&mut self, gap: &Gap) {
-        self.story.add_gap(gap);
-    }
-
-    fn see_closed(&mut self, connection: &ClosedConnection) {
-        self.story.add_closed(connection, true);
-        // If this fails, so does writing the events that are still held back.
-        _ = self.write();
-    }
-
-    fn skip_closed(&mut self, connection: &ClosedConnection) {
-        self.story.add_closed(connection, false);
+        self.out.flush()
     }
 }

@@ -12,6 +12,7 @@ use crate::cli::report::ReportArgs;
 use crate::cli::rows::{RecordListArgs, RowSource};
 use crate::cli::source::{Product, definitions};
 use crate::cli::streams::{Output, written};
+use kdissect::capture::SessionSink;
 use kdissect::capture::{Filter, Message, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::render::capture::about::write_row;
@@ -195,6 +196,12 @@ impl Sink for Lines<'_> {
         result.and_then(|()| self.out.flush())
     }
 
+    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
+        Some(self)
+    }
+}
+
+impl SessionSink for Lines<'_> {
     fn needs_records(&self) -> bool {
         false
     }

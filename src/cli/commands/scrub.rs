@@ -12,6 +12,7 @@ use crate::cli::inputs::captures;
 use crate::cli::packet_files::{Failure, OutputFile, refuse_streams};
 use crate::cli::streams::{Output, say};
 use crate::cli::{budget, settings};
+use kdissect::capture::SessionSink;
 use kdissect::capture::tcp::{ConnectionId, Opening, PacketRef};
 use kdissect::capture::tls::Replica;
 use kdissect::capture::{
@@ -280,6 +281,12 @@ impl Sink for Scrubbed<'_> {
         if note.failed_input.is_some() && matches!(self.part, Part::Whole) { tell(note) } else { Ok(()) }
     }
 
+    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
+        Some(self)
+    }
+}
+
+impl SessionSink for Scrubbed<'_> {
     fn connection(&mut self, number: u64, opening: &Opening) {
         if self.part.has_connection(&opening.from, &opening.to, opening.packet) {
             let ends = [opening.from, opening.to].map(|end| self.endpoint(end));

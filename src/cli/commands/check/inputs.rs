@@ -120,17 +120,17 @@ impl Inputs {
                 source.rules = true;
                 let (outcome, result) = source.read(definitions, false, check);
                 // The reader does not look into records.
-                let has_bad_records = outcome == Outcome::Fine && check.conformance.is_malformed();
+                let has_bad_records = outcome == Outcome::Fine && check.conformance().is_malformed();
                 written(result).map(|()| (if has_bad_records { Outcome::Malformed } else { outcome }, origin))
             }
             Inputs::Others(sources, extent) => {
                 let frames = Frames::of(extent.stated(&args.messages, definitions.0)?);
-                let has_pasted_secret = read_others(sources, frames, definitions.0, &mut check.conformance)?;
+                let has_pasted_secret = read_others(sources, frames, definitions.0, check.conformance())?;
                 if has_pasted_secret {
                     origin.arguments.clear();
                 }
                 Ok((
-                    if check.conformance.is_malformed() { Outcome::Malformed } else { Outcome::Fine },
+                    if check.conformance().is_malformed() { Outcome::Malformed } else { Outcome::Fine },
                     origin,
                 ))
             }

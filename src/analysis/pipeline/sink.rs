@@ -1,0 +1,132 @@
+//! The sink that stands between a reader and everything that follows events.
+
+use std::io;
+
+use super::{Events, Patience};
+use crate::analysis::cluster::{ClientKey, Cluster};
+use crate::analysis::events::Event;
+use crate::capture::tcp::Opening;
+use crate::capture::{
+    CaptureNote, ClosedConnection, Gap, Message, Note, Segment, SessionSink, Sink, TopicNames,
+};
+use crate::protocol::layout::Catalogue;
+use crate::support::budget::Budget;
+
+/// Follows the events of a capture: statistics, a check or a story.
+pub(in crate::analysis) trait EventReceiver {
+    fn event(&mut self, event: &Event<'_>, cluster: &Cluster);
+
+    /// Whether a message becomes events. Those that the filter leaves out mostly do, since they explain the others.
+    fn admits(&mut self, _message: &Message<'_>, _is_selected: bool) -> bool {
+        true
+    }
+
+    /// Sees an admitted message once it has been read. Its events can still be waiting.
+    fn read(&mut self, _message: &Message<'_>, _client: ClientKey, _is_selected: bool) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// Sees a new TCP connection.
+    fn opened(&mut self, _number: u64, _opening: &Opening) {}
+
+    /// Sees a note about the capture. Returns whether its text is to be passed to [`EventReceiver::note`].
+    /// `is_waiting` says that it is about a request which the broker still held on purpose when the capture ended.
+    fn shows(&mut self, _note: &CaptureNote, _is_waiting: bool) -> bool {
+        true
+    }
+
+    fn note(&mut self, _note: &Note) -> io::Result<()> {
+        Ok(())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// Whether events are to have what only TCP segments show, such as round trips and retransmissions.
+    fn needs_segments(&self) -> bool {
+        false
+    }
+}
+
+/// Turns what a reader finds into events for a receiver.
+pub(in crate::analysis) struct EventSink<'c, R> {
+    pub events: Events<'c>,
+    pub receiver: R,
+}
+
+impl<'c, R: EventReceiver> EventSink<'c, R> {
+    pub fn new(catalogue: &'c Catalogue, patience: Patience, budget: &Budget, receiver: R) -> Self {
+        EventSink { events: Events::new(catalogue, patience, budget), receiver }
+    }
+
+    /// Passes on the remaining events.
+    pub fn finish(&mut self) {
+        self.events.finish(&mut |event, cluster| self.receiver.event(event, cluster));
+    }
+
+    fn add(&mut self, message: &Message<'_>, names: &TopicNames, is_selected: bool) -> io::Result<()> {
+        if !self.receiver.admits(message, is_selected) {
+            return Ok(());
+        }
+        let emit = &mut |event: &Event<'_>, cluster: &Cluster| self.receiver.event(event, cluster);
+        let client = self.events.message(message, names, is_selected, emit);
+        self.receiver.read(message, client, is_selected)
+    }
+}
+
+impl<R: EventReceiver> Sink for EventSink<'_, R> {
+    fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
+        self.add(message, names, true)
+    }
+
+    fn note(&mut self, note: &Note) -> io::Result<()> {
+        self.receiver.note(note)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.receiver.flush()
+    }
+
+    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
+        Some(self)
+    }
+}
+
+impl<R: EventReceiver> SessionSink for EventSink<'_, R> {
+    fn skip(&mut self, message: &Message<'_>, names: &TopicNames) {
+        // An output that has failed fails again for the next selected message, or at the end.
+        _ = self.add(message, names, false);
+    }
+
+    fn connection(&mut self, number: u64, opening: &Opening) {
+        self.receiver.opened(number, opening);
+    }
+
+    fn see_note(&mut self, note: &CaptureNote) -> bool {
+        let is_waiting = self.events.note(note, &mut |event, cluster| self.receiver.event(event, cluster));
+        self.receiver.shows(note, is_waiting) && !note.is_regular_tls()
+    }
+
+    fn see_gap(&mut self, gap: &Gap) {
+        self.events.gap(gap, &mut |event, cluster| self.receiver.event(event, cluster));
+    }
+
+    fn see_closed(&mut self, connection: &ClosedConnection) {
+        self.events.closed(connection, &mut |event, cluster| self.receiver.event(event, cluster));
+    }
+
+    fn skip_closed(&mut self, connection: &ClosedConnection) {
+        self.events.skip_closed(connection, &mut |event, cluster| self.receiver.event(event, cluster));
+    }
+
+    fn needs_segments(&self) -> bool {
+        self.receiver.needs_segments()
+    }
+
+    fn see_segment(&mut self, segment: &Segment<'_>) {
+        if self.receiver.needs_segments() {
+            self.events.segment(segment, &mut |event, cluster| self.receiver.event(event, cluster));
+        }
+    }
+}
