@@ -18,6 +18,7 @@ mod counts;
 pub mod coverage;
 pub mod events;
 pub mod findings;
+mod intervals;
 mod keys;
 mod latencies;
 pub mod ledger;

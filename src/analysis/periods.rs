@@ -1,6 +1,7 @@
 //! Times and periods in constant memory. Durations are in nanoseconds.
 
-use crate::capture::Time;
+use super::intervals::Intervals;
+use crate::capture::{Stretch, Time};
 
 pub(super) const MILLISECOND: i64 = 1_000_000;
 pub(super) const SECOND: i64 = 1000 * MILLISECOND;
@@ -17,7 +18,7 @@ pub(super) fn after(time: Time, duration: i64) -> Time {
 
 /// The periods in which something happened at least once per [`Periods::GAP`], in order.
 #[derive(Default, Debug)]
-pub(super) struct Periods(Vec<[Time; 2]>);
+pub(super) struct Periods(Intervals<Stretch>);
 
 impl Periods {
     const GAP: i64 = SECOND;
@@ -28,25 +29,21 @@ impl Periods {
     /// Adds a time. Connections can end in another order than they began.
     pub fn add(&mut self, time: Option<Time>) {
         let Some(time) = time else { return };
-        let place = self.0.iter().rposition(|[start, _]| *start <= time).map_or(0, |place| place + 1);
-        match self.0[..place].last_mut() {
-            Some([_, end]) if between(*end, time) <= Self::GAP => *end = time.max(*end),
-            _ => self.0.insert(place, [time, time]),
-        }
-        let pause = |place: &usize| between(self.0[place - 1][1], self.0[*place][0]);
-        if self.0.len() == Self::KEPT
-            && let Some(place) = (1..Self::KEPT - Self::LATEST).min_by_key(pause)
-        {
-            self.0[place - 1][1] = self.0.remove(place)[1];
+        let continued = self.previous(time).filter(|before| between(*before, time) <= Self::GAP);
+        self.0.insert(Stretch { from: continued.unwrap_or(time), to: time });
+        if self.0.all().len() == Self::KEPT {
+            let pauses = self.0.spaces().enumerate().take(Self::KEPT - Self::LATEST - 1);
+            let shortest = pauses.min_by_key(|(_, width)| *width).map(|(index, _)| index);
+            self.0.close_spaces(|index, _| Some(index) == shortest);
         }
     }
 
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = [Time; 2]> {
-        self.0.iter().copied()
+        self.0.all().iter().map(|period| [period.from, period.to])
     }
 
     pub fn last(&self) -> Option<Time> {
-        self.0.last().map(|[_, end]| *end)
+        self.0.all().last().map(|period| period.to)
     }
 
     /// The first time that it happened from `time` on.
@@ -90,7 +87,7 @@ mod tests {
         let mut periods = Periods::default();
         (0..500).filter(|step| !(11..20).contains(step)).for_each(|step| periods.add(Some(at(step * 2))));
         assert_eq!(periods.longest_pause([at(0), at(999)]), [at(20), at(40)]);
-        assert!(!periods.overlaps([at(21), at(39)]) && periods.0.len() < Periods::KEPT);
+        assert!(!periods.overlaps([at(21), at(39)]) && periods.iter().count() < Periods::KEPT);
         periods.add(Some(at(25)));
         assert_eq!((periods.next(at(21)), periods.previous(at(39))), (Some(at(25)), Some(at(25))));
     }

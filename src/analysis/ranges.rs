@@ -3,13 +3,15 @@
 use std::fmt;
 use std::ops::Range;
 
+use super::intervals::Intervals;
+
 /// The number of ranges that are listed. Beyond it, the lowest ones are only counted.
 const KEPT: usize = 32;
 
 /// A set of offsets. It is displayed with inclusive ends: `0-19, 25`.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct OffsetRanges {
-    ranges: Vec<Range<i64>>,
+    listed: Intervals<Range<i64>>,
     unlisted: u64,
 }
 
@@ -19,16 +21,16 @@ pub(super) fn length(range: &Range<i64>) -> u64 {
 }
 
 impl OffsetRanges {
-    pub(super) const EMPTY: OffsetRanges = OffsetRanges { ranges: Vec::new(), unlisted: 0 };
+    pub(super) const EMPTY: OffsetRanges = OffsetRanges { listed: Intervals::EMPTY, unlisted: 0 };
 
     /// The highest 32 ranges, in ascending order.
     pub fn ranges(&self) -> &[Range<i64>] {
-        &self.ranges
+        self.listed.all()
     }
 
     /// The number of offsets, including those before the listed ranges.
     pub fn count(&self) -> u64 {
-        self.ranges.iter().map(length).fold(self.unlisted, u64::saturating_add)
+        self.ranges().iter().map(length).fold(self.unlisted, u64::saturating_add)
     }
 
     /// The number of offsets before the listed ranges.
@@ -48,12 +50,12 @@ impl OffsetRanges {
     }
 
     pub(super) fn end(&self) -> Option<i64> {
-        self.ranges.last().map(|last| last.end)
+        self.ranges().last().map(|last| last.end)
     }
 
     /// Its parts within a range.
     pub(super) fn within(&self, Range { start, end }: Range<i64>) -> impl Iterator<Item = Range<i64>> {
-        let later = &self.ranges[self.ranges.partition_point(|range| range.end <= start)..];
+        let later = &self.ranges()[self.ranges().partition_point(|range| range.end <= start)..];
         later
             .iter()
             .map(move |range| range.start.max(start)..range.end.min(end))
@@ -65,27 +67,15 @@ impl OffsetRanges {
     }
 
     pub(super) fn insert(&mut self, new: Range<i64>) {
-        match self.ranges.last_mut() {
-            _ if new.is_empty() => return,
-            Some(last) if last.end == new.start => return last.end = new.end,
-            Some(_) => {}
-            None => self.ranges.reserve_exact(1),
+        if !new.is_empty() {
+            self.listed.insert(new);
+            self.abridge();
         }
-        let first = self.ranges.partition_point(|range| range.end < new.start);
-        let end = self.ranges.partition_point(|range| range.start <= new.end);
-        let joined = self.ranges.drain(first..end).fold(new, |a, b| a.start.min(b.start)..a.end.max(b.end));
-        self.ranges.insert(first, joined);
-        self.abridge();
     }
 
     pub(super) fn remove(&mut self, old: Range<i64>) {
-        let first = self.ranges.partition_point(|range| range.end <= old.start);
-        let end = self.ranges.partition_point(|range| range.start < old.end);
-        if first < end && !old.is_empty() {
-            let rest = [self.ranges[first].start..old.start, old.end..self.ranges[end - 1].end];
-            self.ranges.splice(first..end, rest.into_iter().filter(|part| !part.is_empty()));
-            self.abridge();
-        }
+        self.listed.remove(old);
+        self.abridge();
     }
 
     /// Moves the listed offsets of another set from an offset on to this one.
@@ -96,15 +86,15 @@ impl OffsetRanges {
 
     /// Removes all offsets that another set has or may have.
     pub(super) fn subtract(&mut self, other: &OffsetRanges) {
-        if let Some(first) = other.ranges.first().filter(|_| other.unlisted > 0) {
+        if let Some(first) = other.ranges().first().filter(|_| other.unlisted > 0) {
             self.remove(i64::MIN..first.start);
         }
-        other.ranges.iter().for_each(|range| self.remove(range.clone()));
+        other.ranges().iter().for_each(|range| self.remove(range.clone()));
     }
 
     fn abridge(&mut self) {
-        if self.ranges.len() > KEPT {
-            self.unlisted = self.unlisted.saturating_add(length(&self.ranges.remove(0)));
+        if self.ranges().len() > KEPT {
+            self.unlisted = self.unlisted.saturating_add(length(&self.listed.remove_first()));
         }
     }
 }
@@ -112,7 +102,7 @@ impl OffsetRanges {
 impl fmt::Display for OffsetRanges {
     /// More than three ranges are given by their number of offsets.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.ranges[..] {
+        match self.ranges() {
             _ if self.unlisted > 0 => write!(f, "{} offsets", self.count()),
             [first, _, _, .., last] => write!(f, "{} of {}-{}", self.count(), first.start, last.end - 1),
             few => few.iter().zip(["", ", ", ", "]).try_for_each(|(range, separator)| match length(range) {
@@ -147,8 +137,8 @@ mod tests {
                 model.retain(|offset| !range.contains(offset));
                 set.remove(range);
             }
-            assert!(set.ranges.iter().cloned().flatten().eq(model.iter().copied()));
-            assert!(set.ranges.windows(2).all(|pair| pair[0].end < pair[1].start));
+            assert!(set.ranges().iter().cloned().flatten().eq(model.iter().copied()));
+            assert!(set.ranges().windows(2).all(|pair| pair[0].end < pair[1].start));
         }
     }
 
@@ -160,6 +150,6 @@ mod tests {
             set.to_string()
         }));
         assert_eq!([&texts[1], &texts[3], &texts[99]], ["0-1, 3-4", "8 of 0-10", "200 offsets"]);
-        assert_eq!(set.ranges.len(), KEPT);
+        assert_eq!(set.ranges().len(), KEPT);
     }
 }

@@ -1,5 +1,6 @@
 //! A set of times in bounded memory.
 
+use crate::analysis::intervals::Intervals;
 use crate::capture::Stretch;
 use crate::support::budget::Account;
 
@@ -9,37 +10,33 @@ const MAX_STRETCHES: usize = 4096;
 /// Stretches in order, without overlap. If there is no room for one more, the closest ones are joined, so the set
 /// never loses a time.
 #[derive(Default)]
-pub(super) struct Stretches(Vec<Stretch>);
+pub(super) struct Stretches(Intervals<Stretch>);
 
 impl Stretches {
     /// The number of stretches for which there is always room.
     pub const FREE: usize = 2;
 
     /// Adds a stretch. `account` pays for more memory, if there is one.
-    pub fn add(&mut self, mut new: Stretch, account: Option<&mut Account>) {
-        let count = self.0.len();
+    pub fn add(&mut self, new: Stretch, account: Option<&mut Account>) {
+        let count = self.all().len();
         if count == self.0.capacity() {
-            let is_paid = || account.is_some_and(|account| account.try_take(count * size_of::<Stretch>()));
+            let is_paid = || account.is_some_and(|account| account.try_take(size_of_val(self.0.all())));
             if count == 0 || count < MAX_STRETCHES && is_paid() {
-                self.0.reserve_exact(count.max(Self::FREE));
+                self.0.reserve(count.max(Self::FREE));
             } else {
                 self.halve();
             }
         }
-        let touched = self.touching(new);
-        for old in &self.0[touched.clone()] {
-            new = Stretch { from: new.from.min(old.from), to: new.to.max(old.to) };
-        }
-        self.0.splice(touched, [new]);
+        self.0.insert(new);
     }
 
     /// The stretches that share a time with another one.
     pub fn within(&self, stretch: Stretch) -> &[Stretch] {
-        &self.0[self.touching(stretch)]
+        self.0.touching(&stretch)
     }
 
     pub fn all(&self) -> &[Stretch] {
-        &self.0
+        self.0.all()
     }
 
     /// The memory that an account has paid for, in bytes.
@@ -47,24 +44,12 @@ impl Stretches {
         self.0.capacity().saturating_sub(Self::FREE) * size_of::<Stretch>()
     }
 
-    fn touching(&self, stretch: Stretch) -> std::ops::Range<usize> {
-        self.0.partition_point(|old| old.to < stretch.from)
-            ..self.0.partition_point(|old| old.from <= stretch.to)
-    }
-
     /// Closes the shorter half of the spaces between the stretches, of which there are at least two.
     fn halve(&mut self) {
-        let space = |before: &Stretch, after: &Stretch| after.from.0.abs_diff(before.to.0);
-        let mut spaces: Vec<u64> = self.0.windows(2).map(|pair| space(&pair[0], &pair[1])).collect();
+        let mut spaces: Vec<u64> = self.0.spaces().collect();
         let middle = (spaces.len() - 1) / 2;
         let median = *spaces.select_nth_unstable(middle).1;
-        self.0.dedup_by(|after, before| {
-            let is_close = space(before, after) <= median;
-            if is_close {
-                before.to = after.to;
-            }
-            is_close
-        });
+        self.0.close_spaces(|_, width| width <= median);
     }
 }
 
