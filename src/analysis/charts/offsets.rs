@@ -60,12 +60,7 @@ enum Curve {
     Commit(AccountKey),
 }
 
-impl HeapSize for Curve {
-    /// It also pays for the result.
-    fn heap_size(&self) -> usize {
-        size_of::<Progress>()
-    }
-}
+impl HeapSize for Curve {}
 
 /// Collects the offsets.
 pub(super) struct Offsets {
@@ -76,7 +71,9 @@ pub(super) struct Offsets {
 
 impl Offsets {
     pub fn new(interval: i64, max_memory: usize, budget: &Budget) -> Offsets {
-        Offsets { series: Series::new(interval, max_memory), curves: Table::new(super::account(budget)) }
+        // A curve also pays for the result.
+        let curves = Table::new(super::account(budget)).with_value_heap(size_of::<Progress>());
+        Offsets { series: Series::new(interval, max_memory), curves }
     }
 
     /// Adds what a request or its response has changed in the ledger.

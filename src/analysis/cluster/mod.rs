@@ -244,7 +244,7 @@ struct Named<K, V>(Table<K, V>);
 
 impl<K: Hash + Eq + HeapSize, V> Named<K, V> {
     fn new(budget: &Budget, what: &'static str) -> Self {
-        Named(Table::new(budget.account(Share::Tables, what)))
+        Named(budget.table(what))
     }
 
     fn key<Q: Hash + Equivalent<K> + ?Sized>(&mut self, name: &Q, new: impl FnOnce() -> (K, V)) -> u32 {

@@ -8,7 +8,7 @@ use hashbrown::Equivalent;
 use super::{Details, Exchange, MemberFacts};
 use crate::analysis::keys::{ClusterKey, GroupKey, Placement, TopicKey, TransactionKey};
 use crate::capture::TopicNames;
-use crate::support::budget::{Budget, HeapSize, Share, Table};
+use crate::support::budget::{Budget, HeapSize, Table};
 
 /// All labels so far. Each is the index of its row.
 pub(in crate::analysis) struct Labels {
@@ -57,11 +57,9 @@ pub(in crate::analysis) enum Slot<'e> {
 impl Labels {
     pub fn new(budget: &Budget) -> Labels {
         Labels {
-            topics: Table::new(budget.account(Share::Tables, "some topics are not told apart")),
-            groups: Table::new(budget.account(Share::Tables, "some groups are not told apart")),
-            transactions: Table::new(
-                budget.account(Share::Tables, "some transactional ids are not told apart"),
-            ),
+            topics: budget.table("some topics are not told apart"),
+            groups: budget.table("some groups are not told apart"),
+            transactions: budget.table("some transactional ids are not told apart"),
             unnamed: 0,
         }
     }

@@ -8,7 +8,7 @@ use super::time::{Periods, SECOND};
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::connections::{ConnectionHistory, ConnectionIdentity, Fate, Phase};
 use crate::capture::{Side, Time};
-use crate::support::budget::{Budget, HeapSize, Share, Table};
+use crate::support::budget::{Budget, HeapSize, Table};
 
 /// The length from which on a phase is slow. Each has a few round trips and little work.
 pub(super) const SLOW_PHASE: i64 = SECOND;
@@ -76,14 +76,14 @@ pub(super) struct SlowPhases {
 
 impl HeapSize for Traits {
     fn heap_size(&self) -> usize {
-        self.identity.heap_size() + COHORT_MEMORY
+        self.identity.heap_size()
     }
 }
 
 impl Cohorts {
     pub fn new(budget: &Budget) -> Cohorts {
         Cohorts {
-            all: Table::new(budget.account(Share::Tables, "findings can be missing")),
+            all: budget.table(super::rows::MISSING).with_value_heap(COHORT_MEMORY),
             slow: Rows::new(budget),
         }
     }

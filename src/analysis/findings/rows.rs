@@ -4,7 +4,7 @@ use std::hash::Hash;
 
 use crate::support::budget::{Account, Budget, HeapSize, Share, Table};
 
-const MISSING: &str = "findings can be missing";
+pub(super) const MISSING: &str = "findings can be missing";
 
 /// The account for the findings themselves. The tables can be full, but at the end the buffers are free.
 pub(super) fn report_account(budget: &Budget) -> Account {
@@ -13,20 +13,17 @@ pub(super) fn report_account(budget: &Budget) -> Account {
 
 /// A [`Table`] with plain keys. Each row is also charged `HEAP` bytes for what its value owns, so rules need no
 /// bookkeeping for their examples and samples.
-pub(super) struct Rows<K, V, const HEAP: usize = 64>(Table<Charged<K, HEAP>, V>);
+pub(super) struct Rows<K, V, const HEAP: usize = 64>(Table<Plain<K>, V>);
 
+/// A key that can be copied, and so owns no memory.
 #[derive(Clone, PartialEq, Eq, Hash)]
-struct Charged<K, const HEAP: usize>(K);
+struct Plain<K>(K);
 
-impl<K, const HEAP: usize> HeapSize for Charged<K, HEAP> {
-    fn heap_size(&self) -> usize {
-        HEAP
-    }
-}
+impl<K: Copy> HeapSize for Plain<K> {}
 
 impl<K: Copy + Eq + Hash, V, const HEAP: usize> Rows<K, V, HEAP> {
     pub fn new(budget: &Budget) -> Self {
-        Rows(Table::new(budget.account(Share::Tables, MISSING)))
+        Rows(budget.table(MISSING).with_value_heap(HEAP))
     }
 
     /// The value of a key, which is added if it is new. `None` if the budget has no room, which is reported.
@@ -39,7 +36,7 @@ impl<K: Copy + Eq + Hash, V, const HEAP: usize> Rows<K, V, HEAP> {
 
     /// The same with a function that makes a new value.
     pub(crate) fn at_or(&mut self, key: K, new: impl FnOnce() -> V) -> Option<&mut V> {
-        self.0.get_or_insert_with(&Charged::<K, HEAP>(key), || (Charged(key), new()))
+        self.0.get_or_insert_with(&Plain(key), || (Plain(key), new()))
     }
 
     /// Changes the value of a key, which is added if it is new.
@@ -58,20 +55,20 @@ impl<K: Copy + Eq + Hash, V, const HEAP: usize> Rows<K, V, HEAP> {
     }
 
     pub fn set(&mut self, key: K, value: V) {
-        self.0.insert(Charged(key), value);
+        self.0.insert(Plain(key), value);
     }
 
     // In healthy traffic most tables stay empty, and then no key is hashed.
     pub fn get(&self, key: K) -> Option<&V> {
-        if self.is_empty() { None } else { self.0.get(&Charged::<K, HEAP>(key)) }
+        if self.is_empty() { None } else { self.0.get(&Plain(key)) }
     }
 
     pub fn get_mut(&mut self, key: K) -> Option<&mut V> {
-        if self.is_empty() { None } else { self.0.get_mut(&Charged::<K, HEAP>(key)) }
+        if self.is_empty() { None } else { self.0.get_mut(&Plain(key)) }
     }
 
     pub fn remove(&mut self, key: K) -> Option<V> {
-        if self.is_empty() { None } else { self.0.remove(&Charged::<K, HEAP>(key)) }
+        if self.is_empty() { None } else { self.0.remove(&Plain(key)) }
     }
 
     pub fn is_empty(&self) -> bool {

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::delays::{Mark, age};
 use super::readers::Track;
-use super::{AccountKey, Charged, Delays, Delivery, Entry, Ledger, Reader, ReaderAccount, Transit};
+use super::{AccountKey, Delays, Delivery, Entry, Ledger, Reader, ReaderAccount, Transit};
 use crate::analysis::cluster::{ClientKey, Cluster, TopicKey};
 use crate::analysis::events::{Exchange, Fetch, Fetched, Handling, Status, batches};
 use crate::analysis::periods::between;
@@ -152,7 +152,7 @@ impl Ledger {
     fn add_transits(&mut self, account: usize, offsets: Range<i64>, exchange: &Exchange) -> Option<i64> {
         let (account, mut longest) = (self.accounts.at(account).1, None);
         let new = account.passed.end().map_or(offsets.start, |end| end.max(offsets.start))..offsets.end;
-        for write in self.logs.get(&Charged(account.partition))?.writes.within(new) {
+        for write in self.logs.get(&account.partition)?.writes.within(new) {
             let delay = between(write.time, exchange.last().time);
             Transit::add(&mut self.transits, account, account.partition.topic, write, delay);
             longest = longest.max(Some(delay));

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::delays::{Mark, Marks, age};
 use super::readers::SEARCHED;
-use super::{AccountKey, Charged, Delays, Entry, Ledger, OffsetRanges, Transit, Write};
+use super::{AccountKey, Delays, Entry, Ledger, OffsetRanges, Transit, Write};
 use crate::analysis::cluster::{Change, ClientKey, Cluster, PartitionKey, TopicKey};
 use crate::analysis::events::{Details, Exchange, Listed, Outcome, Produced, Stamp, Status};
 use crate::analysis::periods::between;
@@ -66,7 +66,7 @@ impl Log {
 impl Ledger {
     /// The index of a log. A topic that was created again starts with empty books.
     pub(super) fn open_log(&mut self, partition: PartitionKey, cluster: &Cluster) -> Option<usize> {
-        let (key, incarnation) = (Charged(partition), cluster.topic(partition.topic)?.incarnation);
+        let (key, incarnation) = (partition, cluster.topic(partition.topic)?.incarnation);
         let index = self.logs.index_or_insert_with(&key, || (key, Log { incarnation, ..Log::default() }))?;
         let log = self.logs.at_mut(index);
         if std::mem::replace(&mut log.incarnation, incarnation) != incarnation {
@@ -80,7 +80,7 @@ impl Ledger {
     pub(super) fn truncate_logs(&mut self, cluster: &Cluster) {
         for (partition, change) in cluster.changes() {
             let Change::Truncated(offsets) = change else { continue };
-            let Some(log) = self.logs.get_mut(&Charged(*partition)) else { continue };
+            let Some(log) = self.logs.get_mut(partition) else { continue };
             log.written.remove(offsets.clone());
             log.writes = Marks::default();
             if log.end.is_some_and(|end| offsets.contains(&end)) {

@@ -33,13 +33,13 @@ pub use super::ranges::OffsetRanges;
 use super::cluster::{ClientKey, Cluster, PartitionKey, TopicKey, TransactionKey};
 use super::events::{Details, Event, Exchange, Fetch};
 use crate::capture::Time;
-use crate::support::budget::{Budget, HeapSize, Share, Table};
+use crate::support::budget::{Budget, HeapSize, Table};
 use crate::support::sort::IndexSort;
 
 /// The accounts of all partitions.
 pub struct Ledger {
-    logs: Table<Charged<PartitionKey>, Log>,
-    accounts: Table<Charged<(Reader, PartitionKey)>, ReaderAccount>,
+    logs: Table<PartitionKey, Log>,
+    accounts: Table<(Reader, PartitionKey), ReaderAccount>,
     readers: readers::Readers,
     deletions: Table<TopicKey, Deletion>,
     sendings: Table<(TopicKey, ClientKey), Sending>,
@@ -50,15 +50,8 @@ pub struct Ledger {
     budget: Budget,
 }
 
-/// A key that also pays for the ranges and samples of its value. They are bounded, and mostly far from their bounds.
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
-struct Charged<K>(K);
-
-impl<K> HeapSize for Charged<K> {
-    fn heap_size(&self) -> usize {
-        384
-    }
-}
+/// The memory for the ranges and samples of a log or an account. They are bounded, and mostly far from their bounds.
+const BOOKS_MEMORY: usize = 384;
 
 /// The times from the acknowledgments of one producer to the deliveries to one reader.
 struct Transit {
@@ -116,14 +109,14 @@ pub struct Commit {
 }
 
 fn table<K: Hash + Eq + HeapSize, V>(budget: &Budget) -> Table<K, V> {
-    Table::new(budget.account(Share::Tables, "the ledger lacks partitions or readers"))
+    budget.table("the ledger lacks partitions or readers")
 }
 
 impl Ledger {
     pub fn new(budget: &Budget) -> Ledger {
         Ledger {
-            logs: table(budget),
-            accounts: table(budget),
+            logs: table(budget).with_value_heap(BOOKS_MEMORY),
+            accounts: table(budget).with_value_heap(BOOKS_MEMORY),
             readers: readers::Readers::new(budget),
             deletions: table(budget),
             sendings: table(budget),
@@ -171,11 +164,11 @@ impl Ledger {
     }
 
     pub fn log(&self, partition: PartitionKey) -> Option<&Log> {
-        self.logs.get(&Charged(partition))
+        self.logs.get(&partition)
     }
 
     pub fn logs(&self) -> impl Iterator<Item = (PartitionKey, &Log)> {
-        self.logs.iter().map(|(key, log)| (key.0, log))
+        self.logs.iter().map(|(key, log)| (*key, log))
     }
 
     pub fn account(&self, key: AccountKey) -> &ReaderAccount {

@@ -3,7 +3,7 @@
 //! A Fetch request does not name its group. It belongs to the group whose offset its client has just looked up, or
 //! whose offset it goes on to commit. A new connection continues the account that its client has left.
 
-use super::{AccountKey, Charged, Ledger, Reader, ReaderAccount, table};
+use super::{AccountKey, Ledger, Reader, ReaderAccount, table};
 use crate::analysis::cluster::{ClientKey, Cluster, GroupKey, PartitionKey};
 use crate::analysis::events::{CutRecords, Details, Exchange, Listed, Status};
 use crate::capture::{Endpoint, Time};
@@ -133,7 +133,7 @@ impl Ledger {
     }
 
     pub(super) fn find(&self, reader: Reader, partition: PartitionKey) -> Option<AccountKey> {
-        self.accounts.get(&Charged((reader, partition))).map(|account| account.key)
+        self.accounts.get(&(reader, partition)).map(|account| account.key)
     }
 
     pub(super) fn has_twin(&self, client: ClientKey, partition: PartitionKey) -> bool {
@@ -154,9 +154,8 @@ impl Ledger {
     ) -> Option<AccountKey> {
         let (log, key) =
             (self.open_log(partition, cluster)?, AccountKey(self.accounts.len().try_into().ok()?));
-        let is_added = self
-            .accounts
-            .insert(Charged((reader, partition)), ReaderAccount::new(key, reader, partition, client));
+        let is_added =
+            self.accounts.insert((reader, partition), ReaderAccount::new(key, reader, partition, client));
         self.logs.at_mut(log).accounts.extend(is_added.then_some(key));
         is_added.then_some(key)
     }
@@ -179,7 +178,7 @@ impl Ledger {
         let earlier = own
             .or_else(|| Some(self.recent_accounts(partition).find(|one| self.reader_of(one) == reader)?.key));
         let Some(key) = earlier else { return self.open(reader, partition, by, cluster) };
-        if self.accounts.rename(key.index(), Charged((reader, partition))) {
+        if self.accounts.rename(key.index(), (reader, partition)) {
             self.accounts.at_mut(key.index()).reader = reader;
         }
         Some(key)

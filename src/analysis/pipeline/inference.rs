@@ -12,7 +12,7 @@ use super::step::Labeled;
 use crate::analysis::cluster::{ClientKey, ClusterKey, Clusters, PartitionKey, Placement, TopicKey};
 use crate::analysis::events::labels::{Labels, Tie};
 use crate::analysis::events::{Details, Fetch, Fetched, Status, batches};
-use crate::support::budget::{Budget, HeapSize, Share, Table};
+use crate::support::budget::{Budget, HeapSize, Table};
 
 /// The number of batches of a topic that are kept.
 const BATCHES: u8 = 16;
@@ -261,7 +261,7 @@ impl<'u> Untied<'u> {
 }
 
 fn table<K: Hash + Eq + HeapSize, V>(budget: &Budget) -> Table<K, V> {
-    Table::new(budget.account(Share::Tables, "some clues to the names of topic ids were left out"))
+    budget.table("some clues to the names of topic ids were left out")
 }
 
 fn include(spans: &mut Table<Consumption, Span>, key: Consumption, offset: i64, is_requested: bool) {

@@ -33,7 +33,7 @@ use crate::capture::{
 use crate::protocol::api_keys::{JOIN_GROUP, SASL_AUTHENTICATE};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
-use crate::support::budget::{Budget, HeapSize, Share, Table};
+use crate::support::budget::{Budget, HeapSize, Table};
 use answers::KnownTopic;
 pub use event::Event;
 use event::{Narrator, Step};
@@ -97,7 +97,7 @@ struct Teller<'c> {
 }
 
 fn table<K: Hash + Eq + HeapSize, V>(budget: &Budget) -> Table<K, V> {
-    Table::new(budget.account(Share::Tables, "the story lacks connections, or confuses clients"))
+    budget.table("the story lacks connections, or confuses clients")
 }
 
 fn has_whole_answer(exchange: &Exchange) -> bool {

@@ -7,6 +7,7 @@ pub(crate) mod system;
 mod table;
 
 use std::fmt;
+use std::hash::Hash;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -102,6 +103,11 @@ impl Budget {
     /// Opens an account on a share. `what` is reported if the share runs out; see [`Incomplete::what`].
     pub fn account(&self, share: Share, what: &'static str) -> Account {
         Account { budget: self.clone(), share, what, taken: 0 }
+    }
+
+    /// Creates a table on the share for tables. `what` is reported if a row has no room.
+    pub fn table<K: Hash + Eq + HeapSize, V>(&self, what: &'static str) -> Table<K, V> {
+        Table::new(self.account(Share::Tables, what))
     }
 
     /// Records that something was left out for lack of memory.

@@ -53,12 +53,26 @@ pub struct Table<K, V> {
     indexes: Indexes,
     hasher: RandomState,
     account: Account,
+    /// What each row pays for the memory that its value owns.
+    value_heap: usize,
 }
 
 impl<K: Hash + Eq + HeapSize, V> Table<K, V> {
     /// An empty table.
     pub fn new(account: Account) -> Self {
-        Table { rows: Vec::new(), indexes: Indexes::default(), hasher: RandomState::default(), account }
+        Table {
+            rows: Vec::new(),
+            indexes: Indexes::default(),
+            hasher: RandomState::default(),
+            account,
+            value_heap: 0,
+        }
+    }
+
+    /// Lets each row also pay this many bytes for what its value owns. That suits values of a bounded size, which
+    /// then need no bookkeeping.
+    pub fn with_value_heap(self, bytes: usize) -> Self {
+        Table { value_heap: bytes, ..self }
     }
 
     /// The account, for memory that the values own.
@@ -132,12 +146,12 @@ impl<K: Hash + Eq + HeapSize, V> Table<K, V> {
 
     /// Gives the row with an index a key that no row has. Returns `false` if the budget has no room, which is reported.
     pub fn rename(&mut self, index: usize, key: K) -> bool {
-        let Table { rows, indexes, hasher, account } = self;
-        if !account.take(Self::cost(&key)) {
+        if !self.account.take(self.cost(&key)) {
             return false;
         }
-        let old = std::mem::replace(&mut rows[index].0, key);
-        account.release(Self::cost(&old));
+        let old = std::mem::replace(&mut self.rows[index].0, key);
+        self.account.release(self.cost(&old));
+        let Table { rows, indexes, hasher, .. } = self;
         indexes.remove(hasher.hash_one(&old), index);
         indexes.insert(index, &|index| hasher.hash_one(&rows[index].0));
         true
@@ -181,12 +195,12 @@ impl<K: Hash + Eq + HeapSize, V> Table<K, V> {
     }
 
     /// The memory of a row, with its part of the spare capacity of rows and indexes.
-    fn cost(key: &K) -> usize {
-        size_of::<(K, V)>() * 5 / 4 + 3 * size_of::<usize>() + key.heap_size()
+    fn cost(&self, key: &K) -> usize {
+        size_of::<(K, V)>() * 5 / 4 + 3 * size_of::<usize>() + key.heap_size() + self.value_heap
     }
 
     fn push(&mut self, row: (K, V)) -> Option<&mut V> {
-        if !self.account.take(Self::cost(&row.0)) {
+        if !self.account.take(self.cost(&row.0)) {
             return None;
         }
         let Table { rows, indexes, hasher, .. } = self;
@@ -199,9 +213,9 @@ impl<K: Hash + Eq + HeapSize, V> Table<K, V> {
     }
 
     fn remove_at(&mut self, index: usize) -> V {
-        let Table { rows, indexes, hasher, account } = self;
-        let (key, value) = rows.swap_remove(index);
-        account.release(Self::cost(&key));
+        let (key, value) = self.rows.swap_remove(index);
+        self.account.release(self.cost(&key));
+        let Table { rows, indexes, hasher, .. } = self;
         indexes.remove(hasher.hash_one(&key), index);
         if let Some((moved, _)) = rows.get(index) {
             indexes.replace(hasher.hash_one(moved), rows.len(), index);

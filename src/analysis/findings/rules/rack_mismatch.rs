@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::prelude::*;
-use crate::support::budget::{Share, Table};
+use crate::support::budget::Table;
 
 pub(super) static KIND: Kind = Kind {
     id: "rack-mismatch",
@@ -35,7 +35,7 @@ struct Reads {
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(Table::new(budget.account(Share::Tables, "findings can be missing")))
+        State(budget.table("findings can be missing"))
     }
 
     fn fetched(&mut self, exchange: &Exchange, fetch: &Fetch, cluster: &Cluster) {

@@ -2,7 +2,7 @@
 
 use super::prelude::*;
 use crate::capture::{ConnectionNote, ProxyRefusal};
-use crate::support::budget::{HeapSize, Share, Table};
+use crate::support::budget::{HeapSize, Table};
 
 pub(super) static KIND: Kind = Kind {
     id: "tunnel-refused",
@@ -43,7 +43,7 @@ pub(super) struct State(Table<Tunnel, Attempts>);
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(Table::new(budget.account(Share::Tables, "some tunnels were not judged")))
+        State(budget.table("some tunnels were not judged"))
     }
 
     fn note(&mut self, note: &CaptureNote) {
