@@ -32,6 +32,7 @@ pub use transaction::TransactionCounts;
 
 use super::cluster::Cluster;
 use super::events::{Event, Sent};
+use super::ledger::{Entry, Ledger, Recount};
 use super::{Table, TableKind};
 use crate::capture::Filter;
 use crate::support::budget::Budget;
@@ -49,7 +50,10 @@ trait Counter: Send {
     /// Receives any other event.
     fn event(&mut self, _event: &Event<'_>, _cluster: &Cluster) {}
 
-    fn finish(&mut self, top: usize, cluster: &Cluster) -> Table;
+    /// Receives a correction of the records in earlier Fetch responses that match the filter.
+    fn recount(&mut self, _recount: &Recount, _cluster: &Cluster) {}
+
+    fn finish(&mut self, top: usize, cluster: &Cluster, ledger: &Ledger) -> Table;
 }
 
 /// Collects tables from events.
@@ -74,7 +78,7 @@ impl Tables {
                     Box::new(partition::Partitions::new(*kind == TableKind::Topic, filter, budget))
                 }
                 TableKind::Ledger | TableKind::Flow => {
-                    Box::new(ledger::Books::new(*kind == TableKind::Flow, filter, budget))
+                    Box::new(ledger::Books::new(*kind == TableKind::Flow, filter))
                 }
                 TableKind::Leader => Box::new(history::Leaders::new(filter)),
                 TableKind::Follower => Box::new(history::Followers::new(filter)),
@@ -102,8 +106,21 @@ impl Tables {
         self.kinds.contains(&TableKind::Connection) || self.kinds.contains(&TableKind::Profile)
     }
 
+    /// Whether a table has what consumers got.
+    pub(super) fn needs_ledger(&self) -> bool {
+        use TableKind::{Flow, Ledger, Partition, Profile, Topic};
+        self.kinds.iter().any(|kind| matches!(kind, Topic | Partition | Profile | Ledger | Flow))
+    }
+
     /// Adds an event.
-    pub fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
+    pub fn event(&mut self, event: &Event<'_>, cluster: &Cluster, ledger: &Ledger) {
+        for entry in ledger.news() {
+            if let Entry::Recounted(recount) = entry
+                && recount.is_selected
+            {
+                self.counters.iter_mut().for_each(|counter| counter.recount(recount, cluster));
+            }
+        }
         let is_usual =
             !matches!(event, Event::Sent(_) | Event::Skipped(_) | Event::Noted(_) | Event::FullWindow(_));
         for counter in &mut self.counters {
@@ -119,9 +136,9 @@ impl Tables {
     }
 
     /// Returns the tables.
-    pub fn finish(self, cluster: &Cluster) -> Vec<Table> {
+    pub fn finish(self, cluster: &Cluster, ledger: &Ledger) -> Vec<Table> {
         let mut tables: Vec<Table> =
-            self.counters.into_iter().map(|mut counter| counter.finish(self.top, cluster)).collect();
+            self.counters.into_iter().map(|mut counter| counter.finish(self.top, cluster, ledger)).collect();
         if tables.get(self.kinds.len()).is_some_and(Table::is_empty) {
             tables.pop();
         }

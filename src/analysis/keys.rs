@@ -50,6 +50,18 @@ pub struct PartitionKey {
 
 impl HeapSize for PartitionKey {}
 
+/// A reader of a partition, by the index of its account in the ledger.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct AccountKey(pub(super) u32);
+
+impl AccountKey {
+    pub(super) fn index(self) -> usize {
+        self.0 as usize
+    }
+}
+
+impl HeapSize for AccountKey {}
+
 /// A broker of a cluster.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct NodeKey {

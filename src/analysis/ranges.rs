@@ -4,6 +4,7 @@ use std::fmt;
 use std::ops::Range;
 
 use super::intervals::Intervals;
+use crate::support::budget::Account;
 
 /// The number of ranges that are listed. Beyond it, the lowest ones are only counted.
 const KEPT: usize = 32;
@@ -13,6 +14,8 @@ const KEPT: usize = 32;
 pub struct OffsetRanges {
     listed: Intervals<Range<i64>>,
     unlisted: u64,
+    /// The number of ranges beyond [`KEPT`] for which memory was paid.
+    extra: usize,
 }
 
 /// The number of offsets in a range.
@@ -21,7 +24,7 @@ pub(super) fn length(range: &Range<i64>) -> u64 {
 }
 
 impl OffsetRanges {
-    pub(super) const EMPTY: OffsetRanges = OffsetRanges { listed: Intervals::EMPTY, unlisted: 0 };
+    pub(super) const EMPTY: OffsetRanges = OffsetRanges { listed: Intervals::EMPTY, unlisted: 0, extra: 0 };
 
     /// The highest 32 ranges, in ascending order.
     pub fn ranges(&self) -> &[Range<i64>] {
@@ -92,8 +95,25 @@ impl OffsetRanges {
         other.ranges().iter().for_each(|range| self.remove(range.clone()));
     }
 
+    /// Makes room for another range if the budget allows, so that none becomes unlisted.
+    pub(super) fn make_room(&mut self, memory: &mut Account) {
+        let room = KEPT + self.extra;
+        if self.ranges().len() == room && memory.take(room * size_of::<Range<i64>>()) {
+            self.extra += room;
+        }
+    }
+
+    /// A copy with no more ranges than tables list.
+    pub(super) fn abridged(&self) -> OffsetRanges {
+        let (lower, highest) = self.ranges().split_at(self.ranges().len().saturating_sub(KEPT));
+        let mut copy = OffsetRanges::EMPTY;
+        copy.unlisted = lower.iter().map(length).fold(self.unlisted, u64::saturating_add);
+        highest.iter().for_each(|range| copy.insert(range.clone()));
+        copy
+    }
+
     fn abridge(&mut self) {
-        if self.ranges().len() > KEPT {
+        if self.ranges().len() > KEPT + self.extra {
             self.unlisted = self.unlisted.saturating_add(length(&self.listed.remove_first()));
         }
     }

@@ -4,6 +4,7 @@ use std::io;
 
 use super::cluster::Cluster;
 use super::events::Event;
+use super::ledger::Ledger;
 use super::omissions::Omissions;
 use super::pipeline::{EventReceiver, EventSink, Patience};
 use super::timeline::{OverTime, Timeline};
@@ -31,8 +32,8 @@ struct Collected<'d> {
 }
 
 impl EventReceiver for Collected<'_> {
-    fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
-        self.tables.event(event, cluster);
+    fn event(&mut self, event: &Event<'_>, cluster: &Cluster, ledger: &Ledger) {
+        self.tables.event(event, cluster, ledger);
         if let Some(timeline) = &mut self.timeline {
             timeline.event(event);
         }
@@ -53,6 +54,10 @@ impl EventReceiver for Collected<'_> {
     fn note(&mut self, note: &Note) -> io::Result<()> {
         (self.on_note)(note);
         Ok(())
+    }
+
+    fn needs_ledger(&self) -> bool {
+        self.tables.needs_ledger()
     }
 
     fn needs_segments(&self) -> bool {
@@ -131,7 +136,10 @@ impl<'d> Statistics<'d> {
                 on_note(&Note::new(text));
             }
         }
-        (tables.finish(cluster), timeline.map(|timeline| timeline.finish(self.top)))
+        (
+            tables.finish(cluster, self.sink.events.ledger()),
+            timeline.map(|timeline| timeline.finish(self.top)),
+        )
     }
 }
 

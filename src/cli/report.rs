@@ -129,7 +129,7 @@ pub fn write_of(
     let (outcome, origin) = inputs.read(args, (catalogue, &filter), &mut check)?;
     let (findings, (tables, charts, failed)) =
         check.finish(|Collected { tables, charts, failed }, cluster, ledger| {
-            (tables.finish(cluster), charts.finish(top, cluster, ledger), failed)
+            (tables.finish(cluster, ledger), charts.finish(top, cluster, ledger), failed)
         });
     let printer = Printer::new(catalogue, Form::Html, Options::default(), Theme::plain());
     let messages = match is_kept {
@@ -171,13 +171,10 @@ impl Listener for Collected {
         tell(note)
     }
 
-    fn booked(&mut self, event: &Event<'_>, ledger: &Ledger) {
-        self.charts.booked(event, ledger);
-    }
-
-    fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
-        self.tables.event(event, cluster);
+    fn event(&mut self, event: &Event<'_>, cluster: &Cluster, ledger: &Ledger) {
+        self.tables.event(event, cluster, ledger);
         self.charts.event(event, cluster);
+        self.charts.booked(event, ledger);
         if let Event::Completed(exchange, _) = event
             && !exchange.errors.is_empty()
             && self.failed.len() < MAX_FAILED

@@ -6,8 +6,9 @@ use std::path::Path;
 use crate::common::files_below;
 
 /// The lower parts in their order. None may use a later one, or a part that is not listed.
-const LOWER: [&str; 13] = [
+const LOWER: [&str; 14] = [
     "names",
+    "intervals",
     "periods",
     "ranges",
     "keys",
@@ -17,8 +18,8 @@ const LOWER: [&str; 13] = [
     "settings",
     "coverage",
     "cluster",
-    "pipeline",
     "ledger",
+    "pipeline",
     "connections",
 ];
 

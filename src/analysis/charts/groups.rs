@@ -212,6 +212,7 @@ impl Group {
 mod tests {
     use super::*;
     use crate::analysis::events::Event;
+    use crate::analysis::ledger::Ledger;
     use crate::analysis::pipeline::{EventReceiver, EventSink, Patience};
     use crate::analysis::testing::{CATALOGUE, Conversation};
     use crate::protocol::layout::value::Value;
@@ -230,7 +231,7 @@ mod tests {
     }
 
     impl EventReceiver for Groups {
-        fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
+        fn event(&mut self, event: &Event<'_>, cluster: &Cluster, _: &Ledger) {
             if let Event::Completed(exchange, _) = event {
                 self.add(exchange, cluster);
             }

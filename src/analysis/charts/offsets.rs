@@ -101,6 +101,7 @@ impl Offsets {
                 }
                 Entry::Delivered(key, _) => set(Curve::Position(*key)),
                 Entry::Committed(key, _) => set(Curve::Commit(*key)),
+                Entry::Recounted(_) => {}
             }
         }
         match &exchange.details {

@@ -7,7 +7,7 @@ mod clusters;
 mod groups;
 mod history;
 mod naming;
-mod positions;
+mod sessions;
 #[cfg(test)]
 mod tests;
 mod topics;
@@ -74,7 +74,7 @@ pub struct Cluster {
     /// What the last outcome has added to the histories of partitions.
     changes: Vec<(PartitionKey, Change)>,
     fetchers: Table<FetcherKey, Fetcher>,
-    positions: positions::Positions,
+    sessions: sessions::Sessions,
     groups: Named<Scoped, Group>,
     transactions: Named<Scoped, Transaction>,
     /// The transactional id of each producer id.
@@ -103,7 +103,7 @@ impl Cluster {
             topics: topics::Topics::new(budget),
             changes: Vec::new(),
             fetchers: table(budget),
-            positions: positions::Positions::new(budget),
+            sessions: sessions::Sessions::new(budget),
             groups: Named::new(budget, "some groups are not told apart"),
             transactions: Named::new(budget, "some transactional ids are not told apart"),
             producers: table(budget),
@@ -212,12 +212,20 @@ impl Cluster {
     /// Adds a completed exchange, and fills in what follows from earlier ones. `frame` is the response.
     pub(super) fn add_outcome(&mut self, exchange: &mut Exchange, frame: &[u8]) {
         self.add_to_histories(exchange, frame);
-        self.add_positions(exchange, frame);
+        if let Details::Fetch(fetch) = &mut exchange.details {
+            fetch.read_batches(frame, &self.budget);
+        }
+        self.add_to_sessions(exchange);
         self.add_to_followers(exchange);
         self.add_to_topics(exchange);
         self.add_to_groups(exchange);
         self.add_to_brokers(exchange);
         self.add_to_transactions(exchange);
+    }
+
+    /// Adds the end of a connection.
+    pub(super) fn close(&mut self, connection: u64) {
+        self.end_session(connection);
     }
 }
 

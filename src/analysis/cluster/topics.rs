@@ -93,7 +93,7 @@ impl Cluster {
     }
 
     /// The key that a partition had before the name of its topic was known.
-    pub(super) fn former(&self, key: PartitionKey) -> Option<PartitionKey> {
+    pub(in crate::analysis) fn former(&self, key: PartitionKey) -> Option<PartitionKey> {
         Some(PartitionKey { topic: self.topic(key.topic)?.former?, ..key })
     }
 

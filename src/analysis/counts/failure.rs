@@ -6,6 +6,7 @@ use super::Counter;
 use crate::analysis::Table;
 use crate::analysis::cluster::Cluster;
 use crate::analysis::events::Event;
+use crate::analysis::ledger::Ledger;
 use crate::analysis::rows::Rows;
 use crate::capture::Filter;
 use crate::support::budget::{Budget, HeapSize};
@@ -56,7 +57,7 @@ impl Counter for Failures {
         }
     }
 
-    fn finish(&mut self, top: usize, _: &Cluster) -> Table {
+    fn finish(&mut self, top: usize, _: &Cluster, _: &Ledger) -> Table {
         Table::FailedConnections(self.rows.take(top, |key, _| Some(key.clone())))
     }
 }

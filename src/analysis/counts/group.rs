@@ -3,6 +3,7 @@
 use super::{Counter, Partition};
 use crate::analysis::cluster::{Cluster, GroupKey, Lag, TransactionKey};
 use crate::analysis::events::{Details, Event, Exchange, MemberAction, Outcome, Stamp, Status};
+use crate::analysis::ledger::Ledger;
 use crate::analysis::rows::{Counts, Rows, account};
 use crate::analysis::{Protocol, Rebalances, Row, Table, is_selected};
 use crate::capture::Filter;
@@ -134,7 +135,7 @@ impl Counter for Groups {
         }
     }
 
-    fn finish(&mut self, top: usize, cluster: &Cluster) -> Table {
+    fn finish(&mut self, top: usize, cluster: &Cluster, _: &Ledger) -> Table {
         let rows = self.rows.take(top, |key, counts| {
             let group = cluster.group(*key)?;
             counts.cluster = cluster.cluster_label(cluster.cluster_of_group(*key));

@@ -3,6 +3,7 @@
 use super::{Counter, Partition};
 use crate::analysis::cluster::{Cluster, Follower, PartitionHistory, PartitionKey, Period};
 use crate::analysis::events::Election;
+use crate::analysis::ledger::Ledger;
 use crate::analysis::periods::between;
 use crate::analysis::rows::{Counts, Top};
 use crate::analysis::{OffsetRanges, Row, Table, is_selected};
@@ -127,7 +128,7 @@ impl Followers {
 }
 
 impl Counter for Leaders {
-    fn finish(&mut self, top: usize, cluster: &Cluster) -> Table {
+    fn finish(&mut self, top: usize, cluster: &Cluster, _: &Ledger) -> Table {
         let mut rows = Top::new(top);
         for (key, history) in histories(&self.topics, cluster) {
             for (place, counts) in periods(key, history, cluster).into_iter().enumerate() {
@@ -139,7 +140,7 @@ impl Counter for Leaders {
 }
 
 impl Counter for Followers {
-    fn finish(&mut self, top: usize, cluster: &Cluster) -> Table {
+    fn finish(&mut self, top: usize, cluster: &Cluster, _: &Ledger) -> Table {
         let mut rows = Top::new(top);
         for (key, history) in histories(&self.topics, cluster) {
             for follower in history.followers() {

@@ -2,12 +2,10 @@
 
 use super::{Counter, Partition};
 use crate::analysis::cluster::{ClientKey, Cluster, PartitionHistory, PartitionKey, TopicKey};
-use crate::analysis::events::Event;
 use crate::analysis::ledger::{Delays, Ledger, OffsetRanges, Reader, ReaderAccount, StartReason, Tally};
 use crate::analysis::rows::{Counts, Top};
 use crate::analysis::{Table, is_selected};
 use crate::capture::Filter;
-use crate::support::budget::Budget;
 
 /// A partition and one of its readers.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -138,32 +136,27 @@ impl Counts for FlowCounts {
 }
 
 pub(super) struct Books {
-    ledger: Ledger,
     is_by_flow: bool,
     topics: Vec<String>,
 }
 
 impl Counter for Books {
-    fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
-        self.ledger.event(event, cluster);
-    }
-
-    fn finish(&mut self, top: usize, cluster: &Cluster) -> Table {
-        if self.is_by_flow { self.flows(top, cluster) } else { self.accounts(top, cluster) }
+    fn finish(&mut self, top: usize, cluster: &Cluster, ledger: &Ledger) -> Table {
+        if self.is_by_flow { self.flows(top, cluster, ledger) } else { self.accounts(top, cluster, ledger) }
     }
 }
 
 impl Books {
-    pub fn new(is_by_flow: bool, filter: &Filter, budget: &Budget) -> Books {
-        Books { ledger: Ledger::new(budget), is_by_flow, topics: filter.topics.clone() }
+    pub fn new(is_by_flow: bool, filter: &Filter) -> Books {
+        Books { is_by_flow, topics: filter.topics.clone() }
     }
 
     fn wants(&self, topic: TopicKey, cluster: &Cluster) -> bool {
         is_selected(&self.topics, cluster.topic_name(topic))
     }
 
-    fn accounts(&self, top: usize, cluster: &Cluster) -> Table {
-        let (ledger, mut rows) = (&self.ledger, Top::new(top));
+    fn accounts(&self, top: usize, cluster: &Cluster, ledger: &Ledger) -> Table {
+        let mut rows = Top::new(top);
         for (partition, log) in ledger.logs().filter(|(partition, _)| self.wants(partition.topic, cluster)) {
             let unread = ledger.unread(log);
             let of_log = || LedgerCounts {
@@ -182,7 +175,7 @@ impl Books {
             {
                 rows.add(
                     reading(partition, Some(ledger.reader_of(account)), cluster),
-                    self.counts(account, of_log()),
+                    Books::counts(account, of_log(), ledger),
                 );
             }
             if log.accounts.is_empty() && log.is_selected {
@@ -194,19 +187,19 @@ impl Books {
         Table::Ledger(rows.finish())
     }
 
-    fn counts(&self, account: &ReaderAccount, of_log: LedgerCounts) -> LedgerCounts {
+    fn counts(account: &ReaderAccount, of_log: LedgerCounts, ledger: &Ledger) -> LedgerCounts {
         let exceptions = account.exceptions();
         LedgerCounts {
             start: account.start.map(|start| (start.to, start.reason)),
             had_no_commit: account.start.is_some_and(|start| start.lacks_commit),
-            delivered: account.passed.clone(),
+            delivered: account.passed.abridged(),
             tally: account.tally,
             repeated: exceptions.repeated.clone(),
             skipped: exceptions.skipped.clone(),
             deleted: exceptions.deleted.clone(),
             unobserved: exceptions.unobserved.clone(),
             position: account.position,
-            left: self.ledger.left(account),
+            left: ledger.left(account),
             committed: account.committed,
             uncommitted: account
                 .given()
@@ -218,8 +211,8 @@ impl Books {
         }
     }
 
-    fn flows(&self, top: usize, cluster: &Cluster) -> Table {
-        let (ledger, mut rows) = (&self.ledger, Top::new(top));
+    fn flows(&self, top: usize, cluster: &Cluster, ledger: &Ledger) -> Table {
+        let mut rows = Top::new(top);
         let mut add = |topic,
                        producer: Option<ClientKey>,
                        reader: Option<Reader>,

@@ -3,6 +3,7 @@
 use super::{Counter, RecordCounts};
 use crate::analysis::cluster::{Cluster, Lag, PartitionKey, TopicKey};
 use crate::analysis::events::{Details, Event, Exchange, Fetch, Outcome, Produce, Status};
+use crate::analysis::ledger::{Ledger, Recount};
 use crate::analysis::rows::{Counts, Rows};
 use crate::analysis::users::UserSets;
 use crate::analysis::{Row, Table, is_selected};
@@ -185,7 +186,14 @@ impl Partitions {
                 self.consumers.add(&mut counts.fetched.clients, key, exchange.client, has_request);
             }
 
-            if !exchange.last().is_selected || row.status.code().is_some() {
+            if !exchange.last().is_selected {
+                continue;
+            }
+            if row.status.code().is_some() {
+                // The request can show that the reader has used a part of the response before.
+                if row.account.is_some() {
+                    counts.fetched.add_deliveries(row);
+                }
                 continue;
             }
             counts.high_watermark = row.high_watermark.or(counts.high_watermark);
@@ -194,15 +202,14 @@ impl Partitions {
                 counts.fetched.replicated += row.delivered;
                 continue;
             }
-            // Only the request tells a follower from a consumer, and which records the consumer leaves out.
-            if !has_request && !cluster.coverage().is_whole(exchange.connection) {
+            // Only a request tells a follower from a consumer. The ledger recounts these if a later one does.
+            if !has_request {
                 counts.fetched.unconfirmed += row.delivered;
                 continue;
             }
-            counts.fetched.records += row.delivered - row.repeated;
-            counts.fetched.repeated += row.repeated;
+            counts.fetched.add_deliveries(row);
             // A request without a response is reported late, and later ones know better.
-            if !fetch.is_share && has_request && (exchange.response.is_some() || counts.position.is_none()) {
+            if !fetch.is_share && (exchange.response.is_some() || counts.position.is_none()) {
                 counts.position = row.offset.max(row.next_offset).or(counts.position);
             }
         }
@@ -232,7 +239,19 @@ impl Counter for Partitions {
         }
     }
 
-    fn finish(&mut self, top: usize, cluster: &Cluster) -> Table {
+    fn recount(&mut self, recount: &Recount, cluster: &Cluster) {
+        let Some(key) = self.key(recount.partition, cluster) else { return };
+        let fetched = &mut self.rows.counts(&key).fetched;
+        fetched.unconfirmed = fetched.unconfirmed.saturating_sub(recount.confirmed + recount.replicated);
+        fetched.replicated += recount.replicated;
+        fetched.records += recount.confirmed;
+        // A filter can have left out some of the responses.
+        let repeated = recount.repeated.min(fetched.records);
+        fetched.records -= repeated;
+        fetched.repeated += repeated;
+    }
+
+    fn finish(&mut self, top: usize, cluster: &Cluster, _: &Ledger) -> Table {
         let rename = |key: &PartitionKey| cluster.canonical_partition(*key);
         self.rows.rename(rename);
         self.producers.count(&mut self.rows, |counts| &mut counts.produced.clients, rename, cluster);

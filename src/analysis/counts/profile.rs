@@ -7,6 +7,7 @@ use foldhash::HashMap;
 use super::Counter;
 use crate::analysis::cluster::{ClientKey, Cluster, TopicKey};
 use crate::analysis::events::{Event, Sent};
+use crate::analysis::ledger::{Ledger, Recount};
 use crate::analysis::periods::{SECOND, between};
 use crate::analysis::profiles::{
     ClientEnd, ClientRole, ClientSetting, Life, Profile, Profiles, Purpose, TimeShares, TopicWritten,
@@ -106,7 +107,11 @@ impl Counter for ProfileRows {
         self.0.event(event, cluster);
     }
 
-    fn finish(&mut self, top: usize, cluster: &Cluster) -> Table {
+    fn recount(&mut self, recount: &Recount, _: &Cluster) {
+        self.0.confirm(recount.client, recount.confirmed + recount.replicated);
+    }
+
+    fn finish(&mut self, top: usize, cluster: &Cluster, _: &Ledger) -> Table {
         let mut all: Vec<_> = self.0.iter().collect();
         all.index_sort_by_key(|(client, profile)| (Reverse(profile.life.requests), cluster.client(*client)));
         let (shown, rest) = all.split_at(top.min(all.len()));

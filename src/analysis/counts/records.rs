@@ -1,7 +1,7 @@
 //! The counts of records that were produced or fetched.
 
 use crate::analysis::Users;
-use crate::analysis::events::{Batches, batches};
+use crate::analysis::events::{Batches, Fetched, batches};
 use crate::protocol::compression::Codec;
 
 /// Records that were produced or fetched.
@@ -38,6 +38,12 @@ pub struct RecordCounts {
 }
 
 impl RecordCounts {
+    /// Adds the records that a consumer got.
+    pub(super) fn add_deliveries(&mut self, row: &Fetched) {
+        self.records += row.delivered - row.repeated;
+        self.repeated += row.repeated;
+    }
+
     /// Adds record batches. If their bytes are given, some are decompressed.
     pub(super) fn add(&mut self, new: &Batches, bytes: Option<&[u8]>) {
         let numbers = self.batches + 1..=self.batches + u64::from(new.count);

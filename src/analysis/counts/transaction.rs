@@ -4,6 +4,7 @@ use super::Counter;
 use crate::analysis::Table;
 use crate::analysis::cluster::{Cluster, Fate, TransactionKey};
 use crate::analysis::events::{Details, Event};
+use crate::analysis::ledger::Ledger;
 use crate::analysis::rows::{Counts, Rows};
 use crate::protocol::api_keys::INIT_PRODUCER_ID;
 use crate::support::budget::Budget;
@@ -104,7 +105,7 @@ impl Counter for Transactions {
         }
     }
 
-    fn finish(&mut self, top: usize, cluster: &Cluster) -> Table {
+    fn finish(&mut self, top: usize, cluster: &Cluster, _: &Ledger) -> Table {
         Table::TransactionalIds(self.0.take(top, |key, counts| {
             counts.cluster = cluster.cluster_label(cluster.cluster_of_transaction(*key));
             match cluster.transaction(*key)?.fate(cluster) {

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use super::{Batch, Batches, CutRecords, Status};
 use crate::analysis::Protocol;
-use crate::analysis::keys::{GroupKey, PartitionKey, TopicKey};
+use crate::analysis::keys::{AccountKey, GroupKey, PartitionKey, TopicKey};
 
 /// The content of a request and its response.
 #[derive(Clone, Debug)]
@@ -164,7 +164,9 @@ pub struct Fetched {
     pub is_requested: bool,
     /// Unknown if the response omits it, which in a session means that nothing has changed.
     pub status: Status,
-    /// The fetch offset and the limit, from this request or an earlier one of the session.
+    /// The account in the ledger to which a consumer's records are booked.
+    pub account: Option<AccountKey>,
+    /// The fetch offset and the limit, from this request or, for a consumer, an earlier one of the session.
     pub offset: Option<i64>,
     pub max_bytes: Option<i32>,
     /// The epoch of the leader, as the request has it.

@@ -1,8 +1,11 @@
 //! What a consumer does with the batches of a Fetch response.
 
+use std::ops::Range;
+
 use foldhash::HashSet;
 
-use super::{Batch, Fetched, Marker, batches};
+use super::{Batch, CutRecords, Fetch, Fetched, Marker, batches};
+use crate::support::budget::Budget;
 
 #[derive(Clone, Copy, Debug)]
 pub enum Handling {
@@ -11,6 +14,22 @@ pub enum Handling {
     Aborted,
     /// It is a control batch, with its marker if it ends a transaction.
     Marker(Option<Marker>),
+}
+
+impl Fetch {
+    /// Fills in what the batches in the frame of the response say by themselves. Which of their records a consumer
+    /// has had before is for the ledger to say.
+    pub(in crate::analysis) fn read_batches(&mut self, frame: &[u8], budget: &Budget) {
+        for row in &mut self.partitions {
+            if self.is_share {
+                row.count_acquired(frame, budget);
+            } else if !row.place.is_empty() {
+                // Only readers with read_committed are told of aborted transactions. The request can be missing.
+                let is_read_committed = self.is_read_committed || !row.is_requested;
+                row.count(frame, is_read_committed, budget);
+            }
+        }
+    }
 }
 
 impl Fetched {
@@ -41,5 +60,46 @@ impl Fetched {
                 (batch, bytes, handling)
             },
         )
+    }
+
+    /// Counts the records as a consumer does.
+    fn count(&mut self, frame: &[u8], is_read_committed: bool, budget: &Budget) {
+        const ALL: Range<i64> = i64::MIN..i64::MAX;
+        self.aborted.sort_unstable();
+        let from = self.offset.unwrap_or(i64::MIN);
+        let mut next_offset = None;
+        let mut markers = Vec::new();
+        let mut delivered = 0;
+        for (batch, bytes, handling) in self.handled(frame, is_read_committed) {
+            next_offset = Some(batch.end_offset);
+            match handling {
+                Handling::Marker(marker) => markers.extend(marker),
+                Handling::Aborted => {}
+                Handling::Delivered => delivered += batch.records_in(bytes, from, &[ALL], budget),
+            }
+        }
+        self.next_offset = next_offset;
+        self.markers = markers;
+        self.delivered = delivered;
+        let field = frame.get(self.place.clone()).unwrap_or_default();
+        self.cut = field.get(self.received.bytes as usize..).and_then(CutRecords::of);
+    }
+
+    /// Counts the records of a share consumer. Batches are sent whole, even if it has acquired only a part.
+    fn count_acquired(&mut self, frame: &[u8], budget: &Budget) {
+        self.acquired.sort_unstable_by_key(|(range, _)| range.start);
+        self.acquired.dedup_by(|(next, _), (before, _)| next.start < before.end);
+        let [new, again] = [false, true].map(|wanted| -> Vec<_> {
+            let ranges = self.acquired.iter().filter(|(range, again)| *again == wanted && !range.is_empty());
+            ranges.map(|(range, _)| range.clone()).collect()
+        });
+        let whole =
+            batches(frame.get(self.place.clone()).unwrap_or_default()).take(self.received.count as usize);
+        for (batch, bytes) in whole.filter(|(batch, _)| !batch.is_control) {
+            let [new, again] = [&new, &again].map(|ranges| batch.records_in(bytes, 0, ranges, budget));
+            self.delivered += new + again;
+            self.repeated += again;
+            self.next_offset = Some(batch.end_offset);
+        }
     }
 }

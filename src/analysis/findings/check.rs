@@ -36,10 +36,7 @@ pub struct Check<'c, L = ()> {
 /// Gets what a [`Check`] sees, so that a report needs only one model of the cluster.
 pub trait Listener {
     /// Receives each event.
-    fn event(&mut self, _event: &Event<'_>, _cluster: &Cluster) {}
-
-    /// Receives the ledger after each event.
-    fn booked(&mut self, _event: &Event<'_>, _ledger: &Ledger) {}
+    fn event(&mut self, _event: &Event<'_>, _cluster: &Cluster, _ledger: &Ledger) {}
 
     /// Receives the notes that are not findings.
     fn note(&mut self, _note: &Note) -> io::Result<()> {
@@ -62,7 +59,6 @@ struct Judge {
     is_filtered: bool,
     messages: u64,
     availability: Availability,
-    ledger: Ledger,
     connections: ConnectionHistories,
     cohorts: Cohorts,
     lifetimes: Lifetimes,
@@ -111,7 +107,6 @@ impl<'c, L: Listener> Check<'c, L> {
         let Judge {
             is_filtered,
             messages,
-            ledger,
             availability,
             cohorts,
             lifetimes,
@@ -122,16 +117,17 @@ impl<'c, L: Listener> Check<'c, L> {
             ..
         } = *judge;
         let cluster = self.sink.events.cluster();
+        let ledger = self.sink.events.ledger();
         // A listener that cannot take notes any more still gets its result.
         if let Some(note) = cluster.inference_note() {
             _ = listener.note(&note);
         }
-        let result = finish(listener, cluster, &ledger);
+        let result = finish(listener, cluster, ledger);
         let mut report = Report {
             catalogue: self.catalogue,
             profiles: &profiles,
             cluster,
-            ledger: &ledger,
+            ledger,
             availability: &availability,
             cohorts: &cohorts,
             lifetimes: &lifetimes,
@@ -150,7 +146,7 @@ impl<'c, L: Listener> Check<'c, L> {
             messages: messages + conformance.frames,
             is_lower_bound: !cluster.coverage().is_whole(View::CAPTURE),
             summary: if messages > 0 {
-                summary::lines(&ledger, cluster, &profiles.null_shares())
+                summary::lines(ledger, cluster, &profiles.null_shares())
             } else {
                 Vec::new()
             },
@@ -178,10 +174,9 @@ impl<L: Listener> Sink for Check<'_, L> {
 }
 
 impl<L: Listener> EventReceiver for Checked<'_, L> {
-    fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
-        self.listener.event(event, cluster);
-        self.judge.event(event, cluster);
-        self.listener.booked(event, &self.judge.ledger);
+    fn event(&mut self, event: &Event<'_>, cluster: &Cluster, ledger: &Ledger) {
+        self.listener.event(event, cluster, ledger);
+        self.judge.event(event, cluster, ledger);
     }
 
     fn read(&mut self, message: &Message<'_>, client: ClientKey, is_selected: bool) -> io::Result<()> {
@@ -221,7 +216,6 @@ impl Judge {
             is_filtered,
             messages: 0,
             availability: Availability::new(budget),
-            ledger: Ledger::new(budget),
             connections: ConnectionHistories::new(budget),
             cohorts: Cohorts::new(budget),
             lifetimes: Lifetimes::new(budget),
@@ -233,14 +227,13 @@ impl Judge {
         }
     }
 
-    fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
+    fn event(&mut self, event: &Event<'_>, cluster: &Cluster, ledger: &Ledger) {
         // Clients that the budget has no room for would look like one, which does strange things.
         let is_judged = |exchange: &Exchange| exchange.is_selected() && exchange.client != ClientKey::OTHERS;
-        self.ledger.event(event, cluster);
         if let Event::Requested(exchange, _) | Event::Completed(exchange, _) = event
             && is_judged(exchange)
         {
-            self.ledger.news().iter().for_each(|entry| self.rules.booked(entry, exchange, &self.ledger));
+            ledger.news().iter().for_each(|entry| self.rules.booked(entry, exchange, ledger));
         }
         self.profiles.event(event, cluster);
         if let Some(history) = self.connections.event(event, cluster) {

@@ -3,21 +3,12 @@
 use std::ops::Range;
 
 use super::delays::Marks;
-use super::{Delays, Move, OffsetRanges};
+use super::{AccountKey, Delays, Move, OffsetRanges};
 use crate::analysis::cluster::{ClientKey, Cluster, GroupKey, PartitionKey, TransactionKey};
 use crate::analysis::events::Stamp;
 use crate::analysis::names::short;
 use crate::capture::Time;
 use crate::support::budget::HeapSize;
-
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub struct AccountKey(pub(super) u32);
-
-impl AccountKey {
-    pub(super) fn index(self) -> usize {
-        self.0 as usize
-    }
-}
 
 /// Whoever is meant to get each record once.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -32,7 +23,6 @@ pub enum Reader {
 }
 
 impl HeapSize for Reader {}
-impl HeapSize for AccountKey {}
 
 impl Reader {
     pub fn group(self) -> Option<GroupKey> {
@@ -101,6 +91,9 @@ pub struct ReaderAccount {
     pub passed: OffsetRanges,
     pub tally: Tally,
     pub committed: Option<i64>,
+    /// The last offset that its group was told or has sent without a refusal, and since when. Unlike `committed`, it
+    /// does not wait for a response or for the end of a transaction.
+    pub claimed: Option<Claim>,
     pub commits: u64,
     /// The number of those that were for all that it had been given.
     pub exact_commits: u64,
@@ -116,6 +109,8 @@ pub struct ReaderAccount {
     pub read_replica: Option<i32>,
 
     pub connection: u64,
+    /// The number of the last Fetch request that followed a lookup of the committed offset.
+    pub resumed: u64,
     /// The last response of its connection, once that is closed.
     pub(super) closed: Option<Time>,
     /// Whether the position is certain: no response was cut, and none sent the reader to another broker.
@@ -129,6 +124,13 @@ pub struct ReaderAccount {
     /// The offset that an open transaction will commit.
     pub(super) uncommitted: Option<(TransactionKey, i64)>,
     pub(super) exceptions: Option<Box<Exceptions>>,
+}
+
+/// An offset up to which an application says that it has processed records.
+#[derive(Clone, Copy, Debug)]
+pub struct Claim {
+    pub offset: i64,
+    pub since: Option<Time>,
 }
 
 /// What most accounts never need.
@@ -181,6 +183,7 @@ impl ReaderAccount {
             passed: OffsetRanges::EMPTY,
             tally: Tally::default(),
             committed: None,
+            claimed: None,
             commits: 0,
             exact_commits: 0,
             has_tried_to_commit: false,
@@ -190,6 +193,7 @@ impl ReaderAccount {
             high_watermark: None,
             read_replica: None,
             connection: 0,
+            resumed: 0,
             closed: None,
             is_exact: false,
             is_out_of_range: false,
@@ -222,6 +226,12 @@ impl ReaderAccount {
     /// The offset after all that it was given or has sought past.
     pub fn given(&self) -> Option<i64> {
         self.passed.end().max(self.position)
+    }
+
+    pub(super) fn claim(&mut self, offset: i64, time: Option<Time>) {
+        if self.claimed.is_none_or(|known| known.offset != offset) {
+            self.claimed = Some(Claim { offset, since: time });
+        }
     }
 
     /// Books offsets that the reader has left behind without a response for them. Returns how many it has skipped.

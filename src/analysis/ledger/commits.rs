@@ -17,6 +17,12 @@ impl Ledger {
             let account = self.accounts.at_mut(key.index());
             account.is_selected |= exchange.is_selected();
             account.has_tried_to_commit = true;
+            if let Some(offset) = row.offset
+                && (row.status == Status::Succeeded
+                    || row.status == Status::Unknown && exchange.request.is_whole)
+            {
+                account.claim(offset, exchange.request.time);
+            }
             let Some(offset) = row.offset.filter(|_| row.status == Status::Succeeded) else { continue };
             match exchange.transactional_id {
                 None => self.commit(key, offset, exchange, cluster),

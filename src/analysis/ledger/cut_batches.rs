@@ -2,16 +2,19 @@
 //!
 //! Most clients drop such a batch and fetch it again. Only the next fetch offset tells which kind a client is.
 
+use super::readers::Used;
 use super::{AccountKey, Delivery, Entry, Ledger};
 use crate::analysis::events::{CutRecords, Exchange};
 
 impl Ledger {
     /// Books the records of a cut batch if a request continues right after them.
-    pub(super) fn add_cut_records(&mut self, exchange: &Exchange, key: AccountKey, cut: CutRecords) {
+    pub(super) fn add_cut_records(&mut self, exchange: &Exchange, key: AccountKey, cut: CutRecords) -> Used {
         let account = self.accounts.at_mut(key.index());
-        let Some(position) = account.position.filter(|position| *position < cut.end_offset) else { return };
+        let Some(position) = account.position.filter(|position| *position < cut.end_offset) else {
+            return Used::default();
+        };
         if account.connection != exchange.connection {
-            return;
+            return Used::default();
         }
         let offsets = position..cut.end_offset;
         let known = account.passed.count_within(offsets.clone());
@@ -24,5 +27,6 @@ impl Ledger {
         account.pass(offsets.clone());
         account.position = Some(cut.end_offset);
         self.news.push(Entry::Delivered(key, Delivery { offsets, records, repeated, ..Delivery::default() }));
+        Used { records, repeated }
     }
 }

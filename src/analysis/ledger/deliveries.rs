@@ -6,7 +6,7 @@ use super::delays::{Mark, age};
 use super::readers::Track;
 use super::{AccountKey, Delays, Delivery, Entry, Ledger, Reader, ReaderAccount, Transit};
 use crate::analysis::cluster::{ClientKey, Cluster, TopicKey};
-use crate::analysis::events::{Exchange, Fetch, Fetched, Handling, Status, batches};
+use crate::analysis::events::{Details, Exchange, Fetch, Fetched, Handling, Status, batches};
 use crate::analysis::periods::between;
 use crate::analysis::ranges::length;
 use crate::protocol::error_codes::OFFSET_OUT_OF_RANGE;
@@ -33,10 +33,24 @@ impl Transit {
 }
 
 impl Ledger {
-    pub(super) fn add_fetch_response(
+    /// Books the rows of a response, and writes into each what it meant to its reader.
+    pub(super) fn add_fetch_response(&mut self, exchange: &mut Exchange, frame: &[u8], cluster: &Cluster) {
+        let Details::Fetch(fetch) = &mut exchange.details else { return };
+        // The rows are changed while the rest of the exchange is read.
+        let mut rows = std::mem::take(&mut fetch.partitions);
+        if let Details::Fetch(fetch) = &exchange.details {
+            self.add_rows(exchange, fetch, &mut rows, frame, cluster);
+        }
+        if let Details::Fetch(fetch) = &mut exchange.details {
+            fetch.partitions = rows;
+        }
+    }
+
+    fn add_rows(
         &mut self,
         exchange: &Exchange,
         fetch: &Fetch,
+        rows: &mut [Fetched],
         frame: &[u8],
         cluster: &Cluster,
     ) {
@@ -47,10 +61,34 @@ impl Ledger {
         if !cluster.coverage().has_all_messages(exchange.connection, before, None) {
             pause = 0;
         }
-        for row in fetch.partitions.iter().filter(|row| row.status != Status::Unknown) {
+        for row in rows {
+            let is_answered = row.status != Status::Unknown;
             if fetch.is_share {
-                self.add_acquired(exchange, row, cluster);
-            } else if let Some((key, delivery)) = self.add_fetched(exchange, fetch, row, frame, cluster) {
+                if is_answered {
+                    self.add_acquired(exchange, row, cluster);
+                }
+                continue;
+            }
+            self.follow_name(exchange.connection, row.partition, cluster);
+            let booked =
+                if is_answered { self.add_fetched(exchange, fetch, row, frame, cluster) } else { None };
+            // Without a track, the budget had no room, and all records count as new.
+            let Some(track) = self.readers.tracks.get_mut(&(exchange.connection, row.partition)) else {
+                continue;
+            };
+            let used = std::mem::take(&mut track.used);
+            row.account = Some(track.account);
+            row.delivered = used.records + used.repeated;
+            row.repeated = used.repeated;
+            if !row.is_requested && fetch.is_incremental && exchange.request.is_whole {
+                row.max_bytes = track.max_bytes;
+                if track.request <= exchange.request.number {
+                    row.offset = track.stated;
+                }
+            }
+            if let Some((key, delivery)) = booked {
+                row.delivered += delivery.records + delivery.repeated;
+                row.repeated += delivery.repeated;
                 self.news.push(Entry::Delivered(key, Delivery { pause, ..delivery }));
             }
         }
@@ -112,6 +150,7 @@ impl Ledger {
         let account = self.accounts.at_mut(key.index());
         let mut delivery = Delivery { waited, since_end, reaches_end, offsets, ..Delivery::default() };
         account.count(&mut delivery, exchange, fetch, row, frame, &self.budget);
+        account.passed.make_room(&mut self.memory);
         account.pass(delivery.offsets.clone());
         if is_current {
             (account.position, account.last, account.is_exact) =

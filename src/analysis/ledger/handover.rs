@@ -1,6 +1,6 @@
 //! A consumer that looked up no offset turns out to read for a group that already has an account.
 
-use super::{AccountKey, Delivery, Entry, Ledger, Move, Reader, ReaderAccount};
+use super::{AccountKey, Delivery, Entry, Ledger, Move, Reader, ReaderAccount, Recount};
 use crate::analysis::cluster::{ClientKey, Cluster};
 
 impl Ledger {
@@ -49,6 +49,14 @@ impl Ledger {
             let delivery =
                 Delivery { offsets: start.to..own.position?, repeated: again, ..Delivery::default() };
             self.news.push(Entry::Delivered(key, delivery));
+            let recount = Recount {
+                partition,
+                client,
+                repeated: again,
+                is_selected: own.is_selected,
+                ..Recount::default()
+            };
+            self.news.push(Entry::Recounted(recount));
         }
         self.readers.tracks.get_mut(&(own.connection, partition))?.account = key;
         Some(())

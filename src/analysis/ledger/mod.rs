@@ -3,6 +3,9 @@
 //! A [`Log`] has what was written to a partition, and an [`ReaderAccount`] what one reader was given, skipped and
 //! committed there. Both keep ranges of offsets and a few samples of times, so memory follows the partitions and the
 //! readers, not the records. Rules, stories and charts follow the changes as [`Entry`] values.
+//!
+//! This is the only model of readers. It sees each exchange before any table does, and writes into a Fetch response
+//! which records were new, so all of them agree.
 
 mod account;
 mod commits;
@@ -10,6 +13,7 @@ mod cut_batches;
 mod delays;
 mod deletions;
 mod deliveries;
+mod early_responses;
 mod handover;
 mod log;
 mod moves;
@@ -22,18 +26,19 @@ use std::collections::BTreeMap;
 use std::hash::Hash;
 use std::ops::Range;
 
-pub use account::{AccountKey, Reader, ReaderAccount, Tally};
+pub use account::{Reader, ReaderAccount, Tally};
 pub use delays::Delays;
 pub use deletions::Deletion;
 pub use log::{Log, Sending};
 pub use moves::{Move, StartReason};
 
+pub use super::keys::AccountKey;
 pub use super::ranges::OffsetRanges;
 
 use super::cluster::{ClientKey, Cluster, PartitionKey, TopicKey, TransactionKey};
-use super::events::{Details, Event, Exchange, Fetch};
+use super::events::{Closed, Details, Exchange, Fetch};
 use crate::capture::Time;
-use crate::support::budget::{Budget, HeapSize, Table};
+use crate::support::budget::{Account, Budget, HeapSize, Share, Table};
 use crate::support::sort::IndexSort;
 
 /// The accounts of all partitions.
@@ -46,9 +51,15 @@ pub struct Ledger {
     transits: Table<(Reader, (TopicKey, ClientKey)), Transit>,
     /// The accounts with a commit in each open transaction.
     uncommitted: Table<TransactionKey, Vec<AccountKey>>,
+    /// By connection.
+    early_responses: Table<u64, early_responses::EarlyResponse>,
+    /// What those own, and the ranges of readers that jump often.
+    memory: Account,
     news: Vec<Entry>,
     budget: Budget,
 }
+
+const INCOMPLETE: &str = "the ledger lacks partitions or readers";
 
 /// The memory for the ranges and samples of a log or an account. They are bounded, and mostly far from their bounds.
 const BOOKS_MEMORY: usize = 384;
@@ -68,6 +79,21 @@ pub enum Entry {
     Moved(AccountKey, Move),
     Delivered(AccountKey, Delivery),
     Committed(AccountKey, Commit),
+    Recounted(Recount),
+}
+
+/// A correction of the counts in earlier Fetch responses.
+#[derive(Clone, Copy, Default, Debug)]
+pub struct Recount {
+    pub partition: PartitionKey,
+    pub client: ClientKey,
+    /// The records of a response without a request that turn out to be those of a consumer, or of a follower.
+    pub confirmed: u64,
+    pub replicated: u64,
+    /// The records that seemed new, but that the reader had got before.
+    pub repeated: u64,
+    /// Whether those responses match the filter.
+    pub is_selected: bool,
 }
 
 /// A batch that a broker accepted, or that was sent with acks=0.
@@ -109,7 +135,7 @@ pub struct Commit {
 }
 
 fn table<K: Hash + Eq + HeapSize, V>(budget: &Budget) -> Table<K, V> {
-    budget.table("the ledger lacks partitions or readers")
+    budget.table(INCOMPLETE)
 }
 
 impl Ledger {
@@ -122,40 +148,53 @@ impl Ledger {
             sendings: table(budget),
             transits: table(budget),
             uncommitted: table(budget),
+            early_responses: table(budget),
+            memory: budget.account(Share::Tables, INCOMPLETE),
             news: Vec::new(),
             budget: budget.clone(),
         }
     }
 
-    /// Adds an event, whether or not it matches the filter: the books would not balance otherwise.
-    pub fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
+    /// Forgets the changes by the last event.
+    pub(super) fn clear_news(&mut self) {
         self.news.clear();
-        match *event {
-            Event::Requested(exchange, _) => {
-                if let Some(fetch) = consumer_fetch(exchange).filter(|fetch| !fetch.is_share) {
-                    self.add_fetch_request(exchange, fetch, cluster);
-                }
-            }
-            Event::Completed(exchange, frame) => {
-                self.truncate_logs(cluster);
-                self.end_transactions(exchange, cluster);
-                self.add_to_logs(exchange, cluster);
-                self.add_deletions(exchange);
-                self.readers.add(exchange);
-                if let Some(fetch) = consumer_fetch(exchange) {
-                    self.add_fetch_response(exchange, fetch, frame, cluster);
-                } else if let Details::Commit(offsets) = &exchange.details {
-                    self.add_commits(exchange, offsets, cluster);
-                }
-            }
-            // Without its request, it is unknown whether a consumer or a follower got it, and from which offset.
-            Event::Unmatched(exchange, _) => {
-                self.end_transactions(exchange, cluster);
-                self.add_to_logs(exchange, cluster);
-            }
-            Event::Closed(closed) | Event::Skipped(closed) => self.close(closed.connection.number),
-            Event::Sent(_) | Event::Noted(_) | Event::FullWindow(_) => {}
+    }
+
+    /// Adds a request, whether or not it matches the filter: the books would not balance otherwise.
+    pub(super) fn add_request(&mut self, exchange: &Exchange, cluster: &Cluster) {
+        let Details::Fetch(fetch) = &exchange.details else { return };
+        if fetch.replica.is_some() {
+            self.recount_for_follower(exchange);
+        } else if consumer_fetch(exchange).is_some() && !fetch.is_share {
+            self.add_fetch_request(exchange, fetch, cluster);
         }
+    }
+
+    /// Adds a completed exchange, and fills in what a Fetch response means to its reader.
+    pub(super) fn add_outcome(&mut self, exchange: &mut Exchange, frame: &[u8], cluster: &Cluster) {
+        self.truncate_logs(cluster);
+        self.end_transactions(exchange, cluster);
+        self.add_to_logs(exchange, cluster);
+        self.add_deletions(exchange);
+        self.readers.add(exchange);
+        if consumer_fetch(exchange).is_some() {
+            self.add_fetch_response(exchange, frame, cluster);
+        } else if let Details::Commit(offsets) = &exchange.details {
+            self.add_commits(exchange, offsets, cluster);
+        }
+    }
+
+    /// Adds a response whose request is not in the capture.
+    pub(super) fn add_unmatched(&mut self, exchange: &Exchange, frame: &[u8], cluster: &Cluster) {
+        self.end_transactions(exchange, cluster);
+        self.add_to_logs(exchange, cluster);
+        self.keep_early_response(exchange, frame, cluster);
+    }
+
+    pub(super) fn add_closed(&mut self, closed: &Closed<'_>, cluster: &Cluster) {
+        let connection = closed.connection.number;
+        self.book_early_response(connection, closed.client.unwrap_or_default(), cluster);
+        self.close(connection);
     }
 
     /// The changes by the last event.

@@ -1,9 +1,9 @@
 //! Where a reader starts or jumps to, and why.
 
-use super::readers::{Answer, Fetcher, Lookup, Track};
+use super::readers::{Answer, Lookup, Track, Used};
 use super::{Entry, Ledger, ReaderAccount};
 use crate::analysis::cluster::{Cluster, PartitionKey};
-use crate::analysis::events::{Exchange, Fetch, Stamp};
+use crate::analysis::events::{Exchange, Fetch, Fetched, Stamp};
 use crate::analysis::periods::{MILLISECOND, SECOND, after};
 
 /// The reason for the offset at which a reader starts or continues.
@@ -95,37 +95,42 @@ impl Lookup {
 impl Ledger {
     pub(super) fn add_fetch_request(&mut self, exchange: &Exchange, fetch: &Fetch, cluster: &Cluster) {
         let connection = exchange.connection;
-        let new = || {
-            (
-                connection,
-                Fetcher { broker: exchange.broker, due: None, answered: None, partitions: Vec::new() },
-            )
-        };
-        let Some(fetcher) = self.readers.connections.get_or_insert_with(&connection, new) else { return };
+        self.book_early_response(connection, exchange.client, cluster);
+        let Some(fetcher) = self.readers.fetcher(exchange) else { return };
         fetcher.due = exchange
             .request
             .time
             .map(|sent| after(sent, i64::from(fetch.max_wait_ms) * MILLISECOND + SECOND));
         for row in &fetch.partitions {
             let Some(offset) = row.offset else { continue };
-            let mut track = self.readers.tracks.get_mut(&(connection, row.partition));
+            let place = (connection, row.partition);
+            self.follow_name(connection, row.partition, cluster);
+            let mut track = self.readers.tracks.get_mut(&place);
             if let Some(known) = &mut track
                 && let Some(cut) = known.cut.take().filter(|cut| cut.end_offset == offset)
             {
                 known.next = offset;
                 let key = known.account;
-                self.add_cut_records(exchange, key, cut);
-                track = self.readers.tracks.get_mut(&(connection, row.partition));
+                let used = self.add_cut_records(exchange, key, cut);
+                track = self.readers.tracks.get_mut(&place);
+                if let Some(known) = &mut track {
+                    known.used = used;
+                }
             }
             if let Some(track) = track {
                 let account = self.accounts.at_mut(track.account.index());
                 if account.connection == connection && account.position == Some(offset) {
-                    (track.asked, track.request) = (offset, exchange.request.number);
+                    track.asked = offset;
+                    track.request = exchange.request.number;
+                    track.state(row);
                     account.stand_at(offset, exchange);
                     continue;
                 }
             }
             self.add_move(exchange, row.partition, offset, true, cluster);
+            if let Some(track) = self.readers.tracks.get_mut(&place) {
+                track.state(row);
+            }
         }
     }
 
@@ -149,12 +154,23 @@ impl Ledger {
             (Some(track), None) => track.account,
             (None, None) => self.client_account(exchange, partition, to, cluster)?,
         };
-        let new = Track { account: key, asked: to, request: request.number, next: to, cut: None };
+        let new = Track {
+            account: key,
+            asked: to,
+            request: request.number,
+            stated: None,
+            max_bytes: track.and_then(|track| track.max_bytes),
+            next: to,
+            cut: None,
+            used: track.map_or(Used::default(), |track| track.used),
+        };
         let partitions = &mut self.readers.connections.get_mut(&connection)?.partitions;
         if !self.readers.tracks.insert((connection, partition), new) {
             return None;
         }
-        partitions.extend(track.is_none().then_some(partition));
+        if track.is_none() {
+            partitions.push(partition);
+        }
 
         let is_contested = self.readers.is_busy(self.account(key), exchange);
         let (account, coverage) = (self.accounts.at_mut(key.index()), cluster.coverage());
@@ -195,8 +211,21 @@ impl Ledger {
             self.news.push(Entry::Moved(key, step));
         }
         account.committed = lookup.committed.offset.or(account.committed);
+        if has_resumed {
+            account.resumed = request.number;
+        }
+        if let Some(offset) = lookup.committed.offset {
+            account.claim(offset, request.time);
+        }
         account.stand_at(to, exchange);
         Some(new)
+    }
+}
+
+impl Track {
+    fn state(&mut self, row: &Fetched) {
+        self.stated = row.offset;
+        self.max_bytes = row.max_bytes;
     }
 }
 

@@ -27,10 +27,21 @@ pub(super) struct Track {
     /// The last fetch offset, which a session does not repeat, and the number of its request.
     pub asked: i64,
     pub request: u64,
+    /// The last fetch offset and limit that a request in the capture has.
+    pub stated: Option<i64>,
+    pub max_bytes: Option<i32>,
     /// The offset after the last response.
     pub next: i64,
     /// The whole records of a batch that the last response has cut off.
     pub cut: Option<CutRecords>,
+    /// What the reader turned out to have used of such a batch. It counts as a part of the next response.
+    pub used: Used,
+}
+
+#[derive(Clone, Copy, Default)]
+pub(super) struct Used {
+    pub records: u64,
+    pub repeated: u64,
 }
 
 /// A connection with Fetch requests.
@@ -106,6 +117,13 @@ impl Readers {
             }
             _ => {}
         }
+    }
+
+    /// The state of the connection of a Fetch request, if the budget has room.
+    pub fn fetcher(&mut self, exchange: &Exchange) -> Option<&mut Fetcher> {
+        let Exchange { connection, broker, .. } = *exchange;
+        let new = || (connection, Fetcher { broker, due: None, answered: None, partitions: Vec::new() });
+        self.connections.get_or_insert_with(&connection, new)
     }
 
     fn group_of(&self, client: ClientKey) -> Option<GroupKey> {
@@ -215,6 +233,32 @@ impl Ledger {
         let key = self.find(Reader::Client { client, instance: 1 }, partition)?;
         self.accounts.at_mut(key.index()).is_mixed = true;
         Some(key)
+    }
+
+    /// Lets a connection go on with the account that it had before the id of a topic got its name. That only happens if
+    /// events could not wait for the name.
+    pub(super) fn follow_name(
+        &mut self,
+        connection: u64,
+        partition: PartitionKey,
+        cluster: &Cluster,
+    ) -> Option<()> {
+        let former = cluster.former(partition)?;
+        let track = self.readers.tracks.remove(&(connection, former))?;
+        let reader = self.account(track.account).reader;
+        let log = self.open_log(partition, cluster)?;
+        if self.find(reader, partition).is_some()
+            || !self.accounts.rename(track.account.index(), (reader, partition))
+        {
+            return None;
+        }
+        self.accounts.at_mut(track.account.index()).partition = partition;
+        self.logs.at_mut(log).accounts.push(track.account);
+        self.logs.get_mut(&former)?.accounts.retain(|key| *key != track.account);
+        if self.readers.tracks.insert((connection, partition), track) {
+            self.readers.connections.get_mut(&connection)?.partitions.push(partition);
+        }
+        Some(())
     }
 
     pub(super) fn close(&mut self, connection: u64) {

@@ -16,6 +16,7 @@ use super::step::{Labeled, Stage, Step};
 use crate::analysis::cluster::{Cluster, Placement, TopicKey};
 use crate::analysis::coverage::{Coverage, View};
 use crate::analysis::events::labels::{Labels, Slot};
+use crate::analysis::ledger::Ledger;
 use crate::capture::Time;
 use crate::support::budget::{Budget, Share};
 
@@ -32,6 +33,7 @@ pub enum Patience {
 
 pub(super) struct Backlog {
     pub cluster: Cluster,
+    pub ledger: Ledger,
     pub labels: Labels,
     clues: Clues,
     patience: Patience,
@@ -65,6 +67,7 @@ impl Backlog {
     pub fn new(patience: Patience, budget: &Budget) -> Backlog {
         Backlog {
             cluster: Cluster::new(budget),
+            ledger: Ledger::new(budget),
             labels: Labels::new(budget),
             clues: Clues::new(budget),
             patience,
@@ -185,7 +188,7 @@ impl Backlog {
 
     fn apply(&mut self, step: Step<'_>, times: Option<[Time; 2]>, emit: Observer<'_>) {
         self.cluster.advance(times);
-        step.apply(&mut self.cluster, &mut self.labels, emit);
+        step.apply(&mut self.cluster, &mut self.ledger, &mut self.labels, emit);
     }
 
     /// Places brokers and names topic ids by the clues so far, as far as no message does.

@@ -1,8 +1,8 @@
 //! Takes messages and connections through events to the state.
 //!
 //! [`Events`] reads each message at once, and keeps each request until its outcome is known. What it has read goes
-//! through the `backlog`, then updates the [`Cluster`], and is passed to a function as an event. Statistics, findings
-//! and stories read only these two, each as the receiver of an [`EventSink`].
+//! through the `backlog`, then updates the [`Cluster`] and the [`Ledger`], and is passed on as an event. Statistics,
+//! findings and stories read only these three, each as the receiver of an [`EventSink`].
 
 mod backlog;
 mod exchanges;
@@ -18,7 +18,8 @@ pub(super) use sink::{EventReceiver, EventSink};
 use super::cluster::{ClientKey, Cluster, Placement};
 use super::events::flows::Flows;
 use super::events::scan::{self, Scanner};
-use super::events::{Event, Greeting, Outcome, Sent, Stamp, extend};
+use super::events::{Greeting, Outcome, Sent, Stamp, extend};
+use super::ledger::Ledger;
 use super::terms::ClientRef;
 use super::{Api, TlsParameters};
 use crate::capture::tcp::CloseReason;
@@ -33,8 +34,7 @@ use backlog::Backlog;
 use exchanges::Pending;
 use step::{Ended, Labeled, Stage, Step};
 
-/// A function that receives events.
-pub type Observer<'o> = &'o mut dyn FnMut(&Event<'_>, &Cluster);
+type Observer<'o> = &'o mut dyn EventReceiver;
 
 const FORGOTTEN: &str = "some responses were analyzed without their requests";
 
@@ -98,6 +98,10 @@ impl<'c> Events<'c> {
     /// What is known about the cluster by the events so far.
     pub fn cluster(&self) -> &Cluster {
         &self.backlog.cluster
+    }
+
+    pub fn ledger(&self) -> &Ledger {
+        &self.backlog.ledger
     }
 
     /// Whether no message so far can be missing or cut, including those whose events still wait.

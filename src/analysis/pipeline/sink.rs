@@ -5,6 +5,7 @@ use std::io;
 use super::{Events, Patience};
 use crate::analysis::cluster::{ClientKey, Cluster};
 use crate::analysis::events::Event;
+use crate::analysis::ledger::Ledger;
 use crate::capture::tcp::Opening;
 use crate::capture::{
     CaptureNote, ClosedConnection, Gap, Message, Note, Segment, SessionSink, Sink, TopicNames,
@@ -14,7 +15,13 @@ use crate::support::budget::Budget;
 
 /// Follows the events of a capture: statistics, a check or a story.
 pub(in crate::analysis) trait EventReceiver {
-    fn event(&mut self, event: &Event<'_>, cluster: &Cluster);
+    /// Receives an event. The cluster and the ledger already reflect it.
+    fn event(&mut self, event: &Event<'_>, cluster: &Cluster, ledger: &Ledger);
+
+    /// Whether the ledger is to be kept. Without it, all fetched records count as new.
+    fn needs_ledger(&self) -> bool {
+        true
+    }
 
     /// Whether a message becomes events. Those that the filter leaves out mostly do, since they explain the others.
     fn admits(&mut self, _message: &Message<'_>, _is_selected: bool) -> bool {
@@ -62,15 +69,14 @@ impl<'c, R: EventReceiver> EventSink<'c, R> {
 
     /// Passes on the remaining events.
     pub fn finish(&mut self) {
-        self.events.finish(&mut |event, cluster| self.receiver.event(event, cluster));
+        self.events.finish(&mut self.receiver);
     }
 
     fn add(&mut self, message: &Message<'_>, names: &TopicNames, is_selected: bool) -> io::Result<()> {
         if !self.receiver.admits(message, is_selected) {
             return Ok(());
         }
-        let emit = &mut |event: &Event<'_>, cluster: &Cluster| self.receiver.event(event, cluster);
-        let client = self.events.message(message, names, is_selected, emit);
+        let client = self.events.message(message, names, is_selected, &mut self.receiver);
         self.receiver.read(message, client, is_selected)
     }
 }
@@ -104,20 +110,20 @@ impl<R: EventReceiver> SessionSink for EventSink<'_, R> {
     }
 
     fn see_note(&mut self, note: &CaptureNote) -> bool {
-        let is_waiting = self.events.note(note, &mut |event, cluster| self.receiver.event(event, cluster));
+        let is_waiting = self.events.note(note, &mut self.receiver);
         self.receiver.shows(note, is_waiting) && !note.is_regular_tls()
     }
 
     fn see_gap(&mut self, gap: &Gap) {
-        self.events.gap(gap, &mut |event, cluster| self.receiver.event(event, cluster));
+        self.events.gap(gap, &mut self.receiver);
     }
 
     fn see_closed(&mut self, connection: &ClosedConnection) {
-        self.events.closed(connection, &mut |event, cluster| self.receiver.event(event, cluster));
+        self.events.closed(connection, &mut self.receiver);
     }
 
     fn skip_closed(&mut self, connection: &ClosedConnection) {
-        self.events.skip_closed(connection, &mut |event, cluster| self.receiver.event(event, cluster));
+        self.events.skip_closed(connection, &mut self.receiver);
     }
 
     fn needs_segments(&self) -> bool {
@@ -126,7 +132,7 @@ impl<R: EventReceiver> SessionSink for EventSink<'_, R> {
 
     fn see_segment(&mut self, segment: &Segment<'_>) {
         if self.receiver.needs_segments() {
-            self.events.segment(segment, &mut |event, cluster| self.receiver.event(event, cluster));
+            self.events.segment(segment, &mut self.receiver);
         }
     }
 }

@@ -9,6 +9,7 @@ use crate::analysis::cluster::{ClientKey, Cluster, Placement};
 use crate::analysis::coverage::Coverage;
 use crate::analysis::events::labels::{Labels, Tie};
 use crate::analysis::events::{Closed, Details, Event, Exchange, Flow, Greeting, Sent};
+use crate::analysis::ledger::Ledger;
 use crate::capture::{CaptureNote, ClosedConnection, Gap, Segment};
 
 /// The memory that is assumed for the texts of a note or a principal, in bytes.
@@ -73,26 +74,27 @@ pub(super) struct Ended {
 
 impl Step<'_> {
     /// Changes the state, and passes on the event.
-    pub fn apply(self, cluster: &mut Cluster, labels: &mut Labels, emit: Observer<'_>) {
+    pub fn apply(self, cluster: &mut Cluster, ledger: &mut Ledger, labels: &mut Labels, emit: Observer<'_>) {
         self.add_to(&mut cluster.coverage);
+        ledger.clear_news();
         match self {
             Step::Sent { sent, is_new_client } => {
                 cluster.add_message(sent.began, sent.stamp.time);
                 if is_new_client {
                     cluster.add_broker(sent.ends[1]);
                 }
-                emit(&Event::Sent(&sent), cluster);
+                emit.event(&Event::Sent(&sent), cluster, ledger);
             }
-            Step::Exchange(labeled) => labeled.apply(cluster, labels, emit),
+            Step::Exchange(labeled) => labeled.apply(cluster, ledger, labels, emit),
             Step::Named(tie) => {
                 labels.state(tie);
                 naming::rename(tie.id, labels, cluster);
             }
             Step::Principal { client, name, is_user } => cluster.set_principal(client, &name, is_user),
             Step::Gap(..) => {}
-            Step::Ended(ended) => ended.apply(cluster, emit),
-            Step::Note(note) => emit(&Event::Noted(&note), cluster),
-            Step::FullWindow(segment) => emit(&Event::FullWindow(&segment), cluster),
+            Step::Ended(ended) => ended.apply(cluster, ledger, emit),
+            Step::Note(note) => emit.event(&Event::Noted(&note), cluster, ledger),
+            Step::FullWindow(segment) => emit.event(&Event::FullWindow(&segment), cluster, ledger),
         }
     }
 
@@ -140,7 +142,7 @@ impl Step<'_> {
 }
 
 impl Labeled<'_> {
-    fn apply(mut self, cluster: &mut Cluster, labels: &mut Labels, emit: Observer<'_>) {
+    fn apply(mut self, cluster: &mut Cluster, ledger: &mut Ledger, labels: &mut Labels, emit: Observer<'_>) {
         let exchange = &mut *self.exchange;
         naming::give_keys(exchange, self.placement, labels, cluster);
         if self.stage == Stage::Requested {
@@ -149,9 +151,16 @@ impl Labeled<'_> {
             cluster.add_outcome(exchange, &self.frame);
         }
         match self.stage {
-            Stage::Requested => emit(&Event::Requested(exchange, &self.frame), cluster),
-            Stage::Completed => emit(&Event::Completed(exchange, &self.frame), cluster),
-            Stage::Unmatched => emit(&Event::Unmatched(exchange, &self.frame), cluster),
+            _ if !emit.needs_ledger() => {}
+            Stage::Requested => ledger.add_request(exchange, cluster),
+            Stage::Completed => ledger.add_outcome(exchange, &self.frame, cluster),
+            Stage::Unmatched => ledger.add_unmatched(exchange, &self.frame, cluster),
+            Stage::Skipped => {}
+        }
+        match self.stage {
+            Stage::Requested => emit.event(&Event::Requested(exchange, &self.frame), cluster, ledger),
+            Stage::Completed => emit.event(&Event::Completed(exchange, &self.frame), cluster, ledger),
+            Stage::Unmatched => emit.event(&Event::Unmatched(exchange, &self.frame), cluster, ledger),
             Stage::Skipped => {}
         }
     }
@@ -166,13 +175,14 @@ impl Labeled<'_> {
 }
 
 impl Ended {
-    fn apply(&self, cluster: &mut Cluster, emit: Observer<'_>) {
+    fn apply(&self, cluster: &mut Cluster, ledger: &mut Ledger, emit: Observer<'_>) {
         let Ended { ref connection, client, is_selected, is_skipped, flows, round_trip, tls, ref greeting } =
             *self;
-        cluster.close(connection.number, client);
+        cluster.close(connection.number);
         let closed = Closed { connection, client, is_selected, flows, round_trip, tls, greeting };
+        ledger.add_closed(&closed, cluster);
         let event = if is_skipped { Event::Skipped(&closed) } else { Event::Closed(&closed) };
-        emit(&event, cluster);
+        emit.event(&event, cluster, ledger);
         cluster.coverage.forget(connection.number);
     }
 }

@@ -150,6 +150,13 @@ impl Profiles {
         }
     }
 
+    /// Adds the records of a response whose request precedes the capture, once their client is known.
+    pub fn confirm(&mut self, client: ClientKey, records: u64) {
+        if let Some(profile) = self.clients.get_mut(&client) {
+            profile.life.fetched.records += records;
+        }
+    }
+
     pub fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
         match *event {
             Event::Sent(sent) => self.sent(sent),

@@ -86,7 +86,6 @@ struct Teller<'c> {
     /// The last generation of each group.
     generations: Table<Option<GroupKey>, i32>,
     omissions: Omissions,
-    ledger: Ledger,
     histories: ConnectionHistories,
     known_topics: Table<(ClientKey, TopicKey), KnownTopic>,
     /// The topics that clients read for the selected groups.
@@ -124,7 +123,6 @@ impl<'c, A: Audience> Story<'c, A> {
             names: Names::new(budget),
             generations: table(budget),
             omissions: Omissions::new(budget),
-            ledger: Ledger::new(budget),
             histories: ConnectionHistories::new(budget),
             known_topics: table(budget),
             subscriptions: table(budget),
@@ -186,9 +184,9 @@ impl<A: Audience> Telling<'_, A> {
 }
 
 impl<A: Audience> EventReceiver for Telling<'_, A> {
-    fn event(&mut self, event: &events::Event<'_>, cluster: &Cluster) {
+    fn event(&mut self, event: &events::Event<'_>, cluster: &Cluster, ledger: &Ledger) {
         self.start = cluster.start();
-        self.teller.event(event, cluster);
+        self.teller.event(event, cluster, ledger);
         if let events::Event::Closed(_) = event {
             // If this fails, so does passing on the events that are still held back.
             _ = self.pass_on();
@@ -235,14 +233,13 @@ impl<A: Audience> EventReceiver for Telling<'_, A> {
 }
 
 impl Teller<'_> {
-    fn event(&mut self, event: &events::Event<'_>, cluster: &Cluster) {
+    fn event(&mut self, event: &events::Event<'_>, cluster: &Cluster, ledger: &Ledger) {
         use events::Event::{Closed, Completed, Requested, Sent, Skipped, Unmatched};
         if !self.selection.topics.is_empty() {
             self.omissions.event(event, cluster);
         }
-        self.ledger.event(event, cluster);
         if let Requested(exchange, _) | Completed(exchange, _) = event {
-            self.moves(exchange, cluster);
+            self.moves(exchange, cluster, ledger);
         }
         if let Some(history) = self.histories.event(event, cluster)
             && let Closed(_) = event
@@ -287,8 +284,8 @@ impl Teller<'_> {
     }
 
     /// Tells where a reader starts or jumps to.
-    fn moves(&mut self, exchange: &Exchange, cluster: &Cluster) {
-        let Teller { ledger, selection, lacks_group, .. } = &*self;
+    fn moves(&mut self, exchange: &Exchange, cluster: &Cluster, ledger: &Ledger) {
+        let Teller { selection, lacks_group, .. } = &*self;
         let moves = ledger.news().iter().filter_map(|entry| {
             let Entry::Moved(key, step) = entry else { return None };
             let account = ledger.account(*key);

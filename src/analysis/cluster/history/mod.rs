@@ -99,11 +99,6 @@ impl PartitionHistory {
         self.traffic.as_ref().map_or(&[], |traffic| &traffic.followers)
     }
 
-    /// All offsets that have lost their records so far, in the order in which that showed.
-    pub(super) fn cuts(&self) -> &[Range<i64>] {
-        self.traffic.as_ref().map_or(&[], |traffic| &traffic.log.cuts)
-    }
-
     fn traffic(&mut self, account: &mut Account) -> Option<(&mut Traffic, &Leaders)> {
         if self.traffic.is_none() && !account.take(LOG_MEMORY) {
             return None;
