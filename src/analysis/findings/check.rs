@@ -260,7 +260,7 @@ impl Judge {
                 self.failures.completed(exchange, cluster);
                 if is_judged(exchange) {
                     self.rules.completed(exchange, &turn, cluster);
-                    self.details(exchange, cluster);
+                    self.details(exchange, cluster, ledger);
                 }
             }
             Event::Closed(closed) => {
@@ -284,7 +284,7 @@ impl Judge {
         }
     }
 
-    fn details(&mut self, exchange: &Exchange, cluster: &Cluster) {
+    fn details(&mut self, exchange: &Exchange, cluster: &Cluster, ledger: &Ledger) {
         match (&exchange.details, exchange.group()) {
             (Details::Metadata(metadata), _) if is_whole(exchange) => {
                 self.rules.advertised(exchange, metadata)
@@ -294,6 +294,11 @@ impl Judge {
                 if exchange.outcome == Outcome::Answered && fetch.replica.is_none() && !fetch.is_share =>
             {
                 self.rules.fetched(exchange, fetch, cluster);
+                for row in &fetch.partitions {
+                    if let Some(key) = row.account {
+                        self.rules.read(exchange, fetch, row, ledger.account(key));
+                    }
+                }
             }
             (Details::Membership(member), Some(group)) => self.rules.member(exchange, group, member, cluster),
             _ => {}

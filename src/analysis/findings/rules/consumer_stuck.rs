@@ -1,7 +1,6 @@
 //! Consumer fetches the same records again and again.
 
 use super::prelude::*;
-use crate::analysis::events::Fetched;
 use crate::analysis::findings::failures::Failure;
 
 pub(super) static KIND: Kind = Kind {
@@ -25,27 +24,23 @@ const RETURNS: Threshold = Threshold::times(4).lasting(STUCK);
 /// The number of rounds that must fail to come before a loop is over.
 const MISSED_ROUNDS: i64 = 3;
 
-pub(super) struct State(Rows<(ClientKey, PartitionKey), Reader, 128>);
+pub(super) struct State(Rows<AccountKey, Returns, 128>);
 
+/// The times at which a reader went back.
 #[derive(Default)]
-struct Reader {
-    /// The last fetches that returned data, the latest connection first. Consumers of different groups can have the
-    /// same client id.
-    positions: [Option<Position>; 4],
-    group: Option<GroupKey>,
-    has_several_groups: bool,
-    /// Whether it has looked up the offset of the same group again, as after a restart.
-    has_resumed: bool,
-    committed: Option<i64>,
-    committed_since: Option<Time>,
+struct Returns {
+    /// The last fetch that returned data.
+    last: Option<Attempt>,
     loops: Option<Box<Episodes<Loop>>>,
     /// The last time since the last return that it fetched beyond the offset.
     beyond: Option<Time>,
 }
 
 #[derive(Clone, Copy)]
-struct Position {
+struct Attempt {
     connection: u64,
+    /// The number of the request.
+    request: u64,
     offset: i64,
 }
 
@@ -58,10 +53,7 @@ struct Loop {
     past: i64,
     /// Whether it has gone back in spite of such a commit, as with automatic commits.
     ignores_commits: bool,
-    connection: u64,
-    /// The newest connection that had read the partition. Those in use at the same time are other consumers.
-    newest_connection: u64,
-    broker: Option<Endpoint>,
+    client: ClientKey,
     obstacle: Obstacle,
 }
 
@@ -81,59 +73,33 @@ impl Observer for State {
         State(Rows::new(budget))
     }
 
-    fn fetched(&mut self, exchange: &Exchange, fetch: &Fetch, cluster: &Cluster) {
-        for fetched in &fetch.partitions {
-            // A session does not repeat an offset that stays the same, and the capture can lack the request with it.
-            let first =
-                fetched.next_offset.map(|next| next.saturating_sub_unsigned(fetched.received.records));
-            let is_stale = !fetched.is_requested
-                && first > fetched.offset
-                && !cluster.coverage().is_whole(exchange.connection);
-            let Some(offset) = fetched.offset.filter(|_| !is_stale).or(first) else { continue };
-            self.0.update((exchange.client, fetched.partition), |reader| {
-                reader.fetched(exchange, fetched, offset)
-            });
-        }
-    }
-
-    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
-        let (Details::Commit(offsets) | Details::CommittedOffsets(offsets)) = &exchange.details else {
-            return;
-        };
-        // A commit whose response was missed still shows how far the application has come.
-        let is_accepted = |status| {
-            status == Status::Succeeded
-                || status == Status::Unknown && exchange.api != OFFSET_FETCH && exchange.request.is_whole
-        };
-        for one in offsets.partitions.iter().filter(|one| is_accepted(one.status)) {
-            self.0.update((exchange.client, one.partition), |reader| {
-                let before = reader.group.replace(one.group);
-                reader.has_several_groups |= before.is_some_and(|group| group != one.group);
-                reader.has_resumed |= before == Some(one.group) && exchange.api == OFFSET_FETCH;
-                if reader.committed != one.offset {
-                    reader.committed_since = exchange.request.time;
-                }
-                reader.committed = one.offset.filter(|_| !reader.has_several_groups);
-            });
+    fn read(&mut self, exchange: &Exchange, _: &Fetch, row: &Fetched, account: &ReaderAccount) {
+        // A session does not repeat an offset that stays the same, and the capture can lack the request with it.
+        let first = row.next_offset.map(|next| next.saturating_sub_unsigned(row.received.records));
+        if let Some(offset) = row.offset.or(first)
+            && !account.is_mixed
+        {
+            self.0.update(account.key, |returns| returns.add(exchange, row, offset, account));
         }
     }
 }
 
-impl Reader {
-    fn fetched(&mut self, exchange: &Exchange, fetched: &Fetched, offset: i64) {
-        let (connection, response) = (exchange.connection, exchange.last());
-        if let Some(Episode { facts, .. }) = self.loops.as_ref().and_then(|loops| loops.current())
-            && offset > facts.offset
-            && (connection == facts.connection
-                || connection > facts.newest_connection
-                || Some(exchange.broker) != facts.broker)
+impl Returns {
+    fn add(&mut self, exchange: &Exchange, fetched: &Fetched, offset: i64, account: &ReaderAccount) {
+        let response = exchange.last();
+        if let Some(episode) = self.loops.as_ref().and_then(|loops| loops.current())
+            && offset > episode.facts.offset
         {
             self.beyond = response.time;
         }
         if fetched.first_batch_size == 0 || fetched.high_watermark <= Some(offset) {
             return;
         }
-        if self.replace(Position { connection, offset }).is_none_or(|last| offset > last.offset) {
+        let attempt = Attempt { connection: exchange.connection, request: exchange.request.number, offset };
+        let Some(last) = self.last.replace(attempt) else { return };
+        // A tool that reads the same records each time it is run has no group, and so it does not resume.
+        let is_same_consumer = last.connection == attempt.connection || account.resumed > last.request;
+        if offset > last.offset || !is_same_consumer {
             return;
         }
         let loops = self.loops.get_or_insert_default();
@@ -156,47 +122,35 @@ impl Reader {
             offset,
             is_rounded,
             past,
-            ignores_commits: facts.ignores_commits || self.committed >= Some(past),
-            connection,
-            newest_connection: self.positions.iter().flatten().map(|last| last.connection).fold(0, u64::max),
-            broker: Some(exchange.broker),
+            ignores_commits: facts.ignores_commits
+                || account.claimed.is_some_and(|claim| claim.offset >= past),
+            client: exchange.client,
             obstacle,
         };
         self.beyond = None;
-    }
-
-    /// Returns the position from which the same consumer has come to a new one.
-    fn replace(&mut self, new: Position) -> Option<Position> {
-        let own =
-            self.positions.iter().position(|last| last.is_some_and(|last| last.connection == new.connection));
-        let has_resumed = std::mem::take(&mut self.has_resumed);
-        let before = own.or(has_resumed.then_some(0)).and_then(|place| self.positions[place]);
-        let dropped = own.unwrap_or(self.positions.len() - 1);
-        self.positions[..=dropped].rotate_right(1);
-        self.positions[0] = Some(new);
-        before
     }
 
     /// A clause about the end of a loop. `None` if the consumer has not got past the offset.
     fn outcome(
         &self,
         episode: &Episode<Loop>,
-        commits: &Reader,
-        client: ClientKey,
+        account: &ReaderAccount,
         report: &Report<'_>,
     ) -> Option<&'static str> {
         let Episode { evidence: returns, facts, .. } = episode;
         let interval = returns.duration() / returns.count as i64;
         let has_stopped = between(returns.last(), report.end()) / MISSED_ROUNDS > interval;
-        let is_new = commits.committed_since >= returns.last() && !facts.ignores_commits;
-        let has_committed = commits.committed >= Some(facts.past) && (has_stopped || is_new);
+        let has_committed = account.claimed.is_some_and(|claim| {
+            let is_new = claim.since >= returns.last() && !facts.ignores_commits;
+            claim.offset >= facts.past && (has_stopped || is_new)
+        });
         // Consumers fetch ahead while they process, so one fetch beyond the offset is no progress yet.
         let reads_on = between(returns.last(), self.beyond) / MISSED_ROUNDS > interval.max(SECOND);
         if episode.has_recovered() || has_committed || reads_on {
             return Some("then it moved on");
         }
         let is_unknown =
-            has_stopped && !report.cluster.coverage().is_complete(client, returns.last(), report.end());
+            has_stopped && !report.cluster.coverage().is_complete(facts.client, returns.last(), report.end());
         is_unknown.then_some("the capture lacks packets that would show whether it then moved on")
     }
 }
@@ -211,17 +165,18 @@ fn sets_back(failure: &Failure, returns: &Evidence) -> bool {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
-    for ((client, partition), reader) in state.0.iter() {
-        let Some(loops) = &reader.loops else { continue };
+    for (key, returns) in state.0.iter() {
+        let Some(loops) = &returns.loops else { continue };
         let Some(episode) = loops.worst() else {
             report.too_short("stuck consumers", 4 * STUCK);
             continue;
         };
-        let Loop { offset, is_rounded, obstacle, .. } = episode.facts;
-        // It can fetch by topic id and commit by name.
-        let commits = state.0.get((client, report.named(partition))).unwrap_or(reader);
-        let outcome = reader.outcome(episode, commits, client, report);
-        let (end, partition) = (cluster.high_watermark(partition), report.named(partition));
+        let Loop { offset, is_rounded, obstacle, client, .. } = episode.facts;
+        let account = report.ledger.account(key);
+        let outcome = returns.outcome(episode, account, report);
+        let end = cluster.high_watermark(account.partition);
+        let partition = report.named(account.partition);
+        let group = report.ledger.reader_of(account).group();
         let place = if is_rounded { "batch, at offset" } else { "offset," };
         let detail =
             format!("keeps going back to the same {place} {offset} of {}", cluster.partition_name(partition));
@@ -233,14 +188,14 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .add(&KIND, client, &episode.evidence, detail)
             .may_begin_at(episode.evidence.first().map(|first| after(first, round.saturating_mul(-2))))
             .involves([Key::Partition(partition)])
-            .involves(commits.group.filter(|_| !commits.has_several_groups).map(Key::Group))
+            .involves(group.map(Key::Group))
             .fact("topic", cluster.topic_name(partition.topic))
             .fact("partition", partition.index)
             .fact("offset", offset);
         if let Some(novelty) = novelty {
             finding.and(format!("at offset {} it gets its first {}", novelty.offset, novelty.change));
         }
-        if let Some(committed) = commits.committed {
+        if let Some(committed) = account.claimed.map(|claim| claim.offset) {
             finding.and(format!("the committed offset is {committed}")).fact("committed", committed);
         }
         if let Some(end) = end {

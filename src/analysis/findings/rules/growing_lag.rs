@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use progress::{IDLE, Progress, TREND, Trend};
 
 use super::prelude::*;
+use crate::analysis::events::Listed;
 use crate::analysis::profiles::Skew;
 use crate::support::sort::IndexSort;
 
@@ -27,12 +28,10 @@ pub(super) static KIND: Kind = Kind {
 const BEHIND: f64 = 20.0;
 /// A consumer has stalled if records arrive this many times faster than it consumes them.
 const STALLED: f64 = 50.0;
-/// The timestamp with which ListOffsets asks for the end of a partition.
-const LATEST: i64 = -1;
 
 pub(super) struct State {
     logs: Rows<PartitionKey, Log, 256>,
-    positions: Rows<(Reader, PartitionKey), Position, 640>,
+    positions: Rows<(AccountKey, Measure), Position, 640>,
 }
 
 #[derive(Default)]
@@ -42,16 +41,24 @@ struct Log {
     held_at: Option<i64>,
 }
 
+/// The offset by which the lag of a reader is measured.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-enum Reader {
+enum Measure {
+    Committed,
+    Fetched,
+}
+
+/// Whom a finding is about: a group by its commits, or a client by its fetches for a reader.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Laggard {
     Group(GroupKey),
-    Client(ClientKey),
+    Client(ClientKey, Reader),
 }
 
 #[derive(Default)]
 struct Position {
+    /// The client and the connection that moved it last.
     client: ClientKey,
-    /// It tells members with the same client id apart.
     connection: u64,
     progress: Progress,
 }
@@ -69,59 +76,48 @@ impl Observer for State {
         }
     }
 
-    fn fetched(&mut self, exchange: &Exchange, fetch: &Fetch, _: &Cluster) {
-        let (reader, response) = (Reader::Client(exchange.client), exchange.last());
-        for fetched in fetch.partitions.iter().filter(|fetched| fetched.status == Status::Succeeded) {
-            let Some(end) = fetched.high_watermark else { continue };
-            let Some(log) = self.logs.at(fetched.partition) else { return };
-            let readable = fetched.last_stable_offset.filter(|_| fetch.is_read_committed).unwrap_or(end);
-            log.ends.add(response.time, end);
-            if fetch.is_read_committed {
-                log.held_at = (readable < end).then_some(readable);
-            }
-            let key = (reader, fetched.partition);
-            let is_another_consumer = self.positions.get(key).is_some_and(|known| {
-                known.connection != exchange.connection
-                    && known.progress.offset() != fetched.offset
-                    && between(known.progress.evidence.last(), response.time) < IDLE
-            });
-            if is_another_consumer {
-                continue;
-            }
-            if fetched.next_offset.or(fetched.offset) >= Some(readable) {
-                // A consumer that has reached the end has no trend, and most need no state.
-                self.positions.remove(key);
-            } else if let Some(next) = fetched.next_offset.filter(|_| response.is_whole) {
-                self.advance(reader, fetched.partition, next, exchange);
-            }
+    fn read(&mut self, exchange: &Exchange, fetch: &Fetch, row: &Fetched, account: &ReaderAccount) {
+        let (Status::Succeeded, Some(end)) = (row.status, row.high_watermark) else { return };
+        let Some(log) = self.logs.at(row.partition) else { return };
+        let readable = if fetch.is_read_committed { row.last_stable_offset.unwrap_or(end) } else { end };
+        log.ends.add(exchange.last().time, end);
+        if fetch.is_read_committed {
+            log.held_at = (readable < end).then_some(readable);
+        }
+        // Two consumers that take turns in one account have no common trend.
+        if account.is_mixed || account.exceptions().rival.is_some() {
+            return;
+        }
+        if row.next_offset.or(row.offset) >= Some(readable) {
+            // A consumer that has reached the end has no trend, and most need no state.
+            self.positions.remove((account.key, Measure::Fetched));
+        } else if let Some(next) = row.next_offset
+            && exchange.last().is_whole
+        {
+            self.advance(account, Measure::Fetched, next, exchange);
+        }
+    }
+
+    fn booked(&mut self, entry: &Entry, exchange: &Exchange, ledger: &Ledger) {
+        if let Entry::Committed(key, commit) = entry {
+            self.advance(ledger.account(*key), Measure::Committed, commit.offset, exchange);
         }
     }
 
     fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
-        match &exchange.details {
-            Details::Commit(offsets) => {
-                for one in &offsets.partitions {
-                    if let (Status::Succeeded, Some(offset)) = (one.status, one.offset) {
-                        self.advance(Reader::Group(one.group), one.partition, offset, exchange);
-                    }
-                }
+        let Details::ListOffsets(list) = &exchange.details else { return };
+        for row in &list.partitions {
+            if let (Listed::LATEST, Some(end)) = (row.timestamp, row.offset) {
+                self.logs.update(row.partition, |log| log.ends.add(exchange.last().time, end));
             }
-            Details::ListOffsets(list) => {
-                for one in &list.partitions {
-                    if let (LATEST, Some(end)) = (one.timestamp, one.offset) {
-                        self.logs.update(one.partition, |log| log.ends.add(exchange.last().time, end));
-                    }
-                }
-            }
-            _ => {}
         }
     }
 }
 
 impl State {
-    fn advance(&mut self, reader: Reader, partition: PartitionKey, offset: i64, exchange: &Exchange) {
-        let Some(log) = self.logs.at(partition) else { return };
-        self.positions.update((reader, partition), |position| {
+    fn advance(&mut self, account: &ReaderAccount, measure: Measure, offset: i64, exchange: &Exchange) {
+        let Some(log) = self.logs.at(account.partition) else { return };
+        self.positions.update((account.key, measure), |position| {
             (position.client, position.connection) = (exchange.client, exchange.connection);
             if log.holds(offset) {
                 position.progress.restart(&log.ends);
@@ -178,10 +174,10 @@ enum Load {
 
 impl Read<'_> {
     /// The current trend, or else the last one.
-    fn trend(&self, reader: Reader, member: &Member, cluster: &Cluster) -> Option<Trend> {
+    fn trend(&self, laggard: Laggard, member: &Member, cluster: &Cluster) -> Option<Trend> {
         let progress = &self.position.progress;
         let offset = progress.offset().filter(|offset| !self.log.holds(*offset))?;
-        let unchanged_until = member.last_position.filter(|until| self.is_left_out(reader, *until, cluster));
+        let unchanged_until = member.last_position.filter(|until| self.is_left_out(laggard, *until, cluster));
         progress.trend(&self.log.ends, unchanged_until).or_else(|| {
             let ended = Trend::clone(progress.ended.as_ref()?);
             let lag = self.log.ends.at(progress.evidence.last()?) - offset as f64;
@@ -190,10 +186,10 @@ impl Read<'_> {
     }
 
     /// Whether its member still has it, but commits only other partitions. Many clients omit unchanged offsets.
-    fn is_left_out(&self, reader: Reader, until: Time, cluster: &Cluster) -> bool {
+    fn is_left_out(&self, laggard: Laggard, until: Time, cluster: &Cluster) -> bool {
         let Position { client, progress, .. } = self.position;
         let since = progress.evidence.last();
-        let Reader::Group(group) = reader else { return false };
+        let Laggard::Group(group) = laggard else { return false };
         let Some(group) = cluster.group(group).filter(|_| between(since, until) >= TREND) else {
             return false;
         };
@@ -215,38 +211,43 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     logs.index_sort_by_key(|(_, log)| (log.known_for(), log.end()));
     let logs: BTreeMap<_, _> = logs.into_iter().map(|(key, log)| (report.named(key), log)).collect();
     let mut topics: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for ((reader, partition), position) in state.positions.iter() {
-        let partition = report.named(partition);
+    for ((key, measure), position) in state.positions.iter() {
+        let account = report.ledger.account(key);
+        let laggard = match (measure, report.ledger.reader_of(account)) {
+            (Measure::Committed, Reader::Group(group)) => Laggard::Group(group),
+            (_, reader) => Laggard::Client(position.client, reader),
+        };
+        let partition = report.named(account.partition);
         let read = logs.get(&partition).map(|log| Read { partition, position, log });
-        topics.entry((reader, partition.topic)).or_default().extend(read);
+        topics.entry((laggard, partition.topic)).or_default().extend(read);
     }
     let skews = report.profiles.skews();
     let mut busy_topics: BTreeMap<_, usize> = BTreeMap::new();
-    for ((reader, _), all) in &topics {
+    for ((laggard, _), all) in &topics {
         for (connection, member) in members(all) {
-            *busy_topics.entry((*reader, connection)).or_default() += usize::from(member.busy > 0);
+            *busy_topics.entry((*laggard, connection)).or_default() += usize::from(member.busy > 0);
         }
     }
     // Groups come first, and their members are not reported again.
     let mut reported = BTreeSet::new();
     let mut unknown = BTreeSet::new();
-    for ((reader, topic), mut all) in topics {
+    for ((laggard, topic), mut all) in topics {
         report.too_short("growing lag", TREND);
         all.index_sort_by_key(|read| read.partition);
         let lacks_end = |read: &Read<'_>| {
             let progress = &read.position.progress;
             read.log.known_for() < TREND / 4 && progress.has_moved() && progress.evidence.duration() >= TREND
         };
-        match reader {
-            Reader::Group(group) if all.iter().any(lacks_end) => {
+        match laggard {
+            Laggard::Group(group) if all.iter().any(lacks_end) => {
                 _ = unknown.insert(cluster.group_name(group))
             }
-            Reader::Client(client) if reported.contains(&(client, topic)) => continue,
+            Laggard::Client(client, _) if reported.contains(&(client, topic)) => continue,
             _ => {}
         }
         let members = members(&all);
         let trends = all.iter().filter_map(|read| {
-            Some((*read, read.trend(reader, &members[&read.position.connection], cluster)?))
+            Some((*read, read.trend(laggard, &members[&read.position.connection], cluster)?))
         });
         let (recovered, growing): (Vec<_>, Vec<_>) = trends.partition(|(_, trend)| trend.has_recovered);
         let Some(lagging) = [growing, recovered]
@@ -260,12 +261,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let connections = || lagging.0.iter().map(|(read, _)| read.position.connection);
         let load = if connections().any(|connection| members[&connection].busy > 1) {
             Load::Partitions
-        } else if connections().any(|connection| busy_topics[&(reader, connection)] > 1) {
+        } else if connections().any(|connection| busy_topics[&(laggard, connection)] > 1) {
             Load::Topics
         } else {
             Load::OnePartition
         };
-        lagging.report(reader, &all, load, skews.get(&topic), report);
+        lagging.report(laggard, &all, load, skews.get(&topic), report);
     }
     if !unknown.is_empty() {
         report.not_judged(format!(
@@ -328,7 +329,7 @@ impl Lagging<'_> {
 
     fn report(
         &self,
-        reader: Reader,
+        laggard: Laggard,
         all: &[Read<'_>],
         load: Load,
         skew: Option<&Skew<'_>>,
@@ -369,9 +370,9 @@ impl Lagging<'_> {
             .progress
             .offset()
             .and_then(|offset| report.profiles.novelty_at(client, read.partition, offset));
-        let finding = match reader {
-            Reader::Group(group) => report.add(&KIND, group, &evidence, detail("committed")),
-            Reader::Client(client) => report.add(&KIND, client, &evidence, detail("fetched")),
+        let finding = match laggard {
+            Laggard::Group(group) => report.add(&KIND, group, &evidence, detail("committed")),
+            Laggard::Client(client, _) => report.add(&KIND, client, &evidence, detail("fetched")),
         };
         let series = self.series();
         let most = series.iter().map(|(_, lag)| *lag).max().unwrap_or(0);
@@ -405,13 +406,13 @@ impl Lagging<'_> {
             finding.and(cause.clause).advise(cause.action);
         } else if consumed * STALLED < arriving {
             finding.lacks_cause("The consumer has stalled. Look for a blocked thread, a paused partition, or a record that it cannot process.");
-        } else if load == Load::Topics && matches!(reader, Reader::Group(_)) {
+        } else if load == Load::Topics && matches!(laggard, Laggard::Group(_)) {
             finding.and(format!("{} also reads other topics", cluster.client_name(client))).advise(
                 "Make processing faster, or spread the topics over more members. Check \
                  partition.assignment.strategy: the range assignor gives partition 0 of each topic to the same member.",
             );
         } else if load == Load::OnePartition
-            && (matches!(reader, Reader::Group(_)) || partition_count == Some(1))
+            && (matches!(laggard, Laggard::Group(_)) || partition_count == Some(1))
         {
             finding.advise(
                 "Make processing faster. More consumers cannot help, since only one reads a partition. More \

@@ -123,8 +123,8 @@ mod prelude {
     pub(super) use crate::analysis::connections::Fate;
     pub(super) use crate::analysis::coverage::View;
     pub(super) use crate::analysis::events::{
-        Closed, Details, Exchange, Fetch, MemberAction, Membership, Metadata, Outcome, Produce, Sent, Stamp,
-        Status, error_name, error_text,
+        Closed, Details, Exchange, Fetch, Fetched, MemberAction, Membership, Metadata, Outcome, Produce,
+        Sent, Stamp, Status, error_name, error_text,
     };
     pub(super) use crate::analysis::findings::Severity::{Error, Info, Warning};
     pub(super) use crate::analysis::findings::availability::{address, is_local};
@@ -170,6 +170,9 @@ pub(super) trait Observer {
 
     /// An answered Fetch request of a consumer that is not in a share group.
     fn fetched(&mut self, _: &Exchange, _: &Fetch, _: &Cluster) {}
+
+    /// Each partition of such a request, with the account of its reader, which already reflects it.
+    fn read(&mut self, _: &Exchange, _: &Fetch, _: &Fetched, _: &ReaderAccount) {}
 
     fn member(&mut self, _: &Exchange, _: GroupKey, _: &Membership, _: &Cluster) {}
 
@@ -243,6 +246,7 @@ macro_rules! rules {
                 advertised(exchange: &Exchange, metadata: &Metadata)
                 produced(exchange: &Exchange, produce: &Produce, cluster: &Cluster)
                 fetched(exchange: &Exchange, fetch: &Fetch, cluster: &Cluster)
+                read(exchange: &Exchange, fetch: &Fetch, row: &Fetched, account: &ReaderAccount)
                 member(exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster)
                 booked(entry: &Entry, exchange: &Exchange, ledger: &Ledger)
                 closed(closed: &Closed<'_>, cluster: &Cluster)
