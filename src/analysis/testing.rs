@@ -53,6 +53,12 @@ pub struct Conversation<O> {
     pub broker: (u8, u16),
     /// The client and the broker of each connection.
     ends: HashMap<u16, [(u8, u16); 2]>,
+    /// The time from the first byte of the next requests to their last, in milliseconds.
+    pub request_transfer: i64,
+    /// That time for the next responses.
+    pub response_transfer: i64,
+    /// Whether the receiver of such a message announces a full window in the middle of it.
+    pub fills_window: bool,
     /// The TCP options of the next segment.
     options: Vec<u8>,
 }
@@ -112,6 +118,9 @@ impl<O: Sink> Conversation<O> {
             client_host: 1,
             broker: (2, BROKER),
             ends: HashMap::new(),
+            request_transfer: 0,
+            response_transfer: 0,
+            fills_window: false,
             options: Vec::new(),
         }
     }
@@ -125,14 +134,28 @@ impl<O: Sink> Conversation<O> {
     pub fn request(&mut self, port: u16, api: &str, version: i16, set: Set<'_>) -> i32 {
         self.correlation_id += 1;
         let frame = self.frame(Direction::Request, api, version, set, self.correlation_id);
-        self.send(port, true, &frame);
+        self.transfer(port, true, &frame, self.request_transfer);
         self.correlation_id
     }
 
     /// Sends a response.
     pub fn response(&mut self, port: u16, api: &str, version: i16, set: Set<'_>, correlation_id: i32) {
         let frame = self.frame(Direction::Response, api, version, set, correlation_id);
-        self.send(port, false, &frame);
+        self.transfer(port, false, &frame, self.response_transfer);
+    }
+
+    /// Sends a frame whose last byte follows the others after some milliseconds.
+    fn transfer(&mut self, port: u16, from_client: bool, frame: &[u8], milliseconds: i64) {
+        if milliseconds == 0 {
+            return self.send(port, from_client, frame);
+        }
+        let (most, last) = frame.split_at(frame.len() - 1);
+        self.send(port, from_client, most);
+        if self.fills_window {
+            self.acknowledge(port, !from_client, 0);
+        }
+        self.wait(milliseconds);
+        self.send(port, from_client, last);
     }
 
     /// Sends a request and, after a latency in milliseconds, its response.

@@ -1,6 +1,6 @@
 //! The events, and what the exchanges of all APIs have in common.
 
-use super::{Details, Flow, Greeting, MemberAction, Node, RoundTrip, Statement};
+use super::{Details, Flow, Greeting, MemberAction, Node, RoundTrip, Statement, Transfer};
 use crate::analysis::Api;
 use crate::analysis::keys::{ClientKey, ClusterKey, GroupKey, TopicKey, TransactionKey};
 use crate::capture::{
@@ -98,6 +98,9 @@ pub struct Exchange {
     pub round_trip: RoundTrip,
     pub request: Stamp,
     pub response: Option<Stamp>,
+    /// The ways of the two messages. [`Exchange::timing`] adds the wait between them.
+    pub request_transfer: Transfer,
+    pub response_transfer: Transfer,
     pub outcome: Outcome,
     /// The time that a quota imposes, in milliseconds.
     pub throttle_ms: i32,
@@ -198,7 +201,8 @@ impl Exchange {
         Some([self.request.time?.min(end), end])
     }
 
-    /// The time from the last byte of the request to that of the response, in nanoseconds.
+    /// The time from the last byte of the request to that of the response, in nanoseconds. It includes the transfer
+    /// of the response, so what is booked to a broker comes from [`Exchange::timing`].
     pub fn latency(&self) -> Option<i64> {
         self.times().map(|[start, end]| end.0.saturating_sub(start.0))
     }

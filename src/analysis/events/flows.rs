@@ -83,6 +83,8 @@ struct Sender {
     /// How often that has come while more data was outstanding.
     partial_acknowledgments: u8,
     has_acknowledgments: bool,
+    /// Whether a segment without data has acknowledged its data.
+    has_bare_acknowledgment: bool,
     syns: u8,
     is_opening: bool,
     is_unacknowledged: bool,
@@ -146,6 +148,7 @@ impl Flows {
             && segment.acknowledgment.is_some_and(|number| number.wrapping_sub(other.next) as i32 >= 0)
         {
             other.is_unacknowledged = false;
+            other.has_bare_acknowledgment |= length == 0 && !segment.fin;
             let delay = now.saturating_sub(other.advanced);
             if delay >= DELAYED && length == 0 && !segment.fin {
                 other.delay = u32::try_from(delay / 1000).unwrap_or(0);
@@ -238,11 +241,21 @@ impl Flows {
             return RoundTrip::default();
         }
         let (key, first) = key(client, broker);
-        self.pairs.get(&key).map_or_else(RoundTrip::default, |Pair { senders, .. }| RoundTrip {
+        let Some(Pair { senders, .. }) = self.pairs.get(&key) else { return RoundTrip::default() };
+        let has_bare_acknowledgments = senders.iter().any(|sender| sender.has_bare_acknowledgment);
+        RoundTrip {
             to_broker: senders[first].stopwatch.shortest,
             to_client: senders[1 - first].stopwatch.shortest,
+            latest_to_broker: if has_bare_acknowledgments { senders[first].stopwatch.latest } else { None },
             is_exact: senders.iter().all(|sender| sender.syns > 0),
-        })
+        }
+    }
+
+    /// The last time at which the receiver of a message has announced a full window.
+    pub fn last_full_window(&self, receiver: Endpoint, sender: Endpoint) -> Option<Time> {
+        let (key, side) = key(receiver, sender);
+        let [_, last] = self.pairs.get(&key)?.rare.as_ref()?.flows[side].full_windows.times?;
+        Some(last)
     }
 
     /// Removes a connection. Returns the flows of the client and of the broker, and the round trip.

@@ -14,6 +14,7 @@ mod retransmissions;
 mod round_trip;
 pub(super) mod scan;
 mod statements;
+mod timing;
 mod truncated;
 #[cfg(test)]
 mod unread;
@@ -28,3 +29,4 @@ pub use greeting::{ClientCertificate, ForeignAnswer, Greeting, WrongNonce};
 pub use handling::Handling;
 pub use round_trip::RoundTrip;
 pub use statements::{Election, Statement};
+pub use timing::Transfer;

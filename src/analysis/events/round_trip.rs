@@ -11,6 +11,7 @@ pub struct RoundTrip {
     /// In microseconds.
     pub(super) to_client: Option<NonZeroU32>,
     pub(super) to_broker: Option<NonZeroU32>,
+    pub(super) latest_to_broker: Option<NonZeroU32>,
     /// Whether the handshake was captured. Later acknowledgments can wait for data, so they give upper bounds.
     pub is_exact: bool,
 }
@@ -24,6 +25,12 @@ impl RoundTrip {
     /// The time from the capturer to the broker and back, in nanoseconds.
     pub fn broker_leg(&self) -> Option<i64> {
         self.to_broker.map(nanoseconds)
+    }
+
+    /// The time that the broker's host took to acknowledge the latest data, in nanoseconds. `None` if the capture
+    /// may have only the segments with data, whose acknowledgments wait for the broker itself.
+    pub fn latest_broker_leg(&self) -> Option<i64> {
+        self.latest_to_broker.map(nanoseconds)
     }
 
     /// The sum of both legs, in nanoseconds.
@@ -44,6 +51,7 @@ pub(super) struct Stopwatch {
     /// Its time in microseconds, which wrap around.
     started: Option<NonZeroU32>,
     pub shortest: Option<NonZeroU32>,
+    pub latest: Option<NonZeroU32>,
 }
 
 impl Stopwatch {
@@ -59,6 +67,7 @@ impl Stopwatch {
         let Some(started) = self.started.take_if(|_| is_reached) else { return };
         // The clocks of two interfaces can differ, which makes the time negative.
         if let Ok(time) = u32::try_from(((now / 1000) as u32).wrapping_sub(started.get()) as i32) {
+            self.latest = NonZeroU32::new(time);
             self.shortest = NonZeroU32::new(time.clamp(1, self.shortest.map_or(u32::MAX, NonZeroU32::get)));
         }
     }

@@ -8,7 +8,7 @@ use super::{Events, Observer};
 use crate::analysis::cluster::{ClusterKey, Placement};
 use crate::analysis::events::reading::Reading;
 use crate::analysis::events::{
-    Details, Exchange, Membership, Outcome, RoundTrip, Sent, Stamp, Status, refusals, scan,
+    Details, Exchange, Membership, Outcome, RoundTrip, Sent, Stamp, Status, Transfer, refusals, scan,
 };
 use crate::capture::{Message, TopicNames};
 use crate::protocol::api_keys::METADATA;
@@ -37,6 +37,7 @@ impl Events<'_> {
         }
         self.read(&mut labeled, message, names);
         let exchange = &mut labeled.exchange;
+        exchange.request_transfer = self.transfer(message);
         if !exchange.request.is_whole {
             exchange.details.drop_truncated_request();
         }
@@ -90,6 +91,7 @@ impl Events<'_> {
     ) {
         let exchange = &mut labeled.exchange;
         exchange.response = Some(stamp);
+        exchange.response_transfer = self.transfer(message);
         exchange.round_trip = self.flows.round_trip(exchange.from, exchange.broker);
         exchange.outcome = if scan::is_reliable(message) { Outcome::Answered } else { Outcome::Malformed };
         if exchange.outcome == Outcome::Answered {
@@ -101,6 +103,14 @@ impl Events<'_> {
         self.locate(&mut labeled);
         labeled.frame = Cow::Borrowed(message.frame.bytes);
         self.backlog.push(Step::Exchange(labeled), emit);
+    }
+
+    fn transfer(&self, message: &Message<'_>) -> Transfer {
+        let (first, last) = (message.first.time, message.last.time);
+        if first == last {
+            return Transfer::default();
+        }
+        Transfer::new(first, last, self.flows.last_full_window(message.to, message.from))
     }
 
     /// Adds what a response says about the clusters of endpoints. This cannot wait, since other steps wait for it.
@@ -220,6 +230,8 @@ impl Exchange {
             round_trip: RoundTrip::default(),
             request: sent.stamp,
             response: None,
+            request_transfer: Transfer::default(),
+            response_transfer: Transfer::default(),
             outcome: Outcome::Pending,
             throttle_ms: 0,
             session_lifetime_ms: None,

@@ -130,3 +130,25 @@ fn the_software_tells_the_release_and_its_defaults() {
     assert_eq!(found("3.9.0"), (Some("3.9.0".to_owned()), Some(false)));
     assert_eq!(found("unknown"), (None, None));
 }
+
+#[test]
+fn the_time_of_a_transfer_is_the_networks_unless_the_receiver_holds_it_up() {
+    let mut random = fastrand::Rng::with_seed(1);
+    for _ in 0..12 {
+        let [sending, waiting, receiving] = [(); 3].map(|()| random.i64(0..4) * 700);
+        let mut talk = counted(TableKind::Profile);
+        talk.exchange(50000, ("Metadata", 9), 0, &[], &[]);
+        talk.request_transfer = sending;
+        talk.response_transfer = receiving;
+        talk.fills_window = random.bool();
+        let expected = if talk.fills_window {
+            [0, sending + waiting, receiving]
+        } else {
+            [sending + receiving, waiting, 0]
+        };
+        talk.exchange(50000, ("Metadata", 9), waiting, &[], &[]);
+        let shares = profile(talk).time.unwrap();
+        let found = [shares.network, shares.broker, shares.nothing];
+        assert_eq!(found.map(|time| (time + MILLISECOND / 2) / MILLISECOND), expected);
+    }
+}

@@ -14,9 +14,9 @@ const KEPT: usize = 16;
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 #[non_exhaustive]
 pub struct TimeShares {
-    /// Round trips, other than those of commits and rebalances.
+    /// The transfer of messages, and round trips other than those of commits and rebalances.
     pub network: i64,
-    /// The work of brokers, and the transfer of large responses.
+    /// The work of brokers, up to the first byte of their responses.
     pub broker: i64,
     /// Commits of offsets, and the steps of transactions.
     pub commits: i64,
@@ -24,7 +24,7 @@ pub struct TimeShares {
     pub rebalance: i64,
     /// Fetch requests that reach the end of their partitions, where brokers wait for new records.
     pub records: i64,
-    /// No request is in flight: the client works, or does nothing.
+    /// No request is in flight, or the client does not read the response: it works, or does nothing.
     pub nothing: i64,
 }
 
@@ -70,11 +70,15 @@ impl Waits {
     }
 
     pub(super) fn add(&mut self, exchange: &Exchange, round_trip: RoundTrip, account: &mut Account) {
-        let Some([request, response]) = exchange.times() else { return };
+        let Some(([sent, answered], timing)) = exchange.waiting_times().zip(exchange.timing()) else {
+            return;
+        };
         let way = round_trip.client_leg().unwrap_or(0) / 2;
-        let time = self.cover(after(request, -way), after(response, way), account);
+        let start = after(sent, -timing.request.duration.saturating_add(way));
+        let end = after(answered, timing.response.on_wire().saturating_add(way));
+        let time = self.cover(start, end, account);
         let TimeShares { network, broker, commits, rebalance, records, .. } = &mut self.shares;
-        let trip = round_trip.total().unwrap_or(0).min(time);
+        let trip = round_trip.total().unwrap_or(0);
         let (share, trip) = match &exchange.details {
             Details::Commit(_) | Details::Transaction(_) => (commits, 0),
             Details::Membership(member)
@@ -92,8 +96,9 @@ impl Waits {
             }
             _ => (broker, trip),
         };
-        *network = network.saturating_add(trip);
-        *share = share.saturating_add(time - trip);
+        let on_network = timing.on_wire().saturating_add(trip.max(timing.unacknowledged)).min(time);
+        *network = network.saturating_add(on_network);
+        *share = share.saturating_add(time - on_network);
     }
 
     /// Adds a busy period. Returns the part of it that has not been counted yet.
