@@ -1,4 +1,4 @@
-//! Groups: their members, committed offsets and lag.
+//! Groups: whom their coordinators list, their committed offsets and their lag.
 
 use foldhash::HashSet;
 
@@ -33,7 +33,7 @@ pub struct Group {
     pub generation: Option<i32>,
     pub coordinator: Option<i32>,
     /// The current members by their ids.
-    pub members: Table<String, Member>,
+    pub members: Table<String, ListedMember>,
     /// The highest number of members at the same time.
     pub most_members: usize,
     pub commits: Table<PartitionKey, Known<i64>>,
@@ -45,8 +45,9 @@ pub struct Group {
     seen_since: usize,
 }
 
+/// What the coordinator knows under a member id.
 #[derive(Default, Debug)]
-pub struct Member {
+pub struct ListedMember {
     /// `None` if it is only known from the leader's list.
     pub client: Option<ClientKey>,
     pub instance_id: Option<String>,
@@ -81,7 +82,7 @@ fn list_memory<T>(list: &Option<Vec<T>>) -> usize {
     list.as_deref().map_or(0, size_of_val)
 }
 
-impl Member {
+impl ListedMember {
     fn memory(&self) -> usize {
         self.instance_id.heap_size() + list_memory(&self.subscription) + list_memory(&self.assignment)
     }
@@ -93,7 +94,7 @@ impl Member {
 }
 
 impl Group {
-    fn remove_if(&mut self, account: &mut Account, is_gone: impl Fn(&str, &Member) -> bool) {
+    fn remove_if(&mut self, account: &mut Account, is_gone: impl Fn(&str, &ListedMember) -> bool) {
         self.members.retain(|id, member| {
             let is_gone = is_gone(id, member);
             if is_gone {
@@ -118,7 +119,7 @@ impl Group {
         }
     }
 
-    fn update(&mut self, facts: &MemberFacts, account: &mut Account) -> Option<&mut Member> {
+    fn update(&mut self, facts: &MemberFacts, account: &mut Account) -> Option<&mut ListedMember> {
         let member = self.members.get_or_default(Some(&*facts.id).filter(|id| !id.is_empty())?)?;
         member.has_pattern |= facts.has_pattern;
         if facts.instance_id.is_some() && member.instance_id.is_none() {
@@ -203,7 +204,7 @@ impl Cluster {
     }
 
     /// The members of a group whose sessions have not expired.
-    pub fn live_members<'g>(&self, group: &'g Group) -> impl Iterator<Item = (&'g String, &'g Member)> {
+    pub fn live_members<'g>(&self, group: &'g Group) -> impl Iterator<Item = (&'g String, &'g ListedMember)> {
         group.members.iter().filter(|(_, member)| !member.is_expired(self.now))
     }
 

@@ -6,6 +6,7 @@ mod brokers;
 mod clusters;
 mod groups;
 mod history;
+mod members;
 mod naming;
 mod sessions;
 #[cfg(test)]
@@ -27,6 +28,7 @@ pub use history::{
     Behind, Change, Fetcher, FetcherKey, Follower, LeaderChange, PartitionHistory, Period, Reassignment,
     Sign, Truncation,
 };
+pub use members::{MemberKey, Presence, Sender, Standing};
 pub(super) use naming::NameOfId;
 use naming::Scoped;
 pub use topics::Topic;
@@ -76,6 +78,7 @@ pub struct Cluster {
     fetchers: Table<FetcherKey, Fetcher>,
     sessions: sessions::Sessions,
     groups: Named<Scoped, Group>,
+    members: members::Members,
     transactions: Named<Scoped, Transaction>,
     /// The transactional id of each producer id.
     producers: Table<(ClusterKey, i64), TransactionKey>,
@@ -105,6 +108,7 @@ impl Cluster {
             fetchers: table(budget),
             sessions: sessions::Sessions::new(budget),
             groups: Named::new(budget, "some groups are not told apart"),
+            members: members::Members::new(budget),
             transactions: Named::new(budget, "some transactional ids are not told apart"),
             producers: table(budget),
             ended: Vec::new(),
@@ -193,6 +197,7 @@ impl Cluster {
     /// Adds what a request says about its client.
     pub(super) fn add_request(&mut self, exchange: &Exchange) {
         self.add_follower_request(exchange);
+        self.members.add_request(exchange);
         if exchange.api == crate::protocol::api_keys::INIT_PRODUCER_ID
             && let Some(state) = exchange.transactional_id.and_then(|key| self.transactions.get_mut(key.0))
         {
@@ -218,6 +223,7 @@ impl Cluster {
         self.add_to_sessions(exchange);
         self.add_to_followers(exchange);
         self.add_to_topics(exchange);
+        self.members.add_outcome(exchange);
         self.add_to_groups(exchange);
         self.add_to_brokers(exchange);
         self.add_to_transactions(exchange);
@@ -226,6 +232,7 @@ impl Cluster {
     /// Adds the end of a connection.
     pub(super) fn close(&mut self, connection: u64) {
         self.end_session(connection);
+        self.members.close(connection);
     }
 }
 

@@ -264,7 +264,6 @@ impl Judge {
                 }
             }
             Event::Closed(closed) => {
-                self.failures.closed(closed.connection.number);
                 let is_selected = closed.is_selected || !self.is_filtered;
                 self.turns.closed(closed.connection.number);
                 self.availability.closed(closed, is_selected);

@@ -377,7 +377,8 @@ impl Teller<'_> {
     fn name(&mut self, exchange: &Exchange, cluster: &Cluster) -> Name {
         let Exchange { connection, client, from, broker, .. } = *exchange;
         let name = self.connect(connection, client, [from, broker], exchange.last().time, cluster);
-        let name = self.names.tell_apart(name, exchange, |other| self.connections.get(&other).is_some());
+        let name =
+            self.names.tell_apart(name, exchange, cluster, |other| self.connections.get(&other).is_some());
         self.connections.insert(connection, name);
         name
     }

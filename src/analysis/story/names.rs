@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use super::table;
-use crate::analysis::cluster::{ClientKey, Cluster};
+use crate::analysis::cluster::{ClientKey, Cluster, MemberKey};
 use crate::analysis::events::{Details, Exchange, MemberAction};
 use crate::analysis::names::short;
 use crate::capture::Endpoint;
@@ -26,8 +26,7 @@ pub(super) struct Names {
     hosts: Table<String, IpAddr>,
     /// The connections of the clients that are named without a port.
     users: Table<(ClientKey, Purpose), u64>,
-    /// The names of members by their member ids.
-    members: Table<String, Name>,
+    members: Table<MemberKey, Name>,
     /// The client ids that several clients on a host have.
     shared: Table<ClientKey, ()>,
 }
@@ -63,9 +62,10 @@ impl Names {
         &mut self,
         name: Name,
         exchange: &Exchange,
+        cluster: &Cluster,
         is_open: impl Fn(u64) -> bool,
     ) -> Name {
-        let (member, purpose, has_left) = match &exchange.details {
+        let (id, purpose, has_left) = match &exchange.details {
             Details::Membership(facts) => (&*facts.member.id, None, facts.action == MemberAction::Leaves),
             // In a transaction, a producer commits the offsets of a member.
             Details::Commit(offsets) if offsets.producer.is_none() => (&*offsets.member_id, None, false),
@@ -74,11 +74,12 @@ impl Names {
             }
             _ => return name,
         };
-        if member.is_empty() && purpose.is_none() {
+        let member = if id.is_empty() { None } else { cluster.sender().map(|sender| sender.key) };
+        if member.is_none() && purpose.is_none() {
             return name;
         }
         // Members keep their names on other connections.
-        let known = self.members.get(member).copied();
+        let known = member.and_then(|key| self.members.get(&key)).copied();
         let mut name = known.unwrap_or(name);
         let key = (name.client, purpose);
         let is_other = |other: &u64| *other != exchange.connection && is_open(*other);
@@ -88,10 +89,10 @@ impl Names {
         } else if name.port.is_none() {
             self.users.insert(key, exchange.connection);
         }
-        if has_left {
-            self.members.remove(member);
-        } else if known.is_none() && !member.is_empty() {
-            self.members.insert(member.to_owned(), name);
+        match member {
+            Some(key) if has_left => _ = self.members.remove(&key),
+            Some(key) if known.is_none() => _ = self.members.insert(key, name),
+            _ => {}
         }
         name
     }

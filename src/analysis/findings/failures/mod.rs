@@ -41,8 +41,6 @@ pub(super) struct Failures {
     ended: Ended,
     /// Charges the budget for each broker and partition that failures name.
     places: Rows<Place, (), 32>,
-    /// The connections of group members.
-    members: Rows<u64, (), 0>,
     /// The highest number of a connection so far.
     newest: u64,
 }
@@ -89,16 +87,12 @@ impl Failures {
             failing: Rows::new(budget),
             ended,
             places: Rows::new(budget),
-            members: Rows::new(budget),
             newest: 0,
         }
     }
 
     pub fn completed(&mut self, exchange: &Exchange, cluster: &Cluster) {
         self.newest = self.newest.max(exchange.connection);
-        if matches!(exchange.details, Details::Membership(_)) {
-            self.members.at(exchange.connection);
-        }
         if let Some(failing) = self.failing.get_mut(exchange.client) {
             let apis = failing.apis;
             if apis & bit(exchange.api) != 0 {
@@ -116,10 +110,6 @@ impl Failures {
         if !exchange.errors.is_empty() && exchange.is_selected() {
             self.add_refusals(exchange, cluster);
         }
-    }
-
-    pub fn closed(&mut self, connection: u64) {
-        self.members.remove(connection);
     }
 
     /// The failures, in the order of their clients and codes.
@@ -142,8 +132,7 @@ impl Failures {
     fn add_refusals(&mut self, exchange: &Exchange, cluster: &Cluster) {
         // A member that has lost its id commits like a tool that resets offsets.
         let may_be_member = matches!(exchange.details, Details::Commit(_))
-            && (self.members.get(exchange.connection).is_some()
-                || !cluster.coverage().has_beginning(exchange.connection));
+            && (cluster.sender().is_some() || !cluster.coverage().has_beginning(exchange.connection));
         let is_admin = meaning::is_admin(exchange) && !may_be_member;
         let mut counted = HashSet::default();
         for error in &exchange.errors {

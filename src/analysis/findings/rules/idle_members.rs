@@ -6,7 +6,6 @@ use super::prelude::*;
 use crate::analysis::Protocol;
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::failures::view_since;
-use crate::analysis::findings::members::MemberKey;
 
 pub(super) static KIND: Kind = Kind {
     id: "idle-members",
@@ -65,7 +64,7 @@ impl Observer for State {
         if !exchange.succeeded() {
             return;
         }
-        let key = MemberKey::new(group, &member.member.id);
+        let Some(&Sender { key, .. }) = cluster.sender() else { return };
         // A member of a streams group can be a standby by design, so it only counts if the coordinator names a reason.
         let may_be_standby = member.protocol == Protocol::Streams && member.status.is_empty();
         match member.assigned() {

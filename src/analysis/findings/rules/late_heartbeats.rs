@@ -1,7 +1,6 @@
 //! Heartbeats near the session timeout.
 
 use super::prelude::*;
-use crate::analysis::findings::members::{MemberKey, Members};
 
 pub(super) static KIND: Kind = Kind {
     id: "late-heartbeats",
@@ -24,7 +23,6 @@ const LATE_INTERVALS: f64 = 3.0;
 const REPEATED: Threshold = Threshold::times(2).pause(600 * SECOND);
 
 pub(super) struct State {
-    members: Members,
     late: Rows<MemberKey, Episodes<Late>, 128>,
 }
 
@@ -39,13 +37,12 @@ struct Late {
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { members: Members::new(budget), late: Rows::new(budget) }
+        State { late: Rows::new(budget) }
     }
 
-    fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster) {
-        let key = MemberKey::new(group, &member.member.id);
+    fn member(&mut self, exchange: &Exchange, _: GroupKey, member: &Membership, cluster: &Cluster) {
+        let Some(&Sender { key, presence: known, .. }) = cluster.sender() else { return };
         let has_expired = exchange.status().code() == Some(UNKNOWN_MEMBER_ID);
-        let known = self.members.0.get(key);
         let is_interval = member.heartbeat_interval_ms.is_some() && member.action == MemberAction::Heartbeat;
         let limit_ms = match known {
             _ if is_interval => member.heartbeat_interval_ms,
@@ -63,7 +60,6 @@ impl Observer for State {
             *late.add(exchange.request, &REPEATED) =
                 Late { client: exchange.client, coordinator: Some(exchange.broker), limit_ms, is_interval };
         }
-        self.members.add(exchange, group, member);
     }
 }
 

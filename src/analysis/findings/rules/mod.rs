@@ -118,7 +118,8 @@ mod zero_window;
 mod prelude {
     pub(super) use super::{Observer, route};
     pub(super) use crate::analysis::cluster::{
-        ClientKey, Cluster, ClusterKey, GroupKey, NodeKey, PartitionKey, TopicKey, TransactionKey,
+        ClientKey, Cluster, ClusterKey, GroupKey, MemberKey, NodeKey, PartitionKey, Presence, Sender,
+        Standing, TopicKey, TransactionKey,
     };
     pub(super) use crate::analysis::connections::Fate;
     pub(super) use crate::analysis::coverage::View;

@@ -44,13 +44,13 @@ const WITHOUT_POLL_TIMER: [Library; 4] =
     [Library::Kafkajs, Library::Sarama, Library::FranzGo, Library::KafkaGo];
 
 pub(super) struct State {
-    /// By connection.
-    members: Rows<u64, Member, 0>,
+    members: Rows<MemberKey, Polling, 0>,
     found: Rows<(ClientKey, GroupKey), Exceeded>,
 }
 
+/// A member since it last joined.
 #[derive(Clone, Copy, Default)]
-struct Member {
+struct Polling {
     client: ClientKey,
     group: GroupKey,
     connection: u64,
@@ -87,15 +87,10 @@ impl Observer for State {
             }
             return;
         }
-        let Some(known) = self.members.at(exchange.connection) else { return };
-        if known.group != group || known.client != exchange.client {
-            *known = Member {
-                client: exchange.client,
-                group,
-                connection: exchange.connection,
-                ..Member::default()
-            };
-        }
+        let Some(known) = cluster.sender().and_then(|sender| self.members.at(sender.key)) else { return };
+        known.client = exchange.client;
+        known.group = group;
+        known.connection = exchange.connection;
         known.interval_ms = member.rebalance_timeout_ms.filter(|time| *time > 0).or(known.interval_ms);
         let before = *known;
         if member.action == MemberAction::Joins {
@@ -121,8 +116,10 @@ impl Observer for State {
     }
 
     fn closed(&mut self, closed: &Closed<'_>, cluster: &Cluster) {
-        if let Some(member) =
-            self.members.remove(closed.connection.number).filter(|member| member.joined.is_some())
+        let Some(&Sender { key, .. }) = cluster.sender() else { return };
+        if self.members.get(key).is_some_and(|member| member.connection == closed.connection.number)
+            && let Some(member) = self.members.remove(key)
+            && member.joined.is_some()
         {
             self.infer(member, closed.time().or(cluster.times().map(|[_, end]| end)), CLOSING, cluster);
         }
@@ -131,7 +128,7 @@ impl Observer for State {
 
 impl State {
     /// Judges a member that left without a reason and was still there at a later time.
-    fn infer(&mut self, member: Member, time: Option<Time>, pause: i64, cluster: &Cluster) {
+    fn infer(&mut self, member: Polling, time: Option<Time>, pause: i64, cluster: &Cluster) {
         let Some((left, interval)) = member.left.zip(member.interval_ms) else { return };
         let last_poll = left.time.map(|time| after(time, -i64::from(interval) * MILLISECOND));
         // The capture must not lack a later join, or the end of the connection.
@@ -146,7 +143,7 @@ impl State {
         }
     }
 
-    fn add(&mut self, member: Member, request: Stamp, is_stated: bool) {
+    fn add(&mut self, member: Polling, request: Stamp, is_stated: bool) {
         self.found.update((member.client, member.group), |found| {
             found.evidence.add(request);
             found.interval_ms = member.interval_ms;

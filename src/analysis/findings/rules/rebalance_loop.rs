@@ -24,8 +24,6 @@ const FOLLOW_UP: i64 = 2 * SECOND;
 
 pub(super) struct State {
     groups: Rows<GroupKey, Group>,
-    /// Whether the member on a connection has left.
-    members: Rows<u64, bool, 0>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -76,24 +74,23 @@ struct Group {
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { groups: Rows::new(budget), members: Rows::new(budget) }
+        State { groups: Rows::new(budget) }
     }
 
-    fn requested(&mut self, exchange: &Exchange, _: &[u8], _: &Cluster) {
+    fn requested(&mut self, exchange: &Exchange, _: &[u8], cluster: &Cluster) {
         let Details::Membership(member) = &exchange.details else { return };
         let Some(group) = exchange.group().and_then(|group| self.groups.at(group)) else { return };
         let follows =
             !member.is_new && group.last.is_some() && between(group.last, exchange.request.time) <= FOLLOW_UP;
-        let cause = match (member.action, self.members.get(exchange.connection)) {
-            (MemberAction::Joins, Some(true)) => Cause::Returned,
-            (MemberAction::Joins, Some(false)) if !follows => Cause::Rejoined,
+        let cause = match (member.action, cluster.sender().map(|sender| sender.standing)) {
+            (MemberAction::Joins, Some(Standing::Left)) => Cause::Returned,
+            (MemberAction::Joins, Some(Standing::Joined | Standing::Removed)) if !follows => Cause::Rejoined,
             (MemberAction::Joins | MemberAction::Leaves, _) => Cause::Expected,
             _ => return,
         };
         if group.cause.is_none() || cause == Cause::Returned {
             group.cause = Some(cause);
         }
-        self.members.set(exchange.connection, member.action == MemberAction::Leaves);
     }
 
     fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster) {
@@ -128,10 +125,6 @@ impl Observer for State {
                 }
             }
         }
-    }
-
-    fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
-        self.members.remove(closed.connection.number);
     }
 }
 

@@ -3,7 +3,7 @@
 use super::prelude::*;
 use crate::analysis::Protocol;
 use crate::analysis::findings::failures::MAX_MESSAGE;
-use crate::analysis::findings::members::{MemberKey, Members, Presence, session_timeout_config};
+use crate::analysis::findings::members::session_timeout_config;
 use crate::analysis::names::shortened;
 use crate::analysis::settings::Library;
 
@@ -30,7 +30,6 @@ pub(super) static KIND: Kind = Kind {
 const SHORTEST_MS: i32 = 6000;
 
 pub(super) struct State {
-    members: Members,
     found: Rows<(ClientKey, GroupKey), Expired, 512>,
     /// The first request of a removed member whose last heartbeat the capture can lack.
     unexplained: Rows<(ClientKey, GroupKey), Option<Time>, 0>,
@@ -49,33 +48,19 @@ struct Expired {
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { members: Members::new(budget), found: Rows::new(budget), unexplained: Rows::new(budget) }
-    }
-
-    fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster) {
-        self.judge(exchange, MemberKey::new(group, &member.member.id), cluster);
-        self.members.add(exchange, group, member);
+        State { found: Rows::new(budget), unexplained: Rows::new(budget) }
     }
 
     fn completed(&mut self, exchange: &Exchange, _: &Turn, cluster: &Cluster) {
-        if let (Details::Commit(offsets), Some(group)) = (&exchange.details, exchange.group())
-            && !exchange.errors.is_empty()
-        {
-            self.judge(exchange, MemberKey::new(group, &offsets.member_id), cluster);
-        }
-    }
-}
-
-impl State {
-    fn judge(&mut self, exchange: &Exchange, key: MemberKey, cluster: &Cluster) {
         if exchange.status().code() != Some(UNKNOWN_MEMBER_ID) {
             return;
         }
-        let member = self.members.0.remove(key);
+        let Some(group) = exchange.group() else { return };
+        let member = cluster.sender().and_then(|sender| sender.presence);
         if member.is_none_or(|member| {
             !cluster.coverage().has_all_messages(exchange.client, member.seen.time, exchange.request.time)
         }) {
-            self.unexplained.at_or((exchange.client, key.group), || exchange.request.time);
+            self.unexplained.at_or((exchange.client, group), || exchange.request.time);
         }
         let Some(member) = member else { return };
         let silence = member.silence_before(exchange, cluster);
@@ -87,7 +72,7 @@ impl State {
             message: None,
         };
         if silence > i64::from(member.session_timeout_ms.unwrap_or(SHORTEST_MS)) * MILLISECOND
-            && let Some(found) = self.found.at_or((exchange.client, key.group), new)
+            && let Some(found) = self.found.at_or((exchange.client, group), new)
         {
             found.evidence.add(exchange.last());
             let message = exchange.errors.iter().find_map(|error| error.message.as_deref());

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::prelude::*;
 use crate::analysis::Protocol;
-use crate::analysis::findings::members::{MemberKey, Members, Presence, session_timeout_config};
+use crate::analysis::findings::members::session_timeout_config;
 use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
@@ -34,7 +34,6 @@ const SILENT: std::ops::RangeInclusive<i64> = 11 * SECOND..=65 * SECOND;
 const CANDIDATES: usize = 256;
 
 pub(super) struct State {
-    members: Members,
     /// By the number of their first request.
     waits: Rows<u64, Wait, 0>,
     /// The new members of the newer protocols that have no partitions yet.
@@ -91,7 +90,6 @@ impl Wait {
 impl Observer for State {
     fn new(budget: &Budget) -> State {
         State {
-            members: Members::new(budget),
             waits: Rows::new(budget),
             unassigned: Rows::new(budget),
             told: Rows::new(budget),
@@ -109,8 +107,8 @@ impl Observer for State {
     }
 
     fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster) {
-        self.members.add(exchange, group, member);
-        let (key, now) = (MemberKey::new(group, &member.member.id), exchange.request.time);
+        let Some(&Sender { key, .. }) = cluster.sender() else { return };
+        let now = exchange.request.time;
         if matches!(member.protocol, Protocol::Consumer | Protocol::Streams) {
             self.follow_assignment(exchange, key, member, cluster);
         } else if exchange.api != HEARTBEAT || exchange.status().code() != Some(REBALANCE_IN_PROGRESS) {
@@ -155,7 +153,7 @@ impl State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
-    let mut members: Vec<_> = state.members.0.iter().map(|(key, member)| (key.group, member)).collect();
+    let mut members: Vec<_> = cluster.present_members().map(|(key, member)| (key.group, member)).collect();
     members.index_sort_by_key(|(group, member)| (*group, member.seen.time));
     let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for wait in state.waits.iter().map(|(_, wait)| wait).chain(state.unassigned.iter().map(|(_, wait)| wait))

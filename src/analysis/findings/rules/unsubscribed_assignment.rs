@@ -1,7 +1,6 @@
 //! Member assigned a topic that it did not subscribe to.
 
 use super::prelude::*;
-use crate::analysis::findings::members::MemberKey;
 
 pub(super) static KIND: Kind = Kind {
     id: "unsubscribed-assignment",
@@ -56,7 +55,8 @@ impl Observer for State {
             .and_then(|known| known.members.get(&member.member.id));
         let Some(topics) = known.and_then(|known| known.subscription.as_ref()) else { return };
         let subscribed: foldhash::HashSet<_> = topics.iter().collect();
-        let (key, member) = ((group, exchange.client), MemberKey::new(group, &member.member.id));
+        let Some(&Sender { key: member, .. }) = cluster.sender() else { return };
+        let key = (group, exchange.client);
         if let Some(other) = assignment.iter().find(|partition| !subscribed.contains(&partition.topic)) {
             let subscription = listed(topics.iter().map(|topic| cluster.topic_name(*topic)));
             let new = || Foreign {

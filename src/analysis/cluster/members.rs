@@ -1,0 +1,253 @@
+//! Which member of a group sends a request, and when each was last heard.
+//!
+//! A member is one consumer for as long as it runs. Its client id and its address say nothing, since others can have
+//! the same. It is known by its member id on any connection. When it has lost that id and joins again, it is known by
+//! its connection. So a consumer that is started again is another member.
+
+use std::sync::Arc;
+
+use hashbrown::Equivalent;
+
+use super::{ClientKey, Cluster, GroupKey, table};
+use crate::analysis::Protocol;
+use crate::analysis::events::{Details, Exchange, MemberAction, Membership, Stamp};
+use crate::protocol::error_codes::{REBALANCE_IN_PROGRESS, UNKNOWN_MEMBER_ID};
+use crate::support::budget::{Budget, HeapSize, Table};
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct MemberKey {
+    pub group: GroupKey,
+    /// The number of its first request.
+    first_request: u64,
+}
+
+impl HeapSize for MemberKey {}
+
+/// The member that has sent a request, as it was before that request.
+#[derive(Clone, Copy, Debug)]
+pub struct Sender {
+    pub key: MemberKey,
+    pub standing: Standing,
+    pub presence: Option<Presence>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Standing {
+    /// The capture has no request by which it joins or stays.
+    Unknown,
+    Joined,
+    Left,
+    /// The coordinator has said that it does not know the member.
+    Removed,
+}
+
+/// The last sign of life of a member that has neither left nor learned of its removal.
+#[derive(Clone, Copy, Debug)]
+pub struct Presence {
+    pub client: ClientKey,
+    pub connection: u64,
+    pub protocol: Protocol,
+    /// Its last message.
+    pub seen: Stamp,
+    /// Only members of the classic protocol state it.
+    pub session_timeout_ms: Option<i32>,
+    /// Whether it has an instance id, with which it stays a member after it is closed (KIP-345).
+    pub is_static: bool,
+}
+
+struct Member {
+    id: Option<Arc<str>>,
+    /// The connection of its last request.
+    connection: u64,
+    standing: Standing,
+    presence: Option<Presence>,
+}
+
+#[derive(PartialEq, Eq, Hash)]
+struct MemberId<S = Arc<str>> {
+    group: GroupKey,
+    id: S,
+}
+
+impl HeapSize for MemberId {
+    fn heap_size(&self) -> usize {
+        self.id.heap_size()
+    }
+}
+
+impl Equivalent<MemberId> for MemberId<&str> {
+    fn equivalent(&self, other: &MemberId) -> bool {
+        self.group == other.group && self.id == &*other.id
+    }
+}
+
+pub(super) struct Members {
+    all: Table<MemberKey, Member>,
+    by_id: Table<MemberId, MemberKey>,
+    /// The member that has used each connection last.
+    by_connection: Table<u64, MemberKey>,
+    sender: Option<Sender>,
+}
+
+impl Cluster {
+    /// The member whose request, response or closed connection is the current event.
+    pub fn sender(&self) -> Option<&Sender> {
+        self.members.sender.as_ref()
+    }
+
+    /// The members that have neither left nor learned of their removal. Some of them can have been silent for long.
+    pub fn present_members(&self) -> impl Iterator<Item = (MemberKey, &Presence)> {
+        self.members.all.iter().filter_map(|(key, member)| Some((*key, member.presence.as_ref()?)))
+    }
+}
+
+impl Members {
+    pub fn new(budget: &Budget) -> Members {
+        Members { all: table(budget), by_id: table(budget), by_connection: table(budget), sender: None }
+    }
+
+    pub fn add_request(&mut self, exchange: &Exchange) {
+        let Some(member) = self.identify(exchange) else { return };
+        // Clients do not wait for the response to LeaveGroup, so the request decides.
+        if let Details::Membership(facts) = &exchange.details {
+            match facts.action {
+                MemberAction::Leaves => member.standing = Standing::Left,
+                MemberAction::Joins => member.standing = Standing::Joined,
+                _ if member.standing == Standing::Unknown => member.standing = Standing::Joined,
+                _ => {}
+            }
+        }
+    }
+
+    pub fn add_outcome(&mut self, exchange: &Exchange) {
+        let Some(member) = self.identify(exchange) else { return };
+        if exchange.status().code() == Some(UNKNOWN_MEMBER_ID) {
+            member.presence = None;
+            if member.standing != Standing::Left {
+                member.standing = Standing::Removed;
+            }
+        } else if let Details::Membership(facts) = &exchange.details {
+            member.hear(exchange, facts);
+        }
+    }
+
+    /// Forgets the member of a connection, unless it can come back on another one.
+    pub fn close(&mut self, connection: u64) {
+        let key = self.by_connection.remove(&connection);
+        self.sender = key.and_then(|key| self.describe(key));
+        let Some((key, member)) = key.and_then(|key| Some((key, self.all.get(&key)?))) else { return };
+        let can_return = member.id.is_some() && member.standing == Standing::Joined;
+        if member.connection == connection
+            && !can_return
+            && let Some(Member { id: Some(id), .. }) = self.all.remove(&key)
+        {
+            self.by_id.remove(&MemberId { group: key.group, id: &*id });
+        }
+    }
+
+    fn describe(&self, key: MemberKey) -> Option<Sender> {
+        let member = self.all.get(&key)?;
+        Some(Sender { key, standing: member.standing, presence: member.presence })
+    }
+
+    /// Finds or adds the member of an exchange, and makes it the sender.
+    fn identify(&mut self, exchange: &Exchange) -> Option<&mut Member> {
+        self.sender = None;
+        let group = exchange.group().unwrap_or_default();
+        let key = match &exchange.details {
+            Details::Membership(facts) => self.find_or_add(exchange, group, &facts.member.id)?,
+            // In a transaction, a producer commits for a member over a connection of its own.
+            Details::Commit(offsets) if offsets.producer.is_some() => {
+                self.with_id(group, &offsets.member_id)?
+            }
+            Details::Commit(offsets) if !offsets.member_id.is_empty() => {
+                // A commit can be late, and have an id that the member has given up since.
+                let known =
+                    self.with_id(group, &offsets.member_id).or_else(|| self.on_connection(exchange, group));
+                known.or_else(|| self.find_or_add(exchange, group, &offsets.member_id))?
+            }
+            Details::Commit(_) | Details::CommittedOffsets(_) => self.on_connection(exchange, group)?,
+            _ => return None,
+        };
+        self.sender = self.describe(key);
+        self.all.get_mut(&key)
+    }
+
+    fn with_id(&self, group: GroupKey, id: &str) -> Option<MemberKey> {
+        self.by_id.get(&MemberId { group, id }).copied()
+    }
+
+    fn on_connection(&self, exchange: &Exchange, group: GroupKey) -> Option<MemberKey> {
+        let key = *self.by_connection.get(&exchange.connection)?;
+        (key.group == group && self.all.get(&key).is_some()).then_some(key)
+    }
+
+    /// `id` is empty if the member has none yet.
+    fn find_or_add(&mut self, exchange: &Exchange, group: GroupKey, id: &str) -> Option<MemberKey> {
+        let connection = exchange.connection;
+        let key = match self.with_id(group, id) {
+            Some(key) => key,
+            None => {
+                let earlier = self.on_connection(exchange, group).filter(|key| self.can_continue(*key, id));
+                let key = earlier.unwrap_or(MemberKey { group, first_request: exchange.request.number });
+                let new = Member { id: None, connection, standing: Standing::Unknown, presence: None };
+                self.all.get_or_insert_with(&key, || (key, new))?;
+                self.set_id(key, id);
+                key
+            }
+        };
+        self.all.get_mut(&key)?.connection = connection;
+        self.by_connection.insert(connection, key);
+        Some(key)
+    }
+
+    /// Whether a request with an unknown id, or without one, is that of the member that had its connection. Behind a
+    /// proxy, several members can share a connection.
+    fn can_continue(&self, key: MemberKey, id: &str) -> bool {
+        let Some(member) = self.all.get(&key) else { return false };
+        id.is_empty() || member.presence.is_none() || member.standing == Standing::Left
+    }
+
+    fn set_id(&mut self, key: MemberKey, id: &str) {
+        let Some(member) = self.all.get_mut(&key) else { return };
+        if let Some(old) = member.id.take() {
+            self.by_id.remove(&MemberId { group: key.group, id: &*old });
+            member.presence = None;
+        }
+        if !id.is_empty() {
+            let id: Arc<str> = id.into();
+            if self.by_id.insert(MemberId { group: key.group, id: id.clone() }, key) {
+                member.id = Some(id);
+            }
+        }
+    }
+}
+
+impl Member {
+    fn hear(&mut self, exchange: &Exchange, facts: &Membership) {
+        // A member that waits for a response is not silent, and one that is sent elsewhere can be out of sight.
+        let is_waiting = exchange.response.is_none() && facts.action != MemberAction::Heartbeat;
+        let is_refused = exchange.status().code().is_some_and(|code| code != REBALANCE_IN_PROGRESS);
+        if facts.action == MemberAction::Leaves || is_waiting || is_refused {
+            self.presence = None;
+            return;
+        }
+        // A request without a response is completed when its connection ends, which can be after later ones.
+        let before = self.presence;
+        if facts.member.id.is_empty()
+            || before.is_some_and(|known| known.seen.number > exchange.last().number)
+        {
+            return;
+        }
+        self.presence = Some(Presence {
+            client: exchange.client,
+            connection: exchange.connection,
+            protocol: facts.protocol,
+            seen: exchange.last(),
+            session_timeout_ms: facts
+                .session_timeout_ms
+                .or(before.and_then(|known| known.session_timeout_ms)),
+            is_static: facts.member.instance_id.is_some() || before.is_some_and(|known| known.is_static),
+        });
+    }
+}
