@@ -1,14 +1,15 @@
 //! Commits do not match what the consumer got.
 
 use super::prelude::*;
+use crate::analysis::findings::imbalances::Imbalance;
 
 pub(super) static KIND: Kind = Kind {
     id: "commit-mismatch",
     severity: Warning,
     title: "Commits do not match what the consumer got",
-    when: "Three commits of a group are ahead of the records that it has received, go backward without a \
-           seek, or are always one too low. The last case is info until a record is repeated. One \
-           backward commit is enough if the group then continues there.",
+    when: "Three commits of a group are ahead of the records that it has received, or go backward without a \
+           seek. One backward commit is enough if the group then continues there. Or no commit is exact, most are one \
+           too low, and the last one stays so or repeats its record. That is info until a record is repeated.",
     why: "After a restart or a rebalance, the group continues at its commit. A commit that is too high loses \
           records, and one that is too low repeats them.",
     action: "Commit the offset of the last processed record plus one, for each partition. A higher offset loses \
@@ -17,9 +18,15 @@ pub(super) static KIND: Kind = Kind {
     explains: &[(Link::Group, &["records-repeated", "records-skipped", "many-commits"])],
 };
 
+/// One or two can be a race between threads.
 const COMMITS: u64 = 3;
-/// The commits that must be one short if others were exact.
-const IN_A_ROW: u64 = 10;
+/// A correct commit is one short too if the next record has already arrived. That does not happen this often in a row
+/// by chance, although a client that keeps in step with its producer can do it.
+const BEYOND_CHANCE: u64 = 10;
+/// A commit is final if it stands for longer than automatic commits take by default, and for this many times the
+/// longest time between two commits before it.
+const FINAL: i64 = 6 * SECOND;
+const LONGER: i64 = 2;
 
 pub(super) struct State(Rows<AccountKey, Commits, 128>);
 
@@ -27,7 +34,6 @@ pub(super) struct State(Rows<AccountKey, Commits, 128>);
 enum Cause {
     Ahead,
     Backward,
-    OneShort,
 }
 
 #[derive(Default)]
@@ -36,9 +42,7 @@ struct Commits {
     /// A commit beyond the position. The reader can have gone to another broker, until it gets those records here.
     suspect: Option<(Stamp, i64, i64)>,
     backward: Mismatch,
-    /// Those since the last commit that was exact.
-    short: Mismatch,
-    has_repeated_one: bool,
+    short: ShortCommits,
     has_gone_back: bool,
     /// Whether a member made the last backward commit, and whether the group then continued there.
     is_by_member: bool,
@@ -51,6 +55,42 @@ struct Mismatch {
     /// The last offset, and the one that it is compared with.
     committed: i64,
     expected: i64,
+}
+
+/// The evidence for and against the theory that a reader commits the offset of its last record.
+#[derive(Default)]
+struct ShortCommits {
+    by_one: Mismatch,
+    /// The time of the first commit of the last such offset, and the longest time from one offset to the next.
+    since: Option<Time>,
+    longest_step: i64,
+    /// The number of times that its last commit before a response was further behind.
+    further_behind: u64,
+    is_further_behind: bool,
+    /// The number of times that it has resumed at such a commit, and got its record again.
+    repeats: u64,
+    /// Whether the last of them was in a rebalance, while the member kept running.
+    is_by_rebalance: bool,
+}
+
+impl ShortCommits {
+    fn add(&mut self, request: Stamp, offset: i64) {
+        if self.since.is_none() || offset != self.by_one.committed {
+            self.longest_step = self.longest_step.max(between(self.since, request.time));
+            self.since = request.time;
+        }
+        self.by_one.add(request, offset, offset + 1);
+        self.is_further_behind = false;
+    }
+
+    /// Whether the reader has had time to finish its last record, and has left the commit as it was.
+    fn is_final(&self, account: &ReaderAccount, ledger: &Ledger) -> bool {
+        let stands =
+            account.committed == Some(self.by_one.committed) && account.given() == Some(self.by_one.expected);
+        stands
+            && between(self.since, ledger.last_fetch(account))
+                >= FINAL.max(self.longest_step.saturating_mul(LONGER))
+    }
 }
 
 impl Mismatch {
@@ -81,14 +121,17 @@ impl Observer for State {
                 } else if offset > given {
                     self.0.update(key, |commits| commits.suspect = Some((request, offset, given)));
                 } else if offset == given - 1 && account.tally.markers == 0 && account.tally.delivered > 0 {
-                    self.0.update(key, |commits| commits.short.add(request, offset, given));
-                } else if let Some(commits) = self.0.get_mut(key).filter(|_| offset == given) {
-                    (commits.short, commits.has_repeated_one) = Default::default();
+                    self.0.update(key, |commits| commits.short.add(request, offset));
+                } else if offset < given {
+                    self.0.update(key, |commits| commits.short.is_further_behind = true);
                 }
             }
             Entry::Delivered(key, ref delivery) if delivery.records > 0 => {
-                if let Some(commits) = self.0.get_mut(key)
-                    && let Some((request, offset, given)) = commits.suspect.take()
+                let Some(commits) = self.0.get_mut(key) else { return };
+                if std::mem::take(&mut commits.short.is_further_behind) {
+                    commits.short.further_behind += 1;
+                }
+                if let Some((request, offset, given)) = commits.suspect.take()
                     && delivery.offsets.start < offset
                 {
                     commits.ahead.add(request, offset, given);
@@ -98,8 +141,11 @@ impl Observer for State {
                 if let Some(commits) = self.0.get_mut(key) {
                     commits.has_resumed_backward |=
                         commits.is_by_member && step.to == commits.backward.committed;
-                    commits.has_repeated_one |=
-                        (step.to, step.from) == (commits.short.committed, Some(commits.short.expected));
+                    let Mismatch { committed, expected, .. } = commits.short.by_one;
+                    if step.to == committed && step.from == Some(expected) {
+                        commits.short.repeats += 1;
+                        commits.short.is_by_rebalance = step.same_member.is_some();
+                    }
                 }
             }
             Entry::Moved(key, step) if step.from > Some(step.to) => {
@@ -111,57 +157,103 @@ impl Observer for State {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
+    let mut mismatches = Vec::new();
+    for (key, commits) in state.0.iter() {
+        for (cause, mismatch) in [(Cause::Ahead, &commits.ahead), (Cause::Backward, &commits.backward)] {
+            if mismatch.evidence.count > 0 {
+                mismatches.push((key, cause, (mismatch, commits)));
+            }
+        }
+    }
+    for (cause, found) in report.imbalances(mismatches) {
+        // One request can take many partitions back or ahead, so one partition must show it often enough.
+        let recurs = found.parts.iter().any(|(_, (mismatch, _))| mismatch.evidence.count >= COMMITS);
+        let has_resumed = cause == Cause::Backward
+            && found.parts.iter().any(|(_, (_, commits))| commits.has_resumed_backward);
+        if (recurs || has_resumed) && !has_rival(&found) {
+            report_mismatch(cause, &found, report);
+        }
+    }
+    report_short_commits(state, report);
+}
+
+fn has_rival<T>(found: &Imbalance<'_, T>) -> bool {
+    found.parts.iter().any(|(account, _)| account.exceptions().rival.is_some())
+}
+
+fn report_mismatch(cause: Cause, found: &Imbalance<'_, (&Mismatch, &Commits)>, report: &mut Report<'_>) {
+    let evidence = found.evidence(|(mismatch, _)| mismatch.evidence.clone());
+    let (account, (&Mismatch { committed, expected, .. }, _)) = found.parts[0];
+    let partition = report.cluster.partition_name(account.partition);
+    let detail = match cause {
+        Cause::Ahead => {
+            let last = expected - 1;
+            format!(
+                "commits ahead of what it got: {committed} for {partition}, where it had read up to {last}"
+            )
+        }
+        Cause::Backward => format!("its commits go backward: {committed} after {expected} for {partition}"),
+    };
+    let finding =
+        report.add_imbalance(&KIND, found, &evidence, detail).fact("committed", committed).standing();
+    if cause == Cause::Backward {
+        finding.advise(
+            "Unless the application means to rewind, commit from one thread, and only up to the first unfinished \
+             record, since a higher offset can lose it. Do not retry a commit after a later one.",
+        );
+    }
+}
+
+fn report_short_commits(state: &State, report: &mut Report<'_>) {
     let Report { cluster, ledger, .. } = *report;
+    // Code that commits the offset of its last record never commits the next one, in any partition.
     let exact = ledger.accounts().filter(|account| account.exact_commits > 0);
     let exact: foldhash::HashSet<_> =
         exact.map(|account| (account.client, account.partition.topic)).collect();
-    let all = state.0.iter().flat_map(|(key, commits)| {
-        // A consumer that is busy with a record is one short now and then, but it is exact at other times.
-        let account = ledger.account(key);
-        let is_short = (!exact.contains(&(account.client, account.partition.topic))
-            || commits.short.evidence.count >= if commits.has_repeated_one { COMMITS } else { IN_A_ROW })
-            && cluster.coverage().is_whole(account.client);
-        let kinds = [(Cause::Ahead, &commits.ahead), (Cause::Backward, &commits.backward)];
-        let kinds = kinds.into_iter().chain(is_short.then_some((Cause::OneShort, &commits.short)));
-        kinds.filter(|(_, one)| one.evidence.count > 0).map(move |(cause, one)| (key, cause, (one, commits)))
+    let suspects = state.0.iter().filter(|(key, _)| {
+        let account = ledger.account(*key);
+        !exact.contains(&(account.client, account.partition.topic))
+            && cluster.coverage().is_whole(account.client)
     });
-    for (cause, found) in report.imbalances(all) {
-        let evidence = found.evidence(|(one, _)| one.evidence.clone());
-        let (account, (&Mismatch { committed, expected, .. }, _)) = found.parts[0];
-        // One request can take many partitions back or ahead.
-        let is_rare =
-            cause != Cause::OneShort && found.parts.iter().all(|(_, (one, _))| one.evidence.count < COMMITS);
-        let has_resumed =
-            cause == Cause::Backward && found.parts.iter().any(|(_, (_, all))| all.has_resumed_backward);
-        if (evidence.count < COMMITS || is_rare) && !has_resumed
-            || found.parts.iter().any(|(one, _)| one.exceptions().rival.is_some())
-        {
+    for ((), found) in report.imbalances(suspects.map(|(key, commits)| (key, (), &commits.short))) {
+        let evidence = found.evidence(|short| short.by_one.evidence.clone());
+        let further_behind = found.sum(|_, short| short.further_behind + u64::from(short.is_further_behind));
+        if evidence.count < COMMITS || further_behind >= evidence.count || has_rival(&found) {
             continue;
         }
-        let (partition, last) = (cluster.partition_name(account.partition), expected - 1);
-        let detail = match cause {
-            Cause::Ahead => format!(
-                "commits ahead of what it got: {committed} for {partition}, where it had read up to {last}"
-            ),
-            Cause::Backward => {
-                format!("its commits go backward: {committed} after {expected} for {partition}")
-            }
-            Cause::OneShort => format!(
-                "its commits are off by one: it commits the offset of the last record, {committed} of {partition}, \
-                 instead of the next offset, {expected}"
-            ),
+        // A consumer that is killed while it processes its last record gets that again too, but only once.
+        let needed = if further_behind == 0 { 1 } else { 2 };
+        let repeats = found.parts.iter().find(|(_, short)| short.repeats >= needed);
+        let proof = repeats.or(found.parts.iter().find(|(account, short)| short.is_final(account, ledger)));
+        let Some((account, short)) = proof.or(found.parts.iter().find(|(_, short)| short.since.is_some()))
+        else {
+            continue;
+        };
+        let Mismatch { committed, expected, .. } = short.by_one;
+        let offsets = format!(
+            "{committed} of {}, instead of the next offset, {expected}",
+            cluster.partition_name(account.partition)
+        );
+        let detail = if proof.is_some() {
+            format!("its commits are off by one: it commits the offset of the last record, {offsets}")
+        } else if evidence.count >= BEYOND_CHANCE && further_behind == 0 {
+            format!("each of its commits leaves out the last record that it got, such as {offsets}")
+        } else {
+            continue;
         };
         let finding =
             report.add_imbalance(&KIND, &found, &evidence, detail).fact("committed", committed).standing();
-        match cause {
-            Cause::Ahead => finding,
-            Cause::Backward => finding.advise(
-                "Unless the application means to rewind, commit from one thread, and only up to the first unfinished \
-                 record, since a higher offset can lose it. Do not retry a commit after a later one.",
-            ),
-            Cause::OneShort if found.parts.iter().any(|(_, (_, all))| all.has_repeated_one) => finding.and("it got that record again after a restart"),
-            Cause::OneShort => finding.and("it gets that record again after each restart").rate(Info, true),
-        };
+        if let Some((_, short)) = repeats {
+            let occasion = if short.is_by_rebalance { "a rebalance" } else { "a restart or a rebalance" };
+            finding.and(format!("it got that record again after {occasion}"));
+        } else if proof.is_some() {
+            finding.and("it gets that record again after each restart").rate(Info, true);
+        } else {
+            finding.rate(Info, true).lacks_cause(
+                "That is right if the record is still being processed. Check whether the application commits the offset \
+                 of a finished record without adding one. Adding one to a correct commit loses records.",
+            );
+        }
     }
 }
 
@@ -205,9 +297,43 @@ mod tests {
         assert_eq!(["member-1", ""].map(is_found), [true, false]);
     }
 
+    /// The reader goes on fetching for 10 s, and gets nothing.
+    fn at_rest(talk: Talk, end: i64) -> Talk {
+        talk.repeat(10, 1000, |talk, _| talk.fetch(end, 0, end, &[]))
+    }
+
+    /// Each round has a response with ten records, and a commit that is this far behind them.
+    fn behind(distances: &[i64]) -> Talk {
+        checked().repeat(distances.len() as u16, 100, |talk, round| {
+            let end = i64::from(round + 1) * 10;
+            talk.fetch(end - 10, 10, end, &[]);
+            talk.commit(end - distances[usize::from(round)]);
+        })
+    }
+
+    #[test]
+    fn commits_are_off_by_one_only_if_the_last_one_stays_so() {
+        at_rest(behind(&[1; 4]), 40).assert_cause(
+            "commit-mismatch",
+            Info,
+            "off by one: it commits the offset of the last record, 39 of orders-0, instead of the next offset, 40",
+        );
+        // The consumer can be busy with that record each time.
+        assert_eq!(behind(&[1; 4]).found(), []);
+        let always = behind(&[1; 12]).findings().remove(0);
+        assert!(
+            !always.detail.contains("off by one") && always.action.starts_with("The capture does not show")
+        );
+    }
+
+    #[test]
+    fn other_commits_refute_that_they_are_off_by_one() {
+        assert_eq!(at_rest(behind(&[&[0][..], &[1; 12]].concat()), 130).found(), []);
+        assert_eq!(at_rest(behind(&[4, 1, 7, 1, 3, 5, 1]), 70).found(), []);
+    }
+
     #[test]
     fn commits_are_compared_with_deliveries() {
-        talk(&[-1]).assert_cause("commit-mismatch", Info, "39 of orders-0, instead of the next offset, 40");
         talk(&[5]).assert_cause("commit-mismatch", Warning, "ahead of what it got: 35");
         talk(&[0, -4]).assert_cause("commit-mismatch", Warning, "36 after 40");
         assert_eq!([talk(&[0]).found(), talk(&[-1, 0]).found(), talk(&[-4]).found()], [[], [], []]);
