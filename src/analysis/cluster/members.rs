@@ -23,6 +23,13 @@ pub struct MemberKey {
 
 impl HeapSize for MemberKey {}
 
+impl MemberKey {
+    /// Whether the capture has no earlier request of the member.
+    pub fn begins_with(self, exchange: &Exchange) -> bool {
+        self.first_request == exchange.request.number
+    }
+}
+
 /// The member that has sent a request, as it was before that request.
 #[derive(Clone, Copy, Debug)]
 pub struct Sender {

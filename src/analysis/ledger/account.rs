@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::delays::Marks;
 use super::{AccountKey, Delays, Move, OffsetRanges};
-use crate::analysis::cluster::{ClientKey, Cluster, GroupKey, PartitionKey, TransactionKey};
+use crate::analysis::cluster::{ClientKey, Cluster, GroupKey, MemberKey, PartitionKey, TransactionKey};
 use crate::analysis::events::Stamp;
 use crate::analysis::names::short;
 use crate::capture::Time;
@@ -77,6 +77,8 @@ pub struct ReaderAccount {
     pub(super) reader: Reader,
     /// The client that fetched last, or else the first that committed.
     pub client: ClientKey,
+    /// The member that has looked up or committed its offset last.
+    pub(super) member: Option<MemberKey>,
     /// Whether any of its messages matches the filter.
     pub is_selected: bool,
     /// Whether consumers that the capture cannot tell apart share it. Its imbalances then mean nothing.
@@ -175,6 +177,7 @@ impl ReaderAccount {
             partition,
             reader,
             client,
+            member: None,
             is_selected: false,
             is_mixed: false,
             start: None,

@@ -75,6 +75,8 @@ impl Ledger {
         account.is_own_commit = is_observed && account.client == exchange.client;
         let (before, given) = (account.committed.replace(offset), account.given().filter(|_| is_observed));
         account.exact_commits += u64::from(given == Some(offset) && account.tally.delivered > 0);
-        self.news.push(Entry::Committed(key, Commit { offset, before, given }));
+        let member = cluster.sender().map(|sender| sender.key);
+        account.member = member.or(account.member);
+        self.news.push(Entry::Committed(key, Commit { offset, before, given, member }));
     }
 }

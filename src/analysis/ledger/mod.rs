@@ -35,7 +35,7 @@ pub use moves::{Move, StartReason};
 pub use super::keys::AccountKey;
 pub use super::ranges::OffsetRanges;
 
-use super::cluster::{ClientKey, Cluster, PartitionKey, TopicKey, TransactionKey};
+use super::cluster::{ClientKey, Cluster, MemberKey, PartitionKey, TopicKey, TransactionKey};
 use super::events::{Closed, Details, Exchange, Fetch};
 use crate::capture::Time;
 use crate::support::budget::{Account, Budget, HeapSize, Share, Table};
@@ -132,6 +132,7 @@ pub struct Commit {
     pub before: Option<i64>,
     /// The offset after all that the reader was given, if the capture shows it.
     pub given: Option<i64>,
+    pub member: Option<MemberKey>,
 }
 
 fn table<K: Hash + Eq + HeapSize, V>(budget: &Budget) -> Table<K, V> {
@@ -176,7 +177,7 @@ impl Ledger {
         self.end_transactions(exchange, cluster);
         self.add_to_logs(exchange, cluster);
         self.add_deletions(exchange);
-        self.readers.add(exchange);
+        self.readers.add(exchange, cluster);
         if consumer_fetch(exchange).is_some() {
             self.add_fetch_response(exchange, frame, cluster);
         } else if let Details::Commit(offsets) = &exchange.details {

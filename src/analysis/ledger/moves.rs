@@ -2,7 +2,7 @@
 
 use super::readers::{Answer, Lookup, Track, Used};
 use super::{Entry, Ledger, ReaderAccount};
-use crate::analysis::cluster::{Cluster, PartitionKey};
+use crate::analysis::cluster::{Cluster, MemberKey, PartitionKey};
 use crate::analysis::events::{Exchange, Fetch, Fetched, Stamp};
 use crate::analysis::periods::{MILLISECOND, SECOND, after};
 
@@ -48,6 +48,8 @@ pub struct Move {
     pub reason: StartReason,
     /// Whether the client has looked up the offset of its group first, as after a start or a rebalance.
     pub has_resumed: bool,
+    /// The member that has resumed, if it had the partition before too. It then was a rebalance and no restart.
+    pub same_member: Option<MemberKey>,
     /// Whether the group had none.
     pub lacks_commit: bool,
     /// Whether the broker had refused the former position.
@@ -201,6 +203,11 @@ impl Ledger {
                 to,
                 reason,
                 has_resumed,
+                same_member: if has_resumed && lookup.member == account.member {
+                    lookup.member
+                } else {
+                    None
+                },
                 lacks_commit: has_resumed && lookup.committed.offset.is_none(),
                 was_out_of_range: account.is_out_of_range,
                 is_new_connection,
@@ -213,6 +220,7 @@ impl Ledger {
         account.committed = lookup.committed.offset.or(account.committed);
         if has_resumed {
             account.resumed = request.number;
+            account.member = lookup.member;
         }
         if let Some(offset) = lookup.committed.offset {
             account.claim(offset, request.time);

@@ -4,7 +4,7 @@
 //! whose offset it goes on to commit. A new connection continues the account that its client has left.
 
 use super::{AccountKey, Ledger, Reader, ReaderAccount, table};
-use crate::analysis::cluster::{ClientKey, Cluster, GroupKey, PartitionKey};
+use crate::analysis::cluster::{ClientKey, Cluster, GroupKey, MemberKey, PartitionKey};
 use crate::analysis::events::{CutRecords, Details, Exchange, Listed, Status};
 use crate::capture::{Endpoint, Time};
 use crate::support::budget::{Budget, Table};
@@ -58,6 +58,7 @@ pub(super) struct Fetcher {
 #[derive(Clone, Copy, Default)]
 pub(super) struct Lookup {
     pub group: Option<GroupKey>,
+    pub member: Option<MemberKey>,
     /// Whether it has asked for several groups, as consumers with the same client id do.
     is_contested: bool,
     /// The answer for the group, whose offset is `None` if it has none.
@@ -84,7 +85,7 @@ impl Readers {
         }
     }
 
-    pub fn add(&mut self, exchange: &Exchange) {
+    pub fn add(&mut self, exchange: &Exchange, cluster: &Cluster) {
         let (client, message) = (exchange.client, exchange.last().number);
         match &exchange.details {
             Details::Membership(_) => {
@@ -100,6 +101,7 @@ impl Readers {
                     let Some(lookup) = self.lookups.get_or_default(&(client, row.partition)) else { return };
                     lookup.is_contested |= lookup.group.is_some_and(|other| other != row.group);
                     lookup.group = Some(row.group).filter(|_| !lookup.is_contested);
+                    lookup.member = cluster.sender().map(|sender| sender.key);
                     lookup.committed =
                         lookup.group.map(|_| Answer { message, offset: row.offset }).unwrap_or_default();
                 }

@@ -107,7 +107,7 @@ impl Observer for State {
 
     fn booked(&mut self, entry: &Entry, exchange: &Exchange, ledger: &Ledger) {
         match *entry {
-            Entry::Committed(key, Commit { offset, before, given: Some(given) }) => {
+            Entry::Committed(key, Commit { offset, before, given: Some(given), .. }) => {
                 let (account, request) = (ledger.account(key), exchange.request);
                 let has_gone_back =
                     account.tally.repeated > 0 || self.0.get(key).is_some_and(|all| all.has_gone_back);

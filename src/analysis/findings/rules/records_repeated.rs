@@ -3,14 +3,15 @@
 use std::collections::BTreeSet;
 
 use super::prelude::*;
+use crate::analysis::findings::Finding;
 
 pub(super) static KIND: Kind = Kind {
     id: "records-repeated",
     severity: Warning,
     title: "Consumer gets records again",
-    when: "A reader gets at least 20 records again. It is info if it went back to a commit or by a seek, unless it \
-           keeps fetching each record three times or more. In a share group, it is reported if a member holds records for \
-           longer than their lock.",
+    when: "A reader gets 20 records again, or half of all that it got after a restart or a rebalance. It is info if it \
+           went back to a commit or by a seek, unless it keeps fetching each record three times or more. In a share group, it \
+           is reported if a member holds records for longer than their lock.",
     why: "The application processes them twice, unless the client had only fetched them ahead.",
     action: "Commit after processing, also before closing and when partitions are revoked. A crash still repeats the \
              records since the last commit.",
@@ -18,6 +19,7 @@ pub(super) static KIND: Kind = Kind {
     explains: &[(Link::Group, &["no-commits"]), (Link::Partition, &["growing-lag", "records-late"])],
 };
 
+/// Every restart and rebalance repeats a few records. They only stand out if the reader got few others.
 const REPEATED: u64 = 20;
 /// A reader throws away what it fetches if it goes back this often, each time to a later offset, and gets this many
 /// records again: in all, and for each new one.
@@ -26,12 +28,28 @@ const DISCARDED: u64 = 500;
 const DISCARDED_EACH: u64 = 2;
 /// The time without a return after which the next one is another matter.
 const PAUSE: i64 = 30 * SECOND;
+/// A client applies an assignment with its next poll, which mostly comes within this time.
+const REACTION: i64 = 3 * SECOND;
 
 pub(super) struct State {
     /// The cause of the last return of each account.
     causes: Rows<AccountKey, Cause, 0>,
     repeats: Rows<(AccountKey, Cause), Repeats>,
     shares: Rows<GroupKey, Locks>,
+    newcomers: Rows<GroupKey, Newcomer, 0>,
+    /// The time of the last assignment of each client.
+    assigned: Rows<ClientKey, Option<Time>, 0>,
+}
+
+/// The new member for which the current generation of a group began, or the next one will.
+#[derive(Clone, Copy)]
+struct Newcomer {
+    key: MemberKey,
+    client: ClientKey,
+    /// `None` until it has joined.
+    generation: Option<i32>,
+    /// Its topic, if it subscribes to just one.
+    only_topic: Option<TopicKey>,
 }
 
 /// The deliveries to a share group, which the broker repeats when their lock expires.
@@ -56,6 +74,8 @@ enum Cause {
     OldCommit,
     Rival,
     Reconnect,
+    /// The library has dropped what it had fetched ahead, since the assignment changed.
+    Reassigned,
     Seek,
     /// The capture does not show it, or another rule judges it.
     Other,
@@ -71,11 +91,46 @@ struct Repeats {
     /// The new records between the returns, and those since the last one.
     new: u64,
     newest: u64,
+    /// Whether the last return was that of a member that kept running, and the member that it made room for.
+    is_rebalance: bool,
+    newcomer: Option<Newcomer>,
 }
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { causes: Rows::new(budget), repeats: Rows::new(budget), shares: Rows::new(budget) }
+        State {
+            causes: Rows::new(budget),
+            repeats: Rows::new(budget),
+            shares: Rows::new(budget),
+            newcomers: Rows::new(budget),
+            assigned: Rows::new(budget),
+        }
+    }
+
+    fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster) {
+        if member.assigned().is_some() {
+            self.assigned.set(exchange.client, exchange.last().time);
+        }
+        let (MemberAction::Joins, Some(&Sender { key, .. })) = (member.action, cluster.sender()) else {
+            return;
+        };
+        if member.is_new && key.begins_with(exchange) {
+            let only_topic = match member.member.subscription.as_deref() {
+                Some(&[topic]) => Some(topic),
+                _ => None,
+            };
+            self.newcomers
+                .set(group, Newcomer { key, client: exchange.client, generation: None, only_topic });
+        }
+        let Some(newcomer) = self.newcomers.get_mut(group) else { return };
+        if !exchange.succeeded() {
+            return;
+        }
+        match newcomer.generation {
+            None if newcomer.key == key => newcomer.generation = member.generation,
+            Some(first) if member.generation > Some(first) => _ = self.newcomers.remove(group),
+            _ => {}
+        }
     }
 
     fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Cluster) {
@@ -101,8 +156,16 @@ impl Observer for State {
     fn booked(&mut self, entry: &Entry, exchange: &Exchange, ledger: &Ledger) {
         match entry {
             Entry::Moved(key, step) if step.from > Some(step.to) => {
-                self.causes.set(*key, cause(step));
-                self.repeats.update((*key, cause(step)), |repeats| {
+                let cause = cause(step, self.follows_assignment(ledger.account(*key), step));
+                self.causes.set(*key, cause);
+                let newcomer = step.same_member.and_then(|member| {
+                    self.newcomers
+                        .get(member.group)
+                        .filter(|new| new.key != member && new.generation.is_some())
+                });
+                self.repeats.update((*key, cause), |repeats| {
+                    repeats.is_rebalance = step.same_member.is_some();
+                    repeats.newcomer = newcomer.copied();
                     let newest = std::mem::take(&mut repeats.newest);
                     repeats.new +=
                         if between(repeats.returns.last(), step.request.time) < PAUSE { newest } else { 0 };
@@ -131,7 +194,18 @@ impl Observer for State {
     }
 }
 
-fn cause(step: &Move) -> Cause {
+impl State {
+    /// Whether a return is the first since an assignment that came just now, while the reader was at work.
+    fn follows_assignment(&self, account: &ReaderAccount, step: &Move) -> bool {
+        let Some(&assigned) = self.assigned.get(account.client) else { return false };
+        let cause = self.causes.get(account.key);
+        let last_return = cause.and_then(|cause| self.repeats.get((account.key, *cause))?.returns.last());
+        let start = account.start.and_then(|start| start.request.time);
+        start.max(last_return) < assigned && between(assigned, step.request.time) <= REACTION
+    }
+}
+
+fn cause(step: &Move, is_just_assigned: bool) -> Cause {
     match step.reason {
         _ if step.was_out_of_range => Cause::Other,
         StartReason::Beginning if step.lacks_commit => Cause::NoCommit,
@@ -139,6 +213,7 @@ fn cause(step: &Move) -> Cause {
         StartReason::Committed => Cause::OldCommit,
         StartReason::Unknown => Cause::Other,
         _ if step.is_new_connection => Cause::Reconnect,
+        StartReason::Chosen if is_just_assigned => Cause::Reassigned,
         _ => Cause::Seek,
     }
 }
@@ -179,7 +254,9 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (cause, found) in report.imbalances(all.map(|((key, cause), repeats)| (key, cause, repeats))) {
         let (records, evidence) =
             (found.sum(|_, repeats| repeats.records), found.evidence(|repeats| repeats.returns.clone()));
-        if records < REPEATED {
+        let is_half = 2 * records >= found.sum(|account, _| account.tally.delivered);
+        let has_resumed = matches!(cause, Cause::NoCommit | Cause::OldCommit);
+        if records < REPEATED && !(is_half && has_resumed) {
             continue;
         }
         let (account, first) = found.parts[0];
@@ -188,6 +265,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let new = found.sum(|_, repeats| repeats.new).max(1);
         let is_discarded = found.sum(|_, repeats| repeats.advances) >= RETURNS
             && records >= DISCARDED.max(DISCARDED_EACH * new);
+        let occasion = if first.is_rebalance { "a rebalance" } else { "a restart or a rebalance" };
         match cause {
             Cause::NoCommit if found.parts.iter().any(|(one, _)| one.has_tried_to_commit) => {
                 finding.and("it had no committed offset yet, so it started from the beginning again").rate(Info, true)
@@ -204,7 +282,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 .rate(Info, true)
                 .advise("Unless it rebuilds its state that way, remove the seek that follows each assignment."),
             Cause::OldCommit => finding
-                .and(format!("after a restart or a rebalance it went back to its committed offset, {} in partition {}", first.offset, account.partition.index))
+                .and(format!("after {occasion} it went back to its committed offset, {} in partition {}", first.offset, account.partition.index))
                 .rate(Info, true),
             Cause::Rival => {
                 let names = BTreeSet::from_iter([account.client].into_iter().chain(account.exceptions().rival));
@@ -213,6 +291,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                     .rate(Info, evidence.duration() < 5 * SECOND || evidence.count < RETURNS || names.len() == 1)
                     .advise("Subscribe instead of assigning partitions by hand, so that the group gives each to one member.")
             }
+            Cause::Reassigned => finding
+                .and(format!("right after an assignment it went back, last to offset {} of partition {}", first.offset, account.partition.index))
+                .rate(Info, true)
+                .advise("Some clients then drop what they have fetched ahead, so the application may have seen these only once. Otherwise look for a seek in its rebalance callback."),
             Cause::Seek if is_discarded => {
                 let distinct = found.sum(|one, _| one.exceptions().repeated.count()).max(1);
                 finding
@@ -230,6 +312,23 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                     .advise("If that is not intended, look for a seek, a pause or a retry, or for a start at a fixed offset.")
             }
         };
+        if let Some(newcomer) = first.newcomer {
+            explain_rebalance(finding, newcomer, found.topic, cluster);
+        }
+    }
+}
+
+fn explain_rebalance(finding: &mut Finding, newcomer: Newcomer, topic: TopicKey, cluster: &Cluster) {
+    let name = cluster.client_name(newcomer.client);
+    match newcomer.only_topic {
+        Some(other) if cluster.canonical(other) != topic => {
+            let other = short(cluster.topic_name(other));
+            finding.and(format!(
+                "the rebalance came when another member ({name}) joined, which subscribes only to {other}"
+            ));
+            finding.action = format!("{} {}", finding.action, super::no_common_assignor::OWN_GROUP);
+        }
+        _ => _ = finding.and(format!("the rebalance came when another member ({name}) joined")),
     }
 }
 
@@ -257,6 +356,77 @@ mod tests {
         );
         talk(10).assert_cause("records-repeated", Info, "40 records");
         assert_eq!(talk(50).found(), []);
+    }
+
+    /// A member that has committed `done` records gets one more, and gets it again after something has happened.
+    /// `port` is that of the member that then looks up the offset.
+    fn one_again(done: i64, port: u16, between: impl Fn(&mut Talk)) -> Vec<(&'static str, String)> {
+        let mut talk = checked();
+        talk.assign(Some("orders"));
+        talk.look_up(0);
+        talk.fetch(0, done as usize + 1, done + 1, &[]);
+        between(&mut talk);
+        let committed = [text("Topics.Name", "orders"), int("Topics.Partitions.CommittedOffset", done)];
+        talk.group(port, ("OffsetFetch", 5), &committed[..1], &committed);
+        talk.fetch(done, 1, done + 1, &[]);
+        talk.details()
+    }
+
+    #[test]
+    fn two_members_with_one_client_id_are_two() {
+        let second_joins = |talk: &mut Talk| {
+            let subscription = Value::Bytes(b"\0\0\0\0\0\x01\0\x07refunds\0\0\0\0".to_vec());
+            let request = [
+                text("MemberId", ""),
+                text("ProtocolType", "consumer"),
+                ("Protocols.Metadata", subscription),
+            ];
+            talk.group(
+                50001,
+                ("JoinGroup", 5),
+                &request,
+                &[text("MemberId", "member-2"), int("GenerationId", 2)],
+            );
+            talk.join("member-1", 2);
+        };
+        let [(_, detail)] = &one_again(0, 50000, second_joins)[..] else { panic!("not one finding") };
+        assert!(
+            detail.contains("after a rebalance it went back") && detail.ends_with("only to refunds"),
+            "{detail}"
+        );
+        // One record among many is what any rebalance costs.
+        assert_eq!(one_again(30, 50000, second_joins), []);
+        // The new member is not to blame for a later generation.
+        let later = one_again(0, 50000, |talk| {
+            second_joins(talk);
+            talk.join("member-1", 3);
+        });
+        assert!(!later[0].1.contains("another member"), "{later:?}");
+    }
+
+    #[test]
+    fn a_consumer_that_is_started_again_is_another_member() {
+        let found = one_again(0, 50001, |talk| {
+            talk.close(50000, true);
+            talk.group(50001, ("JoinGroup", 5), &[text("MemberId", "")], &[text("MemberId", "member-2")]);
+        });
+        assert!(
+            found[0].1.contains("after a restart or") && !found[0].1.contains("another member"),
+            "{found:?}"
+        );
+    }
+
+    #[test]
+    fn a_return_after_an_assignment_is_not_called_a_seek() {
+        let detail = |pause: i64| {
+            let mut talk = checked();
+            talk.fetch(0, 50, 50, &[]);
+            talk.assign(Some("orders"));
+            talk.wait(pause);
+            talk.fetch(10, 40, 50, &[]);
+            talk.details().remove(0).1
+        };
+        assert!(detail(500).contains("right after an assignment") && detail(5000).contains("seeks back"));
     }
 
     #[test]
