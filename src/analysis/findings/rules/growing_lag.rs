@@ -2,10 +2,12 @@
 
 mod cause;
 mod progress;
+mod transfers;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use progress::{IDLE, Progress, TREND, Trend};
+use transfers::Transfers;
 
 use super::prelude::*;
 use crate::analysis::events::Listed;
@@ -32,6 +34,7 @@ const STALLED: f64 = 50.0;
 pub(super) struct State {
     logs: Rows<PartitionKey, Log, 256>,
     positions: Rows<(AccountKey, Measure), Position, 640>,
+    transfers: Transfers,
 }
 
 #[derive(Default)]
@@ -65,7 +68,11 @@ struct Position {
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { logs: Rows::new(budget), positions: Rows::new(budget) }
+        State { logs: Rows::new(budget), positions: Rows::new(budget), transfers: Transfers::new(budget) }
+    }
+
+    fn fetched(&mut self, exchange: &Exchange, _: &Fetch, _: &Cluster) {
+        self.transfers.add(exchange);
     }
 
     fn produced(&mut self, exchange: &Exchange, produce: &Produce, _: &Cluster) {
@@ -152,6 +159,8 @@ struct Read<'s> {
     partition: PartitionKey,
     position: &'s Position,
     log: &'s Log,
+    /// The connection on which it fetches, if it has not fetched all that there is.
+    behind_on: Option<u64>,
 }
 
 /// The partitions that one connection reads or commits in a topic.
@@ -218,7 +227,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             (_, reader) => Laggard::Client(position.client, reader),
         };
         let partition = report.named(account.partition);
-        let read = logs.get(&partition).map(|log| Read { partition, position, log });
+        let behind_on = state.positions.get((key, Measure::Fetched)).map(|fetched| fetched.connection);
+        let read = logs.get(&partition).map(|log| Read { partition, position, log, behind_on });
         topics.entry((laggard, partition.topic)).or_default().extend(read);
     }
     let skews = report.profiles.skews();
@@ -266,7 +276,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         } else {
             Load::OnePartition
         };
-        lagging.report(laggard, &all, load, skews.get(&topic), report);
+        lagging.report(laggard, &all, load, skews.get(&topic), &state.transfers, report);
     }
     if !unknown.is_empty() {
         report.not_judged(format!(
@@ -333,6 +343,7 @@ impl Lagging<'_> {
         all: &[Read<'_>],
         load: Load,
         skew: Option<&Skew<'_>>,
+        transfers: &Transfers,
         report: &mut Report<'_>,
     ) {
         let cluster = report.cluster;
@@ -364,7 +375,12 @@ impl Lagging<'_> {
         };
         let client = read.position.client;
         let skew = skew.filter(|skew| partitions().any(|partition| partition == skew.partition));
-        let cause = cause::waiting(client, &evidence, report).or_else(|| cause::skewed(skew?, report));
+        // A reader that fetches all that there is, and commits less, is not held up by the network.
+        let mut connections = self.0.iter().filter_map(|(read, _)| read.behind_on);
+        let cause = connections
+            .find_map(|connection| transfers.limit(connection, &evidence))
+            .or_else(|| cause::waiting(client, &evidence, report))
+            .or_else(|| cause::skewed(skew?, report));
         let novelty = read
             .position
             .progress
@@ -507,6 +523,26 @@ mod tests {
         let action =
             |partitions| group(partitions, 30, |_, second| Some(3 * second)).findings().remove(0).action;
         assert!(action(2).contains("add consumers") && action(1).contains("cannot help"));
+    }
+
+    #[test]
+    fn a_slow_link_is_not_slow_processing() {
+        let action = |transfer: i64| {
+            let talk = checked().repeat(8, 3000 - transfer, |talk, round| {
+                let offset = 30 * i64::from(round);
+                let request = [int("ReplicaId", -1), int("Topics.Partitions.FetchOffset", offset)];
+                let id = talk.request(50100, "Fetch", 11, &request);
+                let response = [
+                    int("Responses.Partitions.HighWatermark", 100 + 3 * offset),
+                    ("Responses.Partitions.Records", records(30, 100, |batch| batch.base_offset = offset)),
+                ];
+                talk.response_transfer = transfer;
+                talk.response(50100, "Fetch", 11, &response, id);
+            });
+            talk.action("growing-lag")
+        };
+        assert!(action(2900).starts_with("The network limits"));
+        assert!(action(100).starts_with("Make processing faster"));
     }
 
     #[test]

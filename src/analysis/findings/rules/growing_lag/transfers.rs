@@ -1,0 +1,68 @@
+//! The time that Fetch responses spend on the wire.
+
+use super::super::prelude::*;
+use super::cause::Cause;
+
+/// Quicker responses limit no reader, and most connections have only those, so they need no state.
+const NOTICEABLE: i64 = 20 * MILLISECOND;
+/// A consumer has one request at a time at a broker. If responses take more of its time than all else, they set its pace.
+const LIMITING: f64 = 0.5;
+
+/// By connection.
+pub(super) struct Transfers(Rows<u64, Totals, 512>);
+
+/// The sums for all noticeable responses so far.
+#[derive(Default)]
+struct Totals {
+    nanoseconds: Samples,
+    bytes: Samples,
+}
+
+/// Adds to a sum over time.
+fn add(sum: &mut Samples, [start, end]: [Time; 2], amount: i64) {
+    let before = sum.points().last().map_or(0, |(_, value)| *value);
+    sum.add(Some(start), before);
+    sum.add(Some(end), before.saturating_add(amount));
+}
+
+impl Transfers {
+    pub fn new(budget: &Budget) -> Transfers {
+        Transfers(Rows::new(budget))
+    }
+
+    pub fn add(&mut self, exchange: &Exchange) {
+        let duration = exchange.response_transfer.on_wire();
+        let response = exchange.last();
+        if duration >= NOTICEABLE
+            && let Some(end) = response.time
+            && let Some(totals) = self.0.at(exchange.connection)
+        {
+            let times = [after(end, -duration), end];
+            add(&mut totals.nanoseconds, times, duration);
+            add(&mut totals.bytes, times, response.size.into());
+        }
+    }
+
+    /// The network as the cause of a lag, if it kept a connection busy for most of that time.
+    pub fn limit(&self, connection: u64, lag: &Evidence) -> Option<Cause> {
+        let Totals { nanoseconds, bytes } = self.0.get(connection)?;
+        let [start, end] = lag.times?;
+        let busy = nanoseconds.at(end) - nanoseconds.at(start);
+        let share = busy / between(start, end).max(1) as f64;
+        if share < LIMITING {
+            return None;
+        }
+        let megabits = (bytes.at(end) - bytes.at(start)) * 8.0 / 1e6;
+        let rate = megabits / (busy / SECOND as f64);
+        Some(Cause {
+            clause: format!(
+                "the transfer of its Fetch responses takes {:.0}% of that time, at {rate:.2} Mbit/s",
+                share.min(1.0) * 100.0
+            ),
+            action: "The network limits the consumer, so faster processing cannot help, and neither can more consumers on \
+                     a link that is full. Look at the bandwidth, the delay and the loss on the way from the broker, or let \
+                     producers compress their records."
+                .to_owned(),
+        })
+    }
+}
