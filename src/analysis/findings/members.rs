@@ -1,11 +1,20 @@
 //! What the rules on members of groups have in common.
 
 use super::failures::view_since;
+use super::time::MILLISECOND;
 use crate::analysis::Protocol;
 use crate::analysis::cluster::{Cluster, Presence};
 use crate::analysis::events::Exchange;
 
+/// The lowest session timeout that brokers accept by default, for members whose own is not in the capture.
+const SHORTEST_TIMEOUT_MS: i32 = 6000;
+
 impl Presence {
+    /// Whether a silence can have ended its session.
+    pub(super) fn outlasts_session(&self, silence: i64) -> bool {
+        silence > i64::from(self.session_timeout_ms.unwrap_or(SHORTEST_TIMEOUT_MS)) * MILLISECOND
+    }
+
     /// The longest time before a request in which the member certainly sent no heartbeat.
     pub(super) fn silence_before(&self, exchange: &Exchange, cluster: &Cluster) -> i64 {
         let view = view_since(self.connection, exchange);

@@ -11,7 +11,7 @@ pub(super) static KIND: Kind = Kind {
     title: "Poll interval exceeded",
     when: "A member leaves with the poll timeout as its reason. Or it gives no reason, leaves no sooner \
            than its poll interval after joining, and later joins again with the same topics or stays \
-           connected for 5 s.",
+           connected for 5 s, unless its commits show that it kept working.",
     why: "The member leaves the group, and other members process its last records again.",
     action: "Poll more often, or increase max.poll.interval.ms, which also lets a hung member hold its \
              partitions for longer.",
@@ -37,6 +37,10 @@ pub(super) static KIND: Kind = Kind {
 const PAUSE: i64 = 100 * MILLISECOND;
 /// A consumer that stops closes its connections within this time.
 const CLOSING: i64 = 5 * SECOND;
+/// An automatic commit comes within 5 s of the poll before it, and a member commits once more as it leaves. Only a
+/// commit between the two shows that the application was at work.
+const AUTOMATIC_COMMIT: i64 = 6 * SECOND;
+const LEAVING: i64 = SECOND;
 
 /// The libraries whose members stay in the group however long processing takes. Their rebalance timeout only limits
 /// the time to join again.
@@ -60,6 +64,16 @@ struct Polling {
     topics: Option<u64>,
     /// The request with which it left without a reason.
     left: Option<Stamp>,
+    /// The times of its last two commits that advanced, at least [`LEAVING`] apart.
+    advances: [Option<Time>; 2],
+}
+
+impl Polling {
+    /// Whether it has finished records between what would have been its last poll and its leave.
+    fn has_worked(&self, last_poll: Option<Time>, left: Option<Time>) -> bool {
+        let mut times = self.advances.into_iter().flatten();
+        times.any(|time| between(last_poll, time) > AUTOMATIC_COMMIT && between(time, left) > LEAVING)
+    }
 }
 
 #[derive(Default)]
@@ -115,6 +129,18 @@ impl Observer for State {
         }
     }
 
+    fn booked(&mut self, entry: &Entry, exchange: &Exchange, _: &Ledger) {
+        if let Entry::Committed(_, Commit { offset, before: Some(before), member: Some(key), .. }) = *entry
+            && offset > before
+            && let Some(member) = self.members.get_mut(key)
+        {
+            let [_, last] = member.advances;
+            if last.is_none() || between(last, exchange.request.time) >= LEAVING {
+                member.advances = [last, exchange.request.time];
+            }
+        }
+    }
+
     fn closed(&mut self, closed: &Closed<'_>, cluster: &Cluster) {
         let Some(&Sender { key, .. }) = cluster.sender() else { return };
         if self.members.get(key).is_some_and(|member| member.connection == closed.connection.number)
@@ -134,6 +160,7 @@ impl State {
         // The capture must not lack a later join, or the end of the connection.
         let since = member.joined.and(last_poll).or(left.time);
         if between(left.time, time) >= pause
+            && !member.has_worked(last_poll, left.time)
             && cluster.coverage().has_all_messages(View::from(member.connection).requests(), since, time)
             && member
                 .joined
@@ -216,6 +243,23 @@ mod tests {
         talk(2, 6200).assert_cause("poll-interval-exceeded", Warning, "is 6000 ms");
         assert_eq!(talk(2, 2000).found(), []);
         assert_eq!(talk(1, 6200).found(), []);
+    }
+
+    #[test]
+    fn a_member_whose_commits_advance_has_polled() {
+        let is_found = |working_seconds: i64| {
+            let talk = checked().repeat(2, 3000, |talk, round| {
+                let request = [text("MemberId", "member-1"), int("RebalanceTimeoutMs", 30_000)];
+                talk.group(50000, ("JoinGroup", 5), &request, &[]);
+                for second in 0..40 {
+                    talk.commit(i64::from(round) * 100 + second.min(working_seconds));
+                    talk.wait(1000);
+                }
+                talk.group(50000, ("LeaveGroup", 1), &request[..1], &[]);
+            });
+            talk.found().iter().any(|(id, _)| *id == "poll-interval-exceeded")
+        };
+        assert_eq!([10, 40].map(is_found), [true, false]);
     }
 
     #[test]

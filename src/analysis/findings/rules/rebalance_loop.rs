@@ -33,6 +33,8 @@ enum Cause {
     /// A member left, and joins again on the same connection.
     Returned,
     TimedOut,
+    /// The coordinator no longer knew a member that is not known to have been silent.
+    Removed,
     Rejoined,
 }
 
@@ -42,7 +44,7 @@ struct Reason {
     action: &'static str,
 }
 
-const REASONS: [Reason; 3] = [
+const REASONS: [Reason; 4] = [
     Reason {
         cause: Cause::Returned,
         text: "a member left and joined again",
@@ -52,6 +54,12 @@ const REASONS: [Reason; 3] = [
         cause: Cause::TimedOut,
         text: "the session of a member timed out",
         action: "Look for pauses of the members or their network, and for processing that blocks heartbeats.",
+    },
+    Reason {
+        cause: Cause::Removed,
+        text: "the coordinator had removed a member",
+        action: "Look for the reason of each removal in the coordinator's log. A member that does not join in time is \
+                 removed, whatever its heartbeats.",
     },
     Reason {
         cause: Cause::Rejoined,
@@ -65,7 +73,7 @@ const REASONS: [Reason; 3] = [
 struct Group {
     generation: i32,
     /// Each episode has the number of rebalances with each cause.
-    rebalances: Episodes<[u64; 4]>,
+    rebalances: Episodes<[u64; 5]>,
     coordinator: Option<Endpoint>,
     last: Option<Time>,
     /// The first thing that happened since the last rebalance. Other members join again after it.
@@ -93,11 +101,24 @@ impl Observer for State {
         }
     }
 
+    fn completed(&mut self, exchange: &Exchange, _: &Turn, cluster: &Cluster) {
+        if exchange.status().code() != Some(UNKNOWN_MEMBER_ID) {
+            return;
+        }
+        let Some(sender) = cluster.sender() else { return };
+        let Some(group) = self.groups.get_mut(sender.key.group) else { return };
+        if sender
+            .presence
+            .is_some_and(|member| member.outlasts_session(member.silence_before(exchange, cluster)))
+        {
+            group.cause = Some(Cause::TimedOut);
+        } else if sender.standing != Standing::Left && group.cause != Some(Cause::TimedOut) {
+            group.cause = Some(Cause::Removed);
+        }
+    }
+
     fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster) {
         let Some(group) = self.groups.get_mut(group) else { return };
-        if exchange.status().code() == Some(UNKNOWN_MEMBER_ID) {
-            group.cause = Some(Cause::TimedOut);
-        }
         let Some(generation) =
             member.generation.filter(|new| exchange.succeeded() && *new > group.generation)
         else {
@@ -109,7 +130,7 @@ impl Observer for State {
             let cause = group.cause.take();
             let is_unexpected = match cause {
                 Some(Cause::Expected) => false,
-                Some(Cause::Returned | Cause::TimedOut) => true,
+                Some(Cause::Returned | Cause::TimedOut | Cause::Removed) => true,
                 // The request of a member that starts or stops can be missing.
                 Some(Cause::Rejoined) | None => cluster.coverage().has_all_messages(
                     View::from(exchange.broker).requests(),
@@ -164,7 +185,11 @@ mod tests {
         };
         let timed_out =
             "rebalances, up to generation 12; most often because the session of a member timed out";
-        assert_eq!(found(12, 25, 6000), [("rebalance-loop", timed_out.to_owned())]);
+        assert_eq!(found(12, 25, 11_000), [("rebalance-loop", timed_out.to_owned())]);
+        // Its session lasts for 10 s.
+        let removed =
+            "rebalances, up to generation 12; most often because the coordinator had removed a member";
+        assert_eq!(found(12, 25, 6000), [("rebalance-loop", removed.to_owned())]);
         let rejoined = "rebalances, up to generation 12; most often because a member joined again, for example \
                         since its topics changed";
         assert_eq!(found(12, 0, 6000), [("rebalance-loop", rejoined.to_owned())]);

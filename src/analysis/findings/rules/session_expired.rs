@@ -26,9 +26,6 @@ pub(super) static KIND: Kind = Kind {
     ],
 };
 
-/// The lowest session timeout that brokers accept by default, for members whose own is not in the capture.
-const SHORTEST_MS: i32 = 6000;
-
 pub(super) struct State {
     found: Rows<(ClientKey, GroupKey), Expired, 512>,
     /// The first request of a removed member whose last heartbeat the capture can lack.
@@ -71,7 +68,7 @@ impl Observer for State {
             silence,
             message: None,
         };
-        if silence > i64::from(member.session_timeout_ms.unwrap_or(SHORTEST_MS)) * MILLISECOND
+        if member.outlasts_session(silence)
             && let Some(found) = self.found.at_or((exchange.client, group), new)
         {
             found.evidence.add(exchange.last());
