@@ -76,7 +76,7 @@ impl ClientEnd {
 }
 
 /// The requests of one kind.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(in crate::analysis) struct Work {
     pub requests: u64,
     pub records: u64,
@@ -98,8 +98,36 @@ pub(in crate::analysis) struct Abandoned {
     pub records: u64,
 }
 
-#[derive(Default)]
+/// What the first request with records, offsets or an identity says about the process that sends it.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+pub(super) enum Start {
+    #[default]
+    Undecided,
+    /// It asks for a producer id, or joins without a member id.
+    Anew,
+    /// It has a producer id or a member id from before.
+    Resumed,
+    /// It uses neither.
+    Anonymous,
+}
+
+impl Start {
+    fn of(exchange: &Exchange) -> Start {
+        match &exchange.details {
+            Details::Transaction(_) if exchange.api == INIT_PRODUCER_ID => Start::Anew,
+            Details::Membership(member) if member.is_new => Start::Anew,
+            Details::Transaction(_) | Details::Membership(_) => Start::Resumed,
+            Details::Commit(offsets) if !offsets.member_id.is_empty() => Start::Resumed,
+            Details::Produce(_) if exchange.details.producer().is_some() => Start::Resumed,
+            Details::Produce(_) | Details::Fetch(_) | Details::Commit(_) => Start::Anonymous,
+            _ => Start::Undecided,
+        }
+    }
+}
+
+#[derive(Clone, Default)]
 pub(in crate::analysis) struct Life {
+    pub(super) start: Start,
     /// Whether a filter or a limit has left out some of its messages.
     pub is_partial: bool,
     pub first: Stamp,
@@ -192,6 +220,22 @@ impl Life {
         unanswered.or(self.answered.filter(|(_, seen)| end < *seen).map(|(sent, _)| sent))
     }
 
+    /// Whether it has sent or fetched records, or has committed any.
+    pub fn has_worked(&self) -> bool {
+        self.produced.requests + self.fetched.requests + self.committed.records > 0
+    }
+
+    /// Whether it has worked, and has left neither records without a response nor a transaction open.
+    pub(super) fn has_finished(&self) -> bool {
+        self.has_worked() && self.records_in_transaction == 0 && self.abandoned().is_none()
+    }
+
+    /// Whether it has closed all its connections, and not just the one with which it found the brokers.
+    pub(super) fn may_be_over(&self) -> bool {
+        let has_closed = self.ended_at().is_some() && matches!(self.last_end, Some((_, Side::Client)));
+        has_closed && self.start != Start::Undecided
+    }
+
     pub(super) fn connected(&mut self, sent: &Sent) {
         if self.connections == 0 {
             self.first = sent.stamp;
@@ -209,6 +253,9 @@ impl Life {
 
     pub(super) fn completed(&mut self, exchange: &Exchange, records: u64) {
         self.requests += 1;
+        if self.start == Start::Undecided {
+            self.start = Start::of(exchange);
+        }
         if exchange.last().number > self.last.number {
             self.last = exchange.last();
         }

@@ -1,12 +1,13 @@
 //! A profile of each client: what it set up, what it then did, what held it up, and how it ended.
 //!
-//! A client is a client id at an address. Profiles describe healthy clients too. Rules look for imbalances in them,
+//! A client is a client id at an address, and can have several runs. Profiles describe healthy clients too. Rules look for imbalances in them,
 //! and the statistics show them.
 
 mod content;
 mod life;
 mod pace;
 mod reading;
+mod runs;
 mod sample;
 mod sent_settings;
 #[cfg(test)]
@@ -28,6 +29,7 @@ use super::events::{Details, Event, Exchange, RoundTrip, Sent};
 use crate::support::budget::{Account, Budget, Share, Table};
 use content::{COMPARED_TOPICS, Recent};
 use pace::Paces;
+use runs::Runs;
 use sample::{Allowance, Sampler};
 use sent_settings::SentSettings;
 use time_shares::Waits;
@@ -63,7 +65,9 @@ pub(super) struct Profiles {
 
 #[derive(Default)]
 pub(super) struct Profile {
+    /// All its runs together.
     pub life: Life,
+    pub runs: Option<Box<Runs>>,
     pub paces: Paces,
     /// The shortest of its connections.
     pub round_trip: RoundTrip,
@@ -144,7 +148,10 @@ impl Profiles {
         let profile =
             if has_room { clients.get_or_default(&sent.client) } else { clients.get_mut(&sent.client) };
         match profile {
-            Some(profile) if sent.stamp.is_selected => profile.life.connected(sent),
+            Some(profile) if sent.stamp.is_selected => {
+                Runs::connect(&mut profile.runs, &profile.life, sent, &mut self.account);
+                profile.life.connected(sent);
+            }
             Some(profile) => profile.life.is_partial = true,
             None => {}
         }
@@ -169,6 +176,9 @@ impl Profiles {
             Event::Closed(closed) if closed.is_selected => {
                 if let Some(profile) = closed.client.and_then(|client| self.clients.get_mut(&client)) {
                     profile.life.closed(closed);
+                    if let Some(runs) = &mut profile.runs {
+                        runs.latest.closed(closed);
+                    }
                     profile.paces.close(closed.connection.number);
                 }
             }
@@ -200,6 +210,9 @@ impl Profiles {
             return self.consider(exchange, records);
         };
         profile.life.completed(exchange, records);
+        if let Some(runs) = &mut profile.runs {
+            runs.latest.completed(exchange, records);
+        }
         let rank = |trip: RoundTrip| trip.total().unwrap_or(i64::MAX);
         if rank(exchange.round_trip) < rank(profile.round_trip) {
             profile.round_trip = exchange.round_trip;

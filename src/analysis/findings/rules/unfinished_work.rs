@@ -8,7 +8,8 @@ pub(super) static KIND: Kind = Kind {
     severity: Info,
     title: "Client sets up its work and does not finish it",
     when: "Without any error, a producer ends before it has sent records, seen their response or ended its \
-           transaction. Or a consumer ends before it has fetched. Or either does nothing for 10 s after setting up.",
+           transaction. Or a consumer ends before it has fetched. Or either does nothing for 10 s after setting up. \
+           Each run of a client is judged by itself.",
     why: "Clients send and join in the background. An application that does not wait for them loses records or \
           gets none, without an error.",
     action: "Wait for flush() before the application closes a producer or exits, and check the result of each send.",
@@ -31,31 +32,37 @@ pub(super) fn report(report: &mut Report<'_>) {
         report.not_judged("the start and the end of some clients, since there are more than 1024".to_owned());
     }
     for (client, profile) in profiles.iter() {
-        let life = &profile.life;
-        if life.is_partial
-            || life.was_refused
-            || life.end() == ClientEnd::ClosedByBroker
-            || !cluster.coverage().is_whole(client)
-        {
+        if profile.life.is_partial || !cluster.coverage().is_whole(client) {
             continue;
         }
-        let has_worked = life.produced.requests + life.fetched.requests + life.committed.records > 0;
-        let found = if has_worked {
-            unconfirmed(life)
-        } else if !cluster.coverage().has_beginning(client) {
-            None
-        } else if life.has_asked_to_join || life.has_coordinator {
-            unfetched(life, report)
-        } else {
-            unsent(life, report)
-        };
-        let Some(Unfinished { detail, action }) = found else { continue };
-        report
+        // A run that works would hide one that does not.
+        let runs = profile.runs.iter().flat_map(|runs| runs.iter());
+        let mut lives = std::iter::once(&profile.life).chain(runs).enumerate();
+        let found = lives.find_map(|(place, life)| Some((place > 0, life, judge(client, life, report)?)));
+        let Some((is_run, life, Unfinished { detail, action })) = found else { continue };
+        let finding = report
             .add(&KIND, client, &Evidence::of(life.last), detail)
             .may_begin_at(life.first.time)
             .advise(action)
             .involves(life.group.map(Key::Group))
             .known("topic", life.topic.map(|topic| cluster.topic_name(topic)));
+        if is_run {
+            finding.and("this was one of several runs with that client id");
+        }
+    }
+}
+
+fn judge(client: ClientKey, life: &Life, report: &Report<'_>) -> Option<Unfinished> {
+    if life.is_partial || life.was_refused || life.end() == ClientEnd::ClosedByBroker {
+        None
+    } else if life.has_worked() {
+        unconfirmed(life)
+    } else if !report.cluster.coverage().has_beginning(client) {
+        None
+    } else if life.has_asked_to_join || life.has_coordinator {
+        unfetched(life, report)
+    } else {
+        unsent(life, report)
     }
 }
 
@@ -191,6 +198,32 @@ mod tests {
         };
         assigned(false).assert_cause("unfinished-work", Info, "was assigned orders-0");
         assert_eq!(assigned(true).found(), []);
+    }
+
+    #[test]
+    fn a_run_that_works_does_not_hide_one_that_does_not() {
+        let twice = |id_of_second: &str| {
+            let mut talk = short_lived(|talk| {
+                talk.request(50000, "JoinGroup", 5, &[text("GroupId", "billing"), text("MemberId", "")]);
+            });
+            talk.group(50001, ("JoinGroup", 5), &[text("MemberId", id_of_second)], &[]);
+            talk.fetch(0, 1, 1, &[]);
+            talk
+        };
+        twice("").assert_cause("unfinished-work", Info, "never fetched; this was one of several runs");
+        // The same process has connected again.
+        assert_eq!(twice("member-1").found(), []);
+    }
+
+    #[test]
+    fn a_producer_without_an_id_is_another_run_after_a_pause() {
+        let is_found = |pause: i64| {
+            let mut talk = short_lived(|talk| _ = talk.send_records(50000, &[]));
+            talk.wait(pause);
+            talk.produce_to(50001, 0, records(2, 5, |_| {}));
+            talk.found().iter().any(|(id, _)| *id == "unfinished-work")
+        };
+        assert_eq!([100, 5000].map(is_found), [false, true]);
     }
 
     #[test]
