@@ -7,7 +7,7 @@ use super::{AccountKey, Delays, Move, OffsetRanges};
 use crate::analysis::cluster::{ClientKey, Cluster, GroupKey, MemberKey, PartitionKey, TransactionKey};
 use crate::analysis::events::Stamp;
 use crate::analysis::names::short;
-use crate::capture::Time;
+use crate::capture::{Endpoint, Time};
 use crate::support::budget::HeapSize;
 
 /// Whoever is meant to get each record once.
@@ -118,6 +118,12 @@ pub struct ReaderAccount {
     /// Whether the position is certain: no response was cut, and none sent the reader to another broker.
     pub(super) is_exact: bool,
     pub(super) is_out_of_range: bool,
+    /// Whether the log is known to have been truncated since the reader last got records.
+    pub(super) is_truncated: bool,
+    /// The lower offset to which it was reset for being out of range, until it gets a response there.
+    pub(super) reset_to: Option<i64>,
+    /// The broker that has just refused it, while its position was certain.
+    pub(super) refused_by: Option<Endpoint>,
     /// Whether the last commit was by the client that fetches.
     pub(super) is_own_commit: bool,
     /// The time of the last response, if that left nothing to get.
@@ -200,6 +206,9 @@ impl ReaderAccount {
             closed: None,
             is_exact: false,
             is_out_of_range: false,
+            is_truncated: false,
+            reset_to: None,
+            refused_by: None,
             is_own_commit: false,
             deliveries: Marks::default(),
             uncommitted: None,

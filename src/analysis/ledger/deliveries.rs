@@ -132,9 +132,13 @@ impl Ledger {
         account.is_selected |= response.is_selected;
         if let Status::Refused(code) = row.status {
             account.is_out_of_range = code == OFFSET_OUT_OF_RANGE;
-            account.is_exact &= account.is_out_of_range;
+            if account.is_exact && !account.is_out_of_range {
+                account.is_exact = false;
+                account.refused_by = Some(exchange.broker);
+            }
             return None;
         }
+        account.settle_reset();
         if let Some(log_start) = row.log_start_offset {
             account.learn_log_start(log_start, exchange.request);
         }
@@ -150,6 +154,8 @@ impl Ledger {
         let account = self.accounts.at_mut(key.index());
         let mut delivery = Delivery { waited, since_end, reaches_end, offsets, ..Delivery::default() };
         account.count(&mut delivery, exchange, fetch, row, frame, &self.budget);
+        account.is_truncated = false;
+        account.refused_by = None;
         account.passed.make_room(&mut self.memory);
         account.pass(delivery.offsets.clone());
         if is_current {

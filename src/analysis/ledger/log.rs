@@ -87,7 +87,12 @@ impl Ledger {
                 log.end = Some(offsets.start);
                 log.first_end = log.first_end.min(offsets.start);
             }
-            log.accounts.iter().for_each(|key| self.accounts.at_mut(key.index()).forget(offsets.clone()));
+            for key in &log.accounts {
+                let account = self.accounts.at_mut(key.index());
+                account.forget(offsets.clone());
+                account.is_truncated = true;
+                account.refused_by = None;
+            }
         }
     }
 

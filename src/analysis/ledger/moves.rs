@@ -189,7 +189,9 @@ impl Ledger {
                         account.is_exact && coverage.is_complete_since(connection, account.last.time)
                     }
                     (Some(_), true) => {
-                        account.is_exact
+                        // After a refusal it goes to another broker, which a capture at one broker would lack.
+                        let is_followed = account.refused_by.is_some_and(|broker| broker != exchange.broker);
+                        (account.is_exact || is_followed)
                             && [account.client, client]
                                 .iter()
                                 .all(|one| coverage.is_complete_since(*one, account.last.time))
@@ -241,6 +243,7 @@ impl ReaderAccount {
     fn stand_at(&mut self, offset: i64, exchange: &Exchange) {
         (self.client, self.connection, self.last) = (exchange.client, exchange.connection, exchange.request);
         (self.position, self.is_exact, self.is_out_of_range) = (Some(offset), true, false);
+        self.refused_by = None;
         self.is_selected |= exchange.request.is_selected;
     }
 
@@ -253,7 +256,8 @@ impl ReaderAccount {
             exceptions.rival = None;
         }
         if step.was_out_of_range && step.from > Some(step.to) {
-            return self.forget(step.to..i64::MAX);
+            self.reset_to = Some(step.to);
+            return;
         }
         let from = step.from.or(committed).unwrap_or(step.to);
         // A member that is not in the capture can have read up to the committed offset.
@@ -268,6 +272,16 @@ impl ReaderAccount {
         step.skipped += self.leave_out(resumed..step.to, is_skipped);
         if from < step.to {
             self.exceptions_mut().jump = from..step.to;
+        }
+    }
+
+    /// Books what follows from a reset to a lower offset. The response after it can be the one that shows a truncation,
+    /// which has then taken its offsets already. Otherwise any of them can have another record now.
+    pub(super) fn settle_reset(&mut self) {
+        if let Some(offset) = self.reset_to.take()
+            && !self.is_truncated
+        {
+            self.forget(offset..i64::MAX);
         }
     }
 
