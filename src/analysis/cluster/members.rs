@@ -11,6 +11,8 @@ use hashbrown::Equivalent;
 use super::{ClientKey, Cluster, GroupKey, table};
 use crate::analysis::Protocol;
 use crate::analysis::events::{Details, Exchange, MemberAction, Membership, Stamp};
+use crate::analysis::periods::between;
+use crate::capture::Time;
 use crate::protocol::error_codes::{REBALANCE_IN_PROGRESS, UNKNOWN_MEMBER_ID};
 use crate::support::budget::{Budget, HeapSize, Table};
 
@@ -56,6 +58,10 @@ pub struct Presence {
     pub protocol: Protocol,
     /// Its last message.
     pub seen: Stamp,
+    /// The time of its last request as a member, which need not have its outcome yet.
+    pub asked: Option<Time>,
+    /// The longest time without a message that one of its requests has ended since its last response.
+    pub silence: Option<[Time; 2]>,
     /// Only members of the classic protocol state it.
     pub session_timeout_ms: Option<i32>,
     /// Whether it has an instance id, with which it stays a member after it is closed (KIP-345).
@@ -115,14 +121,17 @@ impl Members {
 
     pub fn add_request(&mut self, exchange: &Exchange) {
         let Some(member) = self.identify(exchange) else { return };
+        let Details::Membership(facts) = &exchange.details else { return };
         // Clients do not wait for the response to LeaveGroup, so the request decides.
-        if let Details::Membership(facts) = &exchange.details {
-            match facts.action {
-                MemberAction::Leaves => member.standing = Standing::Left,
-                MemberAction::Joins => member.standing = Standing::Joined,
-                _ if member.standing == Standing::Unknown => member.standing = Standing::Joined,
-                _ => {}
-            }
+        match facts.action {
+            MemberAction::Leaves => member.standing = Standing::Left,
+            MemberAction::Joins => member.standing = Standing::Joined,
+            _ if member.standing == Standing::Unknown => member.standing = Standing::Joined,
+            _ => {}
+        }
+        if let Some(presence) = &mut member.presence {
+            presence.silence = presence.longest_silence(exchange.request.time);
+            presence.asked = presence.asked.max(exchange.request.time);
         }
     }
 
@@ -230,6 +239,15 @@ impl Members {
     }
 }
 
+impl Presence {
+    /// The longest time without a message since its last response, up to a request.
+    pub fn longest_silence(&self, request: Option<Time>) -> Option<[Time; 2]> {
+        let latest = self.seen.time.max(self.asked).zip(request).map(<[Time; 2]>::from);
+        let all = [self.silence, latest].into_iter().flatten();
+        all.filter(|[start, end]| start < end).max_by_key(|[start, end]| between(*start, *end))
+    }
+}
+
 impl Member {
     fn hear(&mut self, exchange: &Exchange, facts: &Membership) {
         // A member that waits for a response is not silent, and one that is sent elsewhere can be out of sight.
@@ -251,6 +269,8 @@ impl Member {
             connection: exchange.connection,
             protocol: facts.protocol,
             seen: exchange.last(),
+            asked: before.and_then(|known| known.asked),
+            silence: if exchange.response.is_some() { None } else { before.and_then(|known| known.silence) },
             session_timeout_ms: facts
                 .session_timeout_ms
                 .or(before.and_then(|known| known.session_timeout_ms)),

@@ -17,8 +17,9 @@ impl Presence {
 
     /// The longest time before a request in which the member certainly sent no heartbeat.
     pub(super) fn silence_before(&self, exchange: &Exchange, cluster: &Cluster) -> i64 {
+        let Some([start, end]) = self.longest_silence(exchange.request.time) else { return 0 };
         let view = view_since(self.connection, exchange);
-        cluster.coverage().longest_observed(view.requests(), self.seen.time, exchange.request.time)
+        cluster.coverage().longest_observed(view.requests(), start, end)
     }
 }
 

@@ -54,6 +54,7 @@ impl Observer for State {
         let factor = if is_interval { LATE_INTERVALS } else { LATE };
         if !has_expired
             && let Some((known, limit_ms)) = known.zip(limit_ms)
+            && known.silence.is_some_and(|[_, end]| Some(end) == exchange.request.time)
             && known.silence_before(exchange, cluster) as f64 > factor * f64::from(limit_ms) * 1e6
             && let Some(late) = self.late.at(key)
         {
@@ -114,5 +115,24 @@ mod tests {
         };
         assert_eq!(found(8000), [("late-heartbeats", 2)]);
         assert_eq!(found(3000), []);
+    }
+
+    #[test]
+    fn a_heartbeat_without_a_response_was_sent_in_time() {
+        let is_found = |is_sent: bool| {
+            let mut talk = checked();
+            talk.join("member-1", 1);
+            let talk = talk.repeat(3, 0, |talk, round| {
+                talk.wait(4000);
+                if is_sent {
+                    let request = [text("GroupId", "billing"), text("MemberId", "member-1")];
+                    talk.request(50010 + round, "Heartbeat", 3, &request);
+                }
+                talk.wait(4000);
+                talk.heartbeat(0);
+            });
+            talk.found().iter().any(|(id, _)| *id == "late-heartbeats")
+        };
+        assert_eq!([false, true].map(is_found), [true, false]);
     }
 }
