@@ -394,8 +394,8 @@ impl Lagging<'_> {
         let most = series.iter().map(|(_, lag)| *lag).max().unwrap_or(0);
         finding
             .and(format!("the lag reached about {most}"))
-            // The first position is the last healthy one.
-            .may_begin_at(evidence.first().map(|first| after(first, TREND)))
+            // The first position is the last healthy one. What happens once the lag shows has not caused it.
+            .may_begin_at(longest.noticeable_at().min(evidence.first().map(|first| after(first, TREND))))
             .involves(self.0.iter().map(|(read, _)| Key::Client(read.position.client)))
             .involves(partitions().map(Key::Partition))
             .fact("topic", topic)

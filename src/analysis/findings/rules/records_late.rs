@@ -34,8 +34,10 @@ pub(super) struct State {
 struct Sending {
     first_age: Option<i64>,
     longest: i64,
-    /// The batches that were begun after the one before was sent, so that they waited to fill and not for their turn.
+    /// The batches that were begun after the one before was done, so that they waited to fill and not for their turn.
     lingered: u64,
+    /// The time at which the last batch had its response, and a quota allowed the next.
+    done: Option<Time>,
     /// Whether a batch also had a young record, which rules out the clock.
     has_young: bool,
 }
@@ -62,11 +64,9 @@ impl Observer for State {
 
     fn booked(&mut self, entry: &Entry, exchange: &Exchange, _: &Ledger) {
         match (entry, &exchange.details) {
-            (Entry::Written(write), _) => self.written(
-                (exchange.client, write.partition),
-                write.ages.unwrap_or_default(),
-                exchange.request,
-            ),
+            (Entry::Written(write), _) => {
+                self.written((exchange.client, write.partition), write.ages.unwrap_or_default(), exchange)
+            }
             (Entry::Delivered(key, delivery), Details::Fetch(fetch)) if delivery.records > 0 => {
                 let found = stage(delivery, fetch, exchange.latency().unwrap_or(0));
                 for stage in [Stage::Held, Stage::Transaction, Stage::Consumer, Stage::Prefetch] {
@@ -91,12 +91,14 @@ impl Observer for State {
 }
 
 impl State {
-    fn written(&mut self, key: (ClientKey, PartitionKey), (age, newest): (i64, i64), request: Stamp) {
+    fn written(&mut self, key: (ClientKey, PartitionKey), (age, newest): (i64, i64), exchange: &Exchange) {
+        let request = exchange.request;
+        let done =
+            exchange.last().time.map(|time| after(time, i64::from(exchange.throttle_ms) * MILLISECOND));
         if (LATE..BACKDATED).contains(&age) {
             self.sent.update(key, |episodes| {
-                let pause =
-                    between(episodes.current().and_then(|episode| episode.evidence.last()), request.time);
                 let facts = episodes.add(request, &OFTEN);
+                let pause = between(std::mem::replace(&mut facts.done, done), request.time);
                 facts.first_age.get_or_insert(age);
                 facts.longest = facts.longest.max(age);
                 facts.has_young |= newest < age / 2;
@@ -262,5 +264,22 @@ mod tests {
         talk(9000, 0, 3000).assert_cause("records-late", Info, "3000 ms unless there are 9000 bytes");
         talk(1, 3000, 1).assert_cause("records-late", Info, "idle between its fetches");
         assert_eq!(talk(9000, 100, 100).found(), []);
+    }
+
+    #[test]
+    fn a_batch_that_waits_for_the_response_before_it_does_not_linger() {
+        let lingers = |latency: i64| {
+            let mut talk = checked();
+            talk.wait(1500);
+            let talk = talk.repeat(6, 1500 - latency, |talk, round| {
+                let begun = crate::analysis::testing::START / 1_000_000 + 1500 * i64::from(round);
+                let batch = records(2, 10, |batch| {
+                    (batch.base_timestamp, batch.max_timestamp) = (begun, begun + 1400)
+                });
+                talk.exchange(50000, ("Produce", 9), latency, &[int("Acks", -1), (RECORDS, batch)], &[]);
+            });
+            talk.findings().iter().any(|found| found.action.contains("linger.ms"))
+        };
+        assert_eq!([5, 1490].map(lingers), [true, false]);
     }
 }

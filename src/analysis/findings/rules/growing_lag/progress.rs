@@ -56,6 +56,14 @@ fn last(samples: &Samples) -> Option<(Time, i64)> {
 }
 
 impl Trend {
+    /// The time of the first position at which the lag had made a quarter of its growth.
+    pub fn noticeable_at(&self) -> Option<Time> {
+        let [start, end] = self.lags.times()?;
+        let noticeable = self.lags.at(start) + (self.lags.at(end) - self.lags.at(start)) / 4.0;
+        let mut times = self.offsets.points().iter().map(|(time, _)| *time);
+        times.find(|time| *time > start && self.lags.at(*time) >= noticeable).or(self.evidence.last())
+    }
+
     /// The records per second that were consumed in a part of it.
     pub fn consumed_in(&self, [start, end]: [Time; 2]) -> f64 {
         rate(&self.offsets, start, end)
