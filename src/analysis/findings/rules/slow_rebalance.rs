@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::prelude::*;
 use crate::analysis::Protocol;
+use crate::analysis::findings::Finding;
 use crate::analysis::findings::members::session_timeout_config;
 use crate::support::sort::IndexSort;
 
@@ -12,7 +13,8 @@ pub(super) static KIND: Kind = Kind {
     severity: Warning,
     title: "Rebalance waits for a member",
     when: "A JoinGroup request waits for 15 s. Or a member waits for 5 s, to join or for its first \
-           partitions, until the session of a silent member expires.",
+           partitions, until the session of a silent member expires. Or a rebalance comes just as such a session \
+           expires, which is info if that took less than 15 s.",
     why: "The coordinator waits until every known member has joined again or timed out. With eager \
           assignors, nobody consumes meanwhile.",
     action: "Look for a member that is busy and must poll sooner, or one that stopped without leaving the \
@@ -42,6 +44,30 @@ pub(super) struct State {
     told: Rows<MemberKey, Option<Time>, 0>,
     /// The last member of each group that was told so for long, and the time of its last heartbeat.
     busy: Rows<GroupKey, (ClientKey, Option<Time>), 0>,
+    /// The generations of the classic protocol.
+    generations: Rows<(GroupKey, i32), Generation, 0>,
+}
+
+/// The first JoinGroup response of a generation, with the session timeout in its request.
+struct Generation {
+    response: Stamp,
+    client: ClientKey,
+    coordinator: Endpoint,
+    session_timeout_ms: Option<i32>,
+}
+
+impl Generation {
+    /// Whether it began when the session of a member expired. Members of a group mostly have the same timeout.
+    fn follows_expiry_of(&self, member: &Presence, cluster: &Cluster) -> bool {
+        let Some(timeout_ms) = member.session_timeout_ms.or(self.session_timeout_ms) else { return false };
+        let timeout = i64::from(timeout_ms) * MILLISECOND;
+        // The others learn of it with their next heartbeat, which comes within a third of the timeout.
+        let expected = timeout..=timeout + timeout / 3 + PRECISION;
+        // A static member returns with another id, so its old one is never heard again.
+        !member.is_static
+            && expected.contains(&between(member.seen.time, self.response.time))
+            && cluster.coverage().has_all_messages(member.client, member.seen.time, self.response.time)
+    }
 }
 
 #[derive(Clone, Copy)]
@@ -94,6 +120,7 @@ impl Observer for State {
             unassigned: Rows::new(budget),
             told: Rows::new(budget),
             busy: Rows::new(budget),
+            generations: Rows::new(budget),
         }
     }
 
@@ -109,6 +136,17 @@ impl Observer for State {
     fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster) {
         let Some(&Sender { key, .. }) = cluster.sender() else { return };
         let now = exchange.request.time;
+        if exchange.api == JOIN_GROUP
+            && exchange.succeeded()
+            && let Some(number) = member.generation
+        {
+            self.generations.at_or((group, number), || Generation {
+                response: exchange.last(),
+                client: exchange.client,
+                coordinator: exchange.broker,
+                session_timeout_ms: member.session_timeout_ms,
+            });
+        }
         if matches!(member.protocol, Protocol::Consumer | Protocol::Streams) {
             self.follow_assignment(exchange, key, member, cluster);
         } else if exchange.api != HEARTBEAT || exchange.status().code() != Some(REBALANCE_IN_PROGRESS) {
@@ -173,6 +211,45 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         }
     }
     groups.values().for_each(|waits| report_group(waits, report));
+    members.retain(|(group, member)| member.protocol == Protocol::Classic && !groups.contains_key(group));
+    report_expiries(state, &members, report);
+}
+
+/// Reports the last member of each group whose silence ended in a rebalance, although nobody waited for long to join.
+fn report_expiries(state: &State, members: &[(GroupKey, &Presence)], report: &mut Report<'_>) {
+    let generations: BTreeMap<_, _> =
+        state.generations.iter().map(|((group, _), one)| ((group, one.response.number), one)).collect();
+    let mut expired = BTreeMap::new();
+    for (group, member) in members {
+        let mut later = generations.range((*group, member.seen.number + 1)..=(*group, u64::MAX));
+        if let Some((_, next)) = later.next()
+            && next.follows_expiry_of(member, report.cluster)
+        {
+            expired.insert(*group, (*member, *next));
+        }
+    }
+    for (group, (member, generation)) in expired {
+        let silence = between(member.seen.time, generation.response.time);
+        let mut evidence = Evidence::of(member.seen);
+        evidence.cite(generation.response.number);
+        evidence.extend_to(generation.response.time);
+        let cluster = report.cluster;
+        let finding = report
+            .add(
+                &KIND,
+                group,
+                &evidence,
+                format!("it takes {} until a member is replaced", duration(silence)),
+            )
+            .involves([
+                Key::Client(member.client),
+                Key::Client(generation.client),
+                Key::Broker(generation.coordinator),
+            ])
+            .rate(Info, silence < SLOW)
+            .fact("longestMs", silence / MILLISECOND);
+        blame_silence(finding, member, cluster);
+    }
 }
 
 /// Reports the waits of a group, each with its silent member, and explains the longest.
@@ -206,27 +283,31 @@ fn report_group(waits: &[(&Wait, Option<&Presence>)], report: &mut Report<'_>) {
             )
             .fact("busyClientId", name);
     } else if let Some(member) = silent {
-        let (name, config) = (cluster.client_name(member.client), session_timeout_config(member.protocol));
-        let timeout = member.session_timeout_ms.map_or(String::new(), |timeout| format!(" of {timeout} ms"));
-        let remedy = if member.is_static {
-            "A static member does not leave when it is closed. Start it again with the same group.instance.id, or \
-             remove it with an admin client if it is gone for good."
-        } else {
-            "Close consumers on exit, so that they leave the group."
-        };
-        finding
-            .and(format!(
-                "an earlier member ({name}) fell silent without leaving, and the group waits for its \
-                 session timeout{timeout}"
-            ))
-            .advise(format!(
-                "{remedy} Or reduce {config}, which also removes members that only pause, so that their records \
-                 are processed twice."
-            ))
-            .may_begin_at(member.seen.time.min(evidence.first()))
-            .fact("silentClientId", name)
-            .known("sessionTimeoutMs", member.session_timeout_ms);
+        finding.may_begin_at(member.seen.time.min(evidence.first()));
+        blame_silence(finding, member, cluster);
     }
+}
+
+fn blame_silence(finding: &mut Finding, member: &Presence, cluster: &Cluster) {
+    let (name, config) = (cluster.client_name(member.client), session_timeout_config(member.protocol));
+    let timeout = member.session_timeout_ms.map_or(String::new(), |timeout| format!(" of {timeout} ms"));
+    let remedy = if member.is_static {
+        "A static member does not leave when it is closed. Start it again with the same group.instance.id, or \
+             remove it with an admin client if it is gone for good."
+    } else {
+        "Close consumers on exit, so that they leave the group."
+    };
+    finding
+        .and(format!(
+            "an earlier member ({name}) fell silent without leaving, and the group waits for its \
+                 session timeout{timeout}"
+        ))
+        .advise(format!(
+            "{remedy} Or reduce {config}, which also removes members that only pause, so that their records \
+                 are processed twice."
+        ))
+        .fact("silentClientId", name)
+        .known("sessionTimeoutMs", member.session_timeout_ms);
 }
 
 #[cfg(test)]
@@ -297,5 +378,22 @@ mod tests {
         };
         assert!(action(Value::Null).starts_with("Close consumers"));
         assert!(action("billing-0".into()).starts_with("A static member"));
+    }
+
+    #[test]
+    fn a_rebalance_at_the_end_of_a_session_names_the_silent_member() {
+        let after = |silence: i64, leaves: bool| {
+            let mut talk = checked();
+            talk.join("member-1", 1);
+            if leaves {
+                talk.group(50000, ("LeaveGroup", 1), &[text("MemberId", "member-1")], &[]);
+            }
+            talk.wait(silence);
+            let request = [text("MemberId", "member-2"), int("SessionTimeoutMs", 10_000)];
+            talk.group(50001, ("JoinGroup", 5), &request, &[int("GenerationId", 2)]);
+            talk.details().into_iter().filter(|(id, _)| *id == "slow-rebalance").collect::<Vec<_>>()
+        };
+        assert!(after(11_000, false)[0].1.contains("fell silent without leaving"));
+        assert_eq!([after(11_000, true), after(4000, false), after(60_000, false)], [[], [], []]);
     }
 }
