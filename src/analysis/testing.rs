@@ -254,10 +254,15 @@ impl<O: Sink> Conversation<O> {
         self.segment(port, false, SYN | ACK, 512, &[]);
     }
 
-    /// Sends the SYN of a client, for the first time or again.
-    pub fn syn(&mut self, port: u16) {
+    /// Has a connection whose handshake precedes the capture.
+    pub fn join_midway(&mut self, port: u16) {
         self.sequences.insert(port, [1000, 5000]);
         self.ends.insert(port, [(self.client_host, port), self.broker]);
+    }
+
+    /// Sends the SYN of a client, for the first time or again.
+    pub fn syn(&mut self, port: u16) {
+        self.join_midway(port);
         self.segment(port, true, SYN, 512, &[]);
     }
 

@@ -163,6 +163,19 @@ impl Group {
                 self.generation = facts.generation;
             }
         }
+        if facts.protocol == Protocol::Classic && facts.sent_generation > self.generation {
+            // The capture lacks the rebalance, which any of the others can have ended with.
+            self.remove_if(account, |_, _| true);
+        }
+        if facts.protocol == Protocol::Consumer
+            && let Some(partitions) = &facts.member.assignment
+        {
+            // The coordinator hands a partition on only once its owner has given it up, or is no longer a member.
+            let taken: HashSet<&PartitionKey> = partitions.iter().collect();
+            self.remove_if(account, |id, member| {
+                id != facts.member.id && member.assignment.iter().flatten().any(|owned| taken.contains(owned))
+            });
+        }
         self.generation = self.generation.max(facts.generation.or(facts.sent_generation));
         if !facts.members.is_empty() && exchange.request.is_whole {
             if facts.action == MemberAction::Joins {

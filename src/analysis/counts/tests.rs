@@ -245,6 +245,63 @@ fn members_that_join_again_are_not_counted_again() {
 }
 
 #[test]
+fn a_member_whose_partition_another_one_gets_is_gone() {
+    let at_end = |second_partition: i64| {
+        let counts = group(|talk| {
+            for (port, member, partition) in [(50000, "member-1", 0), (50001, "member-2", second_partition)] {
+                let request = [("GroupId", "billing".into()), ("MemberId", member.into())];
+                let response = [
+                    ("MemberEpoch", Int(1)),
+                    ("Assignment.TopicPartitions.TopicId", Value::Uuid([9; 16])),
+                    ("Assignment.TopicPartitions.Partitions", Value::Array(vec![Int(partition)])),
+                ];
+                talk.exchange(port, ("ConsumerGroupHeartbeat", 0), 1, &request, &response);
+            }
+        });
+        counts.members_at_end
+    };
+    assert_eq!([0, 1].map(at_end), [1, 2]);
+}
+
+/// A response with ten records whose request precedes the capture, and then something else.
+fn after_an_early_response(then: impl Fn(&mut Talk)) -> [u64; 3] {
+    let fetched = partition(|talk| {
+        talk.join_midway(50000);
+        let response = [
+            ("Responses.Topic", "orders".into()),
+            ("Responses.Partitions.HighWatermark", Int(100)),
+            ("Responses.Partitions.Records", Value::Bytes(plain(0, 10))),
+        ];
+        talk.response(50000, "Fetch", 11, &response, 77);
+        then(talk);
+    })
+    .fetched;
+    assert_eq!(fetched.unconfirmed, 0);
+    [fetched.records, fetched.repeated, fetched.replicated]
+}
+
+#[test]
+fn the_next_request_tells_who_got_an_early_response() {
+    assert_eq!(after_an_early_response(|talk| fetch(talk, 50000, 6, &plain(6, 10))), [16, 4, 0]);
+    let follower = [&[("ReplicaId", Int(2))][..], &[]];
+    assert_eq!(
+        after_an_early_response(|talk| fetch_with(talk, 50000, 10, &plain(10, 5), follower)),
+        [0, 0, 15]
+    );
+    assert_eq!(after_an_early_response(|_| {}), [10, 0, 0]);
+}
+
+#[test]
+fn a_reader_that_jumps_often_is_counted_exactly() {
+    let jumps = consumed(|talk| {
+        for offset in (0..40).chain([0]).map(|step| 2 * step) {
+            fetch(talk, 50000, offset, &plain(offset, 1));
+        }
+    });
+    assert_eq!(jumps, [40, 1]);
+}
+
+#[test]
 fn a_topic_id_that_is_named_later_has_the_row_of_its_name() {
     let counts = partition(|talk| {
         let id = Value::Uuid([9; 16]);
