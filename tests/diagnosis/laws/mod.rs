@@ -8,6 +8,7 @@
 //! | `LAWS_SEED` | Selects other packets to drop; 1 by default |
 //! | `LAWS_OUT` | Names a directory for the captures that violate a law, each with its violations |
 
+mod agreement;
 mod bystanders;
 mod exceptions;
 mod less_evidence;

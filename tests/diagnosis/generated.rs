@@ -1,0 +1,29 @@
+//! The laws of generated incidents: each count equals that of the clients, and each stated cause is in the schedule
+//! or the settings. `tests/kafka/incidents/generated/judge.py` has them.
+
+use std::process::Command;
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_kdissect");
+const GENERATED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kafka/incidents/generated");
+
+fn python(arguments: &[String]) {
+    let mut python = Command::new("python3");
+    let output = python.arg("-B").args(arguments).current_dir(GENERATED).output().unwrap();
+    let [stdout, stderr] = [&output.stdout, &output.stderr].map(|text| String::from_utf8_lossy(text));
+    assert!(output.status.success(), "{stdout}{stderr}");
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn nothing_false_is_said_about_the_sample() {
+    let folders = std::fs::read_dir(format!("{GENERATED}/recordings")).unwrap();
+    let recordings: Vec<_> = folders.map(|folder| folder.unwrap().path().display().to_string()).collect();
+    assert!(recordings.len() >= 8);
+    python(&[vec!["judge.py".to_owned(), PROGRAM.to_owned()], recordings].concat());
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn the_judge_catches_false_statements() {
+    python(&["-m".to_owned(), "unittest".to_owned()]);
+}
