@@ -179,7 +179,7 @@ impl<O: Sink> Conversation<O> {
     }
 
     /// Returns a frame. Encoding takes as long as everything else together, so repeated ones are kept.
-    fn frame(&mut self, direction: Direction, api: &str, version: i16, set: Set<'_>, id: i32) -> Vec<u8> {
+    pub fn frame(&mut self, direction: Direction, api: &str, version: i16, set: Set<'_>, id: i32) -> Vec<u8> {
         let is_it = |kept: &&Kept| {
             (kept.direction, &*kept.api, kept.version) == (direction, api, version)
                 && kept.client_id == self.client_id
@@ -289,8 +289,13 @@ impl<O: Sink> Conversation<O> {
 
     /// Sends data that is missing in the capture. The other side acknowledges it.
     pub fn lose(&mut self, port: u16, from_client: bool, length: u32) {
-        self.sequences.get_mut(&port).unwrap()[usize::from(!from_client)] += length;
+        self.skip(port, from_client, length);
         self.acknowledge(port, !from_client, 512);
+    }
+
+    /// Sends data that reaches neither the capturer nor the other side.
+    pub fn skip(&mut self, port: u16, from_client: bool, length: u32) {
+        self.sequences.get_mut(&port).unwrap()[usize::from(!from_client)] += length;
     }
 
     /// Sends the last data of a side again.

@@ -89,6 +89,7 @@ struct Details {
     missing: u64,
     not_kept: u64,
     interrupted_by: Option<Side>,
+    is_unfinished: bool,
     is_unsolicited: bool,
     proxied_client: Option<Endpoint>,
     response_to: Option<u64>,
@@ -105,6 +106,7 @@ impl Details {
             missing: message.missing,
             not_kept: message.not_kept,
             interrupted_by: message.interrupted_by,
+            is_unfinished: message.is_unfinished,
             is_unsolicited: message.is_unsolicited,
             proxied_client: message.proxied_client,
             response_to: message.response_to,
@@ -125,6 +127,7 @@ impl Details {
             && message.size == message.frame.bytes.len() as u64
             && message.frame.sized
             && message.interrupted_by.is_none()
+            && !message.is_unfinished
             && !message.is_unsolicited
             && message.proxied_client.is_none()
     }
@@ -143,6 +146,7 @@ impl Details {
             missing: 0,
             not_kept: 0,
             interrupted_by: None,
+            is_unfinished: false,
             is_unsolicited: false,
             proxied_client: None,
             response_to: request.map(|request| request.number),
@@ -448,6 +452,7 @@ impl Replay {
             missing: details.missing,
             not_kept: details.not_kept,
             interrupted_by: details.interrupted_by,
+            is_unfinished: details.is_unfinished,
             heading: &message.heading,
             identity,
             response_to: details.response_to,

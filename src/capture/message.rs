@@ -80,6 +80,9 @@ pub struct Message<'m> {
     /// The side that ended the connection before the message was complete.
     #[doc(hidden)]
     pub interrupted_by: Option<Side>,
+    /// Whether it was still arriving when the capture ended.
+    #[doc(hidden)]
+    pub is_unfinished: bool,
     /// The API, the version and other fields of the header.
     #[doc(hidden)]
     pub heading: &'m Heading,
@@ -127,8 +130,9 @@ impl Message<'_> {
             .then(|| Suspect { is_guess, ..Suspect::certain(self.frame, self.heading, self.tree) })
     }
 
-    /// Whether the message is malformed. Always `false` if parts of it were not sent or not kept.
+    /// Whether the message is malformed. Always `false` if parts of it were not sent or not kept, or had not
+    /// arrived when the capture ended.
     pub fn is_malformed(&self) -> bool {
-        self.not_kept == 0 && self.interrupted_by.is_none() && !self.tree.is_sound()
+        self.not_kept == 0 && self.interrupted_by.is_none() && !self.is_unfinished && !self.tree.is_sound()
     }
 }

@@ -129,6 +129,7 @@ impl<'c> Session<'c> {
     /// Processes the end of the capture.
     pub fn finish(&mut self, output: &mut dyn SessionSink) {
         self.layers.finish();
+        self.state.progress.is_at_end = true;
         let mut handler = StreamHandler { state: &mut self.state, output };
         for note in self.layers.take_notes() {
             handler.report(CaptureNote::Layer(note));

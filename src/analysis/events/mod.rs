@@ -14,6 +14,8 @@ mod retransmissions;
 mod round_trip;
 pub(super) mod scan;
 mod statements;
+#[cfg(test)]
+mod tests;
 mod timing;
 mod truncated;
 #[cfg(test)]

@@ -288,7 +288,10 @@ impl<'c> Events<'c> {
         if is_sasl && let Some(name) = self.add_token(message) {
             self.backlog.push(Step::Principal { client, name, is_user: true }, emit);
         }
-        let is_complete = message.missing == 0 && message.not_kept == 0 && message.interrupted_by.is_none();
+        let is_complete = message.missing == 0
+            && message.not_kept == 0
+            && message.interrupted_by.is_none()
+            && !message.is_unfinished;
         let stamp = Stamp {
             number: message.number,
             time: message.last.time,

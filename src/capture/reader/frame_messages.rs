@@ -108,6 +108,7 @@ impl FrameMessages {
             missing: 0,
             not_kept: 0,
             interrupted_by: None,
+            is_unfinished: false,
             heading,
             identity: &self.identity,
             response_to: *response_to,

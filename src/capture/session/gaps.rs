@@ -58,6 +58,7 @@ impl StreamHandler<'_, '_> {
         let StreamPosition { connection, flow, .. } = position;
         conn.missing += length;
         conn.lose_beginning();
+        conn.flows[flow].has_final_gap |= reason == GapReason::End;
         if reason == GapReason::Limit {
             self.state.skipped_early(conn, flow);
         }

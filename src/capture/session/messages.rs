@@ -120,6 +120,8 @@ impl SessionState<'_> {
             Identity::Response(request) => request.info.client_id.as_deref(),
             _ => own_client_id.or(conn.client_id.as_deref().filter(|id| !id.is_empty())),
         };
+        let lacks_rest = extent.is_cut || extent.missing > 0 && conn.flows[message.flow].has_final_gap;
+        let is_unfinished = lacks_rest && self.progress.is_at_end && conn.end.is_none();
         let mut shown = Message {
             number: message.number,
             connection: conn.number,
@@ -137,6 +139,7 @@ impl SessionState<'_> {
             missing: extent.missing,
             not_kept: extent.not_kept,
             interrupted_by: if extent.is_cut { conn.end.map(|end| conn.side(end.flow)) } else { None },
+            is_unfinished,
             heading: &message.heading,
             identity: &message.identity,
             response_to: question.map(|question| question.number),

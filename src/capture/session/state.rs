@@ -56,6 +56,8 @@ pub(super) struct CaptureProgress {
     pub time: Option<Time>,
     /// The time of the last data that was passed to a framer.
     pub framed_at: Option<Time>,
+    /// Whether the capture has ended, and only what is left of its connections is processed.
+    pub is_at_end: bool,
 }
 
 /// What has shown so far that the capture is incomplete.

@@ -29,6 +29,7 @@ pub struct Entry {
     pub lost: [u64; 2],
     /// The side that ended the connection before the message was complete.
     pub interrupted_by: Option<Side>,
+    pub is_unfinished: bool,
     /// The fields of its header.
     pub heading: Heading,
     /// What it was identified as.
@@ -123,6 +124,7 @@ impl Entry {
             size: message.size,
             lost: [message.missing, message.not_kept],
             interrupted_by: message.interrupted_by,
+            is_unfinished: message.is_unfinished,
             identified,
             is_unsolicited: message.is_unsolicited,
             is_encrypted: message.is_encrypted,
@@ -160,6 +162,7 @@ impl Entry {
             size,
             lost: [0; 2],
             interrupted_by: None,
+            is_unfinished: false,
             heading: heading.clone(),
             identified: match heading.direction {
                 Direction::Request => Identified::Request,
@@ -271,6 +274,7 @@ fn with_tree<T>(
         missing: entry.lost[0],
         not_kept: entry.lost[1],
         interrupted_by: entry.interrupted_by,
+        is_unfinished: entry.is_unfinished,
         heading,
         identity: &identity,
         response_to: other.filter(|_| entry.direction == Direction::Response),

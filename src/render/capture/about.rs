@@ -105,6 +105,7 @@ pub struct Facts {
     /// A hint for a malformed message.
     hint: Option<String>,
     broken_off: Option<Side>,
+    is_unfinished: bool,
 }
 
 impl Facts {
@@ -122,6 +123,7 @@ impl Facts {
             not_kept: message.not_kept,
             hint: None,
             broken_off: message.interrupted_by,
+            is_unfinished: message.is_unfinished,
         }
     }
 
@@ -175,6 +177,10 @@ impl Facts {
         if self.not_kept > 0 {
             json.key("notKept")?;
             json.unsigned(self.not_kept)?;
+        }
+        if self.is_unfinished {
+            json.key("unfinished")?;
+            json.bool(true)?;
         }
         if let Some(side) = self.broken_off {
             json.key("brokenOffBy")?;

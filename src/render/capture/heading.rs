@@ -55,6 +55,9 @@ pub(crate) fn write_heading_line(
         }
         None => {}
     }
+    if message.is_unfinished {
+        list.text(UNFINISHED);
+    }
     if message.not_kept > 0 {
         list.text(&format!("last {} not decoded", bytes_counted(message.not_kept)));
     }
@@ -86,6 +89,9 @@ pub(crate) fn write_endpoint(out: &mut Vec<u8>, end: &Endpoint) {
 
 /// The note on a response whose correlation id matches no request.
 pub(crate) const UNASKED: &str = "no request with this correlation id";
+
+/// The note on a message whose rest had not arrived when the capture ended.
+pub(crate) const UNFINISHED: &str = "unfinished at the end of the capture";
 
 /// The note on a message that was cut off by the end of the connection, with the side that closed it.
 pub(crate) fn broken_off(message: &Message<'_>) -> Option<String> {

@@ -1,7 +1,7 @@
 //! The list of a capture's messages: one line per message, in columns.
 
 use super::clock::{Clock, write_duration};
-use super::heading::{UNASKED, arrow, broken_off, client_name, error_text, write_endpoint};
+use super::heading::{UNASKED, UNFINISHED, arrow, broken_off, client_name, error_text, write_endpoint};
 use crate::capture::{Identity, Message, Summary};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
@@ -416,6 +416,9 @@ pub fn write_details(
         }
     } else if message.missing > 0 {
         list.text(&format!("{} missing in the capture", bytes_counted(message.missing)));
+    }
+    if message.is_unfinished {
+        list.text(UNFINISHED);
     }
     if message.not_kept > 0 {
         list.text(&format!("last {} not decoded", bytes_counted(message.not_kept)));
