@@ -41,6 +41,7 @@ impl Api {
                 Api::Known { key: request.api_key, version: request.api_version }
             }
             (Identity::Request, Some((key, version))) => Api::Known { key, version },
+            (identity, _) if identity.has_doubtful_error() => Api::Unidentified,
             (Identity::Unmatched(_), Some((key, version))) => Api::Identified { key, version },
             _ => Api::Unidentified,
         }

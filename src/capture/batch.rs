@@ -439,6 +439,7 @@ impl Replay {
             names.learn(tree, data);
         }
         summary.take(tree, data, names);
+        summary.drop_doubtful_error(identity);
         let mut message = Message {
             number: message.number,
             connection: message.connection,

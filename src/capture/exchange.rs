@@ -31,6 +31,18 @@ pub enum Identity<T> {
     Unidentified,
 }
 
+impl<T> Identity<T> {
+    /// Whether it has an error code as its first candidate, but none as another. The end offset in an
+    /// OffsetForLeaderEpoch response, for example, is where an OffsetFetch response has its error code.
+    #[inline]
+    pub(crate) fn has_doubtful_error(&self) -> bool {
+        let Identity::Unmatched(candidates) = self else { return false };
+        let Some((first, others)) = candidates.split_first() else { return false };
+        first.fit.has_error_code
+            && others.iter().any(|other| other.api_key != first.api_key && !other.fit.has_error_code)
+    }
+}
+
 /// The pending requests of a connection and the state of its SASL authentication.
 #[derive(Debug)]
 #[repr(C)]

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::Identity;
 use super::names::Names;
 use super::topic_names::TopicNames;
 use super::walk::{Found, Places, Walk};
@@ -101,6 +102,14 @@ impl Summary {
     pub fn take(&mut self, tree: &Tree, data: Data<'_>, names: &TopicNames) {
         self.clear();
         self.add_section(tree, data, names);
+    }
+
+    /// Removes an error code that is only a guess.
+    #[inline]
+    pub(super) fn drop_doubtful_error<T>(&mut self, identity: &Identity<T>) {
+        if identity.has_doubtful_error() {
+            self.error = None;
+        }
     }
 
     /// Adds another section of the same message.

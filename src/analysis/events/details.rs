@@ -31,7 +31,8 @@ pub enum Details {
     /// InitProducerId, AddPartitionsToTxn, AddOffsetsToTxn, EndTxn and WriteTxnMarkers. Only brokers send
     /// several steps at once.
     Transaction(Vec<TransactionStep>),
-    /// Any other API, with the topics that its request names. Also a malformed request, without topics.
+    /// Any other API, with the topics that its request names. Also a malformed request, without topics, and a
+    /// Fetch request that is truncated before it shows whether a follower has sent it.
     Other(Vec<TopicKey>),
 }
 
@@ -136,6 +137,8 @@ pub struct Produced {
 pub struct Fetch {
     /// The node id of a follower; `None` for a consumer.
     pub replica: Option<i32>,
+    /// Whether the request states that its sender has no log, which only a consumer does.
+    pub(super) lacks_own_log: bool,
     pub is_share: bool,
     pub is_read_committed: bool,
     /// Whether the request only names the changes to a fetch session (KIP-227).

@@ -202,6 +202,7 @@ pub(super) static FIELDS: &[(&str, &[Use])] = &[
         ("ForgottenTopicsData.TopicId", "13+", Fact::TopicId),
         ("ForgottenTopicsData.Partitions[]", "7+", Fact::Forgotten),
         ("Topics.Partitions.CurrentLeaderEpoch", "9+", Fact::CurrentEpoch),
+        ("Topics.Partitions.LogStartOffset", "5+", Fact::LogStartOffset),
         ("RackId", "11+", Fact::Rack),
     ]),
     ("FetchResponse", &[

@@ -410,6 +410,7 @@ impl<'r> Reading<'r> {
         match (fact, self.current(rows)) {
             (Fact::Replica, _) => fetch.replica = value.natural(),
             (Fact::Timeout, _) => fetch.max_wait_ms = value.int() as i32,
+            (Fact::LogStartOffset, _) if !self.is_response => fetch.lacks_own_log |= value.int() < 0,
             (Fact::TotalMaxBytes, _) => fetch.max_bytes = value.natural(),
             (Fact::Rack, _) => fetch.rack = self.text(value),
             // Some brokers leave it at 0 instead of -1. Without a rack, a consumer is hardly sent there.

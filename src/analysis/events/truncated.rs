@@ -1,11 +1,20 @@
 //! A message that the capture has only in part gives only the facts that it has.
 
-use super::{Details, Exchange, Status};
+use super::{Details, Exchange, Fetch, Status};
+
+/// From this version on, a follower names itself at the end of its Fetch request (KIP-903).
+const REPLICA_AT_END: i16 = 15;
 
 impl Details {
     /// Removes the rows and lists of a truncated request that could be mistaken for complete ones.
-    pub(in crate::analysis) fn drop_truncated_request(&mut self) {
+    pub(in crate::analysis) fn drop_truncated_request(&mut self, version: i16) {
         match self {
+            // The records in the response are neither delivered nor replicated as far as the capture shows.
+            Details::Fetch(fetch) if version >= REPLICA_AT_END && !fetch.shows_sender() => {
+                let mut topics: Vec<_> = fetch.partitions.iter().map(|row| row.partition.topic).collect();
+                topics.dedup();
+                *self = Details::Other(topics);
+            }
             Details::Metadata(metadata) => metadata.is_for_all_topics = false,
             Details::Commit(offsets) => _ = offsets.partitions.pop_if(|last| last.offset.is_none()),
             Details::ListOffsets(list) => _ = list.partitions.pop_if(|last| last.timestamp == 0),
@@ -18,6 +27,14 @@ impl Details {
             }
             _ => {}
         }
+    }
+}
+
+impl Fetch {
+    /// Whether the request shows if it is from a follower or from a consumer. Followers read uncommitted
+    /// records too.
+    fn shows_sender(&self) -> bool {
+        self.replica.is_some() || self.is_share || self.is_read_committed || self.lacks_own_log
     }
 }
 

@@ -124,7 +124,6 @@ static UNREAD: &[(&str, &[&str])] = &[
     ]),
     ("It matters to readers, and their Fetch and ListOffsets responses have it.", &[
         "FetchRequest.Topics.Partitions.HighWatermark",
-        "FetchRequest.Topics.Partitions.LogStartOffset",
         "ListOffsetsResponse.Topics.Partitions.Timestamp",
         "ProduceResponse.Responses.PartitionResponses.LogAppendTimeMs",
         "ProduceResponse.Responses.PartitionResponses.LogStartOffset",

@@ -39,7 +39,7 @@ impl Events<'_> {
         let exchange = &mut labeled.exchange;
         exchange.request_transfer = self.transfer(message);
         if !exchange.request.is_whole {
-            exchange.details.drop_truncated_request();
+            exchange.details.drop_truncated_request(exchange.version);
         }
         let number = exchange.connection;
         let in_flight =

@@ -90,6 +90,7 @@ impl FrameMessages {
         let client_id = heading.client_id.clone().and_then(|range| frame.bytes.get(range));
         self.client_id = client_id.map(|bytes| String::from_utf8_lossy(bytes).into());
         self.identity = self.identify(catalogue, found);
+        self.summary.drop_doubtful_error(&self.identity);
         let (unknown, packet) = (
             Endpoint { address: Ipv4Addr::UNSPECIFIED.into(), port: 0 },
             PacketRef { number: 0, time: None },

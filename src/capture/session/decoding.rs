@@ -88,6 +88,7 @@ impl<'c> MessageDecoder<'c> {
         if self.tree.section() != (0..self.tree.nodes.len()) {
             self.add_other_sections(message, scope, partitions);
         }
+        self.summary.drop_doubtful_error(&message.identity);
         if scope == SummaryScope::Groups {
             self.summary.keep_groups();
         }

@@ -64,6 +64,8 @@ pub struct Fit {
     pub has_misread_text: bool,
     /// Whether there is any string that is not empty. Numbers alone match much other data.
     pub has_strings: bool,
+    /// Whether there is any error code other than 0.
+    pub has_error_code: bool,
 }
 
 /// The evidence at which a match is considered significant: 36 bits in total, and 20 bits without zeros. Of a
@@ -179,6 +181,7 @@ pub(super) struct Scorer<'s> {
     checksums: i32,
     has_misread_text: bool,
     has_strings: bool,
+    has_error_code: bool,
 }
 
 /// The maximum number of bytes of a value that are counted as evidence. Records are full of text, and long
@@ -219,6 +222,7 @@ impl<'s> Scorer<'s> {
             checksums: 0,
             has_misread_text: false,
             has_strings: false,
+            has_error_code: false,
         }
     }
 
@@ -251,6 +255,7 @@ impl<'s> Scorer<'s> {
             is_verified: self.checksums > 0,
             has_misread_text: self.has_misread_text,
             has_strings: self.has_strings,
+            has_error_code: self.has_error_code,
         };
         // If a long message ends exactly with the input, that is no coincidence, so the size field must be
         // wrong.
@@ -279,6 +284,7 @@ impl<'s> Scorer<'s> {
             size == 4 && (number as i32).to_be_bytes().iter().all(u8::is_ascii_lowercase);
         if field.meaning.is_some_and(Meaning::is_error_code) {
             self.error_code = Some(number);
+            self.has_error_code |= number != 0;
         }
     }
 

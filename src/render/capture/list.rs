@@ -407,6 +407,9 @@ pub fn write_details(
         list.text("no response expected");
     }
     let errors = list.end();
+    if message.identity.has_doubtful_error() {
+        list.text("outcome unknown: it also fits another API");
+    }
     if message.is_unsolicited {
         list.text(UNASKED);
     }

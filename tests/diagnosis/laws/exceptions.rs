@@ -39,19 +39,6 @@ const EXCEPTIONS: &[Exception] = &[
         vantage: Responses,
         id: "unclean-election",
     },
-    // Since Fetch v15, a follower names itself at the end of its request. Without that, it looks like a consumer.
-    Exception {
-        recording: "further/healthy_maintenance.librdkafka",
-        vantage: SnapLength(256),
-        id: "topic.fetched",
-    },
-    // A response of OffsetForLeaderEpoch v2 is also a valid one of OffsetFetch v4, whose error code is then the end
-    // offset. Without its request, it is taken for that.
-    Exception { recording: "further/disk_failed.aiokafka", vantage: Responses, id: "api.errors" },
-    Exception { recording: "further/healthy_maintenance.librdkafka", vantage: Responses, id: "api.errors" },
-    Exception { recording: "further/isolated_leader.librdkafka", vantage: Responses, id: "api.errors" },
-    Exception { recording: "further/retries_reorder.kafkajs", vantage: Responses, id: "api.errors" },
-    Exception { recording: "further/unclean_election.librdkafka", vantage: Responses, id: "api.errors" },
 ];
 
 /// Removes the expected violations of a variant, and adds one for each exception that is no longer needed.
@@ -81,12 +68,13 @@ fn an_exception_excuses_only_its_own_violation() {
     let remaining = |vantage, ids: &[&str]| {
         let violation = |id: &&str| Violation { id: (*id).to_owned(), text: "found".to_owned() };
         let mut violations = ids.iter().map(violation).collect();
-        apply("further/disk_failed.aiokafka", vantage, &mut violations);
+        apply("lost/topic_recreated.kafka-python", vantage, &mut violations);
         Vec::from_iter(violations.iter().map(|Violation { id, text }| format!("{id}: {text}")))
     };
-    assert_eq!(remaining(Responses, &["api.errors", "api.requests"]), ["api.requests: found"]);
-    assert_eq!(remaining(Blackout, &["api.errors"]), ["api.errors: found"]);
+    let truncated = SnapLength(128);
+    assert_eq!(remaining(truncated, &["log-truncated", "api.requests"]), ["api.requests: found"]);
+    assert_eq!(remaining(Blackout, &["log-truncated"]), ["log-truncated: found"]);
     if vantage::seed() == vantage::DEFAULT_SEED {
-        assert_eq!(remaining(Responses, &[]), ["api.errors: the exception is no longer needed"]);
+        assert_eq!(remaining(truncated, &[]), ["log-truncated: the exception is no longer needed"]);
     }
 }

@@ -158,6 +158,7 @@ fn unmistakable(bytes: &[u8]) -> Fit {
         is_verified: false,
         has_misread_text: false,
         has_strings: false,
+        has_error_code: false,
     }
 }
 
