@@ -4,6 +4,7 @@ pub(crate) const PRODUCE: i16 = 0;
 pub(crate) const FETCH: i16 = 1;
 pub(crate) const LIST_OFFSETS: i16 = 2;
 pub(crate) const METADATA: i16 = 3;
+pub(crate) const LEADER_AND_ISR: i16 = 4;
 pub(crate) const OFFSET_COMMIT: i16 = 8;
 pub(crate) const OFFSET_FETCH: i16 = 9;
 pub(crate) const FIND_COORDINATOR: i16 = 10;
@@ -29,6 +30,7 @@ pub(crate) const BROKER_REGISTRATION: i16 = 62;
 pub(crate) const CONSUMER_GROUP_HEARTBEAT: i16 = 68;
 pub(crate) const GET_TELEMETRY_SUBSCRIPTIONS: i16 = 71;
 pub(crate) const PUSH_TELEMETRY: i16 = 72;
+pub(crate) const DESCRIBE_TOPIC_PARTITIONS: i16 = 75;
 pub(crate) const SHARE_GROUP_HEARTBEAT: i16 = 76;
 pub(crate) const SHARE_FETCH: i16 = 78;
 pub(crate) const SHARE_ACKNOWLEDGE: i16 = 79;
@@ -46,6 +48,7 @@ mod tests {
             (super::FETCH, "Fetch"),
             (super::LIST_OFFSETS, "ListOffsets"),
             (super::METADATA, "Metadata"),
+            (super::LEADER_AND_ISR, "LeaderAndIsr"),
             (super::OFFSET_COMMIT, "OffsetCommit"),
             (super::OFFSET_FETCH, "OffsetFetch"),
             (super::FIND_COORDINATOR, "FindCoordinator"),
@@ -71,6 +74,7 @@ mod tests {
             (super::CONSUMER_GROUP_HEARTBEAT, "ConsumerGroupHeartbeat"),
             (super::GET_TELEMETRY_SUBSCRIPTIONS, "GetTelemetrySubscriptions"),
             (super::PUSH_TELEMETRY, "PushTelemetry"),
+            (super::DESCRIBE_TOPIC_PARTITIONS, "DescribeTopicPartitions"),
             (super::SHARE_GROUP_HEARTBEAT, "ShareGroupHeartbeat"),
             (super::SHARE_FETCH, "ShareFetch"),
             (super::SHARE_ACKNOWLEDGE, "ShareAcknowledge"),

@@ -24,6 +24,8 @@ pub(super) struct Brokers {
     endpoints: Table<Endpoint, Occupant>,
     /// The last complete Metadata response of each cluster.
     lists: Table<ClusterKey, List>,
+    /// Whether the cluster at an endpoint elects eligible leader replicas, by its last ApiVersions response.
+    eligibility: Table<Endpoint, bool>,
     owned: Account,
 }
 
@@ -128,6 +130,7 @@ impl Brokers {
             nodes: table(budget),
             endpoints: table(budget),
             lists: table(budget),
+            eligibility: table(budget),
             owned: account(budget),
         }
     }
@@ -284,6 +287,11 @@ impl Cluster {
         self.brokers.nodes.get(&node)?.leading.previous(time)
     }
 
+    /// Whether the cluster at an endpoint elects eligible leader replicas (KIP-966), if the capture shows that.
+    pub(super) fn has_eligible_replicas(&self, endpoint: Endpoint) -> Option<bool> {
+        self.brokers.eligibility.get(&endpoint).copied()
+    }
+
     /// Whether an endpoint is advertised, or was the broker in a connection with Kafka messages.
     pub fn is_broker(&self, endpoint: Endpoint) -> bool {
         self.brokers.endpoints.get(&endpoint).is_some()
@@ -295,6 +303,12 @@ impl Cluster {
 
     pub(super) fn add_to_brokers(&mut self, exchange: &Exchange) {
         AddressSource::visit(exchange, |source, node| self.brokers.advertise(exchange, source, node));
+        if let Details::Versions(versions) = &exchange.details
+            && exchange.succeeded()
+            && let Some(has_eligible) = versions.has_eligible_replicas()
+        {
+            self.brokers.eligibility.insert(exchange.broker, has_eligible);
+        }
         let id = match &exchange.details {
             Details::Metadata(metadata) => return self.brokers.add_list(exchange, metadata),
             _ if self.brokers.nodes.is_empty() || !exchange.succeeded() => None,

@@ -26,7 +26,7 @@ pub(super) use clusters::Clusters;
 pub use groups::{Group, Lag};
 pub use history::{
     Behind, Change, Fetcher, FetcherKey, Follower, LeaderChange, PartitionHistory, Period, Reassignment,
-    Sign, Truncation,
+    Sign, Truncation, Verdict,
 };
 pub use members::{MemberKey, Presence, Sender, Standing};
 pub(super) use naming::NameOfId;

@@ -193,7 +193,9 @@ fn periods(key: PartitionKey, history: &PartitionHistory, cluster: &Cluster) -> 
             leader: period.replicas.leader,
             epoch: period.replicas.leader_epoch,
             replicas: replicas(key, period, history, cluster),
-            is_unclean: is_unclean || rows.is_empty() && period.election == Some(Election::Unclean),
+            is_unclean: is_unclean
+                || period.is_recovering
+                || rows.is_empty() && period.election == Some(Election::Unclean),
             omitted_periods: if rows.is_empty() { history.forgotten_periods() } else { 0 },
             ..of_partition()
         });

@@ -46,6 +46,25 @@ pub struct Versions {
     /// Whether the listener is that of a controller: it offers BrokerRegistration, but not Produce.
     pub is_controller: bool,
     pub(super) offers_produce: bool,
+    /// Whether it offers LeaderAndIsr, which Kafka 4 has removed.
+    pub(super) offers_leader_and_isr: bool,
+    /// Whether the finalized features have `metadata.version`, as each such list of a KRaft broker has, and
+    /// whether they have `eligible.leader.replicas.version`.
+    pub(super) lists_features: bool,
+    pub(super) lists_eligible_replicas: bool,
+}
+
+impl Versions {
+    /// Whether the cluster elects eligible leader replicas (KIP-966), if a complete response shows that.
+    pub fn has_eligible_replicas(&self) -> Option<bool> {
+        if self.lists_eligible_replicas {
+            Some(true)
+        } else if self.lists_features || self.offers_leader_and_isr {
+            Some(false)
+        } else {
+            None
+        }
+    }
 }
 
 #[derive(Clone, Default, Debug)]

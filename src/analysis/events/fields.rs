@@ -29,8 +29,11 @@ pub(in crate::analysis) enum Fact {
     Deliveries,
     ElectedPartition,
     ElectionType,
+    EligibleReplica,
+    EligibleReplicas,
     EndEpoch,
     EndOffset,
+    Feature,
     FirstOffset,
     Forgotten,
     Generation,
@@ -112,6 +115,7 @@ pub(super) static FIELDS: &[(&str, &[Use])] = &[
     ]),
     ("ApiVersionsResponse", &[
         ("ApiKeys.ApiKey", "0+", Fact::ApiKey),
+        ("FinalizedFeatures.Name", "3+", Fact::Feature),
     ]),
     ("SaslHandshakeRequest", &[
         ("Mechanism", "0+", Fact::Mechanism),
@@ -483,6 +487,8 @@ pub(super) static FIELDS: &[(&str, &[Use])] = &[
         ("Topics.Partitions.LeaderEpoch", "0+", Fact::LeaderEpoch),
         ("Topics.Partitions.ReplicaNodes[]", "0+", Fact::AssignedReplica),
         ("Topics.Partitions.IsrNodes[]", "0+", Fact::InSyncReplica),
+        ("Topics.Partitions.EligibleLeaderReplicas", "0+", Fact::EligibleReplicas),
+        ("Topics.Partitions.EligibleLeaderReplicas[]", "0+", Fact::EligibleReplica),
         ("Topics.Partitions.OfflineReplicas[]", "0+", Fact::OfflineReplica),
     ]),
     ("AlterPartitionResponse", &[

@@ -201,8 +201,11 @@ impl<'r> Reading<'r> {
             ) => self.statements(&mut exchange.statements, fact, value),
             (_, Details::Versions(versions)) => {
                 self.versions(versions, fact, value);
-                // Produce is the first of about 70 APIs, and settles what kind of listener it is.
-                if fact == Fact::ApiKey && versions.offers_produce {
+                // Produce is the first of about 70 APIs, and settles what kind of listener it is. LeaderAndIsr follows soon.
+                if fact == Fact::ApiKey
+                    && versions.offers_produce
+                    && value.int() >= api::LEADER_AND_ISR.into()
+                {
                     return Elements::Enough;
                 }
             }
@@ -276,8 +279,14 @@ impl<'r> Reading<'r> {
             Fact::SoftwareVersion => versions.software_version = self.text(value),
             Fact::ClusterId => versions.cluster_id = Some(self.text(value)),
             Fact::NodeId => versions.node = value.natural(),
+            Fact::Feature => match &*value.text() {
+                "metadata.version" => versions.lists_features = true,
+                "eligible.leader.replicas.version" => versions.lists_eligible_replicas = true,
+                _ => {}
+            },
             Fact::ApiKey => match value.int() as i16 {
                 api::PRODUCE => (versions.offers_produce, versions.is_controller) = (true, false),
+                api::LEADER_AND_ISR => versions.offers_leader_and_isr = true,
                 api::BROKER_REGISTRATION => versions.is_controller = !versions.offers_produce,
                 _ => {}
             },

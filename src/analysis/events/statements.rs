@@ -10,6 +10,8 @@ use crate::analysis::keys::PartitionKey;
 pub struct Statement {
     pub partition: PartitionKey,
     pub replicas: Replicas,
+    /// The replicas outside of the ISR that have all committed records, and so can be elected cleanly (KIP-966).
+    pub eligible: Option<Vec<i32>>,
     /// The replicas that a reassignment adds and removes.
     pub adding: Vec<i32>,
     pub removing: Vec<i32>,

@@ -6,6 +6,7 @@ pub(super) use crate::analysis::testing::records;
 use crate::analysis::testing::{CATALOGUE, Conversation, Set};
 use crate::capture::Filter;
 pub(super) use crate::protocol::layout::value::Value;
+use crate::protocol::schema::Direction;
 use crate::support::budget::Budget;
 
 pub(super) type Talk = Conversation<Check<'static>>;
@@ -131,6 +132,41 @@ impl Talk {
             response.push(text(&hosts[place], &format!("10.0.0.{}", place + 2)));
         }
         self.metadata(50900, "10.0.0.2", &[&response, more].concat());
+    }
+
+    /// DescribeTopicPartitions with the leader, the replicas and the eligible leader replicas of partition 0.
+    pub(super) fn describe(
+        &mut self,
+        (leader, epoch): (i64, i64),
+        all: &[i64],
+        in_sync: &[i64],
+        eligible: &[i64],
+    ) {
+        let response = [
+            text("Topics.Name", "orders"),
+            int("Topics.Partitions.LeaderId", leader),
+            int("Topics.Partitions.LeaderEpoch", epoch),
+            ints("Topics.Partitions.ReplicaNodes", all),
+            ints("Topics.Partitions.IsrNodes", in_sync),
+            ints("Topics.Partitions.EligibleLeaderReplicas", eligible),
+            ints("Topics.Partitions.OfflineReplicas", &[]),
+        ];
+        self.exchange(50901, ("DescribeTopicPartitions", 0), 1, &[], &response);
+    }
+
+    /// ApiVersions of a cluster with or without eligible leader replicas.
+    pub(super) fn features(&mut self, has_eligible_replicas: bool) {
+        let second = if has_eligible_replicas { "eligible.leader.replicas.version" } else { "group.version" };
+        let mut features = vec![3];
+        for name in ["metadata.version", second] {
+            features.extend([&[name.len() as u8 + 1], name.as_bytes(), &[0, 1, 0, 1, 0]].concat());
+        }
+        let id = self.request(50902, "ApiVersions", 3, &[]);
+        let offered = [int("ApiKeys.ApiKey", 0), int("ApiKeys.1.ApiKey", 8), int("ApiKeys.MaxVersion", 12)];
+        let frame = self.frame(Direction::Response, "ApiVersions", 3, &offered, id);
+        // FinalizedFeatures has tag 2, and replaces the empty list of tagged fields at the end.
+        let content = [&frame[4..frame.len() - 1], &[1, 2, features.len() as u8], &features].concat();
+        self.send(50902, false, &[&(content.len() as u32).to_be_bytes()[..], &content].concat());
     }
 
     /// Metadata with node 1 at a host, as the leader of partition 0.

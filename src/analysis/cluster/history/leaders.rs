@@ -1,13 +1,14 @@
 //! The leaders, the replicas and the ISR of a partition over time.
 
+use super::elections::{Eligibility, LeaderChange, may_lack_epoch};
 use crate::analysis::events::{Election, Replicas, Stamp, Statement};
-use crate::analysis::periods::{SECOND, between};
+use crate::analysis::periods::SECOND;
 use crate::support::budget::Account;
 
 /// The number of periods that are kept of a partition.
 const PERIODS: usize = 32;
-/// A replica needs longer than this to join the ISR and be left as its only member.
-const RECENT: i64 = 3 * SECOND;
+/// A replica needs longer than this to join the ISR and then leave it, or be left as its only member.
+pub(super) const RECENT: i64 = 3 * SECOND;
 
 /// A time in which the leader, its epoch, the replicas and the ISR were the same.
 #[derive(Clone, Debug)]
@@ -15,8 +16,12 @@ pub struct Period {
     pub replicas: Replicas,
     /// Whether a message has listed the replicas and the ISR. Otherwise only the leader is certain.
     pub is_listed: bool,
-    /// The election that began it, if a message says so.
+    /// The election that an administrator had asked for when it began.
     pub election: Option<Election>,
+    /// Whether the controller says that its leader comes from an unclean election (KIP-704).
+    pub is_recovering: bool,
+    /// Whether its leader was an eligible leader replica before, if that is known.
+    pub was_eligible: Option<bool>,
     /// The first and the last message that show it.
     pub first: Stamp,
     pub last: Stamp,
@@ -30,18 +35,6 @@ pub struct Reassignment {
     pub shown: Stamp,
 }
 
-/// A partition has got another leader.
-#[derive(Clone, Copy)]
-pub struct LeaderChange<'h> {
-    /// The last period with the old leader, and the first with the new one.
-    pub old: &'h Period,
-    pub new: &'h Period,
-    /// The last period before the new one that lists an ISR with members.
-    pub listing: Option<&'h Period>,
-    /// Whether the partition had no leader in between.
-    pub was_offline: bool,
-}
-
 #[derive(Default)]
 pub(super) struct Leaders {
     pub periods: Vec<Period>,
@@ -51,31 +44,7 @@ pub(super) struct Leaders {
     pub reassignment: Option<Box<Reassignment>>,
     /// The election that an administrator has asked for, until its leader shows.
     pub requested_election: Option<Election>,
-}
-
-impl LeaderChange<'_> {
-    /// Whether the last known ISR lacked the new leader. It can have joined since.
-    pub fn was_out_of_sync(&self) -> bool {
-        let leader = self.new.replicas.leader;
-        self.listing.zip(leader).is_some_and(|(listing, leader)| !listing.replicas.in_sync.contains(&leader))
-    }
-
-    /// Whether the new leader is known not to come from the ISR.
-    pub fn is_unclean(&self) -> bool {
-        if self.new.election == Some(Election::Unclean) {
-            // An administrator can allow an unclean election where a clean one is possible.
-            return self.listing.is_none() || self.was_out_of_sync();
-        }
-        // Without a leader, no replica can catch up.
-        let had_no_time = self.listing.is_some_and(|listing| {
-            listing.replicas.leader.is_none() || between(listing.last.time, self.new.first.time) < RECENT
-        });
-        // A reassignment ends in the moment in which the new replica joins the ISR, and removes the old leader.
-        let keeps_old_leader =
-            self.old.replicas.leader.is_some_and(|old| self.new.replicas.all.contains(&old));
-        let is_alone = self.new.is_listed && self.new.replicas.in_sync.len() == 1;
-        self.was_out_of_sync() && had_no_time && keeps_old_leader && is_alone
-    }
+    pub eligibility: Eligibility,
 }
 
 impl Leaders {
@@ -101,17 +70,25 @@ impl Leaders {
     }
 
     pub fn changes(&self) -> impl Iterator<Item = LeaderChange<'_>> {
-        self.periods.iter().enumerate().filter_map(|(place, new)| {
-            let earlier = &self.periods[..place];
-            let old = earlier.iter().rfind(|period| period.replicas.leader.is_some())?;
-            if new.replicas.leader.is_none() || new.replicas.leader == old.replicas.leader {
-                return None;
-            }
-            let listing =
-                earlier.iter().rfind(|period| period.is_listed && !period.replicas.in_sync.is_empty());
-            let was_offline = earlier[place - 1].replicas.leader.is_none();
-            Some(LeaderChange { old, new, listing, was_offline })
-        })
+        (1..self.periods.len()).filter_map(|place| LeaderChange::at_end_of(&self.periods[..=place]))
+    }
+
+    fn last_listing(&self) -> Option<&Period> {
+        self.periods.iter().rfind(|period| period.is_listed)
+    }
+
+    /// Adds a write that was acknowledged with acks=all.
+    pub fn commit(&mut self, request: Stamp, response: Stamp) {
+        if self.last_listing().is_some_and(|listing| listing.first.number < request.number) {
+            self.eligibility.commit = response.time;
+        }
+    }
+
+    /// Adds the eligible leader replicas of a message, unless its listing was too old to be added.
+    pub fn list_eligible(&mut self, eligible: &[i32], stamp: Stamp) {
+        if let Some(period) = self.periods.last().filter(|period| period.is_listed && period.last == stamp) {
+            self.eligibility.list(&period.replicas, eligible);
+        }
     }
 
     /// Adds what a message says. Returns whether that begins a period.
@@ -120,6 +97,17 @@ impl Leaders {
             return false;
         }
         self.highest_epoch = self.highest_epoch.max(seen.leader_epoch);
+        let mut was_eligible = None;
+        if let Some(before) = self.periods.iter().rfind(|period| period.is_listed) {
+            was_eligible = seen.leader.and_then(|leader| self.eligibility.of(leader, &before.replicas));
+            if is_listed {
+                self.eligibility.advance(before, seen, stamp);
+            }
+        }
+        // With eligible leader replicas, the last member of the ISR becomes one of them.
+        if is_listed && seen.leader.is_none() && !seen.in_sync.is_empty() {
+            self.eligibility.is_off = true;
+        }
         let mut replicas = None;
         if let Some(current) = self.periods.last_mut()
             && is_same_term(&current.replicas, seen)
@@ -144,7 +132,16 @@ impl Leaders {
             replicas = Some(completed);
         }
         let replicas = replicas.unwrap_or_else(|| seen.clone());
-        self.begin(Period { replicas, is_listed, election: None, first: stamp, last: stamp }, account)
+        let period = Period {
+            replicas,
+            is_listed,
+            election: None,
+            is_recovering: false,
+            was_eligible,
+            first: stamp,
+            last: stamp,
+        };
+        self.begin(period, account)
     }
 
     fn begin(&mut self, mut period: Period, account: &mut Account) -> bool {
@@ -152,7 +149,11 @@ impl Leaders {
             return false;
         }
         if period.replicas.leader.is_some() && period.replicas.leader != self.leader() {
-            period.election = self.requested_election.take();
+            let requested = self.requested_election.take();
+            // After a missed epoch, the leader can be that of a later election.
+            if self.periods.last().is_none_or(|last| !may_lack_epoch(last, &period.replicas, period.first)) {
+                period.election = requested;
+            }
         }
         if let Some(before) = self.periods.iter().rfind(|before| before.is_listed)
             && period.is_listed
@@ -179,19 +180,20 @@ impl Leaders {
     pub fn complete(&self, stated: &Replicas) -> (Replicas, bool) {
         let mut replicas = stated.clone();
         if replicas.all.is_empty()
-            && let Some(known) = self.periods.iter().rfind(|period| period.is_listed)
+            && let Some(known) = self.last_listing()
             && missing_in(&known.replicas.all, &replicas.in_sync).is_empty()
         {
             replicas.all.clone_from(&known.replicas.all);
             replicas.offline = missing_in(&replicas.in_sync, &known.replicas.offline);
         }
-        let is_listed = !replicas.all.is_empty() && !replicas.in_sync.is_empty();
+        let is_listed =
+            !replicas.all.is_empty() && (!replicas.in_sync.is_empty() || replicas.leader.is_none());
         (replicas, is_listed)
     }
 
     pub fn mark_unclean(&mut self, epoch: Option<i32>) {
         if let Some(period) = self.periods.iter_mut().find(|period| period.replicas.leader_epoch == epoch) {
-            period.election = Some(Election::Unclean);
+            period.is_recovering = true;
         }
     }
 

@@ -3,6 +3,7 @@
 //! It is part of the state, and not a view on top of it, because an offset means a record only together with its
 //! leader epoch. Whatever counts records must learn of a truncation before it counts those that replace them.
 
+mod elections;
 mod followers;
 mod leaders;
 mod log;
@@ -13,15 +14,20 @@ mod truncation;
 
 use std::ops::Range;
 
+pub use elections::{LeaderChange, Verdict};
 pub use followers::{Behind, Fetcher, FetcherKey, Follower};
-pub use leaders::{LeaderChange, Period, Reassignment};
+pub use leaders::{Period, Reassignment};
 pub use truncation::{Sign, Truncation};
 
 use super::{Cluster, PartitionKey, TopicKey};
 use crate::analysis::events::{
-    Details, Election, Exchange, Fetch, Listed, Replicas, Statement, Status, TopicMetadata,
+    Details, Election, Exchange, Fetch, Listed, Replicas, Stamp, Statement, Status, TopicMetadata,
 };
-use crate::protocol::error_codes::{OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION};
+use crate::protocol::api_keys::DESCRIBE_TOPIC_PARTITIONS;
+use crate::protocol::error_codes::{
+    NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS_AFTER_APPEND, OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC_ID,
+    UNKNOWN_TOPIC_OR_PARTITION,
+};
 use crate::support::budget::Account;
 use leaders::Leaders;
 use log::{EpochEnd, Log, Witness};
@@ -71,6 +77,15 @@ impl PartitionHistory {
 
     pub fn leader_changes(&self) -> impl Iterator<Item = LeaderChange<'_>> {
         self.leaders.changes()
+    }
+
+    /// Whether another replica can have been the leader after a message, in an epoch that the capture does not show.
+    pub fn may_lack_leader_since(&self, message: Stamp) -> bool {
+        let mut steps = self.periods().windows(2).filter(|pair| pair[1].first.number > message.number);
+        steps.any(|pair| {
+            pair[0].replicas.all.len() != 1
+                && elections::may_lack_epoch(&pair[0], &pair[1].replicas, pair[1].first)
+        })
     }
 
     /// The last reassignment that was asked for or listed.
@@ -146,6 +161,10 @@ impl Entry<'_> {
         if is_missing {
             self.history.delete();
         }
+        // The ISR has become too small, so the replica that left it last is eligible, whatever was committed before.
+        if matches!(code, NOT_ENOUGH_REPLICAS | NOT_ENOUGH_REPLICAS_AFTER_APPEND) {
+            self.history.leaders.eligibility.commit = None;
+        }
         if let Some(traffic) = &mut self.history.traffic {
             traffic.log.refuse(exchange, is_missing || code == OFFSET_OUT_OF_RANGE);
         }
@@ -196,9 +215,15 @@ impl Cluster {
                 for row in &produce.partitions {
                     let Some(mut entry) = self.entry(row.partition) else { continue };
                     match row.status {
-                        Status::Succeeded => entry.add_to_log(|log, leaders, account| {
-                            log.acknowledge(row, produce.acks == Some(-1), &witness, leaders, account);
-                        }),
+                        Status::Succeeded => {
+                            let is_replicated = produce.acks == Some(-1);
+                            if is_replicated {
+                                entry.history.leaders.commit(exchange.request, exchange.last());
+                            }
+                            entry.add_to_log(|log, leaders, account| {
+                                log.acknowledge(row, is_replicated, &witness, leaders, account);
+                            });
+                        }
                         Status::Refused(code) => entry.add_refusal(code, exchange),
                         Status::Unknown => {}
                     }
@@ -227,8 +252,12 @@ impl Cluster {
     fn add_listing(&mut self, metadata: &TopicMetadata, exchange: &Exchange) {
         let topic = metadata.topic;
         if metadata.status == Status::Succeeded {
+            let has_eligible = self.has_eligible_replicas(exchange.broker);
             for (index, replicas) in &metadata.partitions {
                 if let Some(mut entry) = self.entry(PartitionKey { topic, index: *index }) {
+                    if let Some(has_eligible) = has_eligible {
+                        entry.history.leaders.eligibility.is_off = !has_eligible;
+                    }
                     entry.add_period(replicas, true, exchange);
                 }
             }
@@ -290,9 +319,14 @@ impl Cluster {
             return;
         }
         let Some(mut entry) = self.entry(statement.partition) else { return };
-        if statement.replicas.leader.is_some() {
+        // The other APIs leave out a leader that they do not state.
+        let is_description = exchange.api == DESCRIBE_TOPIC_PARTITIONS && !statement.replicas.all.is_empty();
+        if statement.replicas.leader.is_some() || is_description {
             let (replicas, is_listed) = entry.history.leaders.complete(&statement.replicas);
             entry.add_period(&replicas, is_listed, exchange);
+            if let Some(eligible) = &statement.eligible {
+                entry.history.leaders.list_eligible(eligible, exchange.last());
+            }
             if statement.election == Some(Election::Unclean) {
                 entry.history.leaders.mark_unclean(replicas.leader_epoch);
             }

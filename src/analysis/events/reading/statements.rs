@@ -24,7 +24,7 @@ impl Reading<'_> {
                 );
             }
             // Brokers send -1 for what they do not state.
-            _ if value.int() < 0 => {}
+            _ if value.int() < 0 && fact != Fact::EligibleReplicas => {}
             _ => {
                 let place = match self.statement {
                     Some(place) => place,
@@ -49,6 +49,10 @@ impl Reading<'_> {
 
     fn state(&mut self, statement: &mut Statement, fact: Fact, value: Value<'_>) {
         match fact {
+            Fact::EligibleReplicas => statement.eligible = Some(Vec::new()),
+            Fact::EligibleReplica => {
+                _ = self.push(statement.eligible.get_or_insert_default(), value.int() as i32)
+            }
             Fact::AddingReplica => _ = self.push(&mut statement.adding, value.int() as i32),
             Fact::RemovingReplica => _ = self.push(&mut statement.removing, value.int() as i32),
             Fact::TargetReplica => _ = self.push(&mut statement.target, value.int() as i32),

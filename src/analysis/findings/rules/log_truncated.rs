@@ -47,6 +47,8 @@ struct Loss<'r> {
     partition: PartitionKey,
     truncation: &'r Truncation,
     change: Option<LeaderChange<'r>>,
+    /// Whether another replica can have been the leader in between, in an epoch that the capture does not show.
+    may_lack_leader: bool,
 }
 
 pub(super) fn report(report: &mut Report<'_>) {
@@ -54,7 +56,9 @@ pub(super) fn report(report: &mut Report<'_>) {
     let mut losses: BTreeMap<(TopicKey, Reason), Vec<Loss<'_>>> = BTreeMap::new();
     for (partition, history) in cluster.histories().filter(|(partition, _)| report.is_selected(*partition)) {
         for truncation in history.truncations() {
-            let loss = Loss { partition, truncation, change: leader_change(history, truncation) };
+            let change = leader_change(history, truncation);
+            let may_lack_leader = history.may_lack_leader_since(truncation.before);
+            let loss = Loss { partition, truncation, change, may_lack_leader };
             losses.entry((partition.topic, loss.reason())).or_default().push(loss);
         }
     }
@@ -84,8 +88,12 @@ impl Loss<'_> {
             || (old.node.is_some() || new.node.is_some())
                 && old.node != new.node
                 && old.endpoint != new.endpoint;
+        // A replica that was in sync or eligible, or that got its log from another leader, can lack them for other reasons.
+        let was_behind = |change: LeaderChange<'_>| {
+            change.was_out_of_sync() && !change.may_lack_leader && change.new.was_eligible != Some(true)
+        };
         let is_unclean =
-            |change: LeaderChange<'_>| change.is_unclean() || was_committed && change.was_out_of_sync();
+            |change: LeaderChange<'_>| change.is_unclean() || was_committed && was_behind(change);
         if self.truncation.was_missing && (!has_moved || self.begins_again()) {
             Reason::Recreated
         } else if self.change.is_some_and(is_unclean) {
@@ -96,7 +104,7 @@ impl Loss<'_> {
             Reason::CommittedLost
         } else if has_moved {
             Reason::NotReplicated
-        } else if old.endpoint == new.endpoint {
+        } else if old.endpoint == new.endpoint && !self.may_lack_leader {
             Reason::SameLeader
         } else {
             Reason::Unknown
@@ -224,7 +232,7 @@ fn explain(finding: &mut Finding, reason: Reason, loss: &Loss<'_>) {
         ),
         Reason::NotReplicated => (
             "not-replicated",
-            format!("{old} acknowledged them before a follower had them, and then {new} became the leader"),
+            format!("{old} acknowledged them before {new} had them, which then became the leader"),
             format!("{RESEND} Use acks=all with min.insync.replicas=2, so that a record is acknowledged when a follower has it."),
         ),
         Reason::SameLeader => (
@@ -372,6 +380,23 @@ mod tests {
         write(&mut talk, 50001, 1, 10..20);
         write(&mut talk, 50002, 1, 15..16);
         assert!(loss(talk).unwrap().contains("has lost the data itself"));
+    }
+
+    #[test]
+    fn a_missed_epoch_hides_who_lost_the_records() {
+        let detail = |replicas: &[i64], leader: i64, epoch: i64| {
+            let mut talk = checked();
+            talk.replicas((1, 0), replicas, &[1], &[]);
+            write(&mut talk, 50001, -1, 0..10);
+            talk.replicas((leader, epoch), replicas, &[leader], &[]);
+            talk.broker = (1 + leader as u8, 9092);
+            write(&mut talk, 50002, -1, 5..6);
+            loss(talk).unwrap()
+        };
+        assert!(detail(&[1], 1, 2).contains("has lost the data itself"));
+        assert!(detail(&[1, 2], 1, 2).contains("the reason is unknown"));
+        assert!(detail(&[1, 2], 2, 1).contains("in an unclean election"));
+        assert!(!detail(&[1, 2], 2, 3).contains("in an unclean election"));
     }
 
     #[test]

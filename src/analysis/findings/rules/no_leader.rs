@@ -9,8 +9,8 @@ pub(super) static KIND: Kind = Kind {
     when: "LEADER_NOT_AVAILABLE has lasted for at least 3 s when the capture ends. It is a warning if it \
            ends after 10 s or more.",
     why: "Nobody can write to the partition or read from it.",
-    action: "Start a broker that has an in-sync replica. An unclean election is the last resort, since it \
-             loses the records that the new leader lacks.",
+    action: "Start the brokers with its replicas, the last in sync first. An unclean election is the last \
+             resort: it loses the records that the new leader lacks.",
     reference: "Kafka documentation, replication",
     explains: &[(Link::Client, &["metadata-storm", "error-burst"]), (Link::Topic, &["wrong-broker"])],
 };
@@ -42,7 +42,7 @@ pub(super) fn report(report: &mut Report<'_>) {
                 cluster.history(partition).into_iter().flat_map(|history| history.listings().rev());
             let in_sync = listings.map(|period| &period.replicas.in_sync).find(|nodes| !nodes.is_empty());
             if let Some(in_sync) = in_sync.filter(|_| replicas.all.len() > 1) {
-                finding.and(format!("the last in sync was broker {}", listed(in_sync)));
+                finding.and(format!("the last known ISR was {}", listed(in_sync)));
             }
             if replicas.all.len() == 1 {
                 let start = if failure.success.is_none() { "Start that broker with its data. " } else { "" };

@@ -3,14 +3,15 @@
 use std::collections::BTreeMap;
 
 use super::prelude::*;
+use crate::analysis::cluster::{LeaderChange, Verdict};
 
 pub(super) static KIND: Kind = Kind {
     id: "unclean-election",
     severity: Warning,
     title: "Leader elected from outside of the ISR",
-    when: "A replica becomes the leader that was not in the ISR, and had no time to join it. If the capture shows what \
-           was lost, that is log-truncated instead. An eligible leader replica (KIP-966) looks the same, and loses \
-           nothing; the log of the controller tells them apart.",
+    when: "A replica becomes the leader that was not in the ISR, had no time to join it, and was no eligible \
+           leader replica (KIP-966): DescribeTopicPartitions says so, it has missed a write with acks=all, \
+           or the cluster has none. If the capture shows what was lost, that is log-truncated instead.",
     why: "The new leader lacks what was committed while it was out of sync, and other records get those offsets.",
     action: "Compare the topic with the source of its records. Turn off unclean.leader.election.enable; a partition \
              without an in-sync replica is then offline.",
@@ -21,12 +22,26 @@ pub(super) static KIND: Kind = Kind {
 pub(super) fn report(report: &mut Report<'_>) {
     let cluster = report.cluster;
     let mut topics: BTreeMap<TopicKey, Vec<_>> = BTreeMap::new();
+    let mut undecided = Vec::new();
     for (partition, history) in cluster.histories().filter(|(partition, _)| report.is_selected(*partition)) {
-        if history.truncations().is_empty()
-            && let Some(change) = history.leader_changes().find(|change| change.is_unclean())
-        {
+        let shows_loss = |change: &LeaderChange<'_>| {
+            history.truncations().iter().any(|truncation| truncation.shown.number > change.old.last.number)
+        };
+        let with = |verdict| {
+            history.leader_changes().find(|change| change.verdict() == verdict && !shows_loss(change))
+        };
+        if let Some(change) = with(Verdict::Unclean) {
             topics.entry(partition.topic).or_default().push((partition, change));
+        } else if with(Verdict::Undecided).is_some() {
+            undecided.push(cluster.partition_name(partition));
         }
+    }
+    if !undecided.is_empty() {
+        report.not_judged(format!(
+            "whether the election for {} was unclean: the new leader was outside of the ISR, but can have \
+             been an eligible leader replica (the log of the controller says which)",
+            listed(undecided)
+        ));
     }
     let end = report.end();
     for (topic, elections) in topics {
@@ -56,10 +71,13 @@ pub(super) fn report(report: &mut Report<'_>) {
 mod tests {
     use crate::analysis::findings::testing::*;
 
+    mod controller;
+
     #[test]
     fn a_replica_that_had_time_to_catch_up_is_not_accused() {
         let is_found = |before: (i64, &[i64]), pause: i64| {
             let mut talk = checked();
+            talk.features(false);
             talk.replicas((1, 0), &[1, 2], &[1], &[]);
             talk.replicas((before.0, 1), &[1, 2], before.1, &[]);
             talk.wait(pause);
@@ -70,9 +88,56 @@ mod tests {
         assert!(!is_found((1, &[1]), 60_000) && !is_found((1, &[1, 2]), 500));
     }
 
+    /// Broker 1 is alone in the ISR and stops. After `meanwhile`, broker 2 is the leader in an epoch.
+    fn verdict(epoch: i64, meanwhile: impl Fn(&mut Talk)) -> &'static str {
+        let mut talk = checked();
+        talk.replicas((1, 0), &[1, 2], &[1], &[]);
+        meanwhile(&mut talk);
+        talk.wait(9000);
+        talk.replicas((-1, 1), &[1, 2], &[], &[]);
+        talk.wait(9000);
+        talk.replicas((2, epoch), &[1, 2], &[2], &[]);
+        let findings = talk.finish().findings();
+        if findings.list.iter().any(|found| found.kind.id == "unclean-election") {
+            "unclean"
+        } else if findings.not_judged.iter().any(|phrase| phrase.contains("eligible leader replica")) {
+            "undecided"
+        } else {
+            "unsuspected"
+        }
+    }
+
+    #[test]
+    fn a_leader_from_outside_of_the_isr_can_have_been_eligible() {
+        assert_eq!(verdict(2, |_| {}), "undecided");
+        assert_eq!(verdict(2, |talk| talk.features(true)), "undecided");
+        assert_eq!(verdict(2, |talk| talk.features(false)), "unclean");
+        assert_eq!(verdict(2, |talk| talk.describe((1, 0), &[1, 2], &[1], &[])), "unclean");
+        assert_eq!(verdict(2, |talk| talk.describe((1, 0), &[1, 2], &[1], &[2])), "unsuspected");
+    }
+
+    #[test]
+    fn a_replica_that_has_missed_a_commit_is_not_eligible() {
+        let after = |errors: &[i64], pause: i64| {
+            verdict(2, |talk| {
+                errors.iter().for_each(|error| talk.produce(50000, 1, *error));
+                talk.wait(pause);
+                talk.replicas((1, 0), &[1, 2], &[1], &[]);
+            })
+        };
+        assert_eq!(after(&[0], 100), "unclean");
+        assert_eq!([after(&[0], 60_000), after(&[0, 19], 100), after(&[19], 100)], ["undecided"; 3]);
+    }
+
+    #[test]
+    fn a_missed_epoch_proves_nothing() {
+        assert_eq!(verdict(3, |talk| talk.features(false)), "unsuspected");
+    }
+
     #[test]
     fn a_reassignment_ends_with_the_new_replica_alone() {
         let mut talk = checked();
+        talk.features(false);
         talk.replicas((1, 0), &[2, 1], &[1], &[]);
         talk.wait(500);
         talk.replicas((2, 1), &[2], &[2], &[]);
