@@ -25,6 +25,7 @@ pub(crate) const WRITE_TXN_MARKERS: i16 = 27;
 pub(crate) const TXN_OFFSET_COMMIT: i16 = 28;
 pub(crate) const SASL_AUTHENTICATE: i16 = 36;
 pub(crate) const CREATE_PARTITIONS: i16 = 37;
+pub(crate) const LIST_PARTITION_REASSIGNMENTS: i16 = 46;
 pub(crate) const DESCRIBE_CLUSTER: i16 = 60;
 pub(crate) const BROKER_REGISTRATION: i16 = 62;
 pub(crate) const CONSUMER_GROUP_HEARTBEAT: i16 = 68;
@@ -69,6 +70,7 @@ mod tests {
             (super::TXN_OFFSET_COMMIT, "TxnOffsetCommit"),
             (super::SASL_AUTHENTICATE, "SaslAuthenticate"),
             (super::CREATE_PARTITIONS, "CreatePartitions"),
+            (super::LIST_PARTITION_REASSIGNMENTS, "ListPartitionReassignments"),
             (super::DESCRIBE_CLUSTER, "DescribeCluster"),
             (super::BROKER_REGISTRATION, "BrokerRegistration"),
             (super::CONSUMER_GROUP_HEARTBEAT, "ConsumerGroupHeartbeat"),

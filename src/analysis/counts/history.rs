@@ -225,8 +225,13 @@ fn replicas(
     cluster: &Cluster,
 ) -> Vec<Replica> {
     let is_last = history.periods().last().is_some_and(|last| std::ptr::eq(last, period));
-    let reassignment =
-        history.reassignment().filter(|known| is_last || known.shown.number <= period.last.number);
+    let reassignment = history.reassignment().filter(|known| {
+        if is_last {
+            return known.ended.is_none();
+        }
+        known.shown.number <= period.last.number
+            && known.ended.is_none_or(|end| period.first.number < end.number)
+    });
     let is_under_way = reassignment.is_some_and(|known| {
         known
             .adding

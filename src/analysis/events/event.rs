@@ -112,6 +112,8 @@ pub struct Exchange {
     pub node_endpoints: Vec<Node>,
     /// What it says about leaders and replicas, unless it is Metadata.
     pub statements: Vec<Statement>,
+    /// Whether it is a ListPartitionReassignments request for all partitions.
+    pub asks_for_all_reassignments: bool,
     /// The groups that the request names, or else those of the response.
     pub groups: Vec<GroupKey>,
     /// Whether the request names them.

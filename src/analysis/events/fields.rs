@@ -16,6 +16,7 @@ pub(in crate::analysis) enum Fact {
     AddingReplica,
     ApiKey,
     AskedEpoch,
+    AskedPartition,
     AskedTopic,
     AskedTopics,
     AssignedReplica,
@@ -72,6 +73,7 @@ pub(in crate::analysis) enum Fact {
     Rack,
     ReadReplica,
     Reason,
+    ReassignedPartition,
     RecordError,
     Records,
     Recovery,
@@ -519,8 +521,13 @@ pub(super) static FIELDS: &[(&str, &[Use])] = &[
     ]),
     ("AlterPartitionReassignmentsRequest", &[
         ("Topics.Name", "0+", Fact::TopicName),
-        ("Topics.Partitions.PartitionIndex", "0+", Fact::Partition),
+        ("Topics.Partitions.PartitionIndex", "0+", Fact::ReassignedPartition),
         ("Topics.Partitions.Replicas[]", "0+", Fact::TargetReplica),
+    ]),
+    ("ListPartitionReassignmentsRequest", &[
+        ("Topics", "0+", Fact::AskedTopics),
+        ("Topics.Name", "0+", Fact::TopicName),
+        ("Topics.PartitionIndexes[]", "0+", Fact::AskedPartition),
     ]),
     ("ListPartitionReassignmentsResponse", &[
         ("Topics.Name", "0+", Fact::TopicName),
@@ -608,7 +615,14 @@ mod tests {
             for layout in (0..100).filter_map(|version| CATALOGUE.layout(message, version)) {
                 let has = |fact| resolve(layout).contains(&Some(fact));
                 let has_topic = has(Fact::TopicName) || has(Fact::TopicId);
-                let has_partition = has(Fact::Partition) || has(Fact::ElectedPartition);
+                let has_partition = [
+                    Fact::Partition,
+                    Fact::ElectedPartition,
+                    Fact::ReassignedPartition,
+                    Fact::AskedPartition,
+                ]
+                .into_iter()
+                .any(has);
                 assert_eq!(has_partition, has_topic, "{message} v{}", layout.version);
             }
         }

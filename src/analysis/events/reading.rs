@@ -194,6 +194,7 @@ impl<'r> Reading<'r> {
                 exchange.transactional_id = id.map(|id| self.labels.transaction_named(&id));
             }
             (Fact::ProducerId, _) => self.producer_id = value.int(),
+            (Fact::AskedTopics, Details::Other(_)) => exchange.asks_for_all_reassignments = false,
             (_, Details::Other(_))
             | (
                 Fact::Leader | Fact::LeaderEpoch | Fact::EndEpoch | Fact::EndOffset,
@@ -201,7 +202,8 @@ impl<'r> Reading<'r> {
             ) => self.statements(&mut exchange.statements, fact, value),
             (_, Details::Versions(versions)) => {
                 self.versions(versions, fact, value);
-                // Produce is the first of about 70 APIs, and settles what kind of listener it is. LeaderAndIsr follows soon.
+                // Produce is the first of about 70 APIs, and settles what kind of listener it is.
+                // LeaderAndIsr follows soon.
                 if fact == Fact::ApiKey
                     && versions.offers_produce
                     && value.int() >= api::LEADER_AND_ISR.into()

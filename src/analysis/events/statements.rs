@@ -10,13 +10,16 @@ use crate::analysis::keys::PartitionKey;
 pub struct Statement {
     pub partition: PartitionKey,
     pub replicas: Replicas,
-    /// The replicas outside of the ISR that have all committed records, and so can be elected cleanly (KIP-966).
+    /// The replicas outside of the ISR that have all committed records, and so can be elected cleanly
+    /// (KIP-966).
     pub eligible: Option<Vec<i32>>,
     /// The replicas that a reassignment adds and removes.
     pub adding: Vec<i32>,
     pub removing: Vec<i32>,
-    /// The replicas that an administrator asks for.
-    pub target: Vec<i32>,
+    /// The replicas that an administrator asks for. Without any, that cancels a reassignment.
+    pub target: Option<Vec<i32>>,
+    /// Whether it only says that ListPartitionReassignments asks about the partition.
+    pub is_asked_about: bool,
     /// The election that an administrator asks for, or that the leader is recovering from (KIP-704).
     pub election: Option<Election>,
     /// The epoch of the leader, as the client that asks for the end of an epoch knows it.

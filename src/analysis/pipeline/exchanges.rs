@@ -11,7 +11,7 @@ use crate::analysis::events::{
     Details, Exchange, Membership, Outcome, RoundTrip, Sent, Stamp, Status, Transfer, refusals, scan,
 };
 use crate::capture::{Message, TopicNames};
-use crate::protocol::api_keys::METADATA;
+use crate::protocol::api_keys::{LIST_PARTITION_REASSIGNMENTS, METADATA};
 use crate::support::budget::Share;
 
 /// The number of pending requests beyond which a connection probably lacks its responses in the capture.
@@ -238,6 +238,7 @@ impl Exchange {
             errors: Vec::new(),
             node_endpoints: Vec::new(),
             statements: Vec::new(),
+            asks_for_all_reassignments: api == LIST_PARTITION_REASSIGNMENTS,
             groups: Vec::new(),
             names_groups: false,
             transactional_id: None,

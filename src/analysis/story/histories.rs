@@ -66,6 +66,9 @@ fn replicas(history: &PartitionHistory) -> Option<String> {
 
 fn reassignment(history: &PartitionHistory) -> Option<String> {
     let reassignment = history.reassignment()?;
+    if reassignment.ended.is_some() {
+        return Some("was no longer being reassigned".to_owned());
+    }
     let sides = [("to", &reassignment.adding), ("away from", &reassignment.removing)];
     let parts = sides.iter().filter(|(_, nodes)| !nodes.is_empty());
     let parts: Vec<_> = parts.map(|(word, nodes)| format!("{word} broker {}", listed(*nodes))).collect();

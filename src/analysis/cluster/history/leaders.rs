@@ -1,7 +1,8 @@
 //! The leaders, the replicas and the ISR of a partition over time.
 
 use super::elections::{Eligibility, LeaderChange, may_lack_epoch};
-use crate::analysis::events::{Election, Replicas, Stamp, Statement};
+use super::reassignments::Reassignment;
+use crate::analysis::events::{Election, Replicas, Stamp};
 use crate::analysis::periods::SECOND;
 use crate::support::budget::Account;
 
@@ -25,14 +26,6 @@ pub struct Period {
     /// The first and the last message that show it.
     pub first: Stamp,
     pub last: Stamp,
-}
-
-/// A move of a partition to other brokers.
-#[derive(Clone, Debug)]
-pub struct Reassignment {
-    pub adding: Vec<i32>,
-    pub removing: Vec<i32>,
-    pub shown: Stamp,
 }
 
 #[derive(Default)]
@@ -73,7 +66,7 @@ impl Leaders {
         (1..self.periods.len()).filter_map(|place| LeaderChange::at_end_of(&self.periods[..=place]))
     }
 
-    fn last_listing(&self) -> Option<&Period> {
+    pub fn last_listing(&self) -> Option<&Period> {
         self.periods.iter().rfind(|period| period.is_listed)
     }
 
@@ -97,6 +90,9 @@ impl Leaders {
             return false;
         }
         self.highest_epoch = self.highest_epoch.max(seen.leader_epoch);
+        if is_listed {
+            self.follow_reassignment(seen, stamp, account);
+        }
         let mut was_eligible = None;
         if let Some(before) = self.periods.iter().rfind(|period| period.is_listed) {
             was_eligible = seen.leader.and_then(|leader| self.eligibility.of(leader, &before.replicas));
@@ -155,17 +151,6 @@ impl Leaders {
                 period.election = requested;
             }
         }
-        if let Some(before) = self.periods.iter().rfind(|before| before.is_listed)
-            && period.is_listed
-        {
-            let adding = missing_in(&before.replicas.all, &period.replicas.all);
-            if !adding.is_empty() && self.reassignment.as_ref().is_none_or(|known| known.adding != adding) {
-                self.set_reassignment(
-                    Reassignment { adding, removing: Vec::new(), shown: period.first },
-                    account,
-                );
-            }
-        }
         if self.periods.len() == PERIODS {
             let oldest = self.periods.remove(0);
             account.release(size_of::<Period>() + lists_memory(&oldest.replicas));
@@ -196,34 +181,6 @@ impl Leaders {
             period.is_recovering = true;
         }
     }
-
-    /// Adds a reassignment that a message lists or asks for. Returns whether it is new.
-    pub fn reassign(&mut self, statement: &Statement, shown: Stamp, account: &mut Account) -> bool {
-        let mut new =
-            Reassignment { adding: statement.adding.clone(), removing: statement.removing.clone(), shown };
-        if !statement.target.is_empty()
-            && let Some(current) = self.periods.iter().rfind(|period| period.is_listed)
-        {
-            new.adding = missing_in(&current.replicas.all, &statement.target);
-            new.removing = missing_in(&statement.target, &current.replicas.all);
-        }
-        let is_known = self
-            .reassignment
-            .as_ref()
-            .is_some_and(|known| known.adding == new.adding && known.removing == new.removing);
-        if is_known || new.adding.is_empty() && new.removing.is_empty() {
-            return false;
-        }
-        self.set_reassignment(new, account)
-    }
-
-    fn set_reassignment(&mut self, new: Reassignment, account: &mut Account) -> bool {
-        let memory = |known: &Option<Box<Reassignment>>| {
-            let nodes = known.as_ref().map(|known| known.adding.len() + known.removing.len());
-            nodes.map_or(0, |nodes| 2 * size_of::<Reassignment>() + nodes * size_of::<i32>())
-        };
-        crate::analysis::cluster::replace(account, &mut self.reassignment, Some(Box::new(new)), memory)
-    }
 }
 
 fn is_same_term(a: &Replicas, b: &Replicas) -> bool {
@@ -238,7 +195,7 @@ fn has_same_lists(known: &Replicas, seen: &Replicas) -> bool {
 }
 
 /// The nodes of `wanted` that `list` lacks. No partition has more replicas than are compared.
-fn missing_in(list: &[i32], wanted: &[i32]) -> Vec<i32> {
+pub(super) fn missing_in(list: &[i32], wanted: &[i32]) -> Vec<i32> {
     const COMPARED: usize = 256;
     wanted.iter().take(COMPARED).copied().filter(|node| !list.contains(node)).collect()
 }

@@ -7,6 +7,7 @@ mod elections;
 mod followers;
 mod leaders;
 mod log;
+mod reassignments;
 mod retries;
 #[cfg(test)]
 mod tests;
@@ -16,14 +17,15 @@ use std::ops::Range;
 
 pub use elections::{LeaderChange, Verdict};
 pub use followers::{Behind, Fetcher, FetcherKey, Follower};
-pub use leaders::{Period, Reassignment};
+pub use leaders::Period;
+pub use reassignments::Reassignment;
 pub use truncation::{Sign, Truncation};
 
 use super::{Cluster, PartitionKey, TopicKey};
 use crate::analysis::events::{
     Details, Election, Exchange, Fetch, Listed, Replicas, Stamp, Statement, Status, TopicMetadata,
 };
-use crate::protocol::api_keys::DESCRIBE_TOPIC_PARTITIONS;
+use crate::protocol::api_keys::{DESCRIBE_TOPIC_PARTITIONS, LIST_PARTITION_REASSIGNMENTS};
 use crate::protocol::error_codes::{
     NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS_AFTER_APPEND, OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC_ID,
     UNKNOWN_TOPIC_OR_PARTITION,
@@ -54,6 +56,7 @@ struct Traffic {
 pub enum Change {
     /// It has a new period.
     Replicas,
+    /// A reassignment has begun, or a message has said that it is over.
     Reassignment,
     /// These offsets have other records from now on, if any.
     Truncated(Range<i64>),
@@ -88,14 +91,14 @@ impl PartitionHistory {
         })
     }
 
-    /// The last reassignment that was asked for or listed.
+    /// The last reassignment that was asked for or listed. It can have ended.
     pub fn reassignment(&self) -> Option<&Reassignment> {
         self.leaders.reassignment.as_deref()
     }
 
     /// Whether a reassignment adds a replica on a node.
     pub fn is_adding(&self, node: i32) -> bool {
-        self.reassignment().is_some_and(|reassignment| reassignment.adding.contains(&node))
+        self.leaders.ongoing_reassignment().is_some_and(|reassignment| reassignment.adding.contains(&node))
     }
 
     pub fn truncations(&self) -> &[Truncation] {
@@ -244,8 +247,11 @@ impl Cluster {
             }
             _ => {}
         }
-        for statement in &exchange.statements {
+        for statement in exchange.statements.iter().filter(|statement| !statement.is_asked_about) {
             self.add_statement(statement, &witness(self));
+        }
+        if exchange.api == LIST_PARTITION_REASSIGNMENTS && exchange.request.is_whole && exchange.succeeded() {
+            self.end_unlisted_reassignments(exchange);
         }
     }
 

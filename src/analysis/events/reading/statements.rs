@@ -23,6 +23,15 @@ impl Reading<'_> {
                     Statement { partition, election: Some(self.election), ..Statement::default() },
                 );
             }
+            Fact::ReassignedPartition => {
+                let partition = self.partition(value);
+                let statement = Statement { partition, target: Some(Vec::new()), ..Statement::default() };
+                self.statement = Some(self.push(all, statement));
+            }
+            Fact::AskedPartition => {
+                let partition = self.partition(value);
+                self.push(all, Statement { partition, is_asked_about: true, ..Statement::default() });
+            }
             // Brokers send -1 for what they do not state.
             _ if value.int() < 0 && fact != Fact::EligibleReplicas => {}
             _ => {
@@ -55,7 +64,9 @@ impl Reading<'_> {
             }
             Fact::AddingReplica => _ = self.push(&mut statement.adding, value.int() as i32),
             Fact::RemovingReplica => _ = self.push(&mut statement.removing, value.int() as i32),
-            Fact::TargetReplica => _ = self.push(&mut statement.target, value.int() as i32),
+            Fact::TargetReplica => {
+                _ = self.push(statement.target.get_or_insert_default(), value.int() as i32)
+            }
             Fact::Recovery if value.int() == 1 => statement.election = Some(Election::Unclean),
             Fact::CurrentEpoch => statement.current_epoch = value.natural(),
             Fact::AskedEpoch => statement.asked_epoch = value.natural(),

@@ -414,6 +414,47 @@ mod tests {
     }
 
     #[test]
+    fn a_reassignment_ends_or_is_canceled() {
+        // Broker 7 is down in the end.
+        let is_adding = |meanwhile: &dyn Fn(&mut Talk)| {
+            let mut talk = checked();
+            talk.replicas((1, 0), &[1], &[1], &[]);
+            talk.replicas((1, 0), &[1, 7], &[1], &[]);
+            meanwhile(&mut talk);
+            talk.replicas((1, 0), &[1, 7], &[1], &[]);
+            talk.details().iter().any(|(_, detail)| detail.contains("a reassignment is adding it"))
+        };
+        assert!(is_adding(&|_| {}));
+        assert!(!is_adding(&|talk| talk.replicas((1, 0), &[1, 7], &[1, 7], &[])));
+
+        let topic = text("Topics.Name", "orders");
+        let alter = |target: Value, error: i64| {
+            let request = [topic.clone(), ("Topics.Partitions.Replicas", target)];
+            let response = [text("Responses.Name", "orders"), int("Responses.Partitions.ErrorCode", error)];
+            is_adding(&|talk| {
+                talk.exchange(50000, ("AlterPartitionReassignments", 0), 1, &request, &response)
+            })
+        };
+        assert!(!alter(Value::Null, 0) && !alter(ints("", &[1]).1, 0));
+        assert!(alter(Value::Null, 41) && alter(ints("", &[1, 7]).1, 0));
+
+        let list = |request: &[(&str, Value)], response: &[(&str, Value)]| {
+            is_adding(&|talk| talk.exchange(50000, ("ListPartitionReassignments", 0), 1, request, response))
+        };
+        let (all, none) = ([("Topics", Value::Null)], [("Topics", Value::Array(Vec::new()))]);
+        let asked = |index| [topic.clone(), ints("Topics.PartitionIndexes", &[index])];
+        let listed = [
+            topic.clone(),
+            ints("Topics.Partitions.AddingReplicas", &[7]),
+            ints("Topics.Partitions.RemovingReplicas", &[]),
+        ];
+        assert!(!list(&all, &none) && !list(&asked(0), &none));
+        assert!(
+            list(&all, &listed) && list(&asked(0), &listed) && list(&asked(1), &none) && list(&none, &none)
+        );
+    }
+
+    #[test]
     fn a_reassignment_to_a_broker_that_is_down() {
         let talk = |target: i64| {
             let mut talk = checked();

@@ -1,0 +1,153 @@
+//! The last reassignment of a partition, from the message that shows it to the one that shows its end.
+
+use foldhash::HashSet;
+
+use super::Change;
+use super::leaders::{Leaders, RECENT, missing_in};
+use crate::analysis::cluster::{Cluster, PartitionKey, replace};
+use crate::analysis::events::{Exchange, Replicas, Stamp, Statement};
+use crate::analysis::periods::between;
+use crate::support::budget::Account;
+
+/// A move of a partition to other brokers.
+#[derive(Clone, Debug)]
+pub struct Reassignment {
+    pub adding: Vec<i32>,
+    /// Empty if only Metadata shows the reassignment.
+    pub removing: Vec<i32>,
+    pub shown: Stamp,
+    /// The message that shows that it is complete or canceled.
+    pub ended: Option<Stamp>,
+}
+
+impl Reassignment {
+    /// Whether it is over by a listing. `before` is the previous one.
+    fn is_ended_by(&self, before: &Replicas, seen: &Replicas, stamp: Stamp) -> bool {
+        // The controller removes replicas only at the end: the old ones, or the new ones if it is canceled.
+        if !missing_in(&seen.all, &before.all).is_empty() {
+            return true;
+        }
+        if self.adding.is_empty() {
+            return false;
+        }
+        let has_caught_up = self.removing.is_empty() && missing_in(&seen.in_sync, &self.adding).is_empty();
+        // Brokers learn of a reassignment a moment after the controller has accepted it.
+        let is_canceled = missing_in(&seen.all, &self.adding) == self.adding
+            && between(self.shown.time, stamp.time) >= RECENT;
+        has_caught_up || is_canceled
+    }
+}
+
+impl Leaders {
+    pub fn ongoing_reassignment(&self) -> Option<&Reassignment> {
+        self.reassignment.as_deref().filter(|known| known.ended.is_none())
+    }
+
+    /// Adds a reassignment that a message lists, asks for or cancels. Returns whether that is new.
+    pub fn reassign(&mut self, statement: &Statement, shown: Stamp, account: &mut Account) -> bool {
+        let mut new = Reassignment {
+            adding: statement.adding.clone(),
+            removing: statement.removing.clone(),
+            shown,
+            ended: None,
+        };
+        if let Some(target) = &statement.target {
+            let Some(Replicas { all, .. }) = self.last_listing().map(|listing| &listing.replicas) else {
+                return self.end_reassignment(shown);
+            };
+            // A request replaces the reassignment that is under way, whose new replicas are not yet the
+            // partition's own.
+            let own = missing_in(self.ongoing_reassignment().map_or(&[], |known| &known.adding), all);
+            new.adding = missing_in(&own, target);
+            new.removing = missing_in(target, &own);
+            if target.is_empty() || new.adding.is_empty() && new.removing.is_empty() {
+                return self.end_reassignment(shown);
+            }
+        }
+        let is_known = self
+            .ongoing_reassignment()
+            .is_some_and(|known| known.adding == new.adding && known.removing == new.removing);
+        if is_known || new.adding.is_empty() && new.removing.is_empty() {
+            return false;
+        }
+        self.set_reassignment(new, account)
+    }
+
+    /// Adds what the difference between the last listing and a new one shows of a reassignment.
+    pub fn follow_reassignment(&mut self, seen: &Replicas, stamp: Stamp, account: &mut Account) {
+        let Some(before) = self.last_listing().map(|listing| &listing.replicas) else { return };
+        if let Some(known) = self.ongoing_reassignment()
+            && known.is_ended_by(before, seen, stamp)
+        {
+            self.end_reassignment(stamp);
+            return;
+        }
+        if before.all == seen.all {
+            return;
+        }
+        let new = Reassignment {
+            adding: missing_in(&before.all, &seen.all),
+            removing: Vec::new(),
+            shown: stamp,
+            ended: None,
+        };
+        // A broker can still list the replicas of a reassignment that has just been canceled.
+        let is_known = self.reassignment.as_ref().is_some_and(|known| {
+            known.adding == new.adding && known.ended.is_none_or(|end| between(end.time, stamp.time) < RECENT)
+        });
+        if !new.adding.is_empty() && !is_known {
+            let ended = new.is_ended_by(before, seen, stamp).then_some(stamp);
+            self.set_reassignment(Reassignment { ended, ..new }, account);
+        }
+    }
+
+    /// Returns whether one was under way.
+    fn end_reassignment(&mut self, stamp: Stamp) -> bool {
+        let Some(known) = self.reassignment.as_mut().filter(|known| known.ended.is_none()) else {
+            return false;
+        };
+        known.ended = Some(stamp);
+        true
+    }
+
+    fn set_reassignment(&mut self, new: Reassignment, account: &mut Account) -> bool {
+        let memory = |known: &Option<Box<Reassignment>>| {
+            let nodes = known.as_ref().map(|known| known.adding.len() + known.removing.len());
+            nodes.map_or(0, |nodes| 2 * size_of::<Reassignment>() + nodes * size_of::<i32>())
+        };
+        replace(account, &mut self.reassignment, Some(Box::new(new)), memory)
+    }
+}
+
+impl Cluster {
+    /// Ends the reassignments that ListPartitionReassignments asks about, and that its response leaves out.
+    pub(super) fn end_unlisted_reassignments(&mut self, exchange: &Exchange) {
+        let partitions = |is_asked_about: bool| {
+            exchange
+                .statements
+                .iter()
+                .filter(move |row| row.is_asked_about == is_asked_about)
+                .map(|row| row.partition)
+        };
+        let listed: HashSet<PartitionKey> = partitions(false).collect();
+        let mut asked: Vec<PartitionKey> = partitions(true).collect();
+        if exchange.asks_for_all_reassignments {
+            let moving =
+                self.histories().filter(|(_, history)| history.leaders.ongoing_reassignment().is_some());
+            asked.extend(
+                moving.map(|(key, _)| key).filter(|key| self.cluster_of_topic(key.topic) == exchange.cluster),
+            );
+        }
+        for partition in asked.into_iter().filter(|partition| !listed.contains(partition)) {
+            let Some(state) = self.topics.partitions.get_mut(&partition) else { continue };
+            let leaders = &mut state.history.leaders;
+            if leaders
+                .ongoing_reassignment()
+                .is_some_and(|known| known.shown.number < exchange.request.number)
+            {
+                leaders.end_reassignment(exchange.last());
+                self.changes.push((partition, Change::Reassignment));
+            }
+        }
+    }
+}
