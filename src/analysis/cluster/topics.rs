@@ -114,8 +114,17 @@ impl Cluster {
         match &exchange.details {
             Details::Metadata(metadata) => metadata.topics.iter().for_each(|topic| self.add_metadata(topic)),
             Details::Fetch(fetch) if !fetch.is_share => {
+                let node = self.node_at(exchange.broker);
                 for row in fetch.partitions.iter().filter(|row| row.status == Status::Succeeded) {
+                    let leader = self
+                        .history(row.partition)
+                        .and_then(|history| history.periods().last()?.replicas.leader);
+                    let is_follower = node.zip(leader).is_some_and(|(node, leader)| node != leader);
                     let Some(state) = self.topics.partition(row.partition) else { continue };
+                    // A follower learns of the high watermark later than the clients of the leader.
+                    if is_follower && row.high_watermark < state.high_watermark.map(|known| known.value) {
+                        continue;
+                    }
                     state.high_watermark = known(row.high_watermark).or(state.high_watermark);
                     state.last_stable_offset = known(row.last_stable_offset).or(state.last_stable_offset);
                     state.watcher = exchange.connection;

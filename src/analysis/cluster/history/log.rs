@@ -457,17 +457,22 @@ impl Log {
         self.truncate(end.offset, contradicted, Sign::EpochEnd, witness, account);
     }
 
-    /// Adds the high watermark in a Fetch response of the leader. That of a new leader can be a little behind.
+    /// Adds the high watermark in a Fetch response. That of a new leader can be a little behind, and that of a follower
+    /// by any amount. `is_leader` is `None` if the capture does not show which the broker is.
     pub fn fetch_end(
         &mut self,
         offset: i64,
+        is_leader: Option<bool>,
         witness: &Witness<'_>,
         leaders: &Leaders,
         account: &mut Account,
     ) {
         let is_same =
             self.high_watermark.is_some_and(|known| known.connection == witness.exchange.connection);
-        if self.doubted_by == Some(witness.exchange.broker) || is_same {
+        let is_own =
+            self.high_watermark.is_some_and(|known| known.server.endpoint == witness.exchange.broker);
+        let is_comparable = is_leader.unwrap_or(is_own);
+        if is_comparable && (self.doubted_by == Some(witness.exchange.broker) || is_same) {
             self.list_end(offset, witness, leaders, account);
         } else {
             self.raise_watermark(offset, witness);

@@ -34,6 +34,8 @@ use crate::support::budget::Account;
 use leaders::Leaders;
 use log::{EpochEnd, Log, Witness};
 
+/// The first version of Fetch that a follower answers.
+const FOLLOWER_FETCHING: i16 = 11;
 /// The memory that a partition with records is charged, with the overhead of the allocations of its lists.
 const LOG_MEMORY: usize = size_of::<Traffic>() + 128;
 
@@ -282,8 +284,9 @@ impl Cluster {
     }
 
     fn add_fetched(&mut self, fetch: &Fetch, frame: &[u8], witness: &Witness<'_>) {
-        // A consumer with a rack can be reading from a follower.
-        let is_at_leader = fetch.replica.is_some() || fetch.rack.is_empty();
+        // Any replica answers a consumer, with or without a rack, and checks its epoch as the leader does (KIP-392).
+        let needs_leader =
+            fetch.replica.is_some() || fetch.is_share || witness.exchange.version < FOLLOWER_FETCHING;
         for row in fetch.partitions.iter().filter(|row| row.status != Status::Unknown) {
             let Some(mut entry) = self.entry(row.partition) else { continue };
             if let Status::Refused(code) = row.status {
@@ -291,7 +294,7 @@ impl Cluster {
                 continue;
             }
             // The broker has checked the epoch in the request.
-            if is_at_leader
+            if needs_leader
                 && witness.node.is_some()
                 && row.leader_epoch > entry.history.leaders.highest_epoch
             {
@@ -301,9 +304,15 @@ impl Cluster {
             }
             entry.add_to_log(|log, leaders, account| {
                 log.fetch(row, frame, fetch.replica.is_none(), witness, leaders, account);
-                if is_at_leader && let Some(high_watermark) = row.high_watermark {
-                    log.fetch_end(high_watermark, witness, leaders, account);
-                }
+                let Some(high_watermark) = row.high_watermark else { return };
+                let is_leader = witness.node.zip(leaders.leader()).map(|(node, leader)| node == leader);
+                log.fetch_end(
+                    high_watermark,
+                    if needs_leader { Some(true) } else { is_leader },
+                    witness,
+                    leaders,
+                    account,
+                );
             });
         }
     }

@@ -17,6 +17,17 @@ struct Sequence {
     base: i32,
 }
 
+impl Sequence {
+    /// Sequence numbers go on at 0 after the highest int32. A retry is never half of that range behind.
+    fn follows(&self, earlier: &Sequence) -> bool {
+        if self.producer.epoch != earlier.producer.epoch {
+            return self.producer.epoch > earlier.producer.epoch;
+        }
+        let distance = self.base.wrapping_sub(earlier.base) & i32::MAX;
+        (1..=i32::MAX / 2).contains(&distance)
+    }
+}
+
 impl Sequences {
     pub fn memory(&self) -> usize {
         size_of_val(&self.latest[..])
@@ -27,7 +38,7 @@ impl Sequences {
         let Some(producer) = batch.producer else { return true };
         let sequence = Sequence { producer, base: batch.base_sequence };
         if let Some(known) = self.latest.iter_mut().rfind(|known| known.producer.id == producer.id) {
-            let is_new = (producer.epoch, sequence.base) > (known.producer.epoch, known.base);
+            let is_new = sequence.follows(known);
             if is_new {
                 *known = sequence;
             }

@@ -361,3 +361,22 @@ fn the_lists_of_a_log_are_charged_to_the_budget() {
     };
     assert!(available(1) >= available(2) + 31 * size_of::<std::ops::Range<i64>>());
 }
+
+#[test]
+fn only_a_fetch_that_no_follower_would_answer_shows_the_leader() {
+    let leaders = |version: i16, replica: i64| {
+        let mut world = World::new(0);
+        world.metadata();
+        world.talk.broker = (12, 9092);
+        let request = [
+            int("ReplicaId", replica),
+            text("Topics.Topic", "orders"),
+            int("Topics.Partitions.CurrentLeaderEpoch", 1),
+        ];
+        world.talk.exchange(41000, ("Fetch", version), 1, &request, &[text("Responses.Topic", "orders")]);
+        let Table::Leaders(periods) = world.talk.table() else { panic!("another table") };
+        Vec::from_iter(periods.iter().filter_map(|row| row.counts.leader))
+    };
+    assert_eq!(leaders(11, -1), [1]);
+    assert_eq!([leaders(10, -1), leaders(11, 3)], [[1, 2]; 2]);
+}

@@ -418,6 +418,41 @@ mod tests {
     }
 
     #[test]
+    fn a_follower_that_is_behind_has_lost_nothing() {
+        // The consumer has no rack, and finds broker 2 at offset 5 of 10.
+        let is_lost = |leader: i64| {
+            let mut talk = checked();
+            talk.replicas((1, 0), &[1, 2], &[1, 2], &[]);
+            write(&mut talk, 50001, -1, 0..10);
+            talk.replicas((leader, 1), &[1, 2], &[1, 2], &[]);
+            talk.broker = (3, 9092);
+            read(&mut talk, 50003, 10, 0, 1);
+            read(&mut talk, 50003, 5, 0, 0);
+            loss(talk).is_some()
+        };
+        assert!(!is_lost(1) && is_lost(2));
+    }
+
+    #[test]
+    fn a_batch_after_the_highest_sequence_number_is_no_retry() {
+        let is_lost = |sequences: [i32; 2]| {
+            let mut talk = checked();
+            for (port, sequence) in [50001, 50002].into_iter().zip(sequences) {
+                let batch = records(3, 1, |batch| {
+                    batch.producer_id = 7;
+                    batch.producer_epoch = 0;
+                    batch.base_sequence = sequence;
+                });
+                let id = talk.send_records(port, &[(RECORDS, batch)]);
+                talk.confirm(port, id, &[int("Responses.PartitionResponses.BaseOffset", 40)]);
+            }
+            loss(talk).is_some()
+        };
+        assert!(is_lost([5, 8]) && is_lost([i32::MAX - 1, 1]));
+        assert!(!is_lost([8, 5]) && !is_lost([1, i32::MAX - 1]) && !is_lost([5, 5]));
+    }
+
+    #[test]
     fn only_producers_that_lost_records_are_named() {
         let mut talk = checked();
         for (number, name) in (0..).zip(["a", "b", "c", "d", "e", "f", "g", "h", "late"]) {

@@ -47,6 +47,15 @@ impl Observer for State {
         let Some(reads) = self.0.get_or_insert_with(&key, new) else { return };
         reads.was_redirected |= fetch.partitions.iter().any(|row| row.read_replica.is_some());
         let Some(broker) = cluster.node_key_at(exchange.broker) else { return };
+        // The leader can have sent it to a follower before the capture began.
+        let is_follower = |partition| {
+            cluster
+                .replicas(partition)
+                .and_then(|replicas| replicas.leader)
+                .is_some_and(|leader| leader != broker.id)
+        };
+        reads.was_redirected |=
+            fetch.partitions.iter().any(|row| row.received.count > 0 && is_follower(row.partition));
         if cluster.rack_of(broker).is_none_or(|rack| rack == reads.rack) {
             return;
         }
@@ -186,6 +195,29 @@ mod tests {
         for (rack, read_replica) in [("a", -1), ("c", -1), ("", -1), ("b", 2)] {
             assert_eq!(reading(rack, racks, read_replica).found(), [], "{rack}");
         }
+    }
+
+    #[test]
+    fn a_consumer_at_a_follower_does_not_read_from_the_leader() {
+        let is_found = |leader: i64| {
+            let mut talk = reading("B", ["a", "b", "c"], -1);
+            talk.replicas((leader, 1), &[1, 2], &[1, 2], &[]);
+            let request = [
+                int("ReplicaId", -1),
+                text("RackId", "B"),
+                text("Topics.Topic", "orders"),
+                int("Topics.Partitions.FetchOffset", 6),
+            ];
+            let response = [
+                text("Responses.Topic", "orders"),
+                int("Responses.Partitions.HighWatermark", 7),
+                int("Responses.Partitions.PreferredReadReplica", -1),
+                ("Responses.Partitions.Records", records(1, 1, |batch| batch.base_offset = 6)),
+            ];
+            talk.exchange(50100, ("Fetch", 11), 1, &request, &response);
+            talk.found().iter().any(|(id, _)| *id == "rack-mismatch")
+        };
+        assert!(is_found(1) && !is_found(2));
     }
 
     #[test]
