@@ -153,6 +153,8 @@ impl<O: Sink> Conversation<O> {
         self.send(port, from_client, most);
         if self.fills_window {
             self.acknowledge(port, !from_client, 0);
+        } else if from_client {
+            self.acknowledge(port, false, 512);
         }
         self.wait(milliseconds);
         self.send(port, from_client, last);

@@ -64,7 +64,9 @@ impl Exchange {
         let response = Transfer { duration, ..self.response_transfer };
         let waiting = latency - duration;
         let acknowledgment = self.round_trip.latest_broker_leg().unwrap_or(0).min(waiting);
-        let unacknowledged = if acknowledgment >= LATE_ACKNOWLEDGMENT { acknowledgment } else { 0 };
+        // A receiver with a full window does not acknowledge new data either.
+        let is_late = acknowledgment >= LATE_ACKNOWLEDGMENT && !self.request_transfer.is_held_by_receiver;
+        let unacknowledged = if is_late { acknowledgment } else { 0 };
         Some(Timing { request: self.request_transfer, waiting, unacknowledged, response })
     }
 

@@ -100,6 +100,8 @@ pub(super) struct Span {
     is_configured: bool,
     /// The time before which a standing finding is known not to have been in effect.
     not_before: Option<Time>,
+    /// The kinds of causes that its own evidence speaks against.
+    refuted_causes: &'static [&'static str],
     /// Set if it is one of several episodes of its subject: a hash of what they must agree in to be folded.
     variant: Option<u64>,
     /// The episode with the greatest weight stands for the others.
@@ -148,6 +150,12 @@ impl Finding {
     /// States that it is in effect throughout the capture.
     pub(super) fn standing(&mut self) -> &mut Finding {
         self.span.is_standing = true;
+        self
+    }
+
+    /// States that its evidence speaks against these kinds of causes.
+    pub(super) fn refutes(&mut self, ids: &'static [&'static str]) -> &mut Finding {
+        self.span.refuted_causes = ids;
         self
     }
 
@@ -360,9 +368,12 @@ fn shows_harm(finding: &Finding) -> bool {
     finding.severity > Severity::Info && !is_passing
 }
 
-/// Whether the severities and the times of two findings allow that one is the cause of the other.
+/// Whether the severities, the evidence and the times of two findings allow that one is the cause of the other.
 fn can_explain(cause: &Finding, effect: &Finding) -> bool {
     if cause.severity == Severity::Info && shows_harm(effect) {
+        return false;
+    }
+    if effect.span.refuted_causes.contains(&cause.kind.id) {
         return false;
     }
     if effect

@@ -242,7 +242,9 @@ impl Lane {
         block.bytes += u64::from(exchange.request.size);
         block.overlapping += u64::from(pause < leg / 4 * 3);
         block.elapsed = block.elapsed.saturating_add(latency.saturating_add(pause).max(0));
-        block.waited = block.waited.saturating_add(latency.saturating_add(pause.min(leg)).max(0));
+        // A transfer grows with its data, so fewer and larger rounds do not shorten it.
+        let waiting = latency - exchange.response_transfer.duration.min(latency);
+        block.waited = block.waited.saturating_add(waiting.saturating_add(pause.min(leg)).max(0));
         (block.last, block.broker, block.round_trip) = (Some(request), Some(exchange.broker), round_trip);
         block.is_idempotent = exchange.details.producer().is_some();
         let mut latency_change = 0;

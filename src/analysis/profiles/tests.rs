@@ -146,7 +146,10 @@ fn the_time_of_a_transfer_is_the_networks_unless_the_receiver_holds_it_up() {
         } else {
             [sending + receiving, waiting, 0]
         };
-        talk.exchange(50000, ("Metadata", 9), waiting, &[], &[]);
+        let id = talk.request(50000, "Metadata", 9, &[]);
+        talk.acknowledge(50000, false, 512);
+        talk.wait(waiting);
+        talk.response(50000, "Metadata", 9, &[], id);
         let shares = profile(talk).time.unwrap();
         let found = [shares.network, shares.broker, shares.nothing];
         assert_eq!(found.map(|time| (time + MILLISECOND / 2) / MILLISECOND), expected);

@@ -4,7 +4,7 @@
 use super::Violation;
 use super::less_evidence::VANTAGES;
 use super::recording::Recording;
-use super::vantage::Vantage::{Blackout, Responses, SnapLength};
+use super::vantage::Vantage::{Blackout, SnapLength};
 use super::vantage::{self, Vantage};
 
 struct Exception {
@@ -16,28 +16,18 @@ struct Exception {
 /// Each has its reason in a comment.
 const EXCEPTIONS: &[Exception] = &[
     // No connection of these short jobs outlasts the blackout, so nothing shows that packets are missing. A member
-    // that left meanwhile seems to be still there, and its last request seems to be unanswered.
+    // that left meanwhile seems to be still there.
     Exception { recording: "healthy/periodic_job.librdkafka", vantage: Blackout, id: "group.members" },
     Exception {
         recording: "silent/commits_last_offset.kafka-python",
         vantage: Blackout,
         id: "group.members",
     },
-    Exception {
-        recording: "silent/commits_last_offset.kafka-python",
-        vantage: Blackout,
-        id: "slow-responses",
-    },
-    // These findings are true. With all packets, one with another id says more about the same event.
+    // This finding is true. With all packets, one with another id says more about the same event.
     Exception {
         recording: "lost/topic_recreated.kafka-python",
         vantage: SnapLength(128),
         id: "log-truncated",
-    },
-    Exception {
-        recording: "further/unclean_election.librdkafka",
-        vantage: Responses,
-        id: "unclean-election",
     },
 ];
 

@@ -46,6 +46,8 @@ pub struct Behind {
     pub bytes: u64,
     pub responses: u64,
     pub full_responses: u64,
+    /// The time that the network took to transfer its responses.
+    pub on_wire: i64,
     /// The time in which the leader answered without records for it, though there was room.
     pub withheld: i64,
     /// The time in which other partitions filled the responses.
@@ -110,10 +112,11 @@ impl Follower {
         &mut self,
         row: &Fetched,
         fetch: &Fetch,
-        response: Stamp,
+        exchange: &Exchange,
         responses: Responses,
         is_observed: bool,
     ) {
+        let response = exchange.last();
         let has_records = row.received.count > 0;
         let known = if is_observed { self.position } else { None };
         let position = row.next_offset.or(if row.is_requested { row.offset } else { known });
@@ -154,6 +157,7 @@ impl Follower {
             behind.bytes += row.received.bytes;
             behind.responses += u64::from(has_records);
             behind.full_responses += u64::from(is_full);
+            behind.on_wire = behind.on_wire.saturating_add(exchange.response_transfer.on_wire());
             behind.has_ended = !is_behind;
         }
     }
@@ -242,7 +246,7 @@ impl Cluster {
         fetcher.responses.all += 1;
         fetcher.responses.full += u64::from(fetch.max_bytes.is_some_and(|limit| is_nearly(bytes, limit)));
         if (1..u64::try_from(fetch.min_bytes).unwrap_or(0)).contains(&bytes) {
-            fetcher.held = exchange.times();
+            fetcher.held = exchange.waiting_times();
         }
         let responses = fetcher.responses;
         for partition in &fetch.forgotten {
@@ -272,7 +276,7 @@ impl Cluster {
             }
             if row.status == Status::Succeeded {
                 let is_observed = self.coverage.is_complete(key.client, follower.last.time, response.time);
-                follower.add(row, fetch, response, responses, is_observed);
+                follower.add(row, fetch, exchange, responses, is_observed);
             }
         }
     }

@@ -14,6 +14,7 @@ pub(super) static KIND: Kind = Kind {
     explains: &[],
 };
 
+/// Less is lost in the noise of a busy client.
 const WAITED: i64 = 100 * MILLISECOND;
 /// The response follows that of the Fetch request within this time.
 const RIGHT_AFTER: i64 = 5 * MILLISECOND;
@@ -23,10 +24,16 @@ const REPEATED: Threshold = Threshold::times(3).pause(120 * SECOND);
 pub(super) const MAY_WAIT: [i16; 4] = [METADATA, API_VERSIONS, GET_TELEMETRY_SUBSCRIPTIONS, PUSH_TELEMETRY];
 
 pub(super) struct State {
-    /// The time of the last slow Fetch response of each connection.
-    fetched: Rows<u64, Time, 0>,
+    /// The last Fetch response of each connection that was slow to begin.
+    fetched: Rows<u64, Response, 0>,
     /// The responses to each client, and the longest wait.
     found: Rows<ClientKey, Episodes<i64>>,
+}
+
+/// The times of its first and its last byte.
+struct Response {
+    began: Time,
+    end: Time,
 }
 
 impl Observer for State {
@@ -35,18 +42,26 @@ impl Observer for State {
     }
 
     fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
-        let Some([start, end]) = exchange.times().filter(|[start, end]| between(*start, *end) >= WAITED)
-        else {
+        let Some([start, began]) = exchange.waiting_times() else { return };
+        if between(start, began) < WAITED {
             return;
-        };
+        }
         if matches!(exchange.api, FETCH | SHARE_FETCH) {
-            self.fetched.set(exchange.connection, end);
-        } else if !MAY_WAIT.contains(&exchange.api)
-            && self.fetched.remove(exchange.connection).is_some_and(|time| between(time, end) <= RIGHT_AFTER)
-        {
+            self.fetched
+                .set(exchange.connection, Response { began, end: exchange.last().time.unwrap_or(began) });
+            return;
+        }
+        if MAY_WAIT.contains(&exchange.api) {
+            return;
+        }
+        let Some(fetch) = self.fetched.remove(exchange.connection) else { return };
+        // The transfer of the Fetch response holds up the next one too, but no shorter long poll helps with
+        // that.
+        let waited = between(start, fetch.began);
+        if waited >= WAITED.max(between(fetch.began, fetch.end)) && between(fetch.end, began) <= RIGHT_AFTER {
             self.found.update(exchange.client, |found| {
                 let longest = found.add(exchange.last(), &REPEATED);
-                *longest = between(start, end).max(*longest);
+                *longest = waited.max(*longest);
             });
         }
     }
@@ -73,6 +88,24 @@ mod tests {
     use crate::analysis::findings::testing::*;
 
     const COMMIT: (&str, i16) = ("OffsetCommit", 7);
+
+    #[test]
+    fn the_transfer_of_a_response_is_no_long_poll() {
+        let found = |wait: i64, transfer: i64| {
+            let talk = checked().repeat(3, 0, |talk, _| {
+                let fetch = talk.request(50000, "Fetch", 11, &[]);
+                let commit = talk.request(50000, COMMIT.0, COMMIT.1, &[]);
+                talk.wait(wait);
+                talk.response_transfer = transfer;
+                talk.response(50000, "Fetch", 11, &[], fetch);
+                talk.response_transfer = 0;
+                talk.response(50000, COMMIT.0, COMMIT.1, &[], commit);
+            });
+            talk.found()
+        };
+        assert_eq!(found(400, 50), [("behind-fetch", 3)]);
+        assert_eq!([found(5, 400), found(120, 600)].concat(), []);
+    }
 
     #[test]
     fn requests_behind_a_long_poll() {

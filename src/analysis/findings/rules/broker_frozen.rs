@@ -88,6 +88,8 @@ struct Silence {
     /// The requests that waited.
     evidence: Evidence,
     clients: Vec<ClientKey>,
+    /// Whether TCP has acknowledged a request only after most of its delay.
+    is_unacknowledged: bool,
     /// The run of late responses that it belongs to. `None` if no late one came.
     run: Option<u64>,
 }
@@ -141,13 +143,22 @@ impl Observer for State {
         let Some([start, end]) = turn.silence.filter(|[start, end]| between(*start, *end) >= SILENT) else {
             return;
         };
-        let new =
-            || Silence { broker, start, end, evidence: Evidence::default(), clients: Vec::new(), run: None };
+        let new = || Silence {
+            broker,
+            start,
+            end,
+            evidence: Evidence::default(),
+            clients: Vec::new(),
+            is_unacknowledged: false,
+            run: None,
+        };
         let Some(silence) = self.silences.at_or((broker, end), new) else { return };
         silence.start = silence.start.min(start);
         silence.evidence.add(exchange.request);
         silence.evidence.extend_to(Some(end));
         note(&mut silence.clients, exchange.client);
+        silence.is_unacknowledged |=
+            exchange.timing().is_some_and(|timing| timing.unacknowledged >= delay / 2);
         if exchange.response.is_some() {
             silence.run = silence.run.or(self.runs.at_or(operation, || exchange.request.number).copied());
         }
@@ -167,6 +178,7 @@ impl State {
                 known.end = known.end.max(next.end);
                 known.evidence.merge(&next.evidence);
                 known.clients.append(&mut next.clients);
+                known.is_unacknowledged |= next.is_unacknowledged;
                 known.run = known.run.or(next.run);
             }
             is_same
@@ -228,9 +240,9 @@ fn judge(state: &State, writes: &[&Write], report: &mut Report<'_>, pause: &Sile
         .retransmissions
         .iter()
         .any(|((at, _), times)| at == broker && times.iter().any(|time| (start..=end).contains(time)));
-    if is_unreachable {
+    if is_unreachable || pause.is_unacknowledged {
         finding.because(
-            "TCP retransmits requests meanwhile",
+            if is_unreachable { "TCP retransmits requests meanwhile" } else { "TCP acknowledges requests just as late" },
             "Look at the network and at the host of the broker at that time. A host whose broker only pauses still acknowledges data.",
         );
     }
@@ -285,6 +297,21 @@ mod tests {
         };
         assert_eq!(causes(1), [("broker-frozen", Warning)]);
         assert_eq!(causes(5), [("slow-responses", Warning)]);
+    }
+
+    #[test]
+    fn a_late_acknowledgment_points_to_the_network() {
+        let action = |acknowledgment: i64| {
+            let mut talk = checked().repeat(3, 100, |talk, _| talk.produce(50000, 1, 0));
+            let id = talk.request(50000, "Metadata", 9, &[]);
+            talk.wait(acknowledgment);
+            talk.acknowledge(50000, false, 512);
+            talk.wait(4000 - acknowledgment);
+            talk.response(50000, "Metadata", 9, &[], id);
+            talk.action("broker-frozen")
+        };
+        assert!(action(3900).starts_with("Look at the network"));
+        assert!(action(40).starts_with("Look for a pause of the broker"));
     }
 
     #[test]

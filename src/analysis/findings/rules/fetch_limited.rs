@@ -8,7 +8,7 @@ pub(super) static KIND: Kind = Kind {
     severity: Info,
     title: "Fetch size and round trip limit a consumer",
     when: "40 Fetch responses in a row reach the consumer's size limit and leave records behind. Each takes \
-           at least 5 ms, and the consumer spends half of its time waiting for them.",
+           at least 5 ms, and the consumer spends half of its time waiting for them to begin.",
     why: "A consumer has one fetch in flight for each broker, so it gets at most its limit for each round trip.",
     action: "Increase max.partition.fetch.bytes and fetch.max.bytes. The consumer can need that much memory for each \
              partition and broker.",
@@ -16,6 +16,7 @@ pub(super) static KIND: Kind = Kind {
     explains: &[(Link::Client, &["fetch-size"])],
 };
 
+/// A consumer that catches up after its start has a few full responses.
 const FETCHES: u64 = 40;
 
 pub(super) fn report(report: &mut Report<'_>) {
@@ -35,7 +36,7 @@ mod tests {
 
     #[test]
     fn full_responses_that_the_consumer_waits_for() {
-        let found = |limit, latency, pause| {
+        let with_transfer = |limit, latency, pause, transfer| {
             let fetch = |talk: &mut Talk, number| {
                 let offset = 10 * i64::from(number);
                 let request = [
@@ -50,8 +51,13 @@ mod tests {
                 ];
                 talk.exchange(50000, ("Fetch", 11), latency, &request, &response);
             };
-            checked().repeat(50, pause, fetch).found()
+            let mut talk = checked();
+            talk.response_transfer = transfer;
+            talk.repeat(50, pause, fetch).found()
         };
+        let found = |limit, latency, pause| with_transfer(limit, latency, pause, 0);
+        assert_eq!(with_transfer(1024, 30, 1, 10), [("fetch-limited", 50)]);
+        assert_eq!(with_transfer(1024, 30, 1, 300), [], "larger responses would take longer");
         assert_eq!(found(1024, 30, 1), [("fetch-limited", 50)]);
         assert_eq!([found(1 << 20, 30, 1), found(1024, 1, 0), found(1024, 30, 60)].concat(), []);
     }

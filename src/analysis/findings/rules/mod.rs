@@ -305,7 +305,7 @@ rules! {
     broker_frozen(State),
     replica_behind,
     slow_follower(State),
-    slow_connect,
+    slow_connect(State),
     // Lost or doubled.
     topic_recreated(State),
     log_truncated,

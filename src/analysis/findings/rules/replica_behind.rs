@@ -22,7 +22,9 @@ pub(super) static KIND: Kind = Kind {
     explains: &[(Link::Partition, &["not-enough-replicas", "slow-follower", "slow-responses"])],
 };
 
+/// A follower that has restarted is behind for a moment.
 const LASTING: i64 = 5 * SECOND;
+/// Metadata shows a follower that has restarted outside of the ISR for longer.
 const OUT_OF_SYNC: i64 = 10 * SECOND;
 /// The growth of a lag that is more than the batches in flight, in offsets.
 const GROWTH: u64 = 100;
@@ -38,6 +40,8 @@ enum Cause {
     Crowded,
     /// Each response is as large as the follower allows.
     Limited,
+    /// The transfer of the responses takes most of the time.
+    Network,
     Slow,
     /// Its broker runs, but has lost the directory with it.
     DiskFailed,
@@ -106,6 +110,8 @@ fn by_fetches(
         causes.into_iter().max()?.1
     } else if !has_grown || behind.duration() < LASTING {
         return None;
+    } else if behind.on_wire >= behind.duration() / 2 {
+        Cause::Network
     } else if behind.full_responses * 5 >= behind.responses * 4 {
         Cause::Limited
     } else {
@@ -302,6 +308,11 @@ fn explain_fetches(finding: &mut Finding, cause: Cause, behind: &Behind, max_byt
         Cause::Crowded => finding
             .and("other partitions fill the responses to it")
             .advise("Raise num.replica.fetchers or replica.fetch.response.max.bytes of the follower."),
+        Cause::Network => finding.because(
+            "the transfer of its responses takes most of the time",
+            "Check the bandwidth between the two brokers, and replica.socket.receive.buffer.bytes if the link is long. \
+             If that is fine, look for a leader that reads old records from a slow disk.",
+        ),
         Cause::Limited => finding
             .and(format!("its responses reach its limit{limit} for the partition"))
             .advise("Raise replica.fetch.max.bytes of the follower, and num.replica.fetchers if it has many partitions."),
@@ -351,8 +362,12 @@ mod tests {
     /// Broker 3 fetches twice a second for 10 s, from offset 0 of 1000. It gets `count` records in each `nth` response,
     /// while the log grows by `growth` for each.
     fn follower(count: usize, nth: u16, growth: i64) -> Talk {
+        following(checked(), count, nth, growth)
+    }
+
+    fn following(talk: Talk, count: usize, nth: u16, growth: i64) -> Talk {
         let mut position = 0;
-        checked().repeat(20, 0, |talk, round| {
+        talk.repeat(20, 0, |talk, round| {
             let count = if round % nth == 0 { count } else { 0 };
             let request = [
                 int("ReplicaId", 3),
@@ -388,6 +403,17 @@ mod tests {
         follower(40, 4, 0).assert_cause("replica-behind", Info, "at this pace it catches up");
         follower(10, 1, 30).assert_cause("replica-behind", Warning, "gives it records whenever it asks");
         assert_eq!(follower(30, 1, 10).found(), []);
+    }
+
+    #[test]
+    fn a_follower_behind_a_slow_link_is_not_slow_itself() {
+        let action = |transfer: i64| {
+            let mut talk = checked();
+            talk.response_transfer = transfer;
+            following(talk, 10, 1, 30).action("replica-behind")
+        };
+        assert!(action(900).starts_with("Check the bandwidth"));
+        assert!(action(100).starts_with("The follower fetches too slowly"));
     }
 
     #[test]

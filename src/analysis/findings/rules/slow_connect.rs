@@ -16,9 +16,52 @@ pub(super) static KIND: Kind = Kind {
     explains: &[(Link::Route, &["request-timeout", "reconnect-loop", "connection-churn", "tls-refused"])],
 };
 
+/// Clients wait 10 s for a connection by default, and need several in a row to start.
 const SERIOUS: i64 = 2 * SECOND;
+/// A shorter round trip is no large part of a slow phase.
+const LONG_TRIP: i64 = 100 * MILLISECOND;
 
-pub(super) fn report(report: &mut Report<'_>) {
+/// The long round trips in the TCP handshakes of each route.
+pub(super) struct State(Rows<Route, Trips, 0>);
+
+#[derive(Default)]
+struct Trips {
+    count: u64,
+    total: i64,
+}
+
+impl Observer for State {
+    fn new(budget: &Budget) -> State {
+        State(Rows::new(budget))
+    }
+
+    fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
+        if let Some(trip) = closed.round_trip
+            && trip >= LONG_TRIP
+            && closed.connection.has_handshake
+        {
+            self.0.update(route(closed), |trips| {
+                trips.count += 1;
+                trips.total = trips.total.saturating_add(trip);
+            });
+        }
+    }
+}
+
+impl State {
+    /// The average round trip of some routes, if it was long on at least half as many connections as were
+    /// slow.
+    fn long_trip(&self, routes: impl Iterator<Item = Route>, slow: u64) -> Option<i64> {
+        let mut all = Trips::default();
+        for trips in routes.filter_map(|route| self.0.get(route)) {
+            all.count += trips.count;
+            all.total = all.total.saturating_add(trips.total);
+        }
+        (all.count >= slow.div_ceil(2)).then(|| all.total / all.count as i64)
+    }
+}
+
+pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     let mut groups: Vec<Vec<(Route, PhaseKind, &SlowPhases)>> = Vec::new();
     let mut places = foldhash::HashMap::default();
@@ -79,6 +122,16 @@ pub(super) fn report(report: &mut Report<'_>) {
         let quick: u64 = all().map(|slow| slow.quick).sum();
         finding.rate(Info, quick > evidence.count || length < SERIOUS && abandoned == 0);
         finding.advise(advice(kind, is_broker_slow, first.mechanism.as_deref().unwrap_or_default()));
+        // A login has at least SaslHandshake and one token.
+        let trips = if kind == PhaseKind::Login { 2 } else { 1 };
+        if let Some(trip) = state.long_trip(group.iter().map(|(route, ..)| *route), evidence.count)
+            && trip >= length / trips / 2
+        {
+            finding.because(
+                format!("a round trip takes {}", duration(trip)),
+                "Most of the time is spent on the network. Keep connections open, or move the client closer.",
+            );
+        }
         if abandoned > 0 {
             finding.action += " A longer socket.connection.setup.timeout.ms lets the client wait for it.";
         }
@@ -88,7 +141,7 @@ pub(super) fn report(report: &mut Report<'_>) {
 fn advice(kind: PhaseKind, is_broker_slow: bool, mechanism: &str) -> &'static str {
     match (kind, is_broker_slow, mechanism) {
         (PhaseKind::Tcp, ..) => {
-            "The first SYN gets no answer. Look for packet loss, or for a full accept queue at the broker: \
+            "The first SYN gets no answer in time. Look for loss or delay on the network, or for a full accept queue at the broker: \
              socket.listen.backlog.size, max.connections and max.connection.creation.rate."
         }
         (PhaseKind::Tls, true, _) => {
@@ -114,6 +167,22 @@ fn advice(kind: PhaseKind, is_broker_slow: bool, mechanism: &str) -> &'static st
 #[cfg(test)]
 mod tests {
     use crate::analysis::findings::testing::*;
+
+    #[test]
+    fn a_long_round_trip_is_not_the_brokers() {
+        let action = |round_trip: i64| {
+            let talk = checked().repeat(2, 100, |talk, number| {
+                let port = 50000 + number;
+                talk.connect_over(port, round_trip);
+                talk.exchange(port, ("SaslHandshake", 1), 700, &[text("Mechanism", "OAUTHBEARER")], &[]);
+                talk.exchange(port, ("SaslAuthenticate", 1), 700, &[], &[]);
+                talk.metadata(port, "10.0.0.2", &[]);
+            });
+            talk.action("slow-connect")
+        };
+        assert!(action(690).starts_with("Most of the time is spent on the network"));
+        assert!(action(120).starts_with("The broker answers the login late"));
+    }
 
     #[test]
     fn the_slow_side_of_a_login_is_named() {

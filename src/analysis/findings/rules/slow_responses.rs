@@ -2,22 +2,34 @@
 
 use super::prelude::*;
 use crate::analysis::events::RoundTrip;
+use crate::analysis::findings::Finding;
 use crate::analysis::findings::episode_log::{EpisodeLog, note};
+use crate::analysis::findings::time::Periods;
 
 pub(super) static KIND: Kind = Kind {
     id: "slow-responses",
     severity: Warning,
     title: "Slow responses",
-    when: "Responses take over 250 ms, not counting the time that their requests ask the broker to wait, and \
-           either one takes 2 s or those of an episode take 3 s in total. An episode lasts while they make \
-           up 5 % of the responses for the same clients and partitions. It is info below 5 s in total.",
+    when: "Responses begin after more than 250 ms, not counting the time that their requests ask the broker \
+           to wait, or the network takes 1 s to transfer them and their requests. Either one takes 2 s, or \
+           those of an episode take 3 s in total. An episode lasts while they make up 5 % of the responses \
+           for the same clients and partitions. It is info below 5 s in total.",
     why: "Later requests of the connection wait too, and clients time out.",
     action: "Look at the load of the broker or of a proxy on the way, and at the network between them and the client.",
     reference: "Kafka documentation, monitoring, TotalTimeMs",
     explains: &[(Link::Broker, &["request-timeout", "producer-waits"])],
 };
 
+/// A healthy broker answers within milliseconds, and pauses for less than this to collect garbage.
 const SLOW: i64 = 250 * MILLISECOND;
+/// A link of 1 Gbit/s carries the largest Fetch response that clients allow by default in half of this time.
+const SLOW_TRANSFER: i64 = SECOND;
+/// A single long transfer can be a pause of its sender.
+const TRANSFERS: u64 = 2;
+/// A capture without any message for longer than the usual interval of heartbeats can have been interrupted.
+const SILENCE: i64 = 4 * SECOND;
+/// The causes of a late first byte, which cannot delay the packets of the network.
+const AT_BROKER: &[&str] = &["throttled", "small-batches"];
 /// The delay of a single response that is reported.
 const VERY_SLOW: i64 = 2 * SECOND;
 /// The total delays that are reported, and that are a warning.
@@ -32,7 +44,9 @@ pub(super) struct State {
     late: EpisodeLog<(Endpoint, i16), Delays>,
     /// The last time that a client began to use a connection to a broker.
     connected: Rows<(ClientKey, Endpoint), Option<Time>, 0>,
-    /// The number of overdue requests whose client has connected again.
+    /// The times of all messages.
+    activity: Periods,
+    /// The number of overdue requests whose connection can have ended unseen.
     left_behind: u64,
 }
 
@@ -46,6 +60,9 @@ struct Delays {
     internal: Option<ClusterKey>,
     total: i64,
     longest: i64,
+    /// The part of the total in which TCP had not acknowledged the requests.
+    unacknowledged: i64,
+    transfers: Transfers,
     clients: Vec<ClientKey>,
     /// The partitions of the writes, and those of the writes with acks=all.
     written: Vec<PartitionKey>,
@@ -57,15 +74,56 @@ struct Delays {
     round_trip: RoundTrip,
 }
 
+/// The slow transfers among the delays.
+#[derive(Default)]
+struct Transfers {
+    count: u64,
+    time: i64,
+    /// The size of the complete ones, and their time.
+    bytes: u64,
+    time_of_bytes: i64,
+}
+
+impl Transfers {
+    fn add(&mut self, exchange: &Exchange, time: i64) {
+        self.count += 1;
+        self.time = self.time.saturating_add(time);
+        if exchange.request.is_whole && exchange.last().is_whole {
+            self.bytes += u64::from(exchange.request.size) + u64::from(exchange.last().size);
+            self.time_of_bytes = self.time_of_bytes.saturating_add(time);
+        }
+    }
+
+    fn bytes_per_second(&self) -> Option<i64> {
+        (self.time_of_bytes > 0)
+            .then(|| (self.bytes as f64 * SECOND as f64 / self.time_of_bytes as f64) as i64)
+    }
+}
+
+impl State {
+    /// Whether the response to a pending request, and the end of its connection, can have fallen into a
+    /// blackout.
+    fn may_have_ended(&self, exchange: &Exchange, due: Time) -> bool {
+        let has_reconnected =
+            self.connected.get((exchange.client, exchange.broker)) > Some(&exchange.request.time);
+        let next = self.activity.next(after(due, 1));
+        has_reconnected || next.is_none() || between(self.activity.previous(due), next) >= SILENCE
+    }
+}
+
 impl Observer for State {
     fn new(budget: &Budget) -> State {
         let late = EpisodeLog::keeping(budget, |Episode { facts, .. }: &Episode<Delays>| {
             facts.longest >= VERY_SLOW || facts.total >= NOTABLE
         });
-        State { late, connected: Rows::new(budget), left_behind: 0 }
+        State { late, connected: Rows::new(budget), activity: Periods::default(), left_behind: 0 }
     }
 
     fn sent(&mut self, sent: &Sent) {
+        // Most messages would only extend the last period by microseconds.
+        if self.activity.last().is_none_or(|last| between(last, sent.stamp.time) >= SLOW) {
+            self.activity.add(sent.stamp.time);
+        }
         if sent.is_first_of_client {
             self.connected.set((sent.client, sent.ends[1]), sent.stamp.time);
         }
@@ -76,13 +134,19 @@ impl Observer for State {
         let is_pending = exchange.outcome == Outcome::Pending
             && turn.delay >= Some(SERIOUS)
             && cluster.coverage().has_all_messages(exchange.broker, None, None);
-        // Nor does a connection that ends during a blackout, except that its client opens another one.
-        if is_pending && self.connected.get((exchange.client, exchange.broker)) > Some(&exchange.request.time)
-        {
+        let Some((overdue, [_, end])) = turn.delay.zip(turn.times) else { return };
+        let waiting = overdue.max(0);
+        let due = after(end, -waiting);
+        if is_pending && self.may_have_ended(exchange, due) {
             self.left_behind += 1;
             return;
         }
-        let Some(delay) = turn.delay.filter(|_| exchange.response.is_some() || is_pending) else { return };
+        if exchange.response.is_none() && !is_pending {
+            return;
+        }
+        let timing = exchange.timing().unwrap_or_default();
+        let transfer = if timing.on_wire() >= SLOW_TRANSFER { timing.on_wire() } else { 0 };
+        let delay = waiting.saturating_add(transfer);
         let key = (exchange.broker, exchange.api);
         let (written, is_replicated) = match &exchange.details {
             Details::Produce(produce) => (&produce.partitions[..], produce.acks == Some(-1)),
@@ -100,7 +164,7 @@ impl Observer for State {
         }
         self.late.update(key, |episodes| {
             let delays = episodes.add(exchange.last(), &LATE);
-            delays.start = delays.start.or(turn.times.map(|[_, end]| after(end, -delay)));
+            delays.start = delays.start.or(Some(due));
             if delays.total < HICCUP {
                 delays.onset = exchange.last().time;
             }
@@ -111,6 +175,10 @@ impl Observer for State {
                 delays.internal = Some(exchange.cluster);
             }
             delays.total = delays.total.saturating_add(delay);
+            delays.unacknowledged = delays.unacknowledged.saturating_add(timing.unacknowledged.min(waiting));
+            if transfer > 0 {
+                delays.transfers.add(exchange, transfer);
+            }
             note(&mut delays.clients, exchange.client);
             for sent in written {
                 note(&mut delays.written, sent.partition);
@@ -131,7 +199,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     if state.left_behind > 0 {
         let requests = counted(state.left_behind, "request");
-        report.not_judged(format!("{requests} without a response, after which the client connected again"));
+        report.not_judged(format!("{requests} without a response, whose connection can have ended unseen"));
     }
     for ((broker, api), Episode { evidence, others, facts: delays, .. }) in state.late.iter() {
         let (name, late) = (report.catalogue.api_name(api).into_owned(), evidence.count);
@@ -146,8 +214,6 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .involves(
                 clients.flat_map(|client| [Key::Client(client), Key::Host(cluster.client(client).address)]),
             )
-            .involves(delays.replicated.iter().copied().map(Key::Partition))
-            .involves(delays.internal.into_iter().flat_map(|scope| internal_replicas(cluster, scope)))
             .may_begin_at(delays.start)
             .may_begin_at(delays.onset)
             .episode(api, delays.total)
@@ -156,19 +222,14 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         if delays.is_pending {
             finding.and("the slowest had not come by the end of the capture");
         }
-        // Without the handshake, an acknowledgment can have waited for the response.
-        let trip = delays
-            .round_trip
-            .broker_leg()
-            .filter(|trip| delays.round_trip.is_exact && 2 * trip >= delays.total / late as i64);
-        if let Some(trip) = trip {
-            finding.because(
-                format!("the round trip to the broker takes {}", duration(trip)),
-                "Most of the time is spent on the network. Move the client closer, or send more in each request.",
-            );
+        if explain_by_network(finding, delays, late) {
             continue;
         }
-        finding.lacks_cause(KIND.action);
+        // Only the time at the broker can be spent waiting for replicas.
+        finding
+            .involves(delays.replicated.iter().copied().map(Key::Partition))
+            .involves(delays.internal.into_iter().flat_map(|scope| internal_replicas(cluster, scope)))
+            .lacks_cause(KIND.action);
         let Some(partition) = delays.slowest else { continue };
         finding.and(format!("the slowest is for {} with acks=all", cluster.partition_name(partition)));
         if let Some(replicas) = cluster.replicas(partition) {
@@ -185,6 +246,56 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
              that includes the replication tells them apart, and so does its metric RemoteTimeMs.",
         );
     }
+}
+
+/// Returns whether the network has taken at least half of the time of `late` responses, and says so in that
+/// case.
+fn explain_by_network(finding: &mut Finding, delays: &Delays, late: u64) -> bool {
+    let Delays { total, unacknowledged, ref transfers, round_trip, .. } = *delays;
+    // Without the handshake, an acknowledgment can have waited for the response.
+    if let Some(trip) = round_trip.broker_leg()
+        && round_trip.is_exact
+        && trip >= total / late as i64 / 2
+    {
+        finding.refutes(AT_BROKER).because(
+            format!("the round trip to the broker takes {}", duration(trip)),
+            "Most of the time is spent on the network. Move the client closer, or send more in each request.",
+        );
+        return true;
+    }
+    if unacknowledged.saturating_add(transfers.time) < total / 2 {
+        return false;
+    }
+    finding.refutes(AT_BROKER);
+    if unacknowledged > transfers.time {
+        finding.because(
+            "most of that time passes on the network, before TCP acknowledges the requests",
+            "Most of the time is spent on the network, since even the host of a busy broker acknowledges \
+             data at once. Look for delay, loss or a full link between the client and that host.",
+        );
+        return true;
+    }
+    let rate = transfers.bytes_per_second();
+    let speed = rate.map(|bytes| format!(", at {:.2} Mbit/s on a connection", bytes as f64 * 8.0 / 1e6));
+    finding
+        .and(format!(
+            "most of that time is the transfer from the first byte to the last{}",
+            speed.unwrap_or_default()
+        ))
+        .fact("transferMs", transfers.time / MILLISECOND)
+        .known("bytesPerSecond", rate);
+    if transfers.count >= TRANSFERS {
+        finding.advise(
+            "Most of the time is spent on the network. Check the bandwidth of the link and what else uses \
+             it, and the socket buffers if it is long. If that is fine, look for a broker that reads old \
+             records from a slow disk.",
+        );
+    } else {
+        finding.lacks_cause(
+            "Look at the network at that time, and for a pause of the sender in the middle of the message.",
+        );
+    }
+    true
 }
 
 /// The replicas of the coordinators' topics. Clients do not look them up, but by default there are three, which in a
@@ -238,7 +349,7 @@ mod tests {
 
     #[test]
     fn a_restart_explains_only_the_partitions_of_its_replicas() {
-        let is_explained = |replicas: &[i64]| {
+        let is_explained = |replicas: &[i64], acknowledgment: i64| {
             let mut talk = checked();
             let more = [
                 int("Brokers.1.NodeId", 2),
@@ -250,12 +361,17 @@ mod tests {
             talk.broker = (3, 9092);
             talk = talk.repeat(4, 0, |talk, number| {
                 talk.refused(50001 + number);
-                talk.produce(50000, 1500, 0);
+                let id = talk.send_records(50000, &[]);
+                talk.wait(acknowledgment);
+                talk.acknowledge(50000, false, 512);
+                talk.wait(1500 - acknowledgment);
+                talk.confirm(50000, id, &[]);
             });
             talk.ping(50100);
             talk.causes() == [("broker-down", Info)]
         };
-        assert_eq!([is_explained(&[1, 2]), is_explained(&[1])], [true, false]);
+        assert_eq!([is_explained(&[1, 2], 0), is_explained(&[1], 0)], [true, false]);
+        assert!(!is_explained(&[1, 2], 900), "the time passes on the network");
     }
 
     #[test]
@@ -279,19 +395,70 @@ mod tests {
     }
 
     #[test]
-    fn a_connection_can_have_ended_unseen_if_its_client_opens_another() {
-        let found = |next: &'static str| {
+    fn a_connection_can_have_ended_unseen_before_its_client_opens_another_or_in_a_silence() {
+        let found = |next: &'static str, silence: i64| {
             let mut talk = checked();
             talk.exchange(50000, ("Heartbeat", 0), 1, &[], &[]);
             talk.send_records(50000, &[]);
             talk.acknowledge(50000, false, 512);
-            talk.wait(9000);
             talk.client_id = next;
-            talk.ping(50001);
-            talk.found()
+            talk.wait(silence);
+            talk.repeat(9, 1000, |talk, _| talk.ping(50001)).found()
         };
-        assert_eq!(found("order-service"), []);
-        assert_eq!(found("search"), [("slow-responses", 1)]);
+        assert_eq!([found("order-service", 1000), found("search", 9000)].concat(), []);
+        assert_eq!(found("search", 1000), [("slow-responses", 1)]);
+    }
+
+    #[test]
+    fn a_transfer_is_the_networks_unless_the_receiver_does_not_read() {
+        let talk = |count: u16, [sending, waiting, receiving]: [i64; 3], fills_window: bool| {
+            let mut talk = checked();
+            talk.request_transfer = sending;
+            talk.response_transfer = receiving;
+            talk.fills_window = fills_window;
+            talk.repeat(count, 100, |talk, _| talk.exchange(50000, ("ListOffsets", 5), waiting, &[], &[]))
+        };
+        for times in [[0, 100, 2900], [2900, 100, 0]] {
+            talk(3, times, false).assert_cause(
+                "slow-responses",
+                Warning,
+                "is the transfer from the first byte",
+            );
+            assert!(
+                talk(3, times, false)
+                    .action("slow-responses")
+                    .starts_with("Most of the time is spent on the network")
+            );
+            assert!(talk(1, times, false).action("slow-responses").starts_with("The capture does not show"));
+            assert_eq!(talk(3, times, true).found(), []);
+        }
+        assert!(
+            talk(9, [0, 1800, 1100], false).action("slow-responses").starts_with("The capture does not show")
+        );
+        assert_eq!(talk(20, [0, 100, 600], false).found(), []);
+    }
+
+    #[test]
+    fn a_request_that_tcp_acknowledges_late_has_not_waited_for_the_broker() {
+        let action = |acknowledgment: Option<i64>| {
+            let mut talk = checked();
+            talk.produce(50000, 1, 0);
+            let talk = talk.repeat(20, 100, |talk, _| {
+                let id = talk.request(50000, "ListOffsets", 5, &[]);
+                talk.wait(acknowledgment.unwrap_or(0));
+                if acknowledgment.is_some() {
+                    talk.acknowledge(50000, false, 512);
+                }
+                talk.wait(600 - acknowledgment.unwrap_or(0));
+                talk.response(50000, "ListOffsets", 5, &[], id);
+            });
+            talk.action("slow-responses")
+        };
+        assert!(action(Some(590)).starts_with("Most of the time is spent on the network"));
+        // Some captures have only the segments with data.
+        for acknowledgment in [Some(40), Some(200), None] {
+            assert!(action(acknowledgment).starts_with("The capture does not show the cause"));
+        }
     }
 
     #[test]
