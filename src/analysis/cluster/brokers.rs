@@ -15,7 +15,7 @@ use crate::capture::{Endpoint, Time};
 use crate::support::budget::{Account, Budget, HeapSize, Table};
 
 /// The memory that a [`Listing`] is charged for its periods, in bytes.
-const LISTING_MEMORY: usize = 512;
+const LISTING_MEMORY: usize = 1024;
 /// The number of addresses that are kept of a node. It has one for each listener. Newer ones replace the oldest.
 const ADDRESSES: usize = 32;
 
@@ -39,6 +39,8 @@ struct Listing {
     listed_since: u64,
     /// The time at which it was last listed again, after a response without it.
     returned: Option<Time>,
+    /// The times at which Metadata has listed it.
+    listed: Periods,
     /// The times at which it was named as the leader of a partition.
     leading: Periods,
     rack: Option<String>,
@@ -185,6 +187,7 @@ impl Brokers {
                     listing.returned = response.time.filter(|_| before.is_some());
                 }
                 listing.listed_in = Some(response.number);
+                listing.listed.add(response.time);
                 listing.leading.add(response.time.filter(|_| leaders.contains(&id)));
             }
         }
@@ -282,12 +285,18 @@ impl Cluster {
         listed_in.zip(self.brokers.lists.get(&node.cluster)).is_some_and(|(own, last)| own != last.message)
     }
 
+    /// The last time up to `time` at which Metadata listed a node among the brokers.
+    pub fn last_listed(&self, node: NodeKey, time: Time) -> Option<Time> {
+        self.brokers.nodes.get(&node)?.listed.previous(time)
+    }
+
     /// The last time up to `time` at which Metadata named a node as a leader.
     pub fn last_led(&self, node: NodeKey, time: Time) -> Option<Time> {
         self.brokers.nodes.get(&node)?.leading.previous(time)
     }
 
-    /// Whether the cluster at an endpoint elects eligible leader replicas (KIP-966), if the capture shows that.
+    /// Whether the cluster at an endpoint elects eligible leader replicas (KIP-966), if the capture shows
+    /// that.
     pub(super) fn has_eligible_replicas(&self, endpoint: Endpoint) -> Option<bool> {
         self.brokers.eligibility.get(&endpoint).copied()
     }

@@ -11,6 +11,9 @@ const DELAYED: i64 = 35 * MILLISECOND;
 /// The sender was waiting for the acknowledgment if it continues within this time.
 const CONTINUED: i64 = MILLISECOND;
 
+/// A segment of this size is full on any common path, and Nagle's algorithm holds back only small ones.
+const FULL_SEGMENT: u32 = 1200;
+
 /// The segments of one side of a connection.
 #[derive(Clone, Copy, Default, Debug)]
 pub struct Flow {
@@ -87,6 +90,8 @@ struct Sender {
     has_bare_acknowledgment: bool,
     syns: u8,
     is_opening: bool,
+    /// Whether its last new data filled a segment.
+    was_full: bool,
     is_unacknowledged: bool,
     stopwatch: Stopwatch,
 }
@@ -189,12 +194,15 @@ impl Flows {
         // Probes for a connection that is idle repeat the last byte.
         let is_old = !is_new && length > 1;
         let (expected, follows_gap) = (own.next, is_new && new_bytes as u32 > length);
-        let was_held =
-            is_new && !follows_gap && own.delay > 0 && since <= i64::from(own.delay) * 1000 + CONTINUED;
+        // Full segments that follow an acknowledgment have waited for the congestion window of a long path.
+        let is_bulk = own.was_full && length >= FULL_SEGMENT;
+        let follows_delay = own.delay > 0 && since <= i64::from(own.delay) * 1000 + CONTINUED;
+        let was_held = is_new && !follows_gap && follows_delay && !is_bulk;
         let is_full = segment.window == 0 && !segment.rst;
         own.segments = own.segments.saturating_add(u32::from(length > 0));
         if is_new {
             own.bytes += new_bytes as u64;
+            own.was_full = length >= FULL_SEGMENT;
             (own.next, own.advanced) = (sequence.wrapping_add(length), now);
             (own.delay, own.is_unacknowledged) = (0, true);
             own.stopwatch.sent(own.next, now);

@@ -102,6 +102,8 @@ pub(super) struct Span {
     not_before: Option<Time>,
     /// The kinds of causes that its own evidence speaks against.
     refuted_causes: &'static [&'static str],
+    /// The kinds of consequences that it can only have if they have begun by a time.
+    early_effects: Option<(&'static [&'static str], Time)>,
     /// Set if it is one of several episodes of its subject: a hash of what they must agree in to be folded.
     variant: Option<u64>,
     /// The episode with the greatest weight stands for the others.
@@ -156,6 +158,12 @@ impl Finding {
     /// States that its evidence speaks against these kinds of causes.
     pub(super) fn refutes(&mut self, ids: &'static [&'static str]) -> &mut Finding {
         self.span.refuted_causes = ids;
+        self
+    }
+
+    /// States that these kinds of consequences cannot begin after its first evidence.
+    pub(super) fn explains_only_earlier(&mut self, ids: &'static [&'static str]) -> &mut Finding {
+        self.span.early_effects = self.evidence.first().map(|first| (ids, first));
         self
     }
 
@@ -371,6 +379,12 @@ fn shows_harm(finding: &Finding) -> bool {
 /// Whether the severities, the evidence and the times of two findings allow that one is the cause of the other.
 fn can_explain(cause: &Finding, effect: &Finding) -> bool {
     if cause.severity == Severity::Info && shows_harm(effect) {
+        return false;
+    }
+    if let Some((ids, last_start)) = cause.span.early_effects
+        && ids.contains(&effect.kind.id)
+        && effect.earliest_start() > Some(last_start)
+    {
         return false;
     }
     if effect.span.refuted_causes.contains(&cause.kind.id) {

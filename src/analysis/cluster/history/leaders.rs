@@ -17,6 +17,8 @@ pub struct Period {
     pub replicas: Replicas,
     /// Whether a message has listed the replicas and the ISR. Otherwise only the leader is certain.
     pub is_listed: bool,
+    /// Whether a Metadata response has shown it, and with it the brokers that run.
+    pub is_in_metadata: bool,
     /// The election that an administrator had asked for when it began.
     pub election: Option<Election>,
     /// Whether the controller says that its leader comes from an unclean election (KIP-704).
@@ -131,6 +133,7 @@ impl Leaders {
         let period = Period {
             replicas,
             is_listed,
+            is_in_metadata: false,
             election: None,
             is_recovering: false,
             was_eligible,

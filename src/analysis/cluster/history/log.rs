@@ -140,6 +140,13 @@ impl Log {
         }
     }
 
+    pub fn acknowledged_within(&self, offsets: &Range<i64>) -> u64 {
+        self.stints
+            .iter()
+            .map(|stint| stint.acknowledged.count_within(offsets.clone()))
+            .fold(0, u64::saturating_add)
+    }
+
     pub fn begin_again(&mut self) {
         let truncations = std::mem::take(&mut self.truncations);
         let cuts = std::mem::take(&mut self.cuts);
@@ -457,8 +464,8 @@ impl Log {
         self.truncate(end.offset, contradicted, Sign::EpochEnd, witness, account);
     }
 
-    /// Adds the high watermark in a Fetch response. That of a new leader can be a little behind, and that of a follower
-    /// by any amount. `is_leader` is `None` if the capture does not show which the broker is.
+    /// Adds the high watermark in a Fetch response. That of a new leader can be a little behind, and that of
+    /// a follower by any amount. `is_leader` is `None` if the capture does not show which the broker is.
     pub fn fetch_end(
         &mut self,
         offset: i64,

@@ -115,6 +115,11 @@ impl PartitionHistory {
             .fold(0, u64::saturating_add)
     }
 
+    /// The number of these offsets that were acknowledged to any producer, as far as that is still known.
+    pub fn acknowledged_within(&self, offsets: Range<i64>) -> u64 {
+        self.traffic.as_ref().map_or(0, |traffic| traffic.log.acknowledged_within(&offsets))
+    }
+
     pub fn followers(&self) -> &[Follower] {
         self.traffic.as_ref().map_or(&[], |traffic| &traffic.followers)
     }
@@ -267,6 +272,9 @@ impl Cluster {
                         entry.history.leaders.eligibility.is_off = !has_eligible;
                     }
                     entry.add_period(replicas, true, exchange);
+                    if let Some(period) = entry.history.leaders.periods.last_mut() {
+                        period.is_in_metadata |= period.last == exchange.last();
+                    }
                 }
             }
         } else if metadata.status.code() == Some(UNKNOWN_TOPIC_OR_PARTITION) {

@@ -2,6 +2,7 @@
 
 use super::prelude::*;
 use crate::analysis::findings::episode_log::EpisodeLog;
+use crate::analysis::findings::time::Periods;
 
 pub(super) static KIND: Kind = Kind {
     id: "black-hole",
@@ -19,15 +20,20 @@ pub(super) static KIND: Kind = Kind {
     ],
 };
 
+/// With the usual backoff, three take more than a second, which no queue on the way explains.
 const RETRANSMISSIONS: u32 = 3;
 /// Packets below this size pass through any common tunnel.
 const LARGE: u32 = 1200;
+/// A message of this size needs a full packet of Ethernet.
+const FULL_PACKET: u32 = 1500;
 /// Clients give up a connection within a minute or two, and the next one fares the same.
 const LOST: Threshold = Threshold::times(1).pause(180 * SECOND);
 
 pub(super) struct State {
     /// By connection and sender: the last large response, and the first request without one.
     last: Rows<(u64, &'static str), Stamp, 0>,
+    /// The times at which requests with full packets were sent that arrived.
+    passed: Rows<Route, Periods, 256>,
     found: EpisodeLog<(Route, &'static str), Lost>,
 }
 
@@ -42,10 +48,14 @@ struct Lost {
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { last: Rows::new(budget), found: EpisodeLog::new(budget) }
+        State { last: Rows::new(budget), passed: Rows::new(budget), found: EpisodeLog::new(budget) }
     }
 
     fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Cluster) {
+        if exchange.request.size >= FULL_PACKET && exchange.response.is_some() {
+            self.passed
+                .update((exchange.from.address, exchange.broker), |times| times.add(exchange.request.time));
+        }
         match exchange.response {
             Some(response) if response.size >= LARGE => {
                 self.last.set((exchange.connection, Side::Broker.word()), response)
@@ -92,7 +102,11 @@ impl Observer for State {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for ((route, side), Episode { evidence, facts: lost, .. }) in state.found.iter() {
         let noun = if side == Side::Client.word() { "requests" } else { "responses" };
-        let large = lost.smallest.filter(|size| *size >= LARGE);
+        // An MTU that is too small lets no full packet through.
+        let passed = state.passed.get(route).zip(evidence.times);
+        let has_room = side == Side::Client.word()
+            && passed.is_some_and(|(times, [first, last])| times.overlaps([after(first, SECOND), last]));
+        let large = lost.smallest.filter(|size| *size >= LARGE && !has_room);
         let is_up = report
             .availability
             .at(route.1)
@@ -129,6 +143,22 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
 #[cfg(test)]
 mod tests {
     use crate::analysis::findings::testing::*;
+
+    #[test]
+    fn a_path_that_carries_full_packets_has_no_small_mtu() {
+        let action = |other_size: usize| {
+            let mut talk = checked();
+            talk.send_records(50000, &[(RECORDS, records(1, 1600, |batch| batch.producer_id = 7))]);
+            let mut talk = talk.repeat(3, 0, |talk, _| {
+                talk.wait(800);
+                talk.produce_to(50001, 1, records(1, other_size, |_| {}));
+                talk.send_again(50000, true, 1400);
+            });
+            talk.reset(50000, true);
+            talk.action("black-hole")
+        };
+        assert!(action(100).contains("MTU") && !action(1600).contains("MTU"));
+    }
 
     #[test]
     fn large_requests_that_are_never_acknowledged() {

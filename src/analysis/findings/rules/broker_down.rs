@@ -93,6 +93,9 @@ fn judge(report: &mut Report<'_>, endpoint: Endpoint, uptime: &Uptime, outage: &
 
     let coverage = cluster.coverage();
     let led = between(start, node.and_then(|node| cluster.last_led(node, end)));
+    // A broker that shuts down leaves the cluster at once. An election or a reassignment can precede a crash too.
+    let listed_for = between(start, node.and_then(|node| cluster.last_listed(node, end)));
+    let is_controlled = outage.handover.is_some() && listed_for < OUTAGE;
     let peers = availability.peers(endpoint, &outage.callers, cluster);
     // A capture of one broker does not show how the others fared.
     let has_unseen_peers = peers.is_empty()
@@ -105,15 +108,15 @@ fn judge(report: &mut Report<'_>, endpoint: Endpoint, uptime: &Uptime, outage: &
     // Attempts to connect show even where messages do not, as with TLS.
     let unseen = coverage.blackouts().iter().map(|gap| between(gap.from.max(start), gap.to.min(end)).max(0));
     let is_total = unseen.fold(length, i64::saturating_sub) >= OUTAGE
-        && !(has_unseen_peers && outage.handover.is_some())
+        && !(has_unseen_peers && is_controlled)
         && !peers.iter().any(|peer| peer.answers.overlaps([after(start, SECOND), end]));
     let is_short = led < OUTAGE && !is_total;
     let was_fenced = has_left || node.is_some_and(|node| cluster.has_returned_since(node, start));
     if led >= FENCED && !was_fenced && !is_total {
         finding.because(
-            format!("it was still named as leader after {}, so the controller hears from it", duration(led)),
-            "The broker runs, but cannot be reached at this address. Look at firewalls and routes on the way, and at its \
-             listener. If its session with the controller or ZooKeeper outlasts that time, it can also have crashed.",
+            format!("it was still named as leader after {}, so the controller hears from it or does not act", duration(led)),
+            "If the broker runs, look at its listener, and at firewalls and routes on the way to this address. If it has \
+             crashed, check that the controllers have a leader, and how long its session with them or ZooKeeper lasts.",
         );
     } else if led >= OUTAGE {
         finding.and(format!("it was still named as leader after {}, as after a crash", duration(led)));
@@ -121,7 +124,7 @@ fn judge(report: &mut Report<'_>, endpoint: Endpoint, uptime: &Uptime, outage: &
         finding.and("the other brokers are not in the capture");
     } else if is_total {
         finding.and("no other broker answered meanwhile");
-    } else if outage.handover.is_some() {
+    } else if is_controlled {
         finding.and("it had handed over its partitions, as in a controlled shutdown");
         finding
             .advise("If it was not a planned restart, look at the log of the broker to see what stopped it.");
@@ -135,7 +138,7 @@ fn judge(report: &mut Report<'_>, endpoint: Endpoint, uptime: &Uptime, outage: &
         None if is_open => finding.and("the capture does not show whether it answered again"),
         None => finding.and("it did not answer again"),
     };
-    let is_planned = is_short && outage.handover.is_some();
+    let is_planned = is_short && is_controlled;
     let is_settled = outage.back.is_some() || has_left || is_open || is_planned;
     finding.rate(Warning, is_settled || is_short).rate(Info, is_settled && is_short);
     if !is_short {
@@ -240,6 +243,30 @@ mod tests {
         };
         assert_eq!(causes("live"), [("broker-down", Info)]);
         assert_eq!(causes("test"), [("broker-down", Error)]);
+    }
+
+    #[test]
+    fn a_broker_that_stays_listed_was_not_shut_down() {
+        let detail = |is_listed: bool| {
+            let mut talk = checked();
+            talk.replicas((1, 0), &[1, 2], &[1, 2], &[]);
+            talk.produce(50000, 1, 6);
+            let talk = talk.repeat(6, 1000, |talk, number| {
+                talk.broker = (2, 9092);
+                talk.refused(50001 + number);
+                talk.broker = (3, 9092);
+                let mut nodes = vec![int("Brokers.NodeId", 2), int("Topics.Partitions.LeaderId", 2)];
+                if is_listed {
+                    nodes.extend([int("Brokers.1.NodeId", 1), text("Brokers.1.Host", "10.0.0.2")]);
+                }
+                talk.metadata(50100, "10.0.0.3", &nodes);
+            });
+            talk.details().into_iter().find(|(id, _)| *id == "broker-down").unwrap().1
+        };
+        assert_eq!(
+            [false, true].map(|is_listed| detail(is_listed).contains("controlled shutdown")),
+            [true, false]
+        );
     }
 
     #[test]

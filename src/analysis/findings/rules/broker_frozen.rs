@@ -198,13 +198,39 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let pauses = state.pauses();
     let mut writes: Vec<&Write> = state.waiting.iter().map(|(_, write)| write).collect();
     writes.index_sort_by_key(|write| write.times[1]);
+    let mut by_end: Vec<&Silence> = pauses.iter().collect();
+    by_end.index_sort_by_key(|pause| pause.end);
     for near in pauses.chunk_by(|a, b| a.broker == b.broker && between(a.end, b.start) < RECURRING) {
-        near.iter().for_each(|pause| judge(state, &writes, report, pause, near.len() > 1));
+        for pause in near {
+            let company =
+                Company { recurs: near.len() > 1, is_shared: is_shared(pause, &by_end, report.cluster) };
+            judge(state, &writes, report, pause, company);
+        }
     }
 }
 
+/// The other pauses around one.
+#[derive(Clone, Copy)]
+struct Company {
+    recurs: bool,
+    is_shared: bool,
+}
+
+/// Whether the pause of another broker ends together with this one. Two processes hardly wake up in the same moment.
+fn is_shared(pause: &Silence, by_end: &[&Silence], cluster: &Cluster) -> bool {
+    const TOGETHER: i64 = 100 * MILLISECOND;
+    let is_other_broker =
+        |other: Endpoint| match cluster.node_key_at(other).zip(cluster.node_key_at(pause.broker)) {
+            Some((other, own)) => other != own,
+            None => other.address != pause.broker.address,
+        };
+    let first = by_end.partition_point(|other| between(other.end, pause.end) > TOGETHER);
+    let mut near = by_end[first..].iter().take_while(|other| between(pause.end, other.end) <= TOGETHER);
+    near.any(|other| is_other_broker(other.broker))
+}
+
 /// `writes` are in the order of their ends.
-fn judge(state: &State, writes: &[&Write], report: &mut Report<'_>, pause: &Silence, recurs: bool) {
+fn judge(state: &State, writes: &[&Write], report: &mut Report<'_>, pause: &Silence, company: Company) {
     let Report { cluster, availability, .. } = *report;
     let Silence { broker, start, end, .. } = *pause;
     let responses = View::from(broker).responses();
@@ -230,7 +256,7 @@ fn judge(state: &State, writes: &[&Write], report: &mut Report<'_>, pause: &Sile
         .episode(back.is_some(), length)
         .known("nodeId", node.map(|node| node.id))
         .fact("silenceMs", length / MILLISECOND)
-        .rate(Info, length < LONG && !recurs);
+        .rate(Info, length < LONG && !company.recurs);
     let hosts: Vec<_> = pause.clients.iter().map(|client| cluster.client(*client).address).collect();
     let middle = [after(start, SECOND / 2), after(end, -SECOND / 2)];
     if availability.peers(broker, &hosts, cluster).iter().any(|peer| peer.answers.overlaps(middle)) {
@@ -244,6 +270,10 @@ fn judge(state: &State, writes: &[&Write], report: &mut Report<'_>, pause: &Sile
         finding.because(
             if is_unreachable { "TCP retransmits requests meanwhile" } else { "TCP acknowledges requests just as late" },
             "Look at the network and at the host of the broker at that time. A host whose broker only pauses still acknowledges data.",
+        );
+    } else if company.is_shared {
+        finding.and("another broker was silent until the same moment").lacks_cause(
+            "Look at what they share: a host, a storage, a proxy, or the network to the client.",
         );
     }
     let mut topics = Vec::new();
@@ -312,6 +342,25 @@ mod tests {
         };
         assert!(action(3900).starts_with("Look at the network"));
         assert!(action(40).starts_with("Look for a pause of the broker"));
+    }
+
+    #[test]
+    fn two_brokers_do_not_pause_together_by_themselves() {
+        let action = |second_latency: i64| {
+            let mut talk = checked();
+            let ids = [2, 3].map(|host| {
+                talk.broker = (host, 9092);
+                talk.produce(50000 + u16::from(host), 1, 0);
+                talk.request(50000 + u16::from(host), "Metadata", 9, &[])
+            });
+            talk.wait(second_latency);
+            talk.response(50003, "Metadata", 9, &[], ids[1]);
+            talk.wait(4000 - second_latency);
+            talk.response(50002, "Metadata", 9, &[], ids[0]);
+            talk.action("broker-frozen")
+        };
+        assert!(action(3990).starts_with("The capture does not show the cause"));
+        assert!(action(1).starts_with("Look for a pause of the broker"));
     }
 
     #[test]

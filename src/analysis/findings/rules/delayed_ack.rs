@@ -15,6 +15,7 @@ pub(super) static KIND: Kind = Kind {
     explains: &[],
 };
 
+/// A sender can continue right after an acknowledgment by chance.
 const COUNT: u64 = 10;
 
 pub(super) struct State {
@@ -93,6 +94,24 @@ mod tests {
         assert_eq!(found(40, 0), [("delayed-ack", 12)]);
         assert_eq!(found(40, 10), []);
         assert_eq!(found(5, 0), []);
+    }
+
+    #[test]
+    fn full_segments_are_not_held_back_by_nagle() {
+        let found = |size: usize| {
+            let talk = checked().repeat(12, 1000, |talk, _| {
+                let batch = [(RECORDS, records(1, size, |batch| batch.producer_id = 7))];
+                let first = talk.send_records(50000, &batch);
+                talk.wait(80);
+                talk.acknowledge(50000, false, 512);
+                let second = talk.send_records(50000, &batch);
+                talk.confirm(50000, first, &[]);
+                talk.confirm(50000, second, &[]);
+            });
+            talk.found()
+        };
+        assert_eq!(found(100), [("delayed-ack", 12)]);
+        assert_eq!(found(1400), []);
     }
 
     #[test]

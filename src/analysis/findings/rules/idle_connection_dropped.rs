@@ -24,6 +24,8 @@ pub(super) static KIND: Kind = Kind {
 
 /// The silence after which a connection is idle.
 pub(super) const IDLE: i64 = 5 * SECOND;
+/// The time that a client takes to connect again after it has given up a request.
+const RECONNECT: i64 = 2 * SECOND;
 /// Requests that are lost within this time of each other probably have one cause.
 const RELATED: i64 = 60 * SECOND;
 
@@ -102,7 +104,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let is_dropped = |lost: &&Lost| {
             let Some(idle) = lost.idle.filter(|idle| *idle >= IDLE) else { return false };
             let around = [after(lost.sent, -idle), after(lost.end, IDLE)];
-            !uptime.was_down(around)
+            // Without a sign in TCP, a broker that pauses looks the same, unless it answers others at that
+            // time.
+            let was_running =
+                lost.sign.is_some() || uptime.answers.overlaps([lost.sent, after(lost.end, RECONNECT)]);
+            was_running
+                && !uptime.was_down(around)
                 && !state.unanswered.get(route).is_some_and(|times| times.overlaps(around))
         };
         let mut dropped = Vec::new();
@@ -136,6 +143,25 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
 #[cfg(test)]
 mod tests {
     use crate::analysis::findings::testing::*;
+
+    #[test]
+    fn a_broker_that_answers_nobody_has_not_lost_its_idle_connections() {
+        let is_found = |silence: i64| {
+            let talk = checked().repeat(2, 0, |talk, number| {
+                let port = 50000 + number;
+                talk.produce(port, 1, 0);
+                talk.wait(20_000);
+                talk.request(port, "Metadata", 9, &[]);
+                talk.acknowledge(port, false, 512);
+                talk.wait(10_000);
+                talk.close(port, true);
+                talk.wait(silence);
+                talk.ping(50100 + number);
+            });
+            talk.found().iter().any(|(id, _)| *id == "idle-connection-dropped")
+        };
+        assert!(is_found(100) && !is_found(9000));
+    }
 
     #[test]
     fn a_reset_after_silence() {

@@ -74,10 +74,13 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let error = storm.last_error.filter(|_| storm.refused >= storm.succeeded).map(error_text);
         let scope = if is_for_all { ", for all topics" } else { "" };
         let detail = format!("{:.0} Metadata requests per second{scope}", evidence.rate());
-        let failure = report
-            .failures_of(storm.client)
-            .iter()
-            .find(|failure| failure.api != METADATA && failure.overlaps(evidence));
+        // An error explains the requests only if it recurs for most of their time.
+        let lasts_as_long = |errors: &Evidence| {
+            between(errors.first().max(evidence.first()), errors.last().min(evidence.last()))
+                >= evidence.duration() / 2
+        };
+        let mut failures = report.failures_of(storm.client).iter();
+        let failure = failures.find(|failure| failure.api != METADATA && lasts_as_long(&failure.evidence));
         let finding = report
             .add(&KIND, storm.client, evidence, detail)
             .involves(storm.broker.map(Key::Broker))
@@ -124,6 +127,19 @@ mod tests {
         assert_eq!(found(40, 100), [("metadata-storm", 40)]);
         assert_eq!(found(40, 1000), []);
         assert_eq!(found(20, 100), []);
+    }
+
+    #[test]
+    fn a_passing_error_does_not_explain_a_long_storm() {
+        let action = |errors: u16| {
+            let talk = checked().repeat(40, 100, |talk, number| {
+                talk.exchange(50000, ("Metadata", 9), 1, &[], &[]);
+                talk.produce(50001, 1, if (1..=errors).contains(&number) { 56 } else { 0 });
+            });
+            talk.action("metadata-storm")
+        };
+        assert!(action(35).starts_with("Correct the cause of that error"));
+        assert!(!action(2).starts_with("Correct the cause of that error"));
     }
 
     #[test]

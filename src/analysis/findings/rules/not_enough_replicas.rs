@@ -1,6 +1,7 @@
 //! Too few in-sync replicas to write.
 
 use super::prelude::*;
+use crate::analysis::cluster::PartitionHistory;
 use crate::analysis::events::Replicas;
 
 pub(super) static KIND: Kind = Kind {
@@ -29,9 +30,9 @@ pub(super) fn report(report: &mut Report<'_>) {
                 .advise("Writes succeed again. Check why the replicas were out of sync, such as a restart.");
         }
         let Some(&partition) = failure.partitions.first() else { continue };
-        let listings = cluster.history(partition).into_iter().flat_map(|history| history.listings().rev());
-        let shrunk = listings.map(|period| &period.replicas).find(|one| one.in_sync.len() < one.all.len());
-        let Some(Replicas { all, in_sync, offline, .. }) = shrunk.or(cluster.replicas(partition)) else {
+        let Some(Replicas { all, in_sync, offline, .. }) =
+            cluster.history(partition).and_then(|history| replicas_during(history, &failure.evidence))
+        else {
             continue;
         };
         let nodes = listed(all.iter().map(|id| format!("broker {id}")));
@@ -58,6 +59,22 @@ pub(super) fn report(report: &mut Report<'_>) {
     }
 }
 
+/// The smallest ISR that Metadata shows during the refusals. An ISR of another time does not explain them.
+fn replicas_during<'h>(history: &'h PartitionHistory, refusals: &Evidence) -> Option<&'h Replicas> {
+    /// Clients ask for Metadata right after the error.
+    const REFRESH: i64 = 3 * SECOND;
+    let mut during = Vec::new();
+    for period in history.listings().filter(|period| period.replicas.leader.is_some()) {
+        if period.first.time <= refusals.first() {
+            during.clear();
+        }
+        if between(refusals.last(), period.first.time) <= REFRESH {
+            during.push(&period.replicas);
+        }
+    }
+    during.into_iter().min_by_key(|replicas| replicas.in_sync.len())
+}
+
 #[cfg(test)]
 mod tests {
     use crate::analysis::findings::testing::*;
@@ -82,6 +99,24 @@ mod tests {
             assert_eq!((refused.kind.id, refused.severity), ("not-enough-replicas", severity));
             assert!(refused.detail.contains("broker 3 is not in sync"));
         }
+    }
+
+    #[test]
+    fn a_replica_that_was_away_at_another_time_is_not_named() {
+        let is_named = |before: &[i64], pause: i64| {
+            let mut talk = checked();
+            talk.replicas((1, 0), &[1, 2], &[1], &[]);
+            talk.wait(60_000);
+            talk.replicas((1, 0), &[1, 2], before, &[]);
+            talk.produce(50000, 1, 19);
+            talk.wait(pause);
+            talk.replicas((1, 0), &[1, 2], &[1], &[]);
+            talk.details()
+                .iter()
+                .any(|(id, detail)| *id == "not-enough-replicas" && detail.contains("is not in sync"))
+        };
+        assert!(is_named(&[1], 60_000) && is_named(&[1, 2], 100));
+        assert!(!is_named(&[1, 2], 60_000));
     }
 
     #[test]

@@ -13,7 +13,7 @@ pub(super) static KIND: Kind = Kind {
     why: "The lost data, and everything after it, is delayed by a round trip, or by 200 ms or more.",
     action: "Look for congestion or faulty hardware between client and broker.",
     reference: "RFC 6298",
-    explains: &[(Link::Broker, &["slow-responses"])],
+    explains: &[(Link::Route, &["slow-responses"])],
 };
 
 /// Segments by their route and their sender.
@@ -77,6 +77,22 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
 #[cfg(test)]
 mod tests {
     use crate::analysis::findings::testing::*;
+
+    #[test]
+    fn losses_explain_only_the_delays_of_their_own_host() {
+        let is_cause = |lossy_host: u8| {
+            let talk = checked().repeat(20, 100, |talk, _| {
+                talk.client_host = lossy_host;
+                talk.exchange(50001, ("Metadata", 9), 1, &[], &[]);
+                talk.wait(200);
+                talk.send_again(50001, false, 20);
+                talk.client_host = 1;
+                talk.exchange(50000, ("ListOffsets", 5), 400, &[], &[]);
+            });
+            talk.findings().iter().find(|found| found.kind.id == "slow-responses").unwrap().cause.is_some()
+        };
+        assert!(is_cause(1) && !is_cause(9));
+    }
 
     #[test]
     fn segments_that_are_sent_again() {

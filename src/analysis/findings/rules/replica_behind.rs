@@ -186,7 +186,10 @@ fn by_listings(
             return is_notable.then(|| (Cause::BrokerAbsent, lagging(evidence, is_being_added)));
         }
         // All replicas of a broker that stops are offline too, but then it is not listed.
-        let is_disk = cluster.is_listed_since(node, evidence.messages[0]);
+        // Only Metadata shows both at the same moment.
+        let mut run = listings.iter().rev().take_while(|period| is_down(period));
+        let is_disk =
+            cluster.is_listed_since(node, evidence.messages[0]) && run.any(|period| period.is_in_metadata);
         return is_disk.then(|| (Cause::DiskFailed, lagging(evidence, true)));
     }
     let mut drops = Evidence::default();
@@ -254,8 +257,11 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, id: i32, cause: Cause, all: &
         .fact("topic", cluster.topic_name(topic))
         .fact("partitions", Vec::from_iter(all.iter().map(|one| one.partition.index)));
     if first.behind.is_none_or(|behind| !behind.has_ended) {
-        // A follower holds up writes before it is taken out of the ISR.
         finding.lasts_until(end).standing();
+    }
+    // A follower holds up writes before it is taken out of the ISR, and no longer afterwards.
+    if cause != Cause::Flapping {
+        finding.explains_only_earlier(&["slow-follower", "slow-responses"]);
     }
     // Followers fall out of the ISR if they cannot reach the leader.
     let leader = cluster.replicas(first.partition).and_then(|replicas| replicas.leader);
@@ -310,8 +316,8 @@ fn explain_fetches(finding: &mut Finding, cause: Cause, behind: &Behind, max_byt
             .advise("Raise num.replica.fetchers or replica.fetch.response.max.bytes of the follower."),
         Cause::Network => finding.because(
             "the transfer of its responses takes most of the time",
-            "Check the bandwidth between the two brokers, and replica.socket.receive.buffer.bytes if the link is long. \
-             If that is fine, look for a leader that reads old records from a slow disk.",
+            "Check the bandwidth between the two brokers, and replica.socket.receive.buffer.bytes if the \
+             link is long. If that is fine, look for a leader that reads old records from a slow disk.",
         ),
         Cause::Limited => finding
             .and(format!("its responses reach its limit{limit} for the partition"))
@@ -414,6 +420,44 @@ mod tests {
         };
         assert!(action(900).starts_with("Check the bandwidth"));
         assert!(action(100).starts_with("The follower fetches too slowly"));
+    }
+
+    #[test]
+    fn a_replica_outside_of_the_isr_holds_up_no_writes() {
+        let is_cause = |in_sync_at_first: &[i64]| {
+            let mut talk = checked();
+            talk.replicas((1, 0), &[1, 2], in_sync_at_first, &[]);
+            talk.produce(50000, 9000, 0);
+            let talk = talk.repeat(3, 6000, |talk, _| talk.replicas((1, 0), &[1, 2], &[1], &[]));
+            talk.findings().iter().find(|found| found.kind.id == "slow-responses").unwrap().cause.is_some()
+        };
+        assert!(is_cause(&[1, 2]) && !is_cause(&[1]));
+    }
+
+    #[test]
+    fn a_broker_that_was_away_between_two_lists_has_no_failed_disk() {
+        let has_failed = |is_in_metadata: bool| {
+            let mut talk = checked();
+            let offline = ints("Topics.Partitions.OfflineReplicas", &[2]);
+            talk.replicas((1, 0), &[1, 2], &[1, 2], &[]);
+            let response = [
+                text("Topics.Name", "orders"),
+                int("Topics.Partitions.LeaderId", 1),
+                ints("Topics.Partitions.ReplicaNodes", &[1, 2]),
+                ints("Topics.Partitions.IsrNodes", &[1]),
+                offline.clone(),
+            ];
+            talk.exchange(50901, ("DescribeTopicPartitions", 0), 1, &[], &response);
+            let topic = text("Topics.Name", if is_in_metadata { "orders" } else { "stock" });
+            talk.replicas(
+                (1, 0),
+                &[1, 2],
+                &[1],
+                &[topic, ints(offline.0, if is_in_metadata { &[2] } else { &[] })],
+            );
+            talk.details().iter().any(|(_, detail)| detail.contains("a log directory of it has failed"))
+        };
+        assert!(has_failed(true) && !has_failed(false));
     }
 
     #[test]

@@ -87,6 +87,15 @@ struct Twin {
     offset: Option<i64>,
 }
 
+/// The offsets from the last acknowledged batch of a producer to its retry, where the first attempt would be.
+#[derive(Clone, Copy)]
+struct Gap {
+    start: i64,
+    length: i64,
+    /// The number of them that were acknowledged to other producers.
+    taken: u64,
+}
+
 /// The identity of the records of a batch.
 #[derive(Clone, Copy)]
 struct Content {
@@ -214,7 +223,13 @@ impl Observer for State {
                 self.copies.remove(attempt.content.hash);
             }
             let Some(base) = base else { continue };
-            let Some(twin) = writer.acknowledged(&attempt, now, base, end) else { continue };
+            let gap = end.map(|start| {
+                let offsets = start..base.max(start);
+                let history = if attempt.repeats.is_some() { cluster.history(sent.partition) } else { None };
+                let taken = history.map_or(0, |history| history.acknowledged_within(offsets));
+                Gap { start, length: base.saturating_sub(start), taken }
+            });
+            let Some(twin) = writer.acknowledged(&attempt, now, base, gap) else { continue };
             // A batch that the capturer missed leaves the same gap in the offsets.
             let is_certain =
                 attempt.twin.is_some() || cluster.coverage().has_all_messages(exchange.client, end_time, now);
@@ -325,14 +340,13 @@ impl Content {
 }
 
 impl Writer {
-    /// Notes that an attempt was written at `base`, when the log was known up to `end`. Returns the other attempt, if
-    /// that may have been written too.
+    /// Notes that an attempt was written at `base`. Returns the other attempt, if that may have been written too.
     fn acknowledged(
         &mut self,
         attempt: &Attempt,
         now: Option<Time>,
         base: i64,
-        end: Option<i64>,
+        gap: Option<Gap>,
     ) -> Option<Twin> {
         self.last_hash = attempt.content.hash;
         let is_late = between(attempt.time, now) >= PATIENCE;
@@ -354,9 +368,9 @@ impl Writer {
             return attempt.twin;
         }
         let first = *self.doubtful.iter().find(|first| Some(first.request) == attempt.repeats)?;
-        let (gap, records) = (end.map(|end| base.saturating_sub(end)), i64::from(first.records));
-        // Without a gap in the offsets, the first attempt has not been written so far.
-        if gap.is_some_and(|gap| gap < records) {
+        let records = i64::from(first.records);
+        // Without room for it among the offsets, the first attempt has not been written so far.
+        if gap.is_some_and(|gap| gap.length.saturating_sub_unsigned(gap.taken) < records) {
             return None;
         }
         self.take(first.request);
@@ -364,7 +378,7 @@ impl Writer {
             connection: first.connection,
             request: first.request,
             records: first.records,
-            offset: end.filter(|_| gap == Some(records)),
+            offset: gap.filter(|gap| gap.length == records).map(|gap| gap.start),
         })
     }
 
@@ -430,6 +444,26 @@ mod tests {
         assert!(talk(-1, 3).details()[0].1.ends_with("offsets 1 and 3 of orders-0"));
         assert_eq!(talk(-1, 1).found(), [("request-timeout", 1)]);
         assert_eq!(talk(7, 3).found(), [("request-timeout", 1)]);
+    }
+
+    #[test]
+    fn offsets_that_another_producer_got_are_no_duplicates() {
+        let is_found = |offset: i64| {
+            let mut talk = checked();
+            let batch = [(RECORDS, records(2, 20, |_| {}))];
+            talk.produce(50000, 1, 0);
+            talk.send_records(50000, &batch);
+            talk.client_id = "stock-service";
+            let id = talk.send_records(50002, &[(RECORDS, records(2, 7, |_| {}))]);
+            talk.confirm(50002, id, &[int("Responses.PartitionResponses.BaseOffset", 1)]);
+            talk.client_id = "order-service";
+            talk.wait(3000);
+            talk.reset(50000, true);
+            let id = talk.send_records(50001, &batch);
+            talk.confirm(50001, id, &[int("Responses.PartitionResponses.BaseOffset", offset)]);
+            talk.found().contains(&("retry-duplicates", 1))
+        };
+        assert!(is_found(5) && !is_found(3));
     }
 
     #[test]

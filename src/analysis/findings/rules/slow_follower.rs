@@ -23,6 +23,7 @@ pub(super) static KIND: Kind = Kind {
     ],
 };
 
+/// A write with acks=all takes milliseconds while all followers fetch.
 const SLOW: i64 = 250 * MILLISECOND;
 /// The total waiting times that are reported, and that are a warning.
 const NOTABLE: i64 = SECOND;
@@ -109,6 +110,9 @@ fn late_follower(
         if !cluster.coverage().has_all_messages(key.client, start, end) {
             continue;
         }
+        if was_out_of_sync(key, partition, start, cluster) {
+            continue;
+        }
         // One that left long before the write is no longer in sync.
         let left = fetcher.answered.and_then(|response| response.time);
         let ongoing = left.filter(|since| !fetcher.is_waiting && between(*since, start) < 5 * SECOND);
@@ -119,6 +123,16 @@ fn late_follower(
             .max(overlap(fetcher.held).map(|time| Late { time, node: key.node, held }));
     }
     latest.filter(|late| late.time >= between(start, end) / 2)
+}
+
+/// Whether a follower is known to have been outside of the ISR from a time on. No write waits for it then.
+fn was_out_of_sync(key: FetcherKey, partition: PartitionKey, since: Time, cluster: &Cluster) -> bool {
+    let Some(history) = cluster.history(partition) else { return false };
+    let follower = history.followers().iter().find(|follower| follower.fetcher == key);
+    // The ISR has all committed records. Its listing can be older than the return of a follower.
+    follower
+        .and_then(|follower| follower.behind)
+        .is_some_and(|behind| !behind.has_ended && behind.first.time < Some(since))
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
@@ -177,6 +191,23 @@ mod tests {
         };
         talk(65536).assert_cause("slow-follower", Warning, "wait up to 1500 ms for 65536 bytes");
         assert_eq!(talk(1).causes(), [("slow-responses", Warning)]);
+    }
+
+    #[test]
+    fn no_write_waits_for_a_follower_that_lacks_committed_records() {
+        let is_blamed = |high_watermark: i64| {
+            let request = [int("ReplicaId", 3), text("Topics.Topic", "orders")];
+            let response = [
+                text("Responses.Topic", "orders"),
+                int("Responses.Partitions.HighWatermark", high_watermark),
+            ];
+            let talk = checked().repeat(3, 0, |talk, _| {
+                talk.exchange(50001, ("Fetch", 11), 0, &request, &response);
+                talk.produce(50000, 1500, 0);
+            });
+            talk.found().iter().any(|(id, _)| *id == "slow-follower")
+        };
+        assert!(is_blamed(0) && !is_blamed(900));
     }
 
     #[test]

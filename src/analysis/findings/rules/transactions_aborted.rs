@@ -55,7 +55,9 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         }
         let error = report.failures_of(*client).iter().find(|failure| {
             let is_transactional = failure.transaction == Some(id) || failure.api == PRODUCE;
+            // Each abort that an error forces has an error of its own.
             is_transactional
+                && failure.evidence.count >= aborted.count / 2
                 && failure.evidence.first() <= aborted.last()
                 && failure.evidence.last() >= aborted.first()
         });
@@ -101,20 +103,31 @@ mod tests {
 
     #[test]
     fn aborts_after_errors_are_not_the_choice_of_the_application() {
-        let talk = checked().repeat(15, 100, |talk, number| {
-            let fails = number % 3 == 0;
-            talk.produce(50001, 1, if fails { 7 } else { 0 });
-            talk.exchange(
-                50000,
-                ("EndTxn", 3),
-                1,
-                &[text(ID.0, ID.1), ("Committed", Value::Bool(!fails))],
-                &[],
-            );
-        });
-        let found =
-            talk.findings().into_iter().find(|found| found.kind.id == "transactions-aborted").unwrap();
-        assert_eq!(found.severity, Warning);
-        assert!(found.detail.ends_with("it gets REQUEST_TIMED_OUT meanwhile"));
+        let talk = |error_each: u16| {
+            checked().repeat(15, 100, |talk, number| {
+                let fails = number % 3 == 0;
+                talk.produce(50001, 1, if number % error_each == 3 % error_each { 7 } else { 0 });
+                talk.exchange(
+                    50000,
+                    ("EndTxn", 3),
+                    1,
+                    &[text(ID.0, ID.1), ("Committed", Value::Bool(!fails))],
+                    &[],
+                );
+            })
+        };
+        let found = |error_each| {
+            talk(error_each)
+                .findings()
+                .into_iter()
+                .find(|found| found.kind.id == "transactions-aborted")
+                .unwrap()
+        };
+        assert_eq!(found(3).severity, Warning);
+        assert!(found(3).detail.ends_with("it gets REQUEST_TIMED_OUT meanwhile"));
+        assert!(
+            found(15).detail.ends_with("no error that forces the aborts"),
+            "one error forces no five aborts"
+        );
     }
 }
