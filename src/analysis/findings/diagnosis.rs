@@ -357,14 +357,16 @@ fn roots(findings: &[Finding]) -> Vec<usize> {
         let kinds = causes.get(finding.kind.id).into_iter().flatten();
         let wanted = kinds.flat_map(|&(id, link)| own.by(link).map(move |key| (id, link, key)));
         let candidates = wanted.filter_map(|(id, link, key)| {
-            by_key.get(&(id, key))?.iter().copied().find(|cause| {
+            let cause = by_key.get(&(id, key))?.iter().copied().find(|cause| {
                 can_explain(&findings[*cause], finding)
                     && own.is_linked(&involved[*cause], link, key)
                     && root(&parents, *cause) != index
-            })
+            })?;
+            // What happened to the broker itself explains more than what happened to one of its followers.
+            Some((link == Link::Replica, cause))
         });
         let cause = candidates.min();
-        parents[index] = cause.unwrap_or(index);
+        parents[index] = cause.map_or(index, |(_, cause)| cause);
     }
     (0..findings.len()).map(|index| root(&parents, index)).collect()
 }
@@ -376,7 +378,8 @@ fn shows_harm(finding: &Finding) -> bool {
     finding.severity > Severity::Info && !is_passing
 }
 
-/// Whether the severities, the evidence and the times of two findings allow that one is the cause of the other.
+/// Whether the severities, the evidence and the times of two findings allow that one is the cause of the
+/// other.
 fn can_explain(cause: &Finding, effect: &Finding) -> bool {
     if cause.severity == Severity::Info && shows_harm(effect) {
         return false;

@@ -106,7 +106,6 @@ impl Leaders {
         if is_listed && seen.leader.is_none() && !seen.in_sync.is_empty() {
             self.eligibility.is_off = true;
         }
-        let mut replicas = None;
         if let Some(current) = self.periods.last_mut()
             && is_same_term(&current.replicas, seen)
         {
@@ -119,19 +118,18 @@ impl Leaders {
                 }
                 return false;
             }
-            let completed = Replicas { leader_epoch, ..seen.clone() };
             if !current.is_listed {
                 if account.take(lists_memory(seen)) {
                     account.release(lists_memory(&current.replicas));
-                    *current = Period { replicas: completed, is_listed, last: stamp, ..*current };
+                    let replicas = Replicas { leader_epoch, ..seen.clone() };
+                    *current = Period { replicas, is_listed, last: stamp, ..*current };
                 }
                 return false;
             }
-            replicas = Some(completed);
         }
-        let replicas = replicas.unwrap_or_else(|| seen.clone());
+        // A change of the lists can raise the epoch, so a new period does not inherit it.
         let period = Period {
-            replicas,
+            replicas: seen.clone(),
             is_listed,
             is_in_metadata: false,
             election: None,

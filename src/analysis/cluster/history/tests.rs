@@ -380,3 +380,23 @@ fn only_a_fetch_that_no_follower_would_answer_shows_the_leader() {
     assert_eq!(leaders(11, -1), [1]);
     assert_eq!([leaders(10, -1), leaders(11, 3)], [[1, 2]; 2]);
 }
+
+#[test]
+fn a_listing_without_an_epoch_keeps_the_known_one_only_if_nothing_has_changed() {
+    let epochs = |in_sync: &[i64]| {
+        let mut world = World::new(0);
+        world.metadata();
+        let ids = |nodes: &[i64]| Value::Array(nodes.iter().map(|node| Value::Int(*node)).collect());
+        let response = [
+            text("Topics.Name", "orders"),
+            int("Topics.Partitions.LeaderId", 1),
+            ("Topics.Partitions.ReplicaNodes", ids(&[1, 2])),
+            ("Topics.Partitions.IsrNodes", ids(in_sync)),
+        ];
+        world.ask("shop", ("Metadata", 1), &[], &response);
+        let Table::Leaders(periods) = world.talk.table() else { panic!("another table") };
+        Vec::from_iter(periods.iter().map(|row| row.counts.epoch))
+    };
+    assert_eq!(epochs(&[1, 2]), [Some(0)]);
+    assert_eq!(epochs(&[1]), [Some(0), None]);
+}

@@ -93,7 +93,8 @@ fn judge(report: &mut Report<'_>, endpoint: Endpoint, uptime: &Uptime, outage: &
 
     let coverage = cluster.coverage();
     let led = between(start, node.and_then(|node| cluster.last_led(node, end)));
-    // A broker that shuts down leaves the cluster at once. An election or a reassignment can precede a crash too.
+    // A broker that shuts down leaves the cluster at once. An election or a reassignment can precede a crash
+    // too.
     let listed_for = between(start, node.and_then(|node| cluster.last_listed(node, end)));
     let is_controlled = outage.handover.is_some() && listed_for < OUTAGE;
     let peers = availability.peers(endpoint, &outage.callers, cluster);
@@ -114,9 +115,13 @@ fn judge(report: &mut Report<'_>, endpoint: Endpoint, uptime: &Uptime, outage: &
     let was_fenced = has_left || node.is_some_and(|node| cluster.has_returned_since(node, start));
     if led >= FENCED && !was_fenced && !is_total {
         finding.because(
-            format!("it was still named as leader after {}, so the controller hears from it or does not act", duration(led)),
-            "If the broker runs, look at its listener, and at firewalls and routes on the way to this address. If it has \
-             crashed, check that the controllers have a leader, and how long its session with them or ZooKeeper lasts.",
+            format!(
+                "it was still named as leader after {}, so the controller hears from it or does not act",
+                duration(led)
+            ),
+            "If the broker runs, look at its listener, and at firewalls and routes on the way to this \
+             address. If it has crashed, check that the controllers have a leader, and how long its session \
+             with them or ZooKeeper lasts.",
         );
     } else if led >= OUTAGE {
         finding.and(format!("it was still named as leader after {}, as after a crash", duration(led)));
@@ -132,14 +137,20 @@ fn judge(report: &mut Report<'_>, endpoint: Endpoint, uptime: &Uptime, outage: &
     // Its return, or the Metadata that drops it, can be in what the capture lacks.
     let fails_to_the_end = !is_short && between(end, until) < length;
     let is_open = !fails_to_the_end && !coverage.has_all_messages(endpoint, end, None);
+    // Clients stop connecting to a broker that leads nothing, and then would not notice its return.
+    let untried = between(end, until);
+    let is_given_up = untried >= length.max(OUTAGE);
     match outage.back {
         Some(back) => finding.and(format!("it answered again after {}", duration(between(start, back)))),
         None if has_left => finding.and("it left the cluster, and leads no partitions any more"),
         None if is_open => finding.and("the capture does not show whether it answered again"),
+        None if is_given_up => {
+            finding.and(format!("no client tried it again in the last {}", duration(untried)))
+        }
         None => finding.and("it did not answer again"),
     };
     let is_planned = is_short && is_controlled;
-    let is_settled = outage.back.is_some() || has_left || is_open || is_planned;
+    let is_settled = outage.back.is_some() || has_left || is_open || is_given_up || is_planned;
     finding.rate(Warning, is_settled || is_short).rate(Info, is_settled && is_short);
     if !is_short {
         finding.may_begin_at(outage.last_answer);
@@ -198,6 +209,18 @@ mod tests {
             Info,
             "answered again",
         );
+    }
+
+    #[test]
+    fn a_broker_that_nobody_asks_can_be_back() {
+        let after = |seconds: u16| {
+            stopped(1).repeat(seconds, 1000, |talk, _| {
+                talk.broker = (3, 9092);
+                talk.ping(50100);
+            })
+        };
+        after(2).assert_cause("broker-down", Error, "did not answer again");
+        after(12).assert_cause("broker-down", Warning, "no client tried it again in the last");
     }
 
     #[test]

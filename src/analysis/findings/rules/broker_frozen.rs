@@ -216,7 +216,8 @@ struct Company {
     is_shared: bool,
 }
 
-/// Whether the pause of another broker ends together with this one. Two processes hardly wake up in the same moment.
+/// Whether the pause of another broker ends together with this one. Two processes hardly wake up in the same
+/// moment.
 fn is_shared(pause: &Silence, by_end: &[&Silence], cluster: &Cluster) -> bool {
     const TOGETHER: i64 = 100 * MILLISECOND;
     let is_other_broker =
@@ -257,6 +258,10 @@ fn judge(state: &State, writes: &[&Write], report: &mut Report<'_>, pause: &Sile
         .known("nodeId", node.map(|node| node.id))
         .fact("silenceMs", length / MILLISECOND)
         .rate(Info, length < LONG && !company.recurs);
+    // A quota holds up only its own client.
+    if pause.clients.iter().any(|client| Some(client) != pause.clients.first()) {
+        finding.refutes(&["throttled"]);
+    }
     let hosts: Vec<_> = pause.clients.iter().map(|client| cluster.client(*client).address).collect();
     let middle = [after(start, SECOND / 2), after(end, -SECOND / 2)];
     if availability.peers(broker, &hosts, cluster).iter().any(|peer| peer.answers.overlaps(middle)) {
@@ -361,6 +366,22 @@ mod tests {
         };
         assert!(action(3990).starts_with("The capture does not show the cause"));
         assert!(action(1).starts_with("Look for a pause of the broker"));
+    }
+
+    #[test]
+    fn a_quota_does_not_explain_the_wait_of_other_clients() {
+        let is_explained = |other: &'static str| {
+            let mut talk = checked();
+            talk.exchange(50000, ("Metadata", 9), 1, &[], &[int("ThrottleTimeMs", 4000)]);
+            let own = talk.request(50000, "Metadata", 9, &[]);
+            talk.client_id = other;
+            let second = talk.request(50001, "Metadata", 9, &[]);
+            talk.wait(4000);
+            talk.response(50000, "Metadata", 9, &[], own);
+            talk.response(50001, "Metadata", 9, &[], second);
+            talk.findings().iter().find(|found| found.kind.id == "broker-frozen").unwrap().cause.is_some()
+        };
+        assert!(is_explained("order-service") && !is_explained("search"));
     }
 
     #[test]

@@ -28,6 +28,8 @@ struct Limits {
     min_bytes: i32,
     is_throttled: bool,
     lacks_partitions: bool,
+    /// Whether a fetch offset is above the high watermark, as at a new leader that has yet to raise it.
+    is_ahead: bool,
 }
 
 impl Observer for State {
@@ -46,6 +48,10 @@ impl Observer for State {
                 min_bytes: fetch.min_bytes,
                 is_throttled: exchange.throttle_ms > 0,
                 lacks_partitions: fetch.partitions.is_empty() && !fetch.is_incremental,
+                is_ahead: fetch
+                    .partitions
+                    .iter()
+                    .any(|row| row.high_watermark.is_some() && row.offset > row.high_watermark),
             };
         }
     }
@@ -57,7 +63,7 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (client, longest, evidence) in state.0.clients() {
-        let Limits { max_wait_ms, min_bytes, is_throttled, lacks_partitions } = longest.facts;
+        let Limits { max_wait_ms, min_bytes, is_throttled, lacks_partitions, is_ahead } = longest.facts;
         let rate = longest.evidence.rate();
         let detail = format!("{rate:.0} empty responses per second with a maximum wait of {max_wait_ms} ms");
         let finding = report
@@ -76,6 +82,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 "the requests name no partition",
                 "Let the client fetch only from brokers that lead its partitions.",
             );
+        } else if is_ahead {
+            finding.because(
+                "its offset is above the high watermark, so the broker answers at once",
+                "If that lasts after a change of the leader, check that all in-sync followers fetch from the \
+                 new one.",
+            );
         } else if max_wait_ms >= LONG_WAIT_MS {
             finding
                 .and("the responses come before the wait is over")
@@ -87,6 +99,25 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
 #[cfg(test)]
 mod tests {
     use crate::analysis::findings::testing::*;
+
+    #[test]
+    fn a_consumer_ahead_of_the_high_watermark_needs_no_proxy_to_be_answered_early() {
+        let action = |high_watermark: i64| {
+            let request = [
+                int("ReplicaId", -1),
+                int("MaxWaitMs", 500),
+                int("MinBytes", 1),
+                int("Topics.Partitions.FetchOffset", 39),
+            ];
+            let response = [
+                int("Responses.Partitions.HighWatermark", high_watermark),
+                ("Responses.Partitions.Records", Value::Bytes(Vec::new())),
+            ];
+            let fetch = |talk: &mut Talk, _| talk.exchange(50000, ("Fetch", 11), 10, &request, &response);
+            checked().repeat(250, 0, fetch).action("empty-fetches")
+        };
+        assert_eq!([39, 38].map(|end| action(end).contains("proxy")), [true, false]);
+    }
 
     #[test]
     fn empty_responses_at_high_rates() {

@@ -18,10 +18,7 @@ pub(super) static KIND: Kind = Kind {
              without data, or a deleted topic.",
     reference: "KIP-101, KIP-320 and KIP-516",
     explains: &[
-        (
-            Link::Topic,
-            &["records-repeated", "records-skipped", "no-commits", "records-late", "commit-mismatch"],
-        ),
+        (Link::Topic, &["records-repeated", "records-skipped", "records-late", "commit-mismatch"]),
         (
             Link::Topic,
             &["offset-out-of-range", "unknown-topic", "invalid-sequence", "acks-one", "unclean-election"],
@@ -47,7 +44,8 @@ struct Loss<'r> {
     partition: PartitionKey,
     truncation: &'r Truncation,
     change: Option<LeaderChange<'r>>,
-    /// Whether another replica can have been the leader in between, in an epoch that the capture does not show.
+    /// Whether another replica can have been the leader in between, in an epoch that the capture does not
+    /// show.
     may_lack_leader: bool,
 }
 
@@ -88,7 +86,8 @@ impl Loss<'_> {
             || (old.node.is_some() || new.node.is_some())
                 && old.node != new.node
                 && old.endpoint != new.endpoint;
-        // A replica that was in sync or eligible, or that got its log from another leader, can lack them for other reasons.
+        // A replica that was in sync or eligible, or that got its log from another leader, can lack them for
+        // other reasons.
         let was_behind = |change: LeaderChange<'_>| {
             change.was_out_of_sync() && !change.may_lack_leader && change.new.was_eligible != Some(true)
         };

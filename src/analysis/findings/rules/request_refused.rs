@@ -95,7 +95,20 @@ pub(super) fn add<'r>(report: &'r mut Report<'_>, kind: &'static Kind, failure: 
     let compression = if codecs.is_empty() { codecs } else { format!(" with {codecs} batches") };
     let request =
         format!("it sent {}{compression} to {}", report.catalogue.api_name(failure.api), failure.broker);
+    // A member that was removed from its group commits without a member id, as a tool does.
+    let is_outsider =
+        failure.code == UNKNOWN_MEMBER_ID && failure.api == OFFSET_COMMIT && failure.request.is_admin;
+    let is_consumer =
+        is_outsider && failure.topic.is_some_and(|topic| report.profiles.reads(failure.client, topic));
     let finding = report.add_failure(kind, failure).and(request);
+    if is_consumer {
+        finding.severity = finding.severity.min(Warning);
+        return finding.advise(
+            "The consumer commits without a member id, so its records can be delivered again. Check whether \
+             it has lost its membership, or assigns itself partitions with the group.id of a group that has \
+             members.",
+        );
+    }
     if let Some(timeout) = failure.request.timeout_ms
         && matches!(failure.code, INVALID_SESSION_TIMEOUT | INVALID_TRANSACTION_TIMEOUT)
     {
@@ -233,6 +246,29 @@ fn advice(failure: &Failure) -> Option<&'static str> {
 #[cfg(test)]
 mod tests {
     use crate::analysis::findings::testing::*;
+
+    #[test]
+    fn a_consumer_that_commits_without_a_member_id_resets_nothing() {
+        let action = |is_reading: bool| {
+            let mut talk = checked();
+            if is_reading {
+                talk.fetch(0, 3, 3, &[]);
+            }
+            let topic = text("Topics.Name", "orders");
+            let request = [topic.clone(), int("GenerationIdOrMemberEpoch", -1)];
+            talk.group(
+                50000,
+                ("OffsetCommit", 7),
+                &request,
+                &[topic, int("Topics.Partitions.ErrorCode", 25)],
+            );
+            talk.action("request-refused")
+        };
+        assert_eq!(
+            [false, true].map(|is_reading| action(is_reading).contains("reset its offsets")),
+            [true, false]
+        );
+    }
 
     #[test]
     fn any_final_error_but_no_regular_answer() {

@@ -230,6 +230,10 @@ impl Observer for State {
                 Gap { start, length: base.saturating_sub(start), taken }
             });
             let Some(twin) = writer.acknowledged(&attempt, now, base, gap) else { continue };
+            // Two leaders have acknowledged the same offset, so no log has both attempts.
+            if twin.offset.is_some_and(|offset| offset.abs_diff(base) < u64::from(twin.records)) {
+                continue;
+            }
             // A batch that the capturer missed leaves the same gap in the offsets.
             let is_certain =
                 attempt.twin.is_some() || cluster.coverage().has_all_messages(exchange.client, end_time, now);
@@ -340,7 +344,8 @@ impl Content {
 }
 
 impl Writer {
-    /// Notes that an attempt was written at `base`. Returns the other attempt, if that may have been written too.
+    /// Notes that an attempt was written at `base`. Returns the other attempt, if that may have been written
+    /// too.
     fn acknowledged(
         &mut self,
         attempt: &Attempt,
@@ -387,6 +392,12 @@ impl Writer {
     }
 }
 
+/// Whether a truncation can have removed one of two copies.
+fn is_lost(partition: PartitionKey, offsets: [i64; 2], cluster: &Cluster) -> bool {
+    let mut truncations = cluster.history(partition).into_iter().flat_map(|history| history.truncations());
+    truncations.any(|lost| offsets.iter().any(|offset| (lost.offset..lost.end).contains(offset)))
+}
+
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     for ((client, topic), found) in state.found.iter() {
@@ -407,7 +418,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                  out why the first attempt was not acknowledged in time.",
 );
         }
-        match found.offsets {
+        match found
+            .offsets
+            .filter(|(partition, first, second)| !is_lost(*partition, [*first, *second], cluster))
+        {
             Some((partition, first, second)) => finding
                 .and(format!(
                     "the first duplicate is at offsets {first} and {second} of {}",
@@ -464,6 +478,22 @@ mod tests {
             talk.found().contains(&("retry-duplicates", 1))
         };
         assert!(is_found(5) && !is_found(3));
+    }
+
+    #[test]
+    fn two_attempts_at_one_offset_are_not_in_one_log() {
+        let is_found = |offset: i64| {
+            let mut talk = checked();
+            let batch = [(RECORDS, records(2, 20, |_| {}))];
+            let first = talk.send_records(50000, &batch);
+            talk.wait(3000);
+            talk.broker = (3, 9092);
+            let retry = talk.send_records(50001, &batch);
+            talk.confirm(50000, first, &[int("Responses.PartitionResponses.BaseOffset", offset)]);
+            talk.confirm(50001, retry, &[int("Responses.PartitionResponses.BaseOffset", 41)]);
+            talk.details().iter().any(|(_, detail)| detail.contains("the first duplicate is at"))
+        };
+        assert!(is_found(39) && !is_found(41));
     }
 
     #[test]

@@ -41,7 +41,10 @@ pub(super) fn report(report: &mut Report<'_>) {
         let cluster = report.cluster;
         let finding = report.add_failure(&KIND, &failure).and(format!("first from {}", failure.broker));
         finding.severity = severity;
-        if let Some(&partition) = failure.partitions.first() {
+        // A commit names partitions too, but goes to the coordinator of its group.
+        if let Some(&partition) = failure.partitions.first()
+            && failure.code != NOT_COORDINATOR
+        {
             explain(finding, &failure, partition, cluster);
         }
         if severity == Info {
@@ -76,6 +79,32 @@ fn explain(finding: &mut Finding, failure: &Failure, partition: PartitionKey, cl
 #[cfg(test)]
 mod tests {
     use crate::analysis::findings::testing::*;
+
+    #[test]
+    fn the_leader_of_a_partition_does_not_explain_a_refused_commit() {
+        let names_leader = |ask: fn(&mut Talk)| {
+            let mut talk = checked();
+            talk.replicas((2, 0), &[1, 2], &[1, 2], &[]);
+            let details = talk.repeat(12, 1000, |talk, _| ask(talk)).details();
+            details
+                .iter()
+                .find(|(id, _)| *id == "wrong-broker")
+                .unwrap()
+                .1
+                .contains("the leader of orders-0 is")
+        };
+        assert!(names_leader(|talk| talk.produce(50000, 1, 6)));
+        assert!(!names_leader(|talk| {
+            let topic = text("Topics.Name", "orders");
+            let request = [topic.clone(), text("MemberId", "member-1")];
+            talk.group(
+                50000,
+                ("OffsetCommit", 7),
+                &request,
+                &[topic, int("Topics.Partitions.ErrorCode", 16)],
+            );
+        }));
+    }
 
     #[test]
     fn these_errors_matter_only_if_they_are_repeated() {
