@@ -15,6 +15,8 @@ mod truncation;
 
 use std::ops::Range;
 
+use foldhash::HashSet;
+
 pub use elections::{LeaderChange, Verdict};
 pub use followers::{Behind, Fetcher, FetcherKey, Follower};
 pub use leaders::Period;
@@ -84,7 +86,8 @@ impl PartitionHistory {
         self.leaders.changes()
     }
 
-    /// Whether another replica can have been the leader after a message, in an epoch that the capture does not show.
+    /// Whether another replica can have been the leader after a message, in an epoch that the capture does
+    /// not show.
     pub fn may_lack_leader_since(&self, message: Stamp) -> bool {
         let mut steps = self.periods().windows(2).filter(|pair| pair[1].first.number > message.number);
         steps.any(|pair| {
@@ -171,7 +174,8 @@ impl Entry<'_> {
         if is_missing {
             self.history.delete();
         }
-        // The ISR has become too small, so the replica that left it last is eligible, whatever was committed before.
+        // The ISR has become too small, so the replica that left it last is eligible, whatever was committed
+        // before.
         if matches!(code, NOT_ENOUGH_REPLICAS | NOT_ENOUGH_REPLICAS_AFTER_APPEND) {
             self.history.leaders.eligibility.commit = None;
         }
@@ -212,7 +216,8 @@ impl Cluster {
     pub(super) fn add_to_histories(&mut self, exchange: &Exchange, frame: &[u8]) {
         self.changes.clear();
         if let Details::Metadata(metadata) = &exchange.details {
-            return metadata.topics.iter().for_each(|topic| self.add_listing(topic, exchange));
+            let partial = partial_listings(exchange);
+            return metadata.topics.iter().for_each(|topic| self.add_listing(topic, &partial, exchange));
         }
         // Without its request, nothing says what a response came after.
         if exchange.response.is_none_or(|response| response.number == exchange.request.number) {
@@ -262,7 +267,12 @@ impl Cluster {
         }
     }
 
-    fn add_listing(&mut self, metadata: &TopicMetadata, exchange: &Exchange) {
+    fn add_listing(
+        &mut self,
+        metadata: &TopicMetadata,
+        partial: &HashSet<PartitionKey>,
+        exchange: &Exchange,
+    ) {
         let topic = metadata.topic;
         if metadata.status == Status::Succeeded {
             let has_eligible = self.has_eligible_replicas(exchange.broker);
@@ -270,6 +280,14 @@ impl Cluster {
                 if let Some(mut entry) = self.entry(PartitionKey { topic, index: *index }) {
                     if let Some(has_eligible) = has_eligible {
                         entry.history.leaders.eligibility.is_off = !has_eligible;
+                    }
+                    if partial.contains(&entry.partition) {
+                        entry.add_period(
+                            &Replicas { leader: replicas.leader, ..Replicas::default() },
+                            false,
+                            exchange,
+                        );
+                        continue;
                     }
                     entry.add_period(replicas, true, exchange);
                     if let Some(period) = entry.history.leaders.periods.last_mut() {
@@ -292,7 +310,8 @@ impl Cluster {
     }
 
     fn add_fetched(&mut self, fetch: &Fetch, frame: &[u8], witness: &Witness<'_>) {
-        // Any replica answers a consumer, with or without a rack, and checks its epoch as the leader does (KIP-392).
+        // Any replica answers a consumer, with or without a rack, and checks its epoch as the leader does
+        // (KIP-392).
         let needs_leader =
             fetch.replica.is_some() || fetch.is_share || witness.exchange.version < FOLLOWER_FETCHING;
         for row in fetch.partitions.iter().filter(|row| row.status != Status::Unknown) {
@@ -366,6 +385,19 @@ impl Cluster {
             entry.add_to_log(|log, leaders, account| log.end_epoch(end, witness, leaders, account));
         }
     }
+}
+
+/// The partitions whose lists lack the replicas that are down. Version 0 of Metadata has an error instead of
+/// those.
+fn partial_listings(exchange: &Exchange) -> HashSet<PartitionKey> {
+    if exchange.version > 0 {
+        return HashSet::default();
+    }
+    exchange
+        .errors
+        .iter()
+        .filter_map(|error| Some(PartitionKey { topic: error.topic?, index: error.partition? }))
+        .collect()
 }
 
 /// The number of errors of a response that are searched for each of its partitions, which bounds the time. A refused

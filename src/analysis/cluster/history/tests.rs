@@ -400,3 +400,24 @@ fn a_listing_without_an_epoch_keeps_the_known_one_only_if_nothing_has_changed() 
     assert_eq!(epochs(&[1, 2]), [Some(0)]);
     assert_eq!(epochs(&[1]), [Some(0), None]);
 }
+
+#[test]
+fn a_replica_that_version_0_leaves_out_is_not_being_added_later() {
+    let is_added = |error: i64| {
+        let mut world = World::new(0);
+        let only_leader = Value::Array(vec![Value::Int(1)]);
+        let response = [
+            text("Topics.Name", "orders"),
+            int("Topics.Partitions.ErrorCode", error),
+            int("Topics.Partitions.LeaderId", 1),
+            ("Topics.Partitions.ReplicaNodes", only_leader.clone()),
+            ("Topics.Partitions.IsrNodes", only_leader),
+        ];
+        world.in_sync = vec![0];
+        world.ask("shop", ("Metadata", 0), &[], &response);
+        world.metadata();
+        let Table::Leaders(periods) = world.talk.table() else { panic!("another table") };
+        periods.iter().flat_map(|row| &row.counts.replicas).any(|replica| replica.is_being_added)
+    };
+    assert!(is_added(0) && !is_added(9));
+}
