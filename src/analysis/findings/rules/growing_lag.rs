@@ -71,10 +71,6 @@ impl Observer for State {
         State { logs: Rows::new(budget), positions: Rows::new(budget), transfers: Transfers::new(budget) }
     }
 
-    fn fetched(&mut self, exchange: &Exchange, _: &Fetch, _: &Cluster) {
-        self.transfers.add(exchange);
-    }
-
     fn produced(&mut self, exchange: &Exchange, produce: &Produce, _: &Cluster) {
         for sent in produce.partitions.iter().filter(|sent| sent.status == Status::Succeeded) {
             if let Some((log, base)) = self.logs.get_mut(sent.partition).zip(sent.base_offset) {
@@ -112,6 +108,7 @@ impl Observer for State {
     }
 
     fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
+        self.transfers.add(exchange);
         let Details::ListOffsets(list) = &exchange.details else { return };
         for row in &list.partitions {
             if let (Listed::LATEST, Some(end)) = (row.timestamp, row.offset) {
@@ -420,6 +417,13 @@ impl Lagging<'_> {
                 .advise(super::consumer_stopped::remedy(novelty.change));
         } else if let Some(cause) = cause.filter(|_| consumed > 0.0) {
             finding.and(cause.clause).advise(cause.action);
+        } else if matches!(laggard, Laggard::Group(_))
+            && transfers.is_slow(read.position.connection, &evidence)
+        {
+            finding.and("its commits spend most of that time on the network").lacks_cause(
+                "If the application waits for each commit, the network limits it. Otherwise look at the time that \
+                 processing takes.",
+            );
         } else if consumed * STALLED < arriving {
             finding.lacks_cause("The consumer has stalled. Look for a blocked thread, a paused partition, or a record that it cannot process.");
         } else if load == Load::Topics && matches!(laggard, Laggard::Group(_)) {
@@ -543,6 +547,30 @@ mod tests {
         };
         assert!(action(2900).starts_with("The network limits"));
         assert!(action(100).starts_with("Make processing faster"));
+    }
+
+    #[test]
+    fn processing_is_not_blamed_while_commits_wait_for_the_network() {
+        let action = |acknowledgment: i64| {
+            let talk = checked().repeat(8, 0, |talk, round| {
+                talk.list_offset(-1, 30 * i64::from(round));
+                let topic = text("Topics.Name", "orders");
+                let offset = int("Topics.Partitions.CommittedOffset", round.into());
+                let id = talk.request(
+                    50000,
+                    "OffsetCommit",
+                    7,
+                    &[text("GroupId", "billing"), topic.clone(), offset],
+                );
+                talk.wait(acknowledgment);
+                talk.acknowledge(50000, false, 512);
+                talk.response(50000, "OffsetCommit", 7, &[topic], id);
+                talk.wait(2000 - acknowledgment);
+            });
+            let lag = talk.findings().into_iter().find(|found| found.kind.id == "growing-lag").unwrap();
+            lag.detail.contains("on the network")
+        };
+        assert_eq!([1900, 10].map(action), [true, false]);
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! The time that Fetch responses spend on the wire.
+//! The time that the fetches and commits of consumers spend on the wire.
 
 use super::super::prelude::*;
 use super::cause::Cause;
@@ -31,7 +31,12 @@ impl Transfers {
     }
 
     pub fn add(&mut self, exchange: &Exchange) {
-        let duration = exchange.response_transfer.on_wire();
+        let duration = match &exchange.details {
+            Details::Fetch(_) => exchange.response_transfer.on_wire(),
+            // A commit fits into one packet, whose delay only shows in its acknowledgment.
+            Details::Commit(_) => exchange.timing().map_or(0, |timing| timing.unacknowledged),
+            _ => return,
+        };
         let response = exchange.last();
         if duration >= NOTICEABLE
             && let Some(end) = response.time
@@ -41,6 +46,11 @@ impl Transfers {
             add(&mut totals.nanoseconds, times, duration);
             add(&mut totals.bytes, times, response.size.into());
         }
+    }
+
+    /// Whether the network took most of the time of a lag on a connection.
+    pub fn is_slow(&self, connection: u64, lag: &Evidence) -> bool {
+        self.limit(connection, lag).is_some()
     }
 
     /// The network as the cause of a lag, if it kept a connection busy for most of that time.

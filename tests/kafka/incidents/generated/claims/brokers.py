@@ -154,6 +154,7 @@ def is_pending(claim: Claim) -> None:
 @says("broker-frozen", r"TCP acknowledges requests just as late")
 @says("replica-behind", r"the transfer of its responses takes most of the time")
 @says("growing-lag", r"the transfer of its Fetch responses takes \d+% of that time, .*")
+@says("growing-lag", r"its commits spend most of that time on the network")
 def is_on_network(claim: Claim) -> None:
     claim.blame(slow_links(claim), "the network was fast")
 
