@@ -26,7 +26,7 @@ pub(super) fn length(range: &Range<i64>) -> u64 {
 impl OffsetRanges {
     pub(super) const EMPTY: OffsetRanges = OffsetRanges { listed: Intervals::EMPTY, unlisted: 0, extra: 0 };
 
-    /// The highest 32 ranges, in ascending order.
+    /// The listed ranges, in ascending order. A table lists the highest 32.
     pub fn ranges(&self) -> &[Range<i64>] {
         self.listed.all()
     }
@@ -92,7 +92,8 @@ impl OffsetRanges {
         if let Some(first) = other.ranges().first().filter(|_| other.unlisted > 0) {
             self.remove(i64::MIN..first.start);
         }
-        other.ranges().iter().for_each(|range| self.remove(range.clone()));
+        let Some(start) = self.ranges().first().map(|first| first.start) else { return };
+        other.within(start..self.end().unwrap_or(start)).for_each(|range| self.remove(range));
     }
 
     /// Makes room for another range if the budget allows, so that none becomes unlisted.

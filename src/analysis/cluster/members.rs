@@ -11,10 +11,15 @@ use hashbrown::Equivalent;
 use super::{ClientKey, Cluster, GroupKey, table};
 use crate::analysis::Protocol;
 use crate::analysis::events::{Details, Exchange, MemberAction, Membership, Stamp};
-use crate::analysis::periods::between;
+use crate::analysis::periods::{SECOND, between};
 use crate::capture::Time;
 use crate::protocol::error_codes::{REBALANCE_IN_PROGRESS, UNKNOWN_MEMBER_ID};
 use crate::support::budget::{Budget, HeapSize, Table};
+
+/// Members that vanish without leaving are what a slow rebalance waits for, so they are kept unless there are this many.
+const CROWD: usize = 1024;
+/// Twice the longest session that brokers allow by default.
+const VANISHED: i64 = 3600 * SECOND;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct MemberKey {
@@ -36,6 +41,8 @@ impl MemberKey {
 #[derive(Clone, Copy, Debug)]
 pub struct Sender {
     pub key: MemberKey,
+    /// The time of its first request.
+    pub since: Option<Time>,
     pub standing: Standing,
     pub presence: Option<Presence>,
 }
@@ -70,6 +77,9 @@ pub struct Presence {
 
 struct Member {
     id: Option<Arc<str>>,
+    /// The times of its first and its last request.
+    since: Option<Time>,
+    until: Option<Time>,
     /// The connection of its last request.
     connection: u64,
     standing: Standing,
@@ -100,6 +110,8 @@ pub(super) struct Members {
     /// The member that has used each connection last.
     by_connection: Table<u64, MemberKey>,
     sender: Option<Sender>,
+    /// The number of members from which on those that have vanished are forgotten.
+    crowd: usize,
 }
 
 impl Cluster {
@@ -116,7 +128,13 @@ impl Cluster {
 
 impl Members {
     pub fn new(budget: &Budget) -> Members {
-        Members { all: table(budget), by_id: table(budget), by_connection: table(budget), sender: None }
+        Members {
+            all: table(budget),
+            by_id: table(budget),
+            by_connection: table(budget),
+            sender: None,
+            crowd: CROWD,
+        }
     }
 
     pub fn add_request(&mut self, exchange: &Exchange) {
@@ -161,9 +179,18 @@ impl Members {
         }
     }
 
+    fn forget_vanished(&mut self, now: Option<Time>) {
+        if self.all.len() < self.crowd {
+            return;
+        }
+        self.all.retain(|_, member| between(member.until, now) < VANISHED);
+        self.by_id.retain(|_, key| self.all.get(key).is_some());
+        self.crowd = CROWD.max(2 * self.all.len());
+    }
+
     fn describe(&self, key: MemberKey) -> Option<Sender> {
         let member = self.all.get(&key)?;
-        Some(Sender { key, standing: member.standing, presence: member.presence })
+        Some(Sender { key, since: member.since, standing: member.standing, presence: member.presence })
     }
 
     /// Finds or adds the member of an exchange, and makes it the sender.
@@ -201,18 +228,29 @@ impl Members {
     /// `id` is empty if the member has none yet.
     fn find_or_add(&mut self, exchange: &Exchange, group: GroupKey, id: &str) -> Option<MemberKey> {
         let connection = exchange.connection;
+        let now = exchange.request.time;
         let key = match self.with_id(group, id) {
             Some(key) => key,
             None => {
+                self.forget_vanished(now);
                 let earlier = self.on_connection(exchange, group).filter(|key| self.can_continue(*key, id));
                 let key = earlier.unwrap_or(MemberKey { group, first_request: exchange.request.number });
-                let new = Member { id: None, connection, standing: Standing::Unknown, presence: None };
+                let new = Member {
+                    id: None,
+                    since: now,
+                    until: now,
+                    connection,
+                    standing: Standing::Unknown,
+                    presence: None,
+                };
                 self.all.get_or_insert_with(&key, || (key, new))?;
                 self.set_id(key, id);
                 key
             }
         };
-        self.all.get_mut(&key)?.connection = connection;
+        let member = self.all.get_mut(&key)?;
+        member.connection = connection;
+        member.until = member.until.max(now);
         self.by_connection.insert(connection, key);
         Some(key)
     }

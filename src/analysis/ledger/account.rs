@@ -78,7 +78,7 @@ pub struct ReaderAccount {
     /// The client that fetched last, or else the first that committed.
     pub client: ClientKey,
     /// The member that has looked up or committed its offset last.
-    pub(super) member: Option<MemberKey>,
+    pub member: Option<MemberKey>,
     /// Whether any of its messages matches the filter.
     pub is_selected: bool,
     /// Whether consumers that the capture cannot tell apart share it. Its imbalances then mean nothing.

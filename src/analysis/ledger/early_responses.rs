@@ -18,12 +18,16 @@ impl Ledger {
             return;
         }
         // A consumer has one request at a time at a broker. So a second such response means that requests were lost.
-        let is_first = self.take_early_response(exchange.connection).is_none();
-        if !is_first || !cluster.coverage().is_whole(exchange.connection) || !self.memory.take(frame.len()) {
+        if self.early_responses.get(&exchange.connection).is_some() {
+            self.take_early_response(exchange.connection);
+            self.early_responses.insert(exchange.connection, None);
+            return;
+        }
+        if !cluster.coverage().is_whole(exchange.connection) || !self.memory.take(frame.len()) {
             return;
         }
         let early = EarlyResponse { exchange: Box::new(exchange.clone()), frame: frame.to_vec() };
-        if !self.early_responses.insert(exchange.connection, early) {
+        if !self.early_responses.insert(exchange.connection, Some(early)) {
             self.memory.release(frame.len());
         }
     }
@@ -32,7 +36,7 @@ impl Ledger {
         if self.early_responses.is_empty() {
             return None;
         }
-        let early = self.early_responses.remove(&connection)?;
+        let early = self.early_responses.remove(&connection).flatten()?;
         self.memory.release(early.frame.len());
         Some(early)
     }

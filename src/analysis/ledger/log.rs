@@ -66,8 +66,14 @@ impl Log {
 impl Ledger {
     /// The index of a log. A topic that was created again starts with empty books.
     pub(super) fn open_log(&mut self, partition: PartitionKey, cluster: &Cluster) -> Option<usize> {
-        let (key, incarnation) = (partition, cluster.topic(partition.topic)?.incarnation);
-        let index = self.logs.index_or_insert_with(&key, || (key, Log { incarnation, ..Log::default() }))?;
+        let incarnation = cluster.topic(partition.topic)?.incarnation;
+        let index = match self.logs.index(&partition) {
+            Some(index) => index,
+            None if !self.has_room() => return None,
+            None => self
+                .logs
+                .index_or_insert_with(&partition, || (partition, Log { incarnation, ..Log::default() }))?,
+        };
         let log = self.logs.at_mut(index);
         if std::mem::replace(&mut log.incarnation, incarnation) != incarnation {
             (log.start, log.end, log.written, log.writes) = Default::default();

@@ -51,8 +51,8 @@ pub struct Ledger {
     transits: Table<(Reader, (TopicKey, ClientKey)), Transit>,
     /// The accounts with a commit in each open transaction.
     uncommitted: Table<TransactionKey, Vec<AccountKey>>,
-    /// By connection.
-    early_responses: Table<u64, early_responses::EarlyResponse>,
+    /// By connection. `None` if it has had several.
+    early_responses: Table<u64, Option<early_responses::EarlyResponse>>,
     /// What those own, and the ranges of readers that jump often.
     memory: Account,
     news: Vec<Entry>,
@@ -154,6 +154,16 @@ impl Ledger {
             news: Vec::new(),
             budget: budget.clone(),
         }
+    }
+
+    /// Whether another log or account may be opened. They are large, and would leave no room for the exchanges and the
+    /// rows from which all tables are made.
+    fn has_room(&self) -> bool {
+        let has_room = self.budget.available(Share::Tables) > self.budget.limit(Share::Tables) / 4;
+        if !has_room {
+            self.budget.report(INCOMPLETE);
+        }
+        has_room
     }
 
     /// Forgets the changes by the last event.

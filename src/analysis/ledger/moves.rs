@@ -48,7 +48,7 @@ pub struct Move {
     pub reason: StartReason,
     /// Whether the client has looked up the offset of its group first, as after a start or a rebalance.
     pub has_resumed: bool,
-    /// The member that has resumed, if it had the partition before too. It then was a rebalance and no restart.
+    /// The member that has resumed, if it had the partition before too. It then was no restart.
     pub same_member: Option<MemberKey>,
     /// Whether the group had none.
     pub lacks_commit: bool,

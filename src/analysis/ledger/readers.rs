@@ -172,8 +172,11 @@ impl Ledger {
         client: ClientKey,
         cluster: &Cluster,
     ) -> Option<AccountKey> {
-        let (log, key) =
-            (self.open_log(partition, cluster)?, AccountKey(self.accounts.len().try_into().ok()?));
+        let log = self.open_log(partition, cluster)?;
+        if !self.has_room() {
+            return None;
+        }
+        let key = AccountKey(self.accounts.len().try_into().ok()?);
         let is_added =
             self.accounts.insert((reader, partition), ReaderAccount::new(key, reader, partition, client));
         self.logs.at_mut(log).accounts.extend(is_added.then_some(key));

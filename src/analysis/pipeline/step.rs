@@ -150,12 +150,13 @@ impl Labeled<'_> {
         } else {
             cluster.add_outcome(exchange, &self.frame);
         }
-        match self.stage {
-            _ if !emit.needs_ledger() => {}
-            Stage::Requested => ledger.add_request(exchange, cluster),
-            Stage::Completed => ledger.add_outcome(exchange, &self.frame, cluster),
-            Stage::Unmatched => ledger.add_unmatched(exchange, &self.frame, cluster),
-            Stage::Skipped => {}
+        if emit.needs_ledger() {
+            match self.stage {
+                Stage::Requested => ledger.add_request(exchange, cluster),
+                Stage::Completed => ledger.add_outcome(exchange, &self.frame, cluster),
+                Stage::Unmatched => ledger.add_unmatched(exchange, &self.frame, cluster),
+                Stage::Skipped => {}
+            }
         }
         match self.stage {
             Stage::Requested => emit.event(&Event::Requested(exchange, &self.frame), cluster, ledger),

@@ -22,7 +22,7 @@ use super::Api;
 use super::cluster::{ClientKey, Cluster, GroupKey, TopicKey};
 use super::connections::{ConnectionHistories, ConnectionHistory};
 use super::events::{self, Details, Exchange, Outcome, Stamp};
-use super::ledger::{Entry, Ledger};
+use super::ledger::{Entry, Ledger, Move};
 use super::names::short;
 use super::omissions::Omissions;
 use super::pipeline::{EventReceiver, EventSink, Patience};
@@ -30,7 +30,7 @@ use crate::capture::tcp::Opening;
 use crate::capture::{
     CaptureNote, ClosedConnection, Endpoint, Filter, Message, Note, SessionSink, Side, Sink, Time, TopicNames,
 };
-use crate::protocol::api_keys::{JOIN_GROUP, SASL_AUTHENTICATE};
+use crate::protocol::api_keys::{FETCH, JOIN_GROUP, SASL_AUTHENTICATE};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
 use crate::support::budget::{Budget, HeapSize, Table};
@@ -294,8 +294,16 @@ impl Teller<'_> {
             (*lacks_group && is_member || selection.wants(exchange, cluster))
                 .then_some((account.partition, step))
         });
-        let steps = Sentences { exchange, api: "", cluster, selection }.moves(moves);
-        self.tell(steps, exchange, cluster);
+        // A request also reveals where the response before it began, if the capture lacks the request of that.
+        let is_early = |step: &Move| exchange.api == FETCH && step.request.number < exchange.request.number;
+        let (early, own): (Vec<_>, Vec<_>) = moves.partition(|(_, step)| is_early(step));
+        let response = early.first().map(|(_, step)| Exchange { request: step.request, ..exchange.clone() });
+        let sentences = Sentences { exchange, api: "", cluster, selection };
+        let [early, own] = [early, own].map(|moves| sentences.moves(moves.into_iter()));
+        if let Some(response) = response {
+            self.tell(early, &response, cluster);
+        }
+        self.tell(own, exchange, cluster);
     }
 
     /// Notes the topics that a member of a selected group reads.

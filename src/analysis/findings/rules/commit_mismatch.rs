@@ -9,7 +9,7 @@ pub(super) static KIND: Kind = Kind {
     title: "Commits do not match what the consumer got",
     when: "Three commits of a group are ahead of the records that it has received, or go backward without a \
            seek. One backward commit is enough if the group then continues there. Or no commit is exact, most are one \
-           too low, and the last one stays so or repeats its record. That is info until a record is repeated.",
+           too low, and that recurs ten times or repeats a record twice. It is info until a record is repeated.",
     why: "After a restart or a rebalance, the group continues at its commit. A commit that is too high loses \
           records, and one that is too low repeats them.",
     action: "Commit the offset of the last processed record plus one, for each partition. A higher offset loses \
@@ -69,8 +69,8 @@ struct ShortCommits {
     is_further_behind: bool,
     /// The number of times that it has resumed at such a commit, and got its record again.
     repeats: u64,
-    /// Whether the last of them was in a rebalance, while the member kept running.
-    is_by_rebalance: bool,
+    /// Whether the member kept running at the last of them.
+    is_by_same_member: bool,
 }
 
 impl ShortCommits {
@@ -144,7 +144,7 @@ impl Observer for State {
                     let Mismatch { committed, expected, .. } = commits.short.by_one;
                     if step.to == committed && step.from == Some(expected) {
                         commits.short.repeats += 1;
-                        commits.short.is_by_rebalance = step.same_member.is_some();
+                        commits.short.is_by_same_member = step.same_member.is_some();
                     }
                 }
             }
@@ -221,11 +221,13 @@ fn report_short_commits(state: &State, report: &mut Report<'_>) {
         if evidence.count < COMMITS || further_behind >= evidence.count || has_rival(&found) {
             continue;
         }
-        // A consumer that is killed while it processes its last record gets that again too, but only once.
-        let needed = if further_behind == 0 { 1 } else { 2 };
-        let repeats = found.parts.iter().find(|(_, short)| short.repeats >= needed);
-        let proof = repeats.or(found.parts.iter().find(|(account, short)| short.is_final(account, ledger)));
-        let Some((account, short)) = proof.or(found.parts.iter().find(|(_, short)| short.since.is_some()))
+        let repeats = found.parts.iter().find(|(_, short)| short.repeats > 0);
+        let sign = repeats.or(found.parts.iter().find(|(account, short)| short.is_final(account, ledger)));
+        // A record that takes long, or a kill in the middle of one, gives such a sign too, but only once.
+        let is_beyond_chance = evidence.count >= BEYOND_CHANCE && further_behind == 0;
+        let is_proven =
+            sign.is_some() && is_beyond_chance || found.parts.iter().any(|(_, short)| short.repeats > 1);
+        let Some((account, short)) = sign.or(found.parts.iter().find(|(_, short)| short.since.is_some()))
         else {
             continue;
         };
@@ -234,19 +236,23 @@ fn report_short_commits(state: &State, report: &mut Report<'_>) {
             "{committed} of {}, instead of the next offset, {expected}",
             cluster.partition_name(account.partition)
         );
-        let detail = if proof.is_some() {
+        let detail = if is_proven {
             format!("its commits are off by one: it commits the offset of the last record, {offsets}")
-        } else if evidence.count >= BEYOND_CHANCE && further_behind == 0 {
+        } else if is_beyond_chance {
             format!("each of its commits leaves out the last record that it got, such as {offsets}")
         } else {
             continue;
         };
         let finding =
             report.add_imbalance(&KIND, &found, &evidence, detail).fact("committed", committed).standing();
-        if let Some((_, short)) = repeats {
-            let occasion = if short.is_by_rebalance { "a rebalance" } else { "a restart or a rebalance" };
-            finding.and(format!("it got that record again after {occasion}"));
-        } else if proof.is_some() {
+        if is_proven && let Some((_, short)) = repeats {
+            let occasion = if short.is_by_same_member {
+                "when it went back to that commit"
+            } else {
+                "after a restart or a rebalance"
+            };
+            finding.and(format!("it got that record again {occasion}"));
+        } else if is_proven {
             finding.and("it gets that record again after each restart").rate(Info, true);
         } else {
             finding.rate(Info, true).lacks_cause(
@@ -313,17 +319,31 @@ mod tests {
 
     #[test]
     fn commits_are_off_by_one_only_if_the_last_one_stays_so() {
-        at_rest(behind(&[1; 4]), 40).assert_cause(
+        at_rest(behind(&[1; 12]), 120).assert_cause(
             "commit-mismatch",
             Info,
-            "off by one: it commits the offset of the last record, 39 of orders-0, instead of the next offset, 40",
+            "off by one: it commits the offset of the last record, 119 of orders-0, instead of the next offset, 120",
         );
         // The consumer can be busy with that record each time.
-        assert_eq!(behind(&[1; 4]).found(), []);
+        assert_eq!([behind(&[1; 4]).found(), at_rest(behind(&[1; 4]), 40).found()], [[], []]);
         let always = behind(&[1; 12]).findings().remove(0);
         assert!(
             !always.detail.contains("off by one") && always.action.starts_with("The capture does not show")
         );
+    }
+
+    #[test]
+    fn one_kill_in_the_middle_of_a_record_proves_nothing() {
+        let is_found = |restarts: i64| {
+            let mut talk = behind(&[1; 3]);
+            for end in (3..3 + restarts).map(|round| 10 * round) {
+                talk.look_up(end - 1);
+                talk.fetch(end - 1, 11, end + 10, &[]);
+                talk.commit(end + 9);
+            }
+            talk.found().iter().any(|(id, _)| *id == "commit-mismatch")
+        };
+        assert_eq!([1, 2].map(is_found), [false, true]);
     }
 
     #[test]

@@ -37,8 +37,8 @@ pub(super) struct State {
     repeats: Rows<(AccountKey, Cause), Repeats>,
     shares: Rows<GroupKey, Locks>,
     newcomers: Rows<GroupKey, Newcomer, 0>,
-    /// The time of the last assignment of each client.
-    assigned: Rows<ClientKey, Option<Time>, 0>,
+    /// The time of the last assignment of each member.
+    assigned: Rows<MemberKey, Option<Time>, 0>,
 }
 
 /// The new member for which the current generation of a group began, or the next one will.
@@ -81,6 +81,16 @@ enum Cause {
     Other,
 }
 
+/// What made a reader look up its committed offset.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+enum Occasion {
+    #[default]
+    RestartOrRebalance,
+    Rebalance,
+    /// The member kept running and kept its assignment. Applications go back like that after an error.
+    Unknown,
+}
+
 #[derive(Default)]
 struct Repeats {
     returns: Evidence,
@@ -91,8 +101,8 @@ struct Repeats {
     /// The new records between the returns, and those since the last one.
     new: u64,
     newest: u64,
-    /// Whether the last return was that of a member that kept running, and the member that it made room for.
-    is_rebalance: bool,
+    occasion: Occasion,
+    /// The member that the last return made room for.
     newcomer: Option<Newcomer>,
 }
 
@@ -108,12 +118,15 @@ impl Observer for State {
     }
 
     fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster) {
-        if member.assigned().is_some() {
-            self.assigned.set(exchange.client, exchange.last().time);
+        let Some(&Sender { key, .. }) = cluster.sender() else { return };
+        if member.action == MemberAction::Leaves {
+            self.assigned.remove(key);
+        } else if member.assigned().is_some() {
+            self.assigned.set(key, exchange.last().time);
         }
-        let (MemberAction::Joins, Some(&Sender { key, .. })) = (member.action, cluster.sender()) else {
+        if member.action != MemberAction::Joins {
             return;
-        };
+        }
         if member.is_new && key.begins_with(exchange) {
             let only_topic = match member.member.subscription.as_deref() {
                 Some(&[topic]) => Some(topic),
@@ -156,15 +169,22 @@ impl Observer for State {
     fn booked(&mut self, entry: &Entry, exchange: &Exchange, ledger: &Ledger) {
         match entry {
             Entry::Moved(key, step) if step.from > Some(step.to) => {
-                let cause = cause(step, self.follows_assignment(ledger.account(*key), step));
+                let is_just_assigned = self.follows_assignment(ledger.account(*key), step);
+                let cause = cause(step, is_just_assigned);
                 self.causes.set(*key, cause);
-                let newcomer = step.same_member.and_then(|member| {
+                let occasion = match step.same_member {
+                    None => Occasion::RestartOrRebalance,
+                    Some(_) if is_just_assigned => Occasion::Rebalance,
+                    Some(_) => Occasion::Unknown,
+                };
+                let rebalanced = if occasion == Occasion::Rebalance { step.same_member } else { None };
+                let newcomer = rebalanced.and_then(|member| {
                     self.newcomers
                         .get(member.group)
                         .filter(|new| new.key != member && new.generation.is_some())
                 });
                 self.repeats.update((*key, cause), |repeats| {
-                    repeats.is_rebalance = step.same_member.is_some();
+                    repeats.occasion = occasion;
                     repeats.newcomer = newcomer.copied();
                     let newest = std::mem::take(&mut repeats.newest);
                     repeats.new +=
@@ -197,7 +217,9 @@ impl Observer for State {
 impl State {
     /// Whether a return is the first since an assignment that came just now, while the reader was at work.
     fn follows_assignment(&self, account: &ReaderAccount, step: &Move) -> bool {
-        let Some(&assigned) = self.assigned.get(account.client) else { return false };
+        let Some(&assigned) = account.member.and_then(|member| self.assigned.get(member)) else {
+            return false;
+        };
         let cause = self.causes.get(account.key);
         let last_return = cause.and_then(|cause| self.repeats.get((account.key, *cause))?.returns.last());
         let start = account.start.and_then(|start| start.request.time);
@@ -265,7 +287,11 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let new = found.sum(|_, repeats| repeats.new).max(1);
         let is_discarded = found.sum(|_, repeats| repeats.advances) >= RETURNS
             && records >= DISCARDED.max(DISCARDED_EACH * new);
-        let occasion = if first.is_rebalance { "a rebalance" } else { "a restart or a rebalance" };
+        let occasion = match first.occasion {
+            Occasion::RestartOrRebalance => "after a restart or a rebalance ",
+            Occasion::Rebalance => "after a rebalance ",
+            Occasion::Unknown => "",
+        };
         match cause {
             Cause::NoCommit if found.parts.iter().any(|(one, _)| one.has_tried_to_commit) => {
                 finding.and("it had no committed offset yet, so it started from the beginning again").rate(Info, true)
@@ -282,7 +308,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 .rate(Info, true)
                 .advise("Unless it rebuilds its state that way, remove the seek that follows each assignment."),
             Cause::OldCommit => finding
-                .and(format!("after {occasion} it went back to its committed offset, {} in partition {}", first.offset, account.partition.index))
+                .and(format!("{occasion}it went back to its committed offset, {} in partition {}", first.offset, account.partition.index))
                 .rate(Info, true),
             Cause::Rival => {
                 let names = BTreeSet::from_iter([account.client].into_iter().chain(account.exceptions().rival));
@@ -388,12 +414,19 @@ mod tests {
                 &[text("MemberId", "member-2"), int("GenerationId", 2)],
             );
             talk.join("member-1", 2);
+            talk.assign(Some("orders"));
         };
         let [(_, detail)] = &one_again(0, 50000, second_joins)[..] else { panic!("not one finding") };
         assert!(
             detail.contains("after a rebalance it went back") && detail.ends_with("only to refunds"),
             "{detail}"
         );
+        // Much later, it is the application that goes back.
+        let seeks = one_again(0, 50000, |talk| {
+            second_joins(talk);
+            talk.wait(4000);
+        });
+        assert!(!seeks[0].1.contains("rebalance"), "{seeks:?}");
         // One record among many is what any rebalance costs.
         assert_eq!(one_again(30, 50000, second_joins), []);
         // The new member is not to blame for a later generation.
@@ -422,6 +455,7 @@ mod tests {
             let mut talk = checked();
             talk.fetch(0, 50, 50, &[]);
             talk.assign(Some("orders"));
+            talk.commit(10);
             talk.wait(pause);
             talk.fetch(10, 40, 50, &[]);
             talk.details().remove(0).1

@@ -54,6 +54,8 @@ struct Generation {
     client: ClientKey,
     coordinator: Endpoint,
     session_timeout_ms: Option<i32>,
+    /// The time since which any of its members has been in the capture.
+    since: Option<Time>,
 }
 
 impl Generation {
@@ -65,6 +67,8 @@ impl Generation {
         let expected = timeout..=timeout + timeout / 3 + PRECISION;
         // A static member returns with another id, so its old one is never heard again.
         !member.is_static
+            // A group that was empty in between has waited for nobody.
+            && between(member.seen.time, self.since) < timeout
             && expected.contains(&between(member.seen.time, self.response.time))
             && cluster.coverage().has_all_messages(member.client, member.seen.time, self.response.time)
     }
@@ -134,18 +138,22 @@ impl Observer for State {
     }
 
     fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster) {
-        let Some(&Sender { key, .. }) = cluster.sender() else { return };
+        let Some(&Sender { key, since, .. }) = cluster.sender() else { return };
         let now = exchange.request.time;
         if exchange.api == JOIN_GROUP
             && exchange.succeeded()
             && let Some(number) = member.generation
         {
-            self.generations.at_or((group, number), || Generation {
+            let generation = self.generations.at_or((group, number), || Generation {
                 response: exchange.last(),
                 client: exchange.client,
                 coordinator: exchange.broker,
                 session_timeout_ms: member.session_timeout_ms,
+                since,
             });
+            if let Some(generation) = generation {
+                generation.since = generation.since.min(since);
+            }
         }
         if matches!(member.protocol, Protocol::Consumer | Protocol::Streams) {
             self.follow_assignment(exchange, key, member, cluster);
@@ -289,7 +297,8 @@ fn report_group(waits: &[(&Wait, Option<&Presence>)], report: &mut Report<'_>) {
 }
 
 fn blame_silence(finding: &mut Finding, member: &Presence, cluster: &Cluster) {
-    let (name, config) = (cluster.client_name(member.client), session_timeout_config(member.protocol));
+    let name = cluster.client_name(member.client);
+    let config = session_timeout_config(member.protocol);
     let timeout = member.session_timeout_ms.map_or(String::new(), |timeout| format!(" of {timeout} ms"));
     let remedy = if member.is_static {
         "A static member does not leave when it is closed. Start it again with the same group.instance.id, or \
@@ -382,8 +391,11 @@ mod tests {
 
     #[test]
     fn a_rebalance_at_the_end_of_a_session_names_the_silent_member() {
-        let after = |silence: i64, leaves: bool| {
+        let found = |silence: i64, leaves: bool, has_survivor: bool| {
             let mut talk = checked();
+            if has_survivor {
+                talk.group(50001, ("Heartbeat", 3), &[text("MemberId", "member-2")], &[]);
+            }
             talk.join("member-1", 1);
             if leaves {
                 talk.group(50000, ("LeaveGroup", 1), &[text("MemberId", "member-1")], &[]);
@@ -393,6 +405,8 @@ mod tests {
             talk.group(50001, ("JoinGroup", 5), &request, &[int("GenerationId", 2)]);
             talk.details().into_iter().filter(|(id, _)| *id == "slow-rebalance").collect::<Vec<_>>()
         };
+        let after = |silence, leaves| found(silence, leaves, true);
+        assert_eq!(found(11_000, false, false), []);
         assert!(after(11_000, false)[0].1.contains("fell silent without leaving"));
         assert_eq!([after(11_000, true), after(4000, false), after(60_000, false)], [[], [], []]);
     }

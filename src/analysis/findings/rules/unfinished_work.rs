@@ -35,11 +35,13 @@ pub(super) fn report(report: &mut Report<'_>) {
         if profile.life.is_partial || !cluster.coverage().is_whole(client) {
             continue;
         }
-        // A run that works would hide one that does not.
-        let runs = profile.runs.iter().flat_map(|runs| runs.iter());
-        let mut lives = std::iter::once(&profile.life).chain(runs).enumerate();
-        let found = lives.find_map(|(place, life)| Some((place > 0, life, judge(client, life, report)?)));
-        let Some((is_run, life, Unfinished { detail, action })) = found else { continue };
+        let mut found = judge(client, &profile.life, report).map(|unfinished| (&profile.life, unfinished));
+        // A run that works hides one that does not.
+        let is_run = found.is_none();
+        if is_run && let Some(runs) = &profile.runs {
+            found = runs.iter().find_map(|run| Some((run, judge(client, run, report)?)));
+        }
+        let Some((life, Unfinished { detail, action })) = found else { continue };
         let finding = report
             .add(&KIND, client, &Evidence::of(life.last), detail)
             .may_begin_at(life.first.time)

@@ -4,7 +4,7 @@ from claims.groups import require_rebalance
 from claims.table import ACTIONS, PRECISION, Claim, advises, never, require, says, seconds
 from ledger import Commit
 from plan import Commits, Kind
-from truth import CLIENT_STOPS, Span
+from truth import Span
 
 
 def accepted(claim: Claim, partition: int) -> list[Commit]:
@@ -29,11 +29,9 @@ def leaves_out_last(claim: Claim, offset: str, name: str) -> None:
             require(commit.offset < fetched, f"its commit of {commit.offset} had all records that it got")
 
 
-@says("commit-mismatch", r"it got that record again after (a restart|a rebalance|a restart or a rebalance)")
+@says("commit-mismatch", r"it got that record again (after a restart or a rebalance|when it went back to that commit)")
 def repeats_last_record(claim: Claim, occasion: str) -> None:
-    if occasion == "a restart":
-        require(claim.truth.events(CLIENT_STOPS, claim.truth.capture, runs=claim.runs), "no member was restarted")
-    else:
+    if occasion.startswith("after"):
         require_rebalance(claim, claim.truth.capture)
     require(claim.ledger.delivered(claim.group_id, claim.truth.partitions)[1].high, "it got no record again")
 

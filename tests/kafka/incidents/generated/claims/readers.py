@@ -19,7 +19,7 @@ def gets_again(claim: Claim, count: str, place: str) -> None:
 
 @says(
     "records-repeated",
-    r"after (?:a restart or )?a rebalance it went back to its committed offset, {n} in partition {n}",
+    r"(?:after (?:a restart or )?a rebalance )?it went back to its committed offset, {n} in partition {n}",
 )
 def resumes(claim: Claim, offset: str, partition: str) -> None:
     calls = claim.truth.calls("OffsetFetch", group=claim.group_id, during=claim.span.widened(5, 0))
