@@ -78,6 +78,14 @@ def stayed_silent(claim: Claim) -> None:
     require(not later, f"it answered at {min(later, default=0):.1f} s")
 
 
+@says("broker-down", r"no client tried it again in the last {time}")
+def is_untried(claim: Claim, time: str) -> None:
+    end = claim.truth.capture.last
+    last = Span(end - seconds(time) + PRECISION, end)
+    require(not any(each.opened in last for each in claim.truth.failed_attempts(claim.broker)), "a client tried it")
+    stayed_silent(claim)
+
+
 @says("broker-down", r"it left the cluster, and leads no partitions any more")
 def has_left(claim: Claim) -> None:
     end = claim.truth.capture.last
