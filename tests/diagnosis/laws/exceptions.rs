@@ -15,14 +15,6 @@ struct Exception {
 
 /// Each has its reason in a comment.
 const EXCEPTIONS: &[Exception] = &[
-    // No connection of these short jobs outlasts the blackout, so nothing shows that packets are missing. A member
-    // that left meanwhile seems to be still there.
-    Exception { recording: "healthy/periodic_job.librdkafka", vantage: Blackout, id: "group.members" },
-    Exception {
-        recording: "silent/commits_last_offset.kafka-python",
-        vantage: Blackout,
-        id: "group.members",
-    },
     // This finding is true. With all packets, one with another id says more about the same event.
     Exception {
         recording: "lost/topic_recreated.kafka-python",
