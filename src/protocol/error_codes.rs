@@ -4,11 +4,8 @@ macro_rules! error_codes {
     ($($name:ident = $code:literal,)*) => {
         $(pub(crate) const $name: i16 = $code;)*
 
-        #[test]
-        fn constants_have_the_names_of_their_codes() {
-            let names = super::schema::Meanings::get().named("error").unwrap();
-            $(assert_eq!(names.name($name.into()), Some(stringify!($name)));)*
-        }
+        #[cfg(test)]
+        const ALL: &[(i16, &str)] = &[$(($name, stringify!($name))),*];
     };
 }
 
@@ -103,3 +100,16 @@ pub(crate) const AUTHORIZATION_ERRORS: [i16; 5] = [
     TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
     DELEGATION_TOKEN_AUTHORIZATION_FAILED,
 ];
+
+#[cfg(test)]
+mod tests {
+    use crate::protocol::schema::Meanings;
+
+    #[test]
+    fn constants_have_the_names_of_their_codes() {
+        let names = Meanings::get().named("error").unwrap();
+        for (code, name) in super::ALL {
+            assert_eq!(names.name((*code).into()), Some(*name));
+        }
+    }
+}

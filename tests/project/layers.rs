@@ -16,6 +16,7 @@ const PROTOCOL: &[&str] = &[
     "schema",
     "layout",
     "api_keys",
+    "error_codes",
     "tree",
     "validate",
     "decode",
