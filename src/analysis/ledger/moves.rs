@@ -257,6 +257,11 @@ impl ReaderAccount {
         }
         if step.was_out_of_range && step.from > Some(step.to) {
             self.reset_to = Some(step.to);
+            // A jump beyond the end of the log has left out nothing.
+            if let Some(exceptions) = &mut self.exceptions {
+                exceptions.skipped.remove(step.to..i64::MAX);
+                exceptions.unobserved.remove(step.to..i64::MAX);
+            }
             return;
         }
         let from = step.from.or(committed).unwrap_or(step.to);

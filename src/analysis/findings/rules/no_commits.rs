@@ -43,7 +43,9 @@ pub(super) fn report(report: &mut Report<'_>) {
                 found.place(cluster),
                 duration(observed)
             );
-            report.add_imbalance(&KIND, &found, &evidence, detail).may_begin_at(last);
+            // What happens after its first commit was due is not why it sends none.
+            let first_due = start.request.time.map(|time| after(time, SILENCE / 2));
+            report.add_imbalance(&KIND, &found, &evidence, detail).may_begin_at(first_due);
         }
     }
 }

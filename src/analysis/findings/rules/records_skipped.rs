@@ -226,4 +226,18 @@ mod tests {
         }
         after_a_cut_batch(28).assert_cause("records-skipped", Info, "to offset 28");
     }
+
+    #[test]
+    fn a_jump_beyond_the_log_skips_nothing() {
+        let is_found = |error: i64| {
+            let mut talk = checked();
+            talk.fetch(0, 10, 10, &[]);
+            talk.fetch(50, 0, 50, &[int("Responses.Partitions.ErrorCode", error)]);
+            if error != 0 {
+                talk.fetch(0, 10, 10, &[]);
+            }
+            talk.found().iter().any(|(id, _)| *id == "records-skipped")
+        };
+        assert_eq!([0, 1].map(is_found), [true, false]);
+    }
 }
