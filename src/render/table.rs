@@ -14,6 +14,8 @@ const LEAST: usize = 16;
 pub struct Table {
     titles: Vec<&'static str>,
     rows: Vec<Vec<Cell>>,
+    /// Whether the last column has remarks on some rows, which can stand below these.
+    has_remarks: bool,
 }
 
 /// A cell of a table.
@@ -95,7 +97,12 @@ pub fn shortened(text: &str, width: usize) -> Cow<'_, str> {
 impl Table {
     /// Creates a table without rows.
     pub fn new(titles: impl Into<Vec<&'static str>>) -> Self {
-        Table { titles: titles.into(), rows: Vec::new() }
+        Table { titles: titles.into(), rows: Vec::new(), has_remarks: false }
+    }
+
+    /// Makes the cells of the last column stand below their rows if the table is too wide.
+    pub(crate) fn with_remarks(self) -> Self {
+        Table { has_remarks: true, ..self }
     }
 
     /// Adds a row. Panics unless it has a cell for each title.
@@ -139,8 +146,13 @@ impl Table {
             let widest = self.rows.iter().map(|row| row[column].text.width()).max().unwrap_or(0);
             if widest == 0 { 0 } else { widest.max(self.titles[column].len()) }
         };
-        let mut columns =
-            (0..self.titles.len()).map(|column| (column, width_of(column))).filter(|(_, width)| *width > 0);
+        let mut count = self.titles.len();
+        let whole: usize = self.columns().into_iter().map(|column| width_of(column) + 2).sum();
+        let has_remarks_below = self.has_remarks && whole.saturating_sub(2) > width;
+        if has_remarks_below {
+            count -= 1;
+        }
+        let mut columns = (0..count).map(|column| (column, width_of(column))).filter(|(_, width)| *width > 0);
         let mut text = Text::new();
         let Some(first) = columns.next() else { return Vec::new() };
         let repeated = (first.0, first.1.min((width / 3).max(LEAST)));
@@ -153,13 +165,13 @@ impl Table {
                 let is_second = self.titles[..column.0].contains(&self.titles[column.0]);
                 let name = part.iter().rposition(|(column, _)| !self.is_right(*column));
                 let next = part.split_off(name.filter(|name| is_second && *name > 1).unwrap_or(part.len()));
-                self.write_part(&mut text, theme, &part);
+                self.write_part(&mut text, theme, &part, false);
                 text.push(b'\n');
                 part = [vec![repeated], next].concat();
             }
             part.push(column);
         }
-        self.write_part(&mut text, theme, &part);
+        self.write_part(&mut text, theme, &part, has_remarks_below);
         theme.render(&text)
     }
 
@@ -169,7 +181,7 @@ impl Table {
     }
 
     /// Writes some columns, given by their indexes and widths.
-    fn write_part(&self, text: &mut Text, theme: &Theme, columns: &[(usize, usize)]) {
+    fn write_part(&self, text: &mut Text, theme: &Theme, columns: &[(usize, usize)], has_remarks: bool) {
         let title = |(column, width): &(usize, usize)| {
             let title = self.titles[*column].to_owned();
             Cell { right: self.is_right(*column), ..Cell::plain(title) }.padded(*width)
@@ -195,6 +207,14 @@ impl Table {
                 gap += padded.len() - shown.len() + 2;
             }
             text.push(b'\n');
+            if has_remarks
+                && let Some(remark) = row.last()
+                && !remark.text.is_empty()
+            {
+                theme.paint(text, Role::Branch, "+-- ");
+                text.extend_from_slice(remark.text.as_bytes());
+                text.push(b'\n');
+            }
         }
     }
 }
@@ -232,6 +252,16 @@ mod tests {
             ["topic   bytes", "orders     80"],
         ];
         assert_eq!(lines("orders", "billing", 4), columns.join(&""));
+    }
+
+    #[test]
+    fn remarks_stand_below_their_rows_only_if_the_table_is_too_wide() {
+        let mut table = Table::new(["API", "errors", "names"]).with_remarks();
+        let rows = [["Fetch", "1", "TOO_LARGE"], ["Produce", "", ""]];
+        table.extend(rows.into_iter().map(|row| row.map(|cell| Cell::plain(cell.to_owned()))));
+        let text = |width| String::from_utf8(table.fitted(&Theme::plain(), width)).unwrap();
+        assert_eq!(text(26), "API      errors  names\nFetch    1       TOO_LARGE\nProduce\n");
+        assert_eq!(text(25), "API      errors\nFetch    1\n+-- TOO_LARGE\nProduce\n");
     }
 
     #[test]

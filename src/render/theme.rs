@@ -2,15 +2,18 @@
 
 use std::io::{self, Write};
 
-use owo_colors::{Style, XtermColors};
+use owo_colors::Style;
 
-use super::fit;
 use super::message::region::Region;
+use super::message::value_roles::value_spans;
+use super::{View, fit};
 use crate::support::escape;
 
+pub use looks::Look;
 pub(crate) use spans::Canvas;
-pub use spans::Text;
+pub use spans::{Span, Text};
 
+mod looks;
 mod spans;
 #[cfg(test)]
 pub(super) mod tests;
@@ -18,8 +21,12 @@ pub(super) mod tests;
 /// The role of a piece of text.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Role {
-    /// Bytes and field names of a region.
+    /// Field names of a region, and bytes beside them.
     Region(Region),
+    /// Bytes of a region in the byte layout.
+    Bytes(Region),
+    /// Values of fields.
+    Value,
     /// The lines of the tree.
     Branch,
     /// Offsets and lengths.
@@ -36,6 +43,39 @@ pub enum Role {
     Removed,
     /// Fields that only the second of two messages has.
     Added,
+    /// The text that was searched for.
+    Match,
+}
+
+impl Role {
+    /// The number of roles.
+    pub const COUNT: usize = 24;
+
+    /// All roles, in the order of [`Role::index`].
+    pub fn all() -> impl Iterator<Item = Role> {
+        use Role::{Added, Branch, Diagnostic, Doc, Heading, Location, Match, Note, Removed, Value};
+        let others = [Value, Branch, Location, Doc, Heading, Diagnostic, Note, Removed, Added, Match];
+        Region::ALL.map(Role::Region).into_iter().chain(Region::ALL.map(Role::Bytes)).chain(others)
+    }
+
+    /// Its place among all roles.
+    #[inline]
+    pub fn index(self) -> usize {
+        match self {
+            Role::Region(region) => region as usize,
+            Role::Bytes(region) => 7 + region as usize,
+            Role::Value => 14,
+            Role::Branch => 15,
+            Role::Location => 16,
+            Role::Doc => 17,
+            Role::Heading => 18,
+            Role::Diagnostic => 19,
+            Role::Note => 20,
+            Role::Removed => 21,
+            Role::Added => 22,
+            Role::Match => 23,
+        }
+    }
 }
 
 /// The background of a terminal.
@@ -50,90 +90,6 @@ pub enum Background {
     Light,
 }
 
-/// The look of a role: whether it is bold, the color of the text, and the color behind it. Without a color, the terminal's
-/// own is used.
-///
-/// Colors are numbers of the 256-color palette from 16 on. Those below are different in each terminal, and on
-/// some backgrounds none of them is legible.
-#[derive(Clone, Copy, Debug)]
-pub struct Look(pub bool, pub Option<u8>, pub Option<u8>);
-
-const PLAIN: Look = Look(false, None, None);
-const BOLD: Look = Look(true, None, None);
-
-/// A color for text on a known background.
-const fn text(color: u8) -> Look {
-    Look(false, Some(color), None)
-}
-
-/// A color behind black text, which is legible on every background.
-const fn behind(color: u8) -> Look {
-    Look(false, Some(16), Some(color))
-}
-
-/// The looks in the order of [`index`]: seven regions, then the other roles.
-type Looks = [Look; 15];
-
-const DARK: Looks = [
-    text(250),
-    text(219),
-    text(75),
-    text(114),
-    text(191),
-    text(80),
-    text(222),
-    text(247),
-    text(247),
-    PLAIN,
-    BOLD,
-    Look(true, Some(210), None),
-    Look(true, Some(221), None),
-    text(210),
-    text(114),
-];
-const LIGHT: Looks = [
-    text(239),
-    text(90),
-    text(26),
-    text(23),
-    text(22),
-    text(24),
-    text(94),
-    text(241),
-    text(241),
-    PLAIN,
-    BOLD,
-    Look(true, Some(124), None),
-    Look(true, Some(94), None),
-    text(124),
-    text(22),
-];
-const UNKNOWN: Looks = [
-    behind(251),
-    behind(219),
-    behind(117),
-    behind(114),
-    behind(191),
-    behind(80),
-    behind(222),
-    PLAIN,
-    PLAIN,
-    PLAIN,
-    BOLD,
-    Look(true, Some(231), Some(124)),
-    BOLD,
-    Look(false, Some(231), Some(124)),
-    Look(false, Some(231), Some(22)),
-];
-
-impl From<Look> for Style {
-    fn from(Look(bold, text, behind): Look) -> Style {
-        let style = if bold { Style::new().bold() } else { Style::new() };
-        let style = text.map_or(style, |color| style.color(XtermColors::from(color)));
-        behind.map_or(style, |color| style.on_color(XtermColors::from(color)))
-    }
-}
-
 /// Receives whole lines from a renderer, a few at a time.
 pub(crate) type Sink<'s> = &'s mut dyn FnMut(&Text) -> io::Result<()>;
 
@@ -143,12 +99,14 @@ pub struct Theme {
     /// Each look with the prefix and suffix of its style, which are formatted once. Empty without colors.
     styles: Vec<(Look, [String; 2])>,
     width: Option<usize>,
+    /// Whether the parts of values have roles.
+    paints_values: bool,
 }
 
 impl Theme {
     /// A theme without colors.
     pub const fn plain() -> Theme {
-        Theme { styles: Vec::new(), width: None }
+        Theme { styles: Vec::new(), width: None, paints_values: false }
     }
 
     /// Colors that are legible on every background.
@@ -158,14 +116,16 @@ impl Theme {
 
     /// Colors that are legible on a background.
     pub fn on(background: Background) -> Theme {
-        let looks = match background {
-            Background::Unknown => UNKNOWN,
-            Background::Dark => DARK,
-            Background::Light => LIGHT,
-        };
+        let looks = Role::all().map(|role| Look::of(role, background));
         let codes =
             |style: Style| [style.prefix_formatter().to_string(), style.suffix_formatter().to_string()];
-        Theme { styles: looks.map(|look| (look, codes(look.into()))).into(), width: None }
+        let styles = looks.map(|look| (look, codes(look.into()))).collect();
+        Theme { styles, paints_values: true, ..Theme::plain() }
+    }
+
+    /// A theme for pictures, whose style sheet has the colors. Values have no role there.
+    pub(crate) fn for_pictures() -> Theme {
+        Theme { paints_values: false, ..Theme::colored() }
     }
 
     /// Sets the number of columns after which lines are broken.
@@ -186,14 +146,14 @@ impl Theme {
 
     /// The look of a role, for screens that another library draws. `None` without colors.
     pub fn look(&self, role: Role) -> Option<Look> {
-        self.styles.get(index(role)).map(|(look, _)| *look)
+        self.styles.get(role.index()).map(|(look, _)| *look)
     }
 
     /// Begins text of a role.
     #[inline]
     pub fn begin(&self, out: &mut impl Canvas, role: Role) {
         if self.is_colored() {
-            out.open(role, &self.styles[index(role)].1[0]);
+            out.open(role, &self.styles[role.index()].1[0]);
         }
     }
 
@@ -201,7 +161,7 @@ impl Theme {
     #[inline]
     pub fn end(&self, out: &mut impl Canvas, role: Role) {
         if self.is_colored() {
-            out.close(&self.styles[index(role)].1[1]);
+            out.close(&self.styles[role.index()].1[1]);
         }
     }
 
@@ -210,6 +170,25 @@ impl Theme {
         self.begin(out, role);
         out.bytes().extend_from_slice(escape::line(text).as_bytes());
         self.end(out, role);
+    }
+
+    /// Writes spans, each in its role. Their text has been escaped.
+    pub(crate) fn paint_spans(&self, out: &mut Text, spans: &[Span]) {
+        for Span { role, text } in spans {
+            match role {
+                Some(role) => self.paint(out, *role, text),
+                None => out.extend_from_slice(text.as_bytes()),
+            }
+        }
+    }
+
+    /// Writes the value of the node at `index`, which has been escaped.
+    pub(crate) fn paint_value(&self, out: &mut Text, view: View<'_>, index: usize, value: &str) {
+        if self.paints_values {
+            self.paint_spans(out, &value_spans(view, index, value));
+        } else {
+            out.extend_from_slice(value.as_bytes());
+        }
     }
 
     /// Writes whole lines, fitted and styled.
@@ -246,22 +225,15 @@ impl Theme {
         out
     }
 
+    /// Whether the parts of values have roles.
     #[inline]
-    fn changes_text(&self) -> bool {
-        self.is_colored() || self.width.is_some()
+    pub(crate) fn paints_values(&self) -> bool {
+        self.paints_values
     }
-}
 
-fn index(role: Role) -> usize {
-    match role {
-        Role::Region(region) => region as usize,
-        Role::Branch => 7,
-        Role::Location => 8,
-        Role::Doc => 9,
-        Role::Heading => 10,
-        Role::Diagnostic => 11,
-        Role::Note => 12,
-        Role::Removed => 13,
-        Role::Added => 14,
+    /// Whether it has colors or a terminal. Otherwise the output may be for a program.
+    #[inline]
+    pub(crate) fn changes_text(&self) -> bool {
+        self.is_colored() || self.width.is_some()
     }
 }

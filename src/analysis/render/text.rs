@@ -23,12 +23,15 @@ pub(crate) fn write_tables(
 ) -> io::Result<()> {
     let mut is_first = true;
     for table in tables.iter().filter(|table| !table.is_empty()) {
+        // The names of errors are as wide as half of the other columns, and most APIs have none.
+        let has_remarks = matches!(table, Statistics::Apis(_));
         let table = Described::of(table, catalogue);
         let mut title = if is_first { Vec::new() } else { vec![b'\n'] };
         theme.paint(&mut title, Role::Note, table.heading);
         title.push(b'\n');
         out.write_all(&title)?;
-        out.write_all(&table.into_table().fitted(theme, width))?;
+        let table = if has_remarks { table.into_table().with_remarks() } else { table.into_table() };
+        out.write_all(&table.fitted(theme, width))?;
         is_first = false;
     }
     Ok(())

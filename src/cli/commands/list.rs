@@ -115,7 +115,7 @@ pub fn show(
         RowSource::Captures(source) if !args.records.is_wanted() => source,
         source => {
             let is_json = args.format == Form::Json;
-            return args.records.run(source, capture, (catalogue, filter), report.file(), is_json);
+            return args.records.run(source, capture, (catalogue, filter), report, is_json);
         }
     };
     source.product = Product::Messages;

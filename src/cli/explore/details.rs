@@ -29,7 +29,8 @@ pub fn details(opener: &Opener, opened: &Opened, heading: &str) -> Vec<Paragraph
     each_line(opener.view(opened), &place, is_short, |line| {
         paragraphs.push((Some(Role::Region(line.region)), line.name));
         let value = if line.value.is_empty() { String::new() } else { format!("= {}", line.value) };
-        paragraphs.extend([(None, value), (Some(Role::Location), bytes(opened)), (None, line.doc)]);
+        paragraphs.push((Some(Role::Value), value));
+        paragraphs.extend([(Some(Role::Location), bytes(opened)), (None, line.doc)]);
         false
     });
     if opened.selected == 0 || opened.body() == Some(node) {

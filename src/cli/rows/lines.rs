@@ -1,13 +1,13 @@
 //! `kdissect list` with a line for each record.
 
 use std::io::BufWriter;
-use std::path::Path;
 
 use super::RowSource;
 use super::internal::InternalTopics;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::filter::CaptureArgs;
 use crate::cli::output_files;
+use crate::cli::report::ReportArgs;
 use crate::cli::streams::{Output, say, written};
 use kdissect::capture::Filter;
 use kdissect::protocol::layout::Catalogue;
@@ -46,7 +46,7 @@ impl RecordListArgs {
         self.records || self.skip_aborted || self.record_format.is_some()
     }
 
-    /// Lists records, to `file` or standard output.
+    /// Lists records, to the file of `report` or to standard output.
     ///
     /// # Errors
     /// If an input cannot be read, or the output cannot be written.
@@ -55,13 +55,14 @@ impl RecordListArgs {
         source: RowSource,
         args: &CaptureArgs,
         (catalogue, filter): (&Catalogue, &Filter),
-        file: Option<&Path>,
+        report: &ReportArgs,
         is_json: bool,
     ) -> Result<Outcome, Error> {
         if is_json && self.record_format.is_some() {
             return Err(Error("--record-format cannot be used with --format json".to_owned()));
         }
         let failed = |path, error| Error(format!("{}: {error}", escape::file_name(path)));
+        let file = report.file();
         let out = match file {
             Some(path) => Output::File(output_files::create(path).map_err(|error| failed(path, error))?),
             None => Output::show(!args.color.no_pager),
@@ -72,11 +73,9 @@ impl RecordListArgs {
             let rows = TextRows::new(out, TextFormat::Ndjson, Table::Records, shape);
             Box::new(rows.map_err(|error| Error(error.to_string()))?)
         } else if self.record_format.is_none() {
-            Box::new(InternalTopics::new(
-                RecordLines::new(out, None, is_terminal).with_times(args.filter.time_form()),
-                catalogue,
-                self.show_secrets,
-            ))
+            let lines = RecordLines::new(out, None, is_terminal).with_times(args.filter.time_form());
+            let theme = report.theme(args);
+            Box::new(InternalTopics::new(lines.with_theme(theme), catalogue, self.show_secrets))
         } else {
             Box::new(
                 RecordLines::new(out, self.record_format.clone(), is_terminal)

@@ -7,6 +7,7 @@ use crate::learn::glossary::Term;
 use crate::learn::tour::Entry;
 use crate::protocol::schema::WireType;
 use crate::render::theme::{Role, Theme};
+use crate::support::escape;
 
 /// The minimum width of prose, in columns.
 const LEAST: usize = 40;
@@ -56,7 +57,7 @@ pub fn write_encodings(out: &mut dyn Write, encodings: &[Encoding], theme: &Them
                 name = "";
                 if index == 0 {
                     write!(text, "  {:hex_width$}  ", row.join(" "))?;
-                    theme.paint(&mut text, Role::Doc, meaning);
+                    text.extend_from_slice(escape::line(meaning).as_bytes());
                 } else {
                     write!(text, "  {}", row.join(" "))?;
                 }

@@ -315,6 +315,32 @@ impl Node {
         self.is_builtin(builtin::PRESENT) || self.is_builtin(builtin::TAGGED_PRESENT)
     }
 
+    /// Whether its value only describes the structure of a message: a container, a length, a count or a tag.
+    pub fn is_framing(&self) -> bool {
+        use builtin::*;
+        match self.kind() {
+            Kind::NullStruct | Kind::NullArray | Kind::NullRecords => false,
+            Kind::Length | Kind::ProtobufTag => true,
+            kind if kind.is_container() => true,
+            _ => {
+                self.is_presence()
+                    || self.layout() == LayoutId::BUILTIN
+                        && matches!(
+                            self.field(),
+                            SIZE | TAG_COUNT
+                                | TAG_NUMBER
+                                | TAG_SIZE
+                                | BATCH_LENGTH
+                                | MESSAGE_SIZE
+                                | RECORD_LENGTH
+                                | HEADER_COUNT
+                                | VARINT_LENGTH
+                                | XERIAL_LENGTH
+                        )
+            }
+        }
+    }
+
     /// The offset after its last byte.
     #[inline]
     pub fn stop(&self) -> u32 {

@@ -48,6 +48,9 @@ pub enum Column {
     Latency,
 }
 
+/// The full width of the column of APIs.
+const API: usize = 31;
+
 /// The columns with their names, and their widths in full and on a narrow terminal.
 const COLUMNS: [(Column, &str, [Align; 2]); 11] = [
     (Column::Number, "#", [Right(5); 2]),
@@ -58,7 +61,7 @@ const COLUMNS: [(Column, &str, [Align; 2]); 11] = [
     (Column::ClientAddress, "client address", [Left(21); 2]),
     (Column::Broker, "broker", [Left(21); 2]),
     (Column::Direction, "", [Left(1); 2]),
-    (Column::Api, "message", [Left(31), Left(22)]),
+    (Column::Api, "message", [Left(API), Left(22)]),
     (Column::CorrelationId, "corr. id", [Right(10); 2]),
     (Column::Size, "size", [Right(8); 2]),
     (Column::Latency, "latency", [Right(8); 2]),
@@ -119,6 +122,13 @@ impl List<'_> {
                 if used(&self.columns) + DETAILS > width {
                     self.columns.retain(|(column, ..)| *column != dispensable);
                 }
+            }
+            // Names of APIs get a seventh of what is left: 25 columns of 80, enough for `ConsumerGroupHeartbeat v1`.
+            let share = width.saturating_sub(used(&self.columns)) / 7;
+            if let Some((_, _, Left(api))) =
+                self.columns.iter_mut().find(|(column, ..)| *column == Column::Api)
+            {
+                *api = API.min(*api + share);
             }
         }
         self
@@ -184,9 +194,14 @@ impl List<'_> {
                     Column::Direction => cell(out, align, None, theme, |out| {
                         out.extend_from_slice(arrow(message.direction).as_bytes())
                     }),
-                    Column::Api => {
-                        cell(out, align, name, theme, |out| write_known_api(out, message, catalogue, apis))
-                    }
+                    Column::Api => cell(out, align, name, theme, |out| {
+                        let begin = out.len();
+                        write_known_api(out, message, catalogue, apis);
+                        if out.len() - begin > width && theme.width().is_some() {
+                            let api = out.split_off(begin);
+                            out.extend(shortened(&String::from_utf8_lossy(&api), width).bytes());
+                        }
+                    }),
                     Column::CorrelationId => match message.heading.correlation_id {
                         Some(own @ 0..) => number(out, align, None, theme, own as u64),
                         Some(own) => cell(out, align, None, theme, |out| decimal(out, own)),

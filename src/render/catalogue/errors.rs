@@ -5,6 +5,7 @@ use std::io::{self, Write};
 use crate::protocol::schema::ErrorCode;
 use crate::render::table::{Cell, Table};
 use crate::render::theme::{Role, Theme};
+use crate::support::escape;
 
 /// Writes all error codes, one per line.
 ///
@@ -17,7 +18,7 @@ pub(crate) fn write_errors(out: &mut dyn Write, errors: &[ErrorCode], theme: &Th
             Cell::right(error.code.to_string()),
             Cell::of(Role::Heading, error.name),
             Cell::plain(yes_or_no(error.retriable).to_owned()),
-            Cell::of(Role::Doc, error.about),
+            Cell::plain(error.about.to_owned()),
         ]
     }));
     out.write_all(&table.text(theme))
@@ -33,7 +34,7 @@ pub fn write_error(out: &mut dyn Write, error: &ErrorCode, width: usize, theme: 
     theme.paint(&mut text, Role::Heading, &format!("{}, error code {}", error.name, error.code));
     text.push(b'\n');
     for row in textwrap::wrap(error.about, width.max(40)) {
-        theme.paint(&mut text, Role::Doc, &row);
+        text.extend_from_slice(escape::line(&row).as_bytes());
         text.push(b'\n');
     }
     let facts = [

@@ -53,7 +53,7 @@ pub(crate) fn write_api(out: &mut dyn Write, api: &Overview, width: usize, theme
     theme.paint(&mut text, Role::Heading, &format!("{}, API key {}", api.name, api.key));
     text.push(b'\n');
     for row in api.about.iter().flat_map(|about| textwrap::wrap(about, width.max(40))) {
-        theme.paint(&mut text, Role::Doc, &row);
+        text.extend_from_slice(escape::line(&row).as_bytes());
         text.push(b'\n');
     }
     if !api.listeners.is_empty() {

@@ -5,6 +5,7 @@ use std::io::{self, Write};
 use crate::protocol::schema::WireType;
 use crate::render::table::{Cell, Table};
 use crate::render::theme::{Role, Theme};
+use crate::support::escape;
 
 /// Writes all types, one per line, each with its first example.
 ///
@@ -40,7 +41,7 @@ pub(crate) fn write_type(
     theme.paint(&mut text, Role::Heading, &names.join(", "));
     text.push(b'\n');
     for row in textwrap::wrap(&known.about, width.max(40)) {
-        theme.paint(&mut text, Role::Doc, &row);
+        text.extend_from_slice(escape::line(&row).as_bytes());
         text.push(b'\n');
     }
     writeln!(text, "size: {}", known.size)?;
@@ -51,7 +52,7 @@ pub(crate) fn write_type(
         let widest = example.bytes.iter().map(|(hex, _)| hex.len()).max().unwrap_or(0);
         for (hex, meaning) in &example.bytes {
             write!(text, "  {hex:widest$}  ")?;
-            theme.paint(&mut text, Role::Doc, meaning);
+            text.extend_from_slice(escape::line(meaning).as_bytes());
             text.push(b'\n');
         }
     }

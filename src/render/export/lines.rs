@@ -3,9 +3,11 @@
 use std::io::{self, Write};
 use std::str::{Chars, FromStr};
 
+use super::record_table::RecordTable;
 use super::rows::{Origin, RowReceiver};
 use super::table::{Cell, Table};
 use crate::capture::Time;
+use crate::render::Theme;
 use crate::render::capture::clock::{Clock, TimeForm};
 use crate::render::dates::Dates;
 use crate::support::escape;
@@ -119,6 +121,8 @@ pub struct RecordLines<W> {
     dates: Dates,
     /// Formats timestamps, unless they are shown as dates.
     clock: Option<Clock>,
+    /// Lays out the default format on a terminal.
+    table: Option<RecordTable>,
     line: Vec<u8>,
 }
 
@@ -138,6 +142,7 @@ impl<W: Write> RecordLines<W> {
             columns,
             dates,
             clock: None,
+            table: None,
             line,
         }
     }
@@ -146,6 +151,18 @@ impl<W: Write> RecordLines<W> {
     #[must_use]
     pub fn with_times(self, form: TimeForm) -> RecordLines<W> {
         RecordLines { clock: (form != TimeForm::Absolute).then(|| Clock::new(form)), ..self }
+    }
+
+    /// Gives the default format the colors of a theme, and a header if the theme is for a terminal.
+    #[must_use]
+    pub fn with_theme(self, theme: Theme) -> RecordLines<W> {
+        let table = if self.is_default { RecordTable::new(theme) } else { None };
+        RecordLines { table, ..self }
+    }
+
+    /// Removes and returns what has been written of a line. It must have been escaped.
+    fn take_cell(&mut self) -> String {
+        String::from_utf8_lossy(&self.line.split_off(0)).into_owned()
     }
 
     fn bytes(&mut self, bytes: &[u8]) {
@@ -197,8 +214,10 @@ impl<W: Write> RecordLines<W> {
             return Ok(());
         }
         self.line.clear();
+        let mut cells = Vec::new();
         for place in 0..self.format.0.len() {
             match self.format.0[place] {
+                Part::Text(' ' | '\n') if self.table.is_some() => cells.push(self.take_cell()),
                 Part::Text(letter) => self.line.extend(letter.encode_utf8(&mut [0; 4]).as_bytes()),
                 Part::Byte(byte @ (b'\n' | b'\t')) => self.line.push(byte),
                 Part::Byte(byte) => self.bytes(&[byte]),
@@ -223,6 +242,9 @@ impl<W: Write> RecordLines<W> {
                 Part::Column(letter, index) => self.cell(letter, get(index)),
             }
         }
+        if let Some(table) = &mut self.table {
+            return table.push(&mut self.out, cells);
+        }
         if self.is_escaped && !self.line.ends_with(b"\n") {
             self.line.push(b'\n');
         }
@@ -236,6 +258,9 @@ impl<W: Write> RowReceiver for RecordLines<W> {
     }
 
     fn pause(&mut self) -> io::Result<()> {
+        if let Some(table) = &mut self.table {
+            table.flush(&mut self.out)?;
+        }
         self.out.flush()
     }
 }

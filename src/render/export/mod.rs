@@ -11,6 +11,7 @@ mod lines;
 mod overlap;
 mod parquet;
 mod partitions;
+mod record_table;
 mod records;
 mod rows;
 mod segments;

@@ -361,12 +361,14 @@ impl<'w> LogWriter<'w> {
         line.extend_from_slice(if is_plain { name.as_bytes() } else { &shown });
         self.theme.end(line, Role::Region(Region::RecordBatch));
         line.extend_from_slice(b" = ");
+        self.theme.begin(line, Role::Value);
         match &leaf.value {
             Value::Int(number) => decimal(line, *number),
             Value::Text(text) | Value::Json(text) | Value::Comment(text) => {
                 quoted(line, text.as_bytes(), self.options.full_values);
             }
         }
+        self.theme.end(line, Role::Value);
         line.push(b' ');
         self.location(line, leaf.place.start as u64, leaf.place.len() as u64);
         if !leaf.doc.is_empty() && self.options.docs != Docs::None {

@@ -136,11 +136,11 @@ impl RowPainter<'_> {
             if at >= stop {
                 break;
             }
-            self.theme.begin(text, Role::Region(*region));
+            self.theme.begin(text, Role::Bytes(*region));
             for place in at..stop {
                 write(text, (!is_secret(place)).then(|| chunk[place - offset]));
             }
-            self.theme.end(text, Role::Region(*region));
+            self.theme.end(text, Role::Bytes(*region));
             at = stop;
         }
     }

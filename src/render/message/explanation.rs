@@ -55,7 +55,7 @@ pub fn write_explanation(
     if !line.value.is_empty() && view.tree.nodes[index].kind() != Kind::Struct {
         writer.heading("value");
         writer.text.extend_from_slice(INDENT.as_bytes());
-        writer.text.extend_from_slice(line.value.as_bytes());
+        theme.paint_value(&mut writer.text, view, index, &line.value);
         writer.text.push(b'\n');
     }
     writer.paragraphs("from bytes to value", &explanation.steps);

@@ -22,3 +22,4 @@ mod scalar;
 pub mod svg;
 pub mod tree;
 pub mod value;
+pub mod value_roles;

@@ -81,7 +81,7 @@ pub fn legend(theme: &Theme) -> Vec<u8> {
             if index > 0 {
                 line.extend_from_slice(b"  ");
             }
-            theme.paint(&mut line, Role::Region(region), region.name());
+            theme.paint(&mut line, Role::Bytes(region), region.name());
         }
         line.push(b'\n');
     }

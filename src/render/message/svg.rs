@@ -41,8 +41,7 @@ pub fn write_picture(
     budget: &Budget,
 ) -> io::Result<()> {
     let options = Options { width: COLUMNS, fit: true, by_section: false, ..*options };
-    // Only the roles matter: the colors are in the style sheet.
-    let theme = Theme::colored();
+    let theme = Theme::for_pictures();
     let most = budget.bytes() / (budget::DEFAULT / MOST_LINES);
     let [mut bytes, mut tree] = [(); 2].map(|()| Lines { most, ..Lines::default() });
     let (top, legend_y) = (MARGIN + 16, MARGIN + 16 + 2 * LINE);
@@ -50,7 +49,7 @@ pub fn write_picture(
     if options.has_bytes && !is_annotated {
         draw_byte_layout(&mut |text| bytes.add(text), view, &options, &theme)?;
         picture.y += LINE + LINE / 2;
-        bytes.text.rows().skip(1).for_each(|row| picture.line(&bytes.text, row, true));
+        bytes.text.rows().skip(1).for_each(|row| picture.line(&bytes.text, row));
         picture.y += LINE;
     }
     if is_annotated {
@@ -63,7 +62,7 @@ pub fn write_picture(
         budget.report("the picture lacks lines");
         writeln!(tree.text, "... {left_out} more lines (--format html shows all)")?;
     }
-    tree.text.rows().for_each(|row| picture.line(&tree.text, row, false));
+    tree.text.rows().for_each(|row| picture.line(&tree.text, row));
     let (width, height) = (2 * MARGIN + (COLUMNS as f64 * LETTER).ceil() as usize, picture.y - LINE + MARGIN);
     let title = title(view);
     let svg = html! {
@@ -129,10 +128,10 @@ fn mark(region: Region, column: f64, columns: usize, y: usize) -> Markup {
 
 fn class_of(role: Role) -> &'static str {
     match role {
-        Role::Region(region) => class(region),
+        Role::Region(region) | Role::Bytes(region) => class(region),
         Role::Branch | Role::Location => "dim",
         Role::Doc => "doc",
-        Role::Heading => "head",
+        Role::Heading | Role::Value | Role::Match => "head",
         Role::Diagnostic | Role::Removed => "error",
         Role::Note | Role::Added => "note",
     }
@@ -149,10 +148,10 @@ struct Picture {
 impl Picture {
     /// Draws a line. In the byte layout, regions are shown by the color behind the text, and by that of the text
     /// elsewhere.
-    fn line(&mut self, text: &Text, row: Range<usize>, is_bytes: bool) {
+    fn line(&mut self, text: &Text, row: Range<usize>) {
         let (mut spans, mut column) = (Vec::new(), 0);
         for (mut role, run) in text.runs(row) {
-            if let (true, Some(Role::Region(region))) = (is_bytes, role) {
+            if let Some(Role::Bytes(region)) = role {
                 self.seen[region as usize] = true;
                 // Before each byte in hex is a space, half of which belongs to it.
                 let is_hex = run.starts_with(b" ") && run.len().is_multiple_of(3) && column < 3 * 16 + 5;

@@ -143,6 +143,16 @@ pub fn value(out: &mut Vec<u8>, view: &View<'_>, data: Data<'_>, node: &Node, fi
     }
 }
 
+/// Splits the text of a value before the note on its length prefix, such as ` (int16 len=6)`, if it has one.
+pub(crate) fn split_encoding(text: &str) -> (&str, &str) {
+    let is_prefix =
+        |note: &str| note.ends_with(')') && (note.contains(" len=") || note.starts_with("compact, "));
+    match text.rsplit_once(" (") {
+        Some((value, note)) if is_prefix(note) => text.split_at(value.len()),
+        _ => (text, ""),
+    }
+}
+
 /// Appends the tag and the length before a message or an array.
 fn protobuf_tag(out: &mut Vec<u8>, bytes: &[u8]) {
     if let (Ok(head), Ok((_, tag))) = (Head::read(bytes), primitive::uvarlong(bytes)) {

@@ -251,7 +251,7 @@ pub fn write_text(
     text.push(b'\n');
     for (index, region) in Region::ALL.into_iter().enumerate() {
         text.extend_from_slice(if index > 0 { b"  " } else { b"" });
-        theme.paint(&mut text, Role::Region(region), region.name());
+        theme.paint(&mut text, Role::Bytes(region), region.name());
     }
     text.push(b'\n');
     theme.write(out, &text)?;

@@ -31,6 +31,22 @@ impl Canvas for Vec<u8> {
     }
 }
 
+/// A piece of a line with its role.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Span {
+    /// `None` for plain text.
+    pub role: Option<Role>,
+    /// The text.
+    pub text: String,
+}
+
+impl Span {
+    /// Creates a span.
+    pub fn new(role: Option<Role>, text: &str) -> Span {
+        Span { role, text: text.to_owned() }
+    }
+}
+
 /// Lines of plain text, and the spans that have a role. Other text is appended as to a `Vec`.
 #[derive(Clone, Default, Debug)]
 pub struct Text {

@@ -1,9 +1,9 @@
 //! The contrast of all text on common terminals, computed as WCAG 2 defines it.
 //!
 //! What is guaranteed: on a known background, every color has a contrast of 4.5 or more on the four dark or the four
-//! light terminals below. On an unknown one, colors are behind the text, so that the terminal does not matter. The 16
-//! colors of the terminals are not used: none of them reaches 4.5 on all eight. Text without a color, such as docs,
-//! has the color that the terminal has chosen for text; in Solarized light that is a contrast of 4.1.
+//! light terminals below. No color of text reaches that on all eight, so on an unknown background names and docs have
+//! 3, which WCAG asks of large text and controls. Bytes, errors and matches have 4.5 there too. Text without a color,
+//! such as values, has the color that the terminal has chosen for text; in Solarized light that is a contrast of 4.1.
 
 use super::*;
 
@@ -71,50 +71,65 @@ fn distance(a: [u8; 3], b: [u8; 3]) -> f64 {
     squares.sqrt()
 }
 
+const BACKGROUNDS: [Background; 3] = [Background::Unknown, Background::Dark, Background::Light];
+
 #[test]
 fn all_text_is_legible_on_common_terminals() {
     assert_eq!((contrast([0; 3], [255; 3]) * 100.0).round(), 2100.0);
-    for (name, background, behind, own) in TERMINALS {
-        for (styles, is_known) in
-            [(if background == Background::Dark { DARK } else { LIGHT }, true), (UNKNOWN, false)]
-        {
-            for (role, Look(_, text, ground)) in styles.into_iter().enumerate() {
-                assert!(
-                    is_known || text.is_some() == ground.is_some(),
-                    "role {role} depends on the terminal"
-                );
-                // Text in the terminal's own color is as legible as all other text there.
-                let least = if text.is_some() { 4.5 } else { 4.1 };
+    for (name, known, behind, own) in TERMINALS {
+        for background in [known, Background::Unknown] {
+            for role in Role::all() {
+                let Look(_, text, ground) = Look::of(role, background);
+                assert!(text.is_some() || ground.is_none(), "{role:?} depends on the terminal");
+                let least = match (text, ground, background) {
+                    // Text in the terminal's own color is as legible as all other text there.
+                    (None, ..) => 4.1,
+                    (_, None, Background::Unknown) => 3.0,
+                    _ => 4.5,
+                };
                 let found = contrast(text.map_or(own, color), ground.map_or(behind, color));
-                assert!(found >= least, "{name}, role {role}: {found:.2}");
+                assert!(found >= least, "{name}, {role:?} on {background:?}: {found:.2}");
             }
         }
     }
 }
 
 #[test]
-fn docs_are_in_the_color_of_the_terminal() {
-    for background in [Background::Unknown, Background::Dark, Background::Light] {
-        let mut text = Vec::new();
-        Theme::on(background).paint(&mut text, Role::Doc, "doc");
-        assert_eq!(text, b"doc");
+fn roles_are_in_the_order_of_their_indexes() {
+    assert!(Role::all().map(Role::index).eq(0..Role::COUNT));
+}
+
+#[test]
+fn values_are_bold_docs_are_gray_and_only_bytes_errors_and_matches_have_a_background() {
+    for background in BACKGROUNDS {
+        assert!(matches!(Look::of(Role::Value, background), Look(true, None, None)));
+        for role in [Role::Doc, Role::Location] {
+            assert!(matches!(Look::of(role, background), Look(false, Some(232..), None)));
+        }
+        for role in Role::all().filter(|role| *role != Role::Diagnostic) {
+            let Look(_, _, behind) = Look::of(role, background);
+            assert_eq!(behind.is_some(), matches!(role, Role::Bytes(_) | Role::Match), "{role:?}");
+        }
     }
 }
 
 #[test]
 fn neighboring_regions_are_told_apart() {
-    for (styles, least) in [(DARK, 40.0), (LIGHT, 25.0), (UNKNOWN, 25.0)] {
-        let shown = |region: Region| {
-            let Look(_, text, behind) = styles[region as usize];
-            color(behind.or(text).unwrap())
-        };
-        for (a, b) in NEIGHBORS {
-            let found = distance(shown(a), shown(b));
-            assert!(found >= least, "{a:?} and {b:?}: {found:.0}");
-        }
-        for (index, a) in Region::ALL.into_iter().enumerate() {
-            for b in &Region::ALL[..index] {
-                assert!(distance(shown(a), shown(*b)) >= 20.0, "{a:?} and {b:?}");
+    for background in BACKGROUNDS {
+        for role in [Role::Region, Role::Bytes] {
+            let shown = |region: Region| {
+                let Look(_, text, behind) = Look::of(role(region), background);
+                color(behind.or(text).unwrap())
+            };
+            let is_bright = background == Background::Dark && matches!(role(Region::Frame), Role::Region(_));
+            for (a, b) in NEIGHBORS {
+                let found = distance(shown(a), shown(b));
+                assert!(found >= if is_bright { 40.0 } else { 25.0 }, "{:?} and {b:?}: {found:.0}", role(a));
+            }
+            for (index, a) in Region::ALL.into_iter().enumerate() {
+                for b in &Region::ALL[..index] {
+                    assert!(distance(shown(a), shown(*b)) >= 20.0, "{:?} and {b:?}", role(a));
+                }
             }
         }
     }

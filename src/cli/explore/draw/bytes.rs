@@ -95,7 +95,7 @@ impl Painter<'_> {
                 self.opened.regions.get(run).map_or(Region::Frame, |(_, region)| *region)
             }
         };
-        let style = self.palette.style(Role::Region(region));
+        let style = self.palette.style(Role::Bytes(region));
         match self.byte {
             Some(byte) if byte == at => style.add_modifier(Modifier::REVERSED),
             Some(_) if self.range.contains(&at) => style.add_modifier(Modifier::UNDERLINED),

@@ -2,6 +2,7 @@
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
+use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use super::cut::draw_lines;
@@ -11,7 +12,9 @@ use crate::cli::explore::opened::Opened;
 use crate::cli::explore::state::{Explorer, Pane};
 use kdissect::protocol::layout::Kind;
 use kdissect::protocol::tree::Severity;
+use kdissect::render::View;
 use kdissect::render::message::tree::parts::Line as TreeLine;
+use kdissect::render::message::value_roles::value_spans;
 use kdissect::render::theme::Role;
 
 /// The fewest columns for a doc. With fewer, the mark of its cut would seem to belong to the value.
@@ -29,15 +32,16 @@ pub fn draw(frame: &mut Frame<'_>, area: Rect, explorer: &mut Explorer, palette:
     follow(visible, opened.selected, opened.nodes.len());
     let shown = visible.top..opened.nodes.len().min(visible.top + visible.height);
     let lines = explorer.opener.lines(opened, shown);
+    let view = explorer.opener.view(opened);
     let lines: Vec<Line<'_>> =
-        lines.into_iter().map(|shown| line(shown, opened, inside.width.into(), palette)).collect();
+        lines.into_iter().map(|shown| line(shown, opened, view, inside.width.into(), palette)).collect();
     draw_lines(frame, inside, lines);
     if !opened.nodes.is_empty() {
         mark(frame, inside, opened.selected - visible.top, explorer.focus == Pane::Tree);
     }
 }
 
-fn line(line: TreeLine, opened: &Opened, width: usize, palette: Palette) -> Line<'static> {
+fn line(line: TreeLine, opened: &Opened, view: View<'_>, width: usize, palette: Palette) -> Line<'static> {
     let node = line.node;
     let fold = match opened.fold_of(node) {
         Some(true) => "▸ ",
@@ -62,15 +66,21 @@ fn line(line: TreeLine, opened: &Opened, width: usize, palette: Palette) -> Line
     }
     let (name, type_name) = line.name.split_once(' ').unwrap_or((&line.name, ""));
     spans.push(Span::styled(name.to_owned(), palette.style(Role::Region(line.region))));
-    let value = Span::raw(if line.value.is_empty() { String::new() } else { format!(" = {}", line.value) });
+    let mut value = Vec::new();
+    if !line.value.is_empty() {
+        value.push(Span::raw(" = "));
+    }
+    for span in value_spans(view, node, &line.value) {
+        value.push(Span::styled(span.text, span.role.map_or(Style::new(), |role| palette.style(role))));
+    }
     let used = |spans: &[Span<'_>]| spans.iter().map(Span::width).sum::<usize>();
     // The type gives way to the value. The details have both.
     let type_name = if type_name.is_empty() { String::new() } else { format!(" {type_name}") };
     let type_name = Span::styled(type_name, palette.style(Role::Doc));
-    if line.value.is_empty() || used(&spans) + type_name.width() + value.width() <= width {
+    if line.value.is_empty() || used(&spans) + type_name.width() + used(&value) <= width {
         spans.push(type_name);
     }
-    spans.push(value);
+    spans.extend(value);
     if !line.doc.is_empty() && used(&spans) + LEAST_DOC <= width {
         spans.push(Span::styled(format!("  {}", line.doc), palette.style(Role::Doc)));
     }

@@ -5,6 +5,7 @@ use std::io::{self, Write};
 use super::excerpt::{Row, region};
 use super::{Caption, TourView};
 use crate::learn::tour::{Entry, Excerpt, Part, Span};
+use crate::render::message::value::split_encoding;
 use crate::render::text::hex_byte;
 use crate::render::theme::{Role, Theme};
 use crate::support::escape;
@@ -167,7 +168,11 @@ fn write_row(text: &mut Vec<u8>, row: &Row, (offset, bytes): (usize, usize), wid
             let label_end = if is_first { indent.len() + label.len() } else { 0 };
             let (label, value) = line.split_at_checked(label_end).unwrap_or(("", &line));
             theme.paint(text, Role::Region(row.region), label);
-            text.extend_from_slice(escape::line(value).as_bytes());
+            let (sign, value) = value.split_at(value.len() - value.trim_start_matches([' ', '=']).len());
+            let (value, encoding) = split_encoding(value);
+            text.extend_from_slice(sign.as_bytes());
+            theme.paint(text, Role::Value, value);
+            theme.paint(text, Role::Location, encoding);
         }
         while text.last() == Some(&b' ') {
             text.pop();

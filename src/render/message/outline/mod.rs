@@ -17,7 +17,9 @@ use super::tree::Piece;
 use super::tree::parts::{Line, Lines};
 use crate::protocol::layout::{Flags, Kind};
 use crate::render::fit::columns;
-use crate::render::theme::{Role, Text};
+use crate::render::message::region::Region;
+use crate::render::message::value::split_encoding;
+use crate::render::theme::{Role, Span, Text};
 use crate::render::{Options, Theme, View};
 use rows::{Reason, Row, rows};
 
@@ -46,33 +48,39 @@ impl Outline {
         options: &Options,
         theme: &Theme,
     ) -> io::Result<()> {
-        let mut write = |role: Option<Role>, line: &str| {
-            let mut text = Text::new();
-            match role {
-                Some(role) => theme.paint(&mut text, role, line),
-                None => text.extend_from_slice(line.as_bytes()),
-            }
+        let mut write = |mut text: Text| {
             text.push(b'\n');
             theme.write(out, &text)
+        };
+        let painted = |role: Role, line: &str| {
+            let mut text = Text::new();
+            theme.paint(&mut text, role, line);
+            text
         };
         let rows = rows(view, &self.selection);
         if rows.is_empty() {
             // The pieces of a file have no headings.
-            return if piece.is_none() { write(Some(Role::Doc), "  (none of these fields)") } else { Ok(()) };
+            return if piece.is_none() {
+                write(painted(Role::Doc, "  (none of these fields)"))
+            } else {
+                Ok(())
+            };
         }
-        let texts = Texts::new(view, &rows[..rows.len().min(self.max_lines)], options, piece);
+        let texts = Texts::new(view, &rows[..rows.len().min(self.max_lines)], options, theme, piece);
         let mut room = self.max_lines;
         for (place, row) in rows.iter().enumerate() {
             let is_diagnostic = view.tree.nodes[row.node].kind() == Kind::Diagnostic;
             for line in texts.lines(row) {
                 if room == 0 {
-                    return write(
-                        Some(Role::Doc),
-                        &format!("  ... {} more (--max-lines)", rows.len() - place),
-                    );
+                    let more = format!("  ... {} more (--max-lines)", rows.len() - place);
+                    return write(painted(Role::Doc, &more));
                 }
                 room -= 1;
-                write(is_diagnostic.then_some(Role::Diagnostic), &line)?;
+                if is_diagnostic {
+                    write(painted(Role::Diagnostic, &String::from_utf8_lossy(&line)))?;
+                } else {
+                    write(line)?;
+                }
             }
         }
         Ok(())
@@ -93,19 +101,27 @@ impl Selection {
 struct Texts<'t> {
     view: View<'t>,
     options: &'t Options,
+    theme: &'t Theme,
     /// In the order of their nodes.
     nodes: Vec<NodeText>,
 }
 
 struct NodeText {
     node: usize,
+    region: Region,
     name: Box<str>,
     value: Box<str>,
 }
 
 impl<'t> Texts<'t> {
-    fn new(view: View<'t>, rows: &[Row], options: &'t Options, piece: Option<Piece>) -> Texts<'t> {
-        let mut texts = Texts { view, options, nodes: Vec::new() };
+    fn new(
+        view: View<'t>,
+        rows: &[Row],
+        options: &'t Options,
+        theme: &'t Theme,
+        piece: Option<Piece>,
+    ) -> Texts<'t> {
+        let mut texts = Texts { view, options, theme, nodes: Vec::new() };
         let mut is_needed = vec![false; view.tree.nodes.len()];
         for row in rows {
             is_needed[row.node] = true;
@@ -133,36 +149,54 @@ impl<'t> Texts<'t> {
         })
     }
 
-    fn field(&self, node: usize) -> Option<String> {
-        let NodeText { name, value, .. } = self.get(node)?;
-        let mut elements = self.elements(node).filter_map(|element| Some(&*self.get(element)?.value)).fuse();
+    fn name(&self, out: &mut Text, node: &NodeText) {
+        self.theme.paint_spans(out, &[Span::new(Some(Role::Region(node.region)), &node.name)]);
+    }
+
+    fn field(&self, index: usize) -> Option<Text> {
+        let node = self.get(index)?;
+        let mut text = Text::new();
+        self.name(&mut text, node);
+        let elements = Vec::from_iter(self.elements(index).filter_map(|element| self.get(element)));
+        if elements.is_empty() {
+            if !node.value.is_empty() {
+                text.extend_from_slice(b" = ");
+                self.theme.paint_value(&mut text, self.view, index, &node.value);
+            }
+            return Some(text);
+        }
         let limit = if self.options.full_values { usize::MAX } else { ELEMENTS };
-        let listed = elements.by_ref().take(limit).collect::<Vec<_>>().join(", ");
-        Some(match elements.count() {
-            0 if value.is_empty() => name.to_string(),
-            0 if listed.is_empty() => format!("{name} = {value}"),
-            0 => format!("{name} = [{listed}]"),
-            more => format!("{name} = [{listed} and {more} more]"),
-        })
+        for (place, element) in elements.iter().take(limit).enumerate() {
+            text.extend_from_slice(if place == 0 { b" = [" } else { b", " });
+            self.theme.paint_value(&mut text, self.view, element.node, &element.value);
+        }
+        if elements.len() > limit {
+            text.extend_from_slice(format!(" and {} more", elements.len() - limit).as_bytes());
+        }
+        text.push(b']');
+        Some(text)
     }
 
     /// The lines of a row, which is broken between fields.
-    fn lines(&self, row: &Row) -> Vec<String> {
-        let indent = "  ".repeat(row.depth + 1);
-        let (mut lines, mut line) = (Vec::new(), indent.clone());
+    fn lines(&self, row: &Row) -> Vec<Text> {
+        let indented = |levels: usize| {
+            let mut line = Text::new();
+            line.resize(2 * (row.depth + levels), b' ');
+            line
+        };
+        let (mut lines, mut line) = (Vec::new(), indented(1));
         if let Some(structure) = self.get(row.node).filter(|_| row.node > 0) {
-            line.push_str(&structure.name);
-            line.push_str(if row.fields.is_empty() { "" } else { ": " });
+            self.name(&mut line, structure);
+            line.extend_from_slice(if row.fields.is_empty() { b"" } else { b": " });
         }
         for (place, field) in row.fields.iter().filter_map(|(node, _)| self.field(*node)).enumerate() {
-            if place > 0
-                && columns(line.as_bytes()) + columns(field.as_bytes()) + ", ,".len() > self.options.width
-            {
-                lines.push(std::mem::replace(&mut line, format!("{indent}    ")) + ",");
+            if place > 0 && columns(&line) + columns(&field) + ", ,".len() > self.options.width {
+                line.push(b',');
+                lines.push(std::mem::replace(&mut line, indented(3)));
             } else if place > 0 {
-                line.push_str(", ");
+                line.extend_from_slice(b", ");
             }
-            line.push_str(&field);
+            line.copy(&field, 0..field.len());
         }
         lines.push(line);
         lines
@@ -172,13 +206,8 @@ impl<'t> Texts<'t> {
 impl NodeText {
     /// The texts of a line without the type and the length prefix, which are about the encoding.
     fn of(line: &Line) -> NodeText {
-        let is_prefix =
-            |note: &str| note.ends_with(')') && (note.contains(" len=") || note.starts_with("compact, "));
-        let value = match line.value.rsplit_once(" (") {
-            Some((value, note)) if is_prefix(note) => value,
-            _ => &line.value,
-        };
+        let (value, _) = split_encoding(&line.value);
         let name = if line.location.is_empty() { &line.name } else { line.bare_name() };
-        NodeText { node: line.node, name: name.into(), value: value.into() }
+        NodeText { node: line.node, region: line.region, name: name.into(), value: value.into() }
     }
 }

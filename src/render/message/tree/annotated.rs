@@ -231,7 +231,8 @@ impl Rows<'_> {
         theme.paint(&mut text, role, &in_comment(&line.name, options));
         if !line.value.is_empty() && tree.nodes[line.node].kind() != Kind::Struct {
             text.extend_from_slice(b" = ");
-            text.extend_from_slice(in_comment(&escape::line(&line.value), options).as_bytes());
+            let value = escape::line(&line.value);
+            theme.paint_value(&mut text, self.view, line.node, &in_comment(&value, options));
         }
         let beside = width.saturating_sub(columns(&text) + DASH.len()).min(DOC.end);
         wrap(&mut text, 0, width, &indent);

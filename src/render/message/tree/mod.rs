@@ -287,6 +287,9 @@ impl<'w> TreeWriter<'w> {
         let begin = self.line.len();
         if has_value {
             self.value(index, node, field);
+            if self.theme.paints_values() {
+                self.paint_value(begin, index);
+            }
         }
         let begin_of_location = self.line.len();
         self.location(node);

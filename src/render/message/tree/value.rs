@@ -65,6 +65,12 @@ impl TreeWriter<'_> {
         }
     }
 
+    /// Gives roles to the value that was written from `begin` on.
+    pub(super) fn paint_value(&mut self, begin: usize, index: usize) {
+        let text = self.line.split_off(begin);
+        self.theme.paint_value(&mut self.line, self.view, index, &String::from_utf8_lossy(&text));
+    }
+
     /// Writes a checksum, and whether it is valid.
     fn checksum(&mut self, index: usize, node: Node) {
         let tree = self.view.tree;
