@@ -113,6 +113,7 @@ pub fn show(
         Some(Ok(file)) => (Output::File(file), Theme::plain()),
         Some(Err(error)) => return failed(error).map(|()| Outcome::Fine),
     };
+    let theme = theme.marking(query.as_ref().and_then(Query::search));
     if is_raw && out.is_terminal() {
         return Err(Error("refusing to write binary data to a terminal; use -o FILE or a pipe".to_owned()));
     }

@@ -13,7 +13,7 @@ use super::streams::{say, say_lines};
 use super::suggestions::did_you_mean;
 use super::{settings, versions};
 use kdissect::capture::{Filter, Host};
-use kdissect::inspect::query::{Moment, Query, QueryError, TypedTime};
+use kdissect::inspect::query::{Moment, Query, QueryError, Search, TypedTime};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::Direction;
 use kdissect::render::capture::clock::TimeForm;
@@ -103,6 +103,13 @@ pub struct FilterArgs {
     /// Operators: == != < <= > >= ~ (regular expression), contains, like, in, not in, ! && ||
     #[arg(long = "where", value_name = "EXPR", verbatim_doc_comment)]
     pub expression: Vec<String>,
+
+    /// Only show messages or records that have this text in any field, key, value or header, in any case
+    ///
+    /// It also searches compressed batches, but never secrets. On a terminal, the match is marked. It is short for
+    /// --where 'text matches "TEXT"', with TEXT taken literally.
+    #[arg(long, value_name = "TEXT", allow_hyphen_values = true)]
+    pub grep: Vec<String>,
 
     /// Stop after this number of messages
     #[arg(long, value_name = "N", overrides_with = "first")]
@@ -292,13 +299,11 @@ impl FilterArgs {
         FilterArgs { expression: vec![text], ..FilterArgs::default() }.query(catalogue)
     }
 
-    /// The expressions as one, which is true if one of them is.
+    /// The expressions and the texts as one expression. One of each must match.
     fn whole_expression(&self) -> Option<String> {
-        match &self.expression[..] {
-            [] => None,
-            [only] => Some(only.clone()),
-            several => Some(format!("({})", several.join(") || ("))),
-        }
+        let texts = Vec::from_iter(self.grep.iter().map(|text| Search::expression(text)));
+        let alternatives = [joined(&self.expression, "||"), joined(&texts, "||")];
+        joined(&Vec::from_iter(alternatives.into_iter().flatten()), "&&")
     }
 
     /// Parses the expression.
@@ -329,7 +334,7 @@ impl FilterArgs {
         let Some(text) = self.whole_expression() else { return Ok(None) };
         let parse =
             |text: &str| Query::parse(text, catalogue).map_err(|error| invalid_expression(text, &error));
-        if self.expression.len() > 1 {
+        if self.expression.len() + self.grep.len() > 1 {
             // An error is shown in the text that was typed.
             self.expression.iter().try_for_each(|one| parse(one).map(drop))?;
         }
@@ -344,6 +349,15 @@ impl FilterArgs {
             TimeArg::Relative => TimeForm::Relative,
             TimeArg::Delta => TimeForm::Delta,
         }
+    }
+}
+
+/// Combines expressions with an operator. `None` if there are none.
+fn joined(expressions: &[String], operator: &str) -> Option<String> {
+    match expressions {
+        [] => None,
+        [only] => Some(only.clone()),
+        several => Some(format!("({})", several.join(&format!(") {operator} (")))),
     }
 }
 

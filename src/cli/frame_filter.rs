@@ -50,7 +50,7 @@ impl FrameFilter {
         if let Some(option) = args.filter.for_packets().or(with) {
             return Err(Error(format!("{option} is for packet captures, and the input has none")));
         }
-        let filter = FilterArgs { expression: Vec::new(), ..args.filter.clone() };
+        let filter = FilterArgs { expression: Vec::new(), grep: Vec::new(), ..args.filter.clone() };
         let filter = filter.filter(apis, versions, &[], None, catalogue)?;
         let (sieve, messages) = (Sieve::new(filter), FrameMessages::new(budget::get()));
         Ok(Some(FrameFilter { sieve, messages, first: args.filter.first, passed: 0, matched: 0 }))

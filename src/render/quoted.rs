@@ -46,6 +46,11 @@ fn char_boundary(bytes: &[u8], most: usize) -> usize {
     (most.saturating_sub(3)..=most).rev().find(is_boundary).unwrap_or(most)
 }
 
+/// Returns bytes as they stand between the quotes of a string.
+pub(crate) fn escaped_text(bytes: &[u8]) -> String {
+    super::text::string(|out| escaped(out, bytes, false))
+}
+
 fn escaped(out: &mut Vec<u8>, mut bytes: &[u8], is_plain: bool) {
     // Nearly all strings are plain text; JSON has quotes to escape.
     while !bytes.is_empty() {

@@ -7,6 +7,7 @@ use owo_colors::Style;
 use super::message::region::Region;
 use super::message::value_roles::value_spans;
 use super::{View, fit};
+use crate::inspect::query::Search;
 use crate::support::escape;
 
 pub use looks::Look;
@@ -101,12 +102,14 @@ pub struct Theme {
     width: Option<usize>,
     /// Whether the parts of values have roles.
     paints_values: bool,
+    /// The texts to mark in values.
+    search: Option<Search>,
 }
 
 impl Theme {
     /// A theme without colors.
     pub const fn plain() -> Theme {
-        Theme { styles: Vec::new(), width: None, paints_values: false }
+        Theme { styles: Vec::new(), width: None, paints_values: false, search: None }
     }
 
     /// Colors that are legible on every background.
@@ -131,6 +134,20 @@ impl Theme {
     /// Sets the number of columns after which lines are broken.
     pub fn fitted(self, width: Option<usize>) -> Theme {
         Theme { width, ..self }
+    }
+
+    /// Marks the matches of a search. Plain text in a pipe or a file stays as it is, since programs read it.
+    #[must_use]
+    pub fn marking(self, search: Option<Search>) -> Theme {
+        if search.is_none() || !self.changes_text() {
+            return self;
+        }
+        Theme { search, paints_values: true, ..self }
+    }
+
+    /// The texts to mark.
+    pub(crate) fn search(&self) -> Option<&Search> {
+        self.search.as_ref()
     }
 
     /// The number of columns of the terminal; `None` for a pipe or a file.
@@ -185,7 +202,7 @@ impl Theme {
     /// Writes the value of the node at `index`, which has been escaped.
     pub(crate) fn paint_value(&self, out: &mut Text, view: View<'_>, index: usize, value: &str) {
         if self.paints_values {
-            self.paint_spans(out, &value_spans(view, index, value));
+            self.paint_spans(out, &value_spans(view, index, value, self.search()));
         } else {
             out.extend_from_slice(value.as_bytes());
         }

@@ -3,6 +3,7 @@
 mod client_logs;
 mod encodings;
 mod filtered_rows;
+mod grep;
 mod json;
 pub mod kafka_json;
 mod literals;

@@ -17,6 +17,7 @@ use captured::Sent;
 use common::sweep::{Sweep, sweep_tests};
 use kdissect::input::conversation::{Conversation, Wanted};
 use kdissect::input::json_frame::frames_from_json;
+use kdissect::inspect::query::Search;
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::encode::sample;
 use kdissect::protocol::schema::Direction;
@@ -24,6 +25,30 @@ use kdissect::protocol::tree::Tree;
 use messages::{Leaks, Planted, cuts, framing, oldest_and_newest, planted};
 use needles::Needles;
 use plant::Planter;
+
+#[test]
+fn grep_finds_no_secret_of_whole_or_truncated_messages() {
+    let mut decoder = Decoder::new(common::catalogue());
+    let mut tree = Tree::new();
+    for planted in oldest_and_newest(planted(&mut decoder, true)) {
+        let starts =
+            Vec::from_iter(planted.secrets.iter().map(|secret| Search::of_text(&secret[..6]).unwrap()));
+        for length in cuts(&mut decoder, &planted).into_iter().step_by(7).chain([planted.frame.len()]) {
+            let frame = Frame { bytes: &planted.frame[..length], sized: true };
+            Conversation::new(planted.wanted()[1]).decode(&mut decoder, frame, &mut tree);
+            let finds = |search: &Search| {
+                (0..tree.nodes.len())
+                    .any(|index| search.in_node(&tree, tree.data(frame.bytes), index).is_some())
+            };
+            assert!(!starts.iter().any(finds), "{}, {length} bytes", planted.name);
+            if length == planted.frame.len() {
+                for shown in &planted.shown {
+                    assert!(finds(&Search::of_text(shown).unwrap()), "{}: {shown}", planted.name);
+                }
+            }
+        }
+    }
+}
 
 #[test]
 fn whole_messages_hide_their_secrets_and_nothing_else() {

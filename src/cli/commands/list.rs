@@ -28,6 +28,7 @@ Filters combine with AND; repeated values of one filter combine with OR.
 Examples:
   kdissect list capture.pcap
   kdissect list --errors --time relative capture.pcapng.gz
+  kdissect list --grep customer-7 capture.pcap
   kdissect list --api Fetch --slower-than 100ms capture.pcap
   kdissect list --topic orders --topic payments --responses capture.pcap
   kdissect list --where 'api == Produce && topics.partitions.errorCode != 0' capture.pcap
@@ -123,6 +124,7 @@ pub fn show(
     let columns: Vec<Column> = args.columns.iter().flat_map(ColumnArg::columns).copied().collect();
     let clock = Clock::new(capture.filter.time_form());
     let list = List::new(catalogue, clock.clone(), report.theme(capture)).with_columns(&columns);
+    let list = list.with_matches(filter.query.clone());
     let mut lines = Lines {
         json: (args.format == Form::Json).then_some((catalogue, clock)),
         list: if source.has_packets() { list } else { list.without_packets() },

@@ -7,6 +7,7 @@ use super::index::{Index, Shared};
 use kdissect::capture::Filter;
 use kdissect::capture::reader::Sieve;
 use kdissect::input::log::LogFile;
+use kdissect::inspect::query::Search;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::render::Theme;
 use kdissect::render::capture::clock::{Clock, TimeForm, duration};
@@ -98,6 +99,11 @@ impl List {
         if !is_active {
             self.selected = self.wanted.take().unwrap_or(0);
         }
+    }
+
+    /// The texts that the filter looks for.
+    pub fn search(&self) -> Option<Search> {
+        self.fields.as_ref()?.filter().query.as_ref()?.search()
     }
 
     /// Whether there is a filter.

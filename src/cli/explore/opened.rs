@@ -11,6 +11,7 @@ use super::read::logs::ENTRIES;
 use kdissect::capture::TopicNames;
 use kdissect::input::log::{Index as LogIndex, LogFileKind, Segment};
 use kdissect::inspect::explain;
+use kdissect::inspect::query::Search;
 use kdissect::protocol::decode::{Decoder, Frame, Heading};
 use kdissect::protocol::layout::{Flags, Kind};
 use kdissect::protocol::tree::{Severity, Tree};
@@ -22,7 +23,7 @@ use kdissect::render::message::tree::parts::{Line, each_line};
 
 /// The elements of arrays and the records of messages with more nodes are folded at first.
 const MANY_NODES: usize = 150;
-/// The values of larger messages are searched only as far as they are shown, which a search says.
+/// The lines of larger messages are searched only as far as they are shown. `--grep` still sees their whole values.
 const LARGE: usize = 16 << 20;
 
 /// A decoded message.
@@ -200,9 +201,22 @@ impl Opened {
         self.tree.nodes.iter().position(|node| node.kind() == Kind::Body)
     }
 
+    /// The first node in a range whose value `--grep` would find; with `last`, the last one.
+    pub fn grep(&self, search: &Search, nodes: Range<usize>, last: bool) -> Option<usize> {
+        let data = self.tree.data(&self.bytes);
+        let has_name =
+            |id: &[u8]| self.names.name(id).is_some_and(|name| !search.places(name.as_bytes()).is_empty());
+        let mut found = nodes.filter(|index| {
+            let node = &self.tree.nodes[*index];
+            let is_id = node.kind() == Kind::Uuid && !node.is_secret();
+            search.in_node(&self.tree, data, *index).is_some() || is_id && has_name(node.bytes(data))
+        });
+        if last { found.next_back() } else { found.next() }
+    }
+
     /// Whether a search sees only a part of it.
     pub fn is_searched_in_part(&self) -> bool {
-        self.bytes.len() > LARGE || self.tree.has_next_section()
+        self.tree.has_next_section()
     }
 
     /// Folds or unfolds the selected node.

@@ -1,8 +1,9 @@
-//! Search: over the lines of the list, or over the names and values of all fields.
+//! Search: for what `--grep` finds, and in the lines of the list or of the tree.
 
+use std::ops::Range;
 use std::time::Instant;
 
-use super::opened::contains;
+use super::opened::{Opened, contains};
 use super::state::{Explorer, Pane};
 
 /// A search that has not ended.
@@ -10,7 +11,7 @@ use super::state::{Explorer, Pane};
 pub struct Search {
     /// Whether it goes to later messages.
     is_forward: bool,
-    /// Whether it searches fields.
+    /// Whether it searches the lines of the tree instead of those of the list.
     in_fields: bool,
     /// The place in the list of the next message to search.
     next: usize,
@@ -47,7 +48,7 @@ impl Explorer {
         if in_fields && let Some(opened) = &self.opened {
             let selected = opened.node().unwrap_or(0);
             let nodes = if is_forward { selected + 1..opened.tree.nodes.len() } else { 0..selected };
-            if let Some(found) = self.opener.find(opened, &self.searched, nodes, !is_forward) {
+            if let Some(found) = self.find(opened, nodes, is_forward, true) {
                 return self.select_node(found);
             }
         }
@@ -68,12 +69,7 @@ impl Explorer {
             let place = search.next;
             search.left -= 1;
             search.next = step(place, search.is_forward, self.list.len().0);
-            if search.in_fields {
-                if self.search_fields(place, &mut search) {
-                    self.status = search.caveat("");
-                    return;
-                }
-            } else {
+            if !search.in_fields {
                 let row = self.list.row(place);
                 let texts: Vec<&str> = row.cells.iter().chain([&row.details]).map(String::as_str).collect();
                 if contains(&texts, &self.searched) {
@@ -81,11 +77,27 @@ impl Explorer {
                     return;
                 }
             }
+            if self.search_fields(place, &mut search) {
+                self.status = search.caveat("");
+                return;
+            }
             self.search = Some(search);
             if Instant::now() >= end {
                 return;
             }
         }
+    }
+
+    /// The nearest node in a range that `--grep` would find or, with `in_lines`, whose line has the text.
+    fn find(&self, opened: &Opened, nodes: Range<usize>, is_forward: bool, in_lines: bool) -> Option<usize> {
+        let mut found = Vec::new();
+        if let Some(grep) = &self.grep {
+            found.extend(opened.grep(grep, nodes.clone(), !is_forward));
+        }
+        if in_lines {
+            found.extend(self.opener.find(opened, &self.searched, nodes, !is_forward));
+        }
+        if is_forward { found.into_iter().min() } else { found.into_iter().max() }
     }
 
     /// Searches the fields of the message at a place of the list. Selects the field if there is one.
@@ -97,7 +109,7 @@ impl Explorer {
             return false;
         };
         let nodes = 0..opened.tree.nodes.len();
-        let Some(found) = self.opener.find(&opened, &self.searched, nodes, !search.is_forward) else {
+        let Some(found) = self.find(&opened, nodes, search.is_forward, search.in_fields) else {
             search.partial += usize::from(opened.is_searched_in_part());
             self.spare = opened.tree;
             return false;

@@ -75,6 +75,8 @@ pub struct Explorer {
     pub status: String,
     /// The text that was searched last, in lower case.
     pub(super) searched: String,
+    /// The same text as `--grep` finds it in values.
+    pub(super) grep: Option<kdissect::inspect::query::Search>,
     /// The search, until it ends.
     pub search: Option<Search>,
     /// The filter as it was entered.
@@ -110,6 +112,7 @@ impl Explorer {
             mode: Mode::Browse,
             status: String::new(),
             searched: String::new(),
+            grep: None,
             search: None,
             filter: String::new(),
             byte: None,
@@ -191,6 +194,7 @@ impl Explorer {
             Purpose::Search if text.is_empty() => self.search(true),
             Purpose::Search => {
                 self.searched = text.to_lowercase();
+                self.grep = kdissect::inspect::query::Search::of_text(&text);
                 self.search(true);
             }
             Purpose::Filter => match parse_filter(&text, self.catalogue) {

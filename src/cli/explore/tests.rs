@@ -171,6 +171,21 @@ fn a_search_goes_over_all_messages_and_around() {
 }
 
 #[test]
+fn a_search_in_the_list_finds_what_grep_selects() {
+    // The text is only in records, most of them compressed.
+    let mut explorer = explorer("captures/java_codecs.pcap");
+    explorer.press("f--grep ORDER-1002<enter>", WIDE);
+    let selected = Vec::from_iter((0..).map_while(|place| explorer.list.index_at(place)));
+    assert_eq!(selected.len(), 10);
+    explorer.press("f<clear><enter><home>/ORDER-1002<enter>", WIDE);
+    for index in selected.iter().chain(&selected[..1]) {
+        assert_eq!((explorer.focus, explorer.list.selected), (Pane::List, *index));
+        assert!(explorer.path().ends_with(".key"), "{}", explorer.path());
+        explorer.press("n", WIDE);
+    }
+}
+
+#[test]
 fn the_panes_agree_after_any_keys() {
     let mut explorer = explorer("captures/java_errors.pcap");
     let screen = explorer.press("/TOPIC_<enter>n", NARROW);

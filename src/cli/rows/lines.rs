@@ -10,6 +10,7 @@ use crate::cli::output_files;
 use crate::cli::report::ReportArgs;
 use crate::cli::streams::{Output, say, written};
 use kdissect::capture::Filter;
+use kdissect::inspect::query::Query;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::render::export::{
     RecordFormat, RecordLines, RowCounts, RowReceiver, RowSelection, Shape, Table, TextFormat, TextRows,
@@ -74,7 +75,7 @@ impl RecordListArgs {
             Box::new(rows.map_err(|error| Error(error.to_string()))?)
         } else if self.record_format.is_none() {
             let lines = RecordLines::new(out, None, is_terminal).with_times(args.filter.time_form());
-            let theme = report.theme(args);
+            let theme = report.theme(args).marking(filter.query.as_ref().and_then(Query::search));
             Box::new(InternalTopics::new(lines.with_theme(theme), catalogue, self.show_secrets))
         } else {
             Box::new(

@@ -16,7 +16,7 @@ impl Query {
             }
             // `error` has no path. A message with an error nearly always has a code of 0 too.
             Condition::Field(field) => field.path.is_some() && self.has_value(field, result, tree, data),
-            Condition::Record(_) => false,
+            Condition::Record(_) | Condition::Text(_) => false,
         };
         self.has(&|one| one.depends_on_row() && has_result(one, false) && has_result(one, true))
     }

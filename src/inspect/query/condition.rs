@@ -8,13 +8,14 @@ use foldhash::fast::FixedState;
 use super::matcher::{Datum, Matcher};
 use super::observed::{Fact, Observed};
 use super::properties::{Captured, Known, Property};
-use super::record::RecordCondition;
+use super::record::{RecordCondition, RecordTest};
 use super::route::{Route, error_codes, find};
 use super::syntax::{Comparison, Path};
+use super::text::any_text;
 use super::types::Type;
 use super::{Query, QueryError, is_null};
 use crate::inspect::matching::Part;
-use crate::protocol::decode::{Decoder, Frame, Interpretation};
+use crate::protocol::decode::{Decoder, Frame, Heading, Interpretation};
 use crate::protocol::layout::{Catalogue, Layout};
 use crate::protocol::schema::Meanings;
 use crate::protocol::schema::Payload;
@@ -22,9 +23,16 @@ use crate::protocol::tree::{Limits, Tree};
 
 /// A comparison of a property or a field with values, of which one must match.
 pub(super) enum Condition {
-    Property { property: Property, all: bool, matchers: Vec<Matcher>, observed: Observed },
+    Property {
+        property: Property,
+        all: bool,
+        matchers: Vec<Matcher>,
+        observed: Observed,
+    },
     Field(FieldCondition),
     Record(RecordCondition),
+    /// A condition for all values of a message, or of a single record.
+    Text(RecordTest),
 }
 
 /// A condition for the values of a field.
@@ -58,6 +66,7 @@ impl Condition {
             Condition::Property { property, .. } => u8::from(property.needs_request()),
             Condition::Field(_) => 2,
             Condition::Record(_) => 3,
+            Condition::Text(_) => 4,
         }
     }
 
@@ -70,6 +79,7 @@ impl Condition {
         tree: &Tree,
     ) -> bool {
         let catalogue: &Catalogue = &query.catalogue;
+        let topics = known.topics.into_iter().find(|topics| !topics.is_empty()).unwrap_or_default();
         match self {
             Condition::Property { property, all, matchers, observed } => {
                 observed.add(Fact::Evaluated);
@@ -82,7 +92,7 @@ impl Condition {
                 let Some(layout) = tree.root_layout() else { return false };
                 let Some(plan) = condition.plan(catalogue, layout) else { return false };
                 let mut values = Values::new(condition.all, &plan.matchers);
-                each_section(catalogue, known, frame, tree, false, &mut |tree| {
+                each_section(catalogue, known.heading, topics, frame, tree, false, &mut |tree| {
                     if layout.is_sensitive && plan.route.has_secret(tree) {
                         condition.observed.add(Fact::WasSecret);
                     }
@@ -97,10 +107,27 @@ impl Condition {
                     return false;
                 }
                 let mut result = false;
-                each_section(catalogue, known, frame, tree, true, &mut |tree| {
+                each_section(catalogue, known.heading, topics, frame, tree, true, &mut |tree| {
                     tree.report_limits(&query.budget);
                     condition.see(tree, tree.data(frame.bytes), known.direction, &mut result)
                 });
+                result
+            }
+            Condition::Text(test) => {
+                test.observed.add(Fact::Evaluated);
+                test.observed.add(Fact::HadValue);
+                // A message can have only the id of a topic.
+                let mut result =
+                    known.topics[0].iter().any(|name| test.accepts(Datum::Bytes(name.as_bytes())));
+                if !result {
+                    each_section(catalogue, known.heading, topics, frame, tree, true, &mut |tree| {
+                        tree.report_limits(&query.budget);
+                        let (data, nodes) = (tree.data(frame.bytes), 0..tree.nodes.len());
+                        result =
+                            any_text(tree, data, nodes, &test.observed, &mut |datum| test.accepts(datum));
+                        result
+                    });
+                }
                 result
             }
         }
@@ -109,9 +136,10 @@ impl Condition {
 
 /// Calls `see` for the tree of a message until it returns `true`. If only some of the elements are in memory, or the
 /// records are needed and were not decoded, the message is decoded again in sections.
-fn each_section(
+pub(super) fn each_section(
     catalogue: &Catalogue,
-    known: &Known<'_>,
+    heading: &Heading,
+    topics: &[String],
     frame: Frame<'_>,
     tree: &Tree,
     records: bool,
@@ -124,13 +152,13 @@ fn each_section(
     let mut decoder = Decoder::new(catalogue);
     decoder.limits = Limits { nodes: NODES, records, elements: usize::MAX, ..*tree.limits() };
     // Messages with topic ids do not have the name, which schemas can be for.
-    if let Some([topic]) = known.topics.into_iter().find(|topics| !topics.is_empty()) {
+    if let [topic] = topics {
         decoder.use_schemas_of(Some(topic));
     }
     let mut section = Tree::new();
     match Part::of(tree) {
         Some(part) => _ = part.decode(&mut decoder, frame, &mut section),
-        None => _ = decoder.interpreted(frame, &Interpretation::of(frame, known.heading, tree), &mut section),
+        None => _ = decoder.interpreted(frame, &Interpretation::of(frame, heading, tree), &mut section),
     }
     while !see(&section) && decoder.next_section(frame, &mut section) {}
 }

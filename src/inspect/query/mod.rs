@@ -4,7 +4,8 @@
 //! An expression is parsed (`syntax`), and its names are looked up in the definitions (`resolve`). Conditions for
 //! fields are compiled for each layout on first use (`condition`), so that evaluating them only goes through the
 //! nodes on the way to the field (`route`). Conditions for records (`record`) go through all records of a message.
-//! They also say which of these to show (`shown`). Tables apply an expression to each row (`rows`).
+//! They also say which of these to show (`shown`). Tables apply an expression to each row (`rows`). The property
+//! `text` stands for all values (`text`).
 
 mod aliases;
 mod breadth;
@@ -24,6 +25,7 @@ mod shown;
 mod syntax;
 #[cfg(test)]
 mod tests;
+mod text;
 mod types;
 
 use std::fmt;
@@ -36,9 +38,10 @@ pub use moment::{Moment, TypedTime};
 pub(crate) use properties::Captured;
 pub use properties::Known;
 pub(crate) use rows::RowQuery;
+pub use text::{Search, TextMatch};
 
 use self::condition::Condition;
-use self::record::RecordTest;
+use self::record::{Joining, RecordTest};
 use self::syntax::{Expr, Literal, Value};
 use crate::protocol::decode::Frame;
 use crate::protocol::decode::records::Entry;
@@ -81,7 +84,7 @@ impl Query {
     ) -> Result<Query, QueryError> {
         let (expr, notes) = resolve::resolve(&catalogue, syntax::parse(text)?)?;
         let shown = shown::records(&expr).map(Arc::new);
-        let each = record::of_each(&expr, true).map(Arc::new);
+        let each = record::of_each(&expr, Joining::All).map(Arc::new);
         Ok(Query {
             text: text.into(),
             catalogue: Arc::new(catalogue),
@@ -119,7 +122,7 @@ impl Query {
 
     /// Whether all conditions are about records, so that it can select the batches of a log segment.
     pub fn is_about_records(&self) -> bool {
-        !self.has(&|condition| !matches!(condition, Condition::Record(_)))
+        !self.has(&|condition| !matches!(condition, Condition::Record(_) | Condition::Text(_)))
     }
 
     /// Whether a batch of a log segment matches. `tree` must have its records.
@@ -135,6 +138,8 @@ impl Query {
                 condition.see(tree, tree.data(batch), Direction::Response, &mut result);
                 result
             }
+            Condition::Text(test) => Entry::within(tree, tree.data(batch), 0..tree.nodes.len())
+                .any(|record| test.is_true(&record, Direction::Response)),
             _ => false,
         }))
     }

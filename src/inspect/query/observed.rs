@@ -54,7 +54,7 @@ impl Condition {
         match self {
             Condition::Property { observed, .. } => vec![observed],
             Condition::Field(field) => vec![&field.observed],
-            Condition::Record(RecordCondition::All(test)) => vec![&test.observed],
+            Condition::Record(RecordCondition::All(test)) | Condition::Text(test) => vec![&test.observed],
             Condition::Record(RecordCondition::Any(expr)) => {
                 expr.tests().into_iter().map(|test| &test.observed).collect()
             }

@@ -136,9 +136,13 @@ impl Property {
         found.map(|(_, property)| *property)
     }
 
-    /// The names of all properties, and those that stand for all error codes and all partitions.
+    /// The names of all properties, and those that stand for all error codes, partitions and values.
     pub fn names() -> impl Iterator<Item = &'static str> {
-        PROPERTIES.iter().flat_map(|(names, _)| *names).copied().chain(["error", "partition"])
+        PROPERTIES.iter().flat_map(|(names, _)| *names).copied().chain([
+            "error",
+            "partition",
+            super::text::TEXT,
+        ])
     }
 
     /// The type of its values.

@@ -5,6 +5,7 @@ use super::decoded::any_in_content;
 use super::matcher::{Datum, Matcher};
 use super::observed::{Fact, Observed};
 use super::syntax::{Comparison, Expr, Part, Path};
+use super::text::{TEXT, any_text};
 use super::types::{Type, Unit, bare};
 use super::{QueryError, holds};
 use crate::protocol::decode::records::Entry;
@@ -28,7 +29,7 @@ pub(super) enum RecordCondition {
 #[derive(Clone)]
 pub(super) struct RecordTest {
     part: RecordPart,
-    matchers: Vec<Matcher>,
+    pub matchers: Vec<Matcher>,
     pub observed: Observed,
 }
 
@@ -42,6 +43,19 @@ enum RecordPart {
     Size(u16),
     /// The value of each header with this name.
     Header(String),
+    /// All values in it.
+    Text,
+}
+
+/// The conditions that [`of_each`] converts.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Joining {
+    /// Those for parts of records.
+    Plain,
+    /// Also their negations.
+    Negated,
+    /// Also those for `text`, where there is no message that could have it.
+    All,
 }
 
 /// Whether a path leads to a part of a record.
@@ -134,11 +148,20 @@ impl Expr<RecordTest> {
 }
 
 impl RecordTest {
+    /// A comparison with all values.
+    ///
+    /// # Errors
+    /// If it is not one for strings.
+    pub fn of_text(catalogue: &Catalogue, comparison: &Comparison) -> Result<RecordTest, QueryError> {
+        let matchers = Type::String.matchers(catalogue, TEXT, comparison)?;
+        Ok(RecordTest { part: RecordPart::Text, matchers, observed: Observed::new(TEXT.to_owned()) })
+    }
+
     pub fn is_true(&self, record: &Entry<'_>, direction: Direction) -> bool {
         self.any(record, direction, &mut |datum| self.accepts(datum))
     }
 
-    fn accepts(&self, datum: Datum<'_>) -> bool {
+    pub fn accepts(&self, datum: Datum<'_>) -> bool {
         self.matchers.iter().any(|matcher| matcher.accepts(datum))
     }
 }
@@ -146,10 +169,11 @@ impl RecordTest {
 /// Joins the conditions that `&&` combines, so that those for records must be true for the same record. Negated ones
 /// join others: alone, they mean that there is no such record.
 pub(super) fn joined(parts: Vec<Expr<Condition>>) -> Vec<Expr<Condition>> {
-    let is_any = parts.iter().any(|part| of_each(part, false).is_some());
+    let is_any = parts.iter().any(|part| of_each(part, Joining::Plain).is_some());
+    let joining = if is_any { Joining::Negated } else { Joining::Plain };
     let (mut others, mut tests) = (Vec::new(), Vec::new());
     for part in parts {
-        match of_each(&part, is_any) {
+        match of_each(&part, joining) {
             Some(test) => tests.push(test),
             None => others.push(part),
         }
@@ -160,17 +184,19 @@ pub(super) fn joined(parts: Vec<Expr<Condition>>) -> Vec<Expr<Condition>> {
     others
 }
 
-/// The same expression for a single record, if all of its conditions are for records, and none is negated unless
-/// `may_negate`. The syntax limits the depth.
-pub(super) fn of_each(expr: &Expr<Condition>, may_negate: bool) -> Option<Expr<RecordTest>> {
+/// The same expression for a single record, if all of its conditions can be joined. The syntax limits the depth.
+pub(super) fn of_each(expr: &Expr<Condition>, joining: Joining) -> Option<Expr<RecordTest>> {
     let all = |parts: &[Expr<Condition>]| -> Option<Vec<_>> {
-        parts.iter().map(|part| of_each(part, may_negate)).collect()
+        parts.iter().map(|part| of_each(part, joining)).collect()
     };
     match expr {
         Expr::Or(parts) => all(parts).map(Expr::Or),
         Expr::And(parts) => all(parts).map(Expr::And),
-        Expr::Not(part) if may_negate => of_each(part, true).map(|part| Expr::Not(Box::new(part))),
+        Expr::Not(part) if joining != Joining::Plain => {
+            of_each(part, joining).map(|part| Expr::Not(Box::new(part)))
+        }
         Expr::Test(Condition::Record(RecordCondition::Any(expr))) => Some(expr.clone()),
+        Expr::Test(Condition::Text(test)) if joining == Joining::All => Some(Expr::Test(test.clone())),
         Expr::Not(_) | Expr::Test(_) => None,
     }
 }
@@ -206,6 +232,7 @@ impl RecordTest {
                     tree.content(index, data).map_or(Datum::Null, |bytes| Datum::Integer(bytes.len() as i64)),
                 )
             }),
+            RecordPart::Text => any_text(tree, data, record.index..tree.end(record.index), observed, accept),
             RecordPart::Header(name) => {
                 let headers = record.part(builtin::HEADERS).into_iter().flat_map(|all| tree.parts(all));
                 let mut headers = headers.filter(|header| tree.nodes[*header].is_builtin(builtin::HEADER));

@@ -7,9 +7,10 @@ use super::condition::{Condition, FieldCondition};
 use super::moment::{Moment, TypedTime, epoch_unit};
 use super::observed::Observed;
 use super::properties::Property;
-use super::record::{RecordCondition, is_of_record, joined};
+use super::record::{RecordCondition, RecordTest, is_of_record, joined};
 use super::route::path_to;
 use super::syntax::{Comparison, Expr, Literal, Operator, Path, Test, Value};
+use super::text::TEXT;
 use super::types::{Type, bare, regex};
 use super::{QueryError, aliases, is_null};
 use crate::protocol::layout::{Catalogue, Layout};
@@ -170,6 +171,13 @@ impl<'c> Scope<'c> {
                     self.note("error codes are 0 instead of null; use error or !error".to_owned());
                 }
                 return self.field(FieldCondition::new(None, all, comparison));
+            }
+            if bare(&part.name) == TEXT {
+                if all {
+                    return Err(QueryError::new(format!("all(…) does not apply to {TEXT}"), place));
+                }
+                let comparison = comparison.ok_or_else(|| no_operator(&path))?;
+                return Ok(Condition::Text(RecordTest::of_text(self.catalogue, &comparison)?));
             }
             if let Some(property) = Property::find(&part.name) {
                 let comparison =

@@ -44,6 +44,11 @@ enum RowTest<'q> {
         of_partition: bool,
     },
     Record(&'q Expr<RecordTest>),
+    /// The result for the message applies to rows without a record.
+    Text {
+        test: &'q RecordTest,
+        of_message: bool,
+    },
 }
 
 impl Query {
@@ -78,6 +83,7 @@ impl Query {
                 }
                 Condition::Record(RecordCondition::Any(expr)) => RowTest::Record(expr),
                 Condition::Record(RecordCondition::All(_)) => RowTest::Is(is_true()),
+                Condition::Text(test) => RowTest::Text { test, of_message: is_true() },
             }
         });
         RowQuery { expr, direction: known.direction }
@@ -89,7 +95,7 @@ impl<'q> RowQuery<'q> {
     pub fn compares_records(&self) -> bool {
         self.expr.tests().into_iter().any(|test| match test {
             RowTest::Field { plan, .. } => matches!(plan.route, Route::Batches(..)),
-            other => matches!(other, RowTest::Record(_)),
+            other => matches!(other, RowTest::Record(_) | RowTest::Text { .. }),
         })
     }
 
@@ -140,6 +146,9 @@ impl<'q> RowQuery<'q> {
                         any_in_header(record.tree, batch, *field, data, &mut accept)
                     })
             }
+            RowTest::Text { test, of_message } => {
+                record.map_or(*of_message, |record| test.is_true(record, self.direction))
+            }
             RowTest::Record(expr) => record.is_some_and(|record| expr.is_true_for(record, self.direction)),
         })
     }
@@ -150,6 +159,7 @@ impl Condition {
     pub(super) fn depends_on_row(&self) -> bool {
         match self {
             Condition::Property { property, all, .. } => matches!(property, Property::Topic) && !all,
+            Condition::Text(_) => true,
             Condition::Field(field) => {
                 !field.all
                     && (field.is_partition() || field.path.as_ref().is_none_or(|path| path.parts.len() > 1))

@@ -58,6 +58,7 @@ pub(super) fn records(expr: &Expr<Condition>) -> Option<Expr<RecordTest>> {
         }
         Expr::Or(parts) => parts.iter().map(records).collect::<Option<_>>().map(Expr::Or),
         Expr::Test(Condition::Record(RecordCondition::Any(expr))) => Some(expr.clone()),
+        Expr::Test(Condition::Text(test)) => Some(Expr::Test(test.clone())),
         Expr::Not(_) | Expr::Test(_) => None,
     }
 }

@@ -3,9 +3,11 @@
 use super::clock::{Clock, write_duration};
 use super::heading::{UNASKED, UNFINISHED, arrow, broken_off, client_name, error_text, write_endpoint};
 use crate::capture::{Identity, Message, Summary};
+use crate::inspect::query::Query;
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
 use crate::render::fit::columns;
+use crate::render::message::value_roles::excerpt;
 use crate::render::quoted::quoted;
 use crate::render::shortened;
 use crate::render::text::{CommaList, MAX_DIGITS, bytes_counted, compose, count, decimal, string};
@@ -72,6 +74,8 @@ const DISPENSABLE: [Column; 5] =
     [Column::CorrelationId, Column::Size, Column::Connection, Column::Latency, Column::Time];
 /// The least width of the last column.
 const DETAILS: usize = 20;
+/// The start of a further line of a row.
+const INDENT: &str = "      ";
 /// The hours to milliseconds in a date.
 const TIME_OF_DAY: std::ops::Range<usize> = 11..23;
 /// The maximum number of topics and of groups to name. The line counts the others.
@@ -87,6 +91,8 @@ pub struct List<'l> {
     narrow: Option<usize>,
     /// The last API and version with each of the lowest bits of the API key, as text.
     apis: [ApiText; 32],
+    /// The expression whose first match is shown below each message.
+    query: Option<Query>,
 }
 
 /// An API and version as text.
@@ -99,8 +105,16 @@ struct ApiText {
 impl List<'_> {
     /// Creates a list without messages.
     pub fn new(catalogue: &Catalogue, clock: Clock, theme: Theme) -> List<'_> {
-        List { catalogue, clock, theme, columns: Vec::new(), narrow: None, apis: Default::default() }
-            .with_columns(&[])
+        List {
+            catalogue,
+            clock,
+            theme,
+            columns: Vec::new(),
+            narrow: None,
+            apis: Default::default(),
+            query: None,
+        }
+        .with_columns(&[])
     }
 
     /// Adds columns to the usual ones.
@@ -134,6 +148,12 @@ impl List<'_> {
         self
     }
 
+    /// Shows the text that an expression has found in each message, unless the theme is for a pipe.
+    pub fn with_matches(self, query: Option<Query>) -> Self {
+        let theme = self.theme.marking(query.as_ref().and_then(Query::search));
+        List { theme, query, ..self }
+    }
+
     /// Removes the columns that only captures have.
     pub fn without_packets(mut self) -> Self {
         let of_packets =
@@ -164,7 +184,7 @@ impl List<'_> {
 
     /// Writes the line of a message.
     pub fn message(&mut self, out: &mut Vec<u8>, message: &Message<'_>) {
-        let List { catalogue, clock, theme, columns, narrow, apis } = self;
+        let List { catalogue, clock, theme, columns, narrow, apis, .. } = self;
         let location = Some(Role::Location);
         let name = (message.direction == Direction::Request).then_some(Role::Heading);
         theme.append(out, |out| {
@@ -223,6 +243,21 @@ impl List<'_> {
             trim(out);
         });
         out.push(b'\n');
+        self.first_match(out, message);
+    }
+
+    fn first_match(&self, out: &mut Vec<u8>, message: &Message<'_>) {
+        let (Some(search), Some(query)) = (self.theme.search(), &self.query) else { return };
+        let topics = &message.summary.topics;
+        let Some(found) = query.first_match(search, message.frame, message.heading, message.tree, topics)
+        else {
+            return;
+        };
+        self.theme.append(out, |out| {
+            self.theme.paint(out, Role::Location, &format!("{INDENT}{} = ", found.field));
+            self.theme.paint_spans(out, &excerpt(&found));
+        });
+        out.push(b'\n');
     }
 
     /// Writes a note about the capture.
@@ -234,7 +269,6 @@ impl List<'_> {
 
 /// Makes the row at `begin` fit: the details are shortened, and errors get a second line.
 fn shorten(out: &mut Text, [begin, details, errors]: [usize; 3], width: usize, theme: &Theme) {
-    const INDENT: &str = "      ";
     if columns(&out[begin..]) <= width {
         return;
     }

@@ -4,24 +4,38 @@ use std::io::{self, Write};
 
 use crate::render::fit::columns;
 use crate::render::message::region::Region;
-use crate::render::theme::{Role, Span, Text, Theme};
+use crate::render::message::value_roles::marked;
+use crate::render::theme::{Role, Text, Theme};
 
 /// A column of the table.
 struct RecordColumn {
     title: &'static str,
     role: Option<Role>,
     is_number: bool,
+    is_searched: bool,
     /// The greatest width to which its cells are padded. A single long key must not push all values aside.
     widest: usize,
 }
 
 const COLUMNS: [RecordColumn; 6] = [
-    RecordColumn { title: "#", role: Some(Role::Location), is_number: true, widest: 20 },
-    RecordColumn { title: "time", role: Some(Role::Location), is_number: false, widest: 30 },
-    RecordColumn { title: "partition", role: None, is_number: false, widest: 60 },
-    RecordColumn { title: "offset", role: None, is_number: true, widest: 20 },
-    RecordColumn { title: "key", role: Some(Role::Region(Region::Record)), is_number: false, widest: 40 },
-    RecordColumn { title: "value, headers", role: None, is_number: false, widest: 0 },
+    RecordColumn { title: "#", role: Some(Role::Location), is_number: true, is_searched: false, widest: 20 },
+    RecordColumn {
+        title: "time",
+        role: Some(Role::Location),
+        is_number: false,
+        is_searched: false,
+        widest: 30,
+    },
+    RecordColumn { title: "partition", role: None, is_number: false, is_searched: false, widest: 60 },
+    RecordColumn { title: "offset", role: None, is_number: true, is_searched: false, widest: 20 },
+    RecordColumn {
+        title: "key",
+        role: Some(Role::Region(Region::Record)),
+        is_number: false,
+        is_searched: true,
+        widest: 40,
+    },
+    RecordColumn { title: "value, headers", role: None, is_number: false, is_searched: true, widest: 0 },
 ];
 
 /// The number of rows that are held back, so that their columns have the same widths.
@@ -99,7 +113,12 @@ impl RecordTable {
         }
         let (before, after) = if COLUMNS[index].is_number { (&*padding, "") } else { ("", &*padding) };
         text.extend_from_slice(before.as_bytes());
-        self.theme.paint_spans(text, &[Span::new(role, cell)]);
+        let search = if COLUMNS[index].is_searched && role != Some(Role::Heading) {
+            self.theme.search()
+        } else {
+            None
+        };
+        self.theme.paint_spans(text, &marked(cell, role, search));
         text.extend_from_slice(after.as_bytes());
         text.push(if is_last { b'\n' } else { b' ' });
     }

@@ -128,3 +128,16 @@ fn an_expression_finds_the_user_but_not_the_password() {
     let missed = find("hush");
     assert!(missed.bytes.is_empty() && missed.errors.contains("secrets match nothing"), "{}", missed.errors);
 }
+
+#[test]
+fn grep_finds_the_user_but_no_secret_in_a_capture() {
+    let password = secret(600);
+    let (file, _) = planted_capture(&password);
+    let secrets = logs::connect().secrets.into_iter().chain([password]);
+    let secrets = Vec::from_iter(secrets.map(|secret| format!("--grep={}", &secret[..6])));
+    for command in [&["--format", "json"][..], &["list", "--format", "json"], &["list", "--records"]] {
+        let missed = kdissect(command).args(&secrets).arg(file.path()).run();
+        assert!(missed.bytes.is_empty() && missed.errors.contains("secrets match nothing"), "{missed:?}");
+    }
+    assert!(kdissect(["list", "--grep", "dana"]).arg(file.path()).run().text().contains("SaslAuthenticate"));
+}

@@ -50,8 +50,11 @@ impl Inputs {
                 "some inputs are packet captures and some are not; check them separately".to_owned(),
             ));
         }
-        let filters =
-            [("--topic", !args.messages.topic.is_empty()), ("--where", !args.filter.expression.is_empty())];
+        let filters = [
+            ("--topic", !args.messages.topic.is_empty()),
+            ("--where", !args.filter.expression.is_empty()),
+            ("--grep", !args.filter.grep.is_empty()),
+        ];
         let filter = filters.into_iter().find_map(|(name, is_given)| is_given.then_some(name));
         if let Some(option) = filter.or(args.filter.for_captures()) {
             return Err(Error(format!("{option} only applies to packet captures")));

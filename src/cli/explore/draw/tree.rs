@@ -10,6 +10,7 @@ use super::palette::Palette;
 use super::{begin, follow, mark};
 use crate::cli::explore::opened::Opened;
 use crate::cli::explore::state::{Explorer, Pane};
+use kdissect::inspect::query::Search;
 use kdissect::protocol::layout::Kind;
 use kdissect::protocol::tree::Severity;
 use kdissect::render::View;
@@ -32,16 +33,26 @@ pub fn draw(frame: &mut Frame<'_>, area: Rect, explorer: &mut Explorer, palette:
     follow(visible, opened.selected, opened.nodes.len());
     let shown = visible.top..opened.nodes.len().min(visible.top + visible.height);
     let lines = explorer.opener.lines(opened, shown);
+    let search = explorer.grep.clone().or_else(|| explorer.list.search());
     let view = explorer.opener.view(opened);
-    let lines: Vec<Line<'_>> =
-        lines.into_iter().map(|shown| line(shown, opened, view, inside.width.into(), palette)).collect();
+    let lines: Vec<Line<'_>> = lines
+        .into_iter()
+        .map(|shown| line(shown, opened, view, search.as_ref(), inside.width.into(), palette))
+        .collect();
     draw_lines(frame, inside, lines);
     if !opened.nodes.is_empty() {
         mark(frame, inside, opened.selected - visible.top, explorer.focus == Pane::Tree);
     }
 }
 
-fn line(line: TreeLine, opened: &Opened, view: View<'_>, width: usize, palette: Palette) -> Line<'static> {
+fn line(
+    line: TreeLine,
+    opened: &Opened,
+    view: View<'_>,
+    search: Option<&Search>,
+    width: usize,
+    palette: Palette,
+) -> Line<'static> {
     let node = line.node;
     let fold = match opened.fold_of(node) {
         Some(true) => "▸ ",
@@ -70,7 +81,7 @@ fn line(line: TreeLine, opened: &Opened, view: View<'_>, width: usize, palette: 
     if !line.value.is_empty() {
         value.push(Span::raw(" = "));
     }
-    for span in value_spans(view, node, &line.value) {
+    for span in value_spans(view, node, &line.value, search) {
         value.push(Span::styled(span.text, span.role.map_or(Style::new(), |role| palette.style(role))));
     }
     let used = |spans: &[Span<'_>]| spans.iter().map(Span::width).sum::<usize>();

@@ -27,6 +27,9 @@ const LANE = 260, STEP = 26;
 /** The width of the longest latency. */
 const LONGEST = 60;
 
+/** The milliseconds for which a search runs without a pause. */
+const SEARCH_SLICE = 30;
+
 const svg = (name, attributes, ...children) => {
   const made = document.createElementNS("http://www.w3.org/2000/svg", name);
   for (const [key, value] of Object.entries(attributes)) made.setAttribute(key, value);
@@ -111,21 +114,47 @@ class List {
     return form;
   }
 
+  /** The text of the filter, in lower case. */
+  get text() { return this.search.value.trim().toLowerCase(); }
+
+  /** Finds the messages whose values have a text, unless another text is typed before that is done. */
+  async searchValues(text) {
+    const search = { text, found: new Set(), isDone: !text };
+    this.inValues = search;
+    if (!text) return;
+    let pause = 0;
+    for (const entry of this.messages) {
+      // The page must go on taking keys.
+      if (performance.now() >= pause) {
+        await new Promise((resolve) => setTimeout(resolve));
+        pause = performance.now() + SEARCH_SLICE;
+      }
+      const data = await entry.load();
+      if (this.inValues !== search) return;
+      if (new Message(entry, data).firstWith(text) >= 0) search.found.add(entry);
+    }
+    search.isDone = true;
+    this.filter();
+  }
+
   /** Shows the entries that match. */
   filter() {
-    const text = this.search.value.trim().toLowerCase(), { value: api = "" } = this.api ?? {};
+    const { text } = this, { value: api = "" } = this.api ?? {};
+    if (this.inValues?.text !== text) this.searchValues(text);
     const { value: connection = "" } = this.connection ?? {}, { value: client = "" } = this.client ?? {};
     const isAll = !text && !api && !client && !connection && !this.errors.checked;
     const matches = (entry) => entry.remark === undefined
       && (!api || entry.api === api) && (!connection || String(entry.connection) === connection)
       && (!client || entry.client === client) && (!this.errors.checked || entry.error)
-      && (!text || `${entry.name} ${entry.about ?? ""} ${entry.title}`.toLowerCase().includes(text));
+      && (!text || this.inValues.found.has(entry)
+        || `${entry.name} ${entry.about ?? ""} ${entry.title}`.toLowerCase().includes(text));
     const current = this.shown?.[this.selected];
     this.shown = isAll ? entries : entries.filter(matches);
     if (this.isSequence) this.shown = this.shown.filter((entry) => entry.ends);
     this.selected = this.shown.indexOf(current);
     const count = isAll ? this.messages.length : this.shown.length;
     this.status.textContent = isAll ? counted(count, this.noun) : `${count} of ${counted(this.messages.length, this.noun)}`;
+    if (!this.inValues.isDone) this.status.append(", searching \u2026");
     this.table.classList.toggle("sequence", this.isSequence);
     this.table.setAttribute("aria-rowcount", this.shown.length + 1);
     if (this.isSequence) {

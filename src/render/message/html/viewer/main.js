@@ -24,6 +24,12 @@ const open = async (entry) => {
   else main.append(made);
   opened = made;
   view.grid.rows.measure();
+  const match = list?.text ? message.firstWith(list.text) : -1;
+  if (match >= 0) {
+    view.search.value = list.text;
+    view.selectLine(match);
+    return;
+  }
   // The heading and the list already say what the header has.
   const start = list || entry.error ? message.start : -1;
   if (start >= 0) {

@@ -6,6 +6,10 @@ const words = [];
 /** What a line is. The program has the same numbers. */
 const FIELD = 0, PART = 1, ERROR = 2, NOTE = 3, FOLDED = 4;
 
+/** The names of lines whose values only describe the encoding. */
+const FRAMING = /^(size|length|count|tag|tagged_fields|present|crc|chunk|batchLength|messageSize|(timestamp|offset)Delta)( |$)/;
+const UTF_8 = new TextDecoder();
+
 const decoded = (base64) => {
   const text = atob(base64), bytes = new Uint8Array(text.length);
   for (let at = 0; at < text.length; at += 1) bytes[at] = text.charCodeAt(at);
@@ -89,6 +93,23 @@ class Message {
     if (this.kind(index) > PART) return value;
     return [this.name(index), value && `= ${value}`, this.location(index), this.doc(index)].filter(Boolean).join(" ");
   }
+
+  /** Whether the value of a line has a text in lower case, as for `--grep`. The bytes of secrets are zeros. */
+  has(index, text) {
+    const value = this.value(index), name = this.name(index);
+    if (this.kind(index) !== FIELD || !value || FRAMING.test(name)) return false;
+    if (this.hasChildren(index) && !/^(key|value) /.test(name)) return false;
+    if (!/^("|\d+ byte)/.test(value)) return !this.hasChildren(index) && value.toLowerCase().includes(text);
+    // The line has only the beginning of a long value, and the bytes have its length before it.
+    const [start, end] = this.range(index), space = this.spaceAt(start);
+    const [, count, plusOne, length] = /^(\d+) byte|len(\+1)?=(\d+)\)$/.exec(value) ?? [];
+    const size = Math.min(end - start, Number(count ?? length ?? Infinity) - (plusOne ? 1 : 0));
+    const content = space.bytes.subarray(end - size - space.start, end - space.start);
+    return UTF_8.decode(content).toLowerCase().includes(text);
+  }
+
+  /** The first line whose value has a text in lower case; -1 if there is none. */
+  firstWith(text) { return this.lines.findIndex((_, index) => this.has(index, text)); }
 
   /** The path of the field, such as `Topics[0].Name`. */
   path(index) {

@@ -70,7 +70,8 @@ class Panes {
       const text = search.value.toLowerCase(), count = this.message.lines.length;
       for (let step = 1; step <= count; step += 1) {
         const index = (Math.max(this.selected, 0) + (event.shiftKey ? count - step : step)) % count;
-        if (this.message.text(index).toLowerCase().includes(text)) return this.selectLine(index);
+        const { message } = this;
+        if (message.text(index).toLowerCase().includes(text) || message.has(index, text)) return this.selectLine(index);
       }
       search.setCustomValidity("not found");
       search.reportValidity();

@@ -1,0 +1,288 @@
+//! The property `text`, which stands for every value of a message, and the search that `--grep` makes of it.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use regex::bytes::{Regex, RegexBuilder};
+
+use super::Query;
+use super::condition::{Condition, each_section};
+use super::matcher::{Datum, Matcher};
+use super::observed::{Fact, Observed};
+use super::syntax::Expr;
+use crate::protocol::codec::scalar::Scalar;
+use crate::protocol::compression::Codec;
+use crate::protocol::decode::{Frame, Heading};
+use crate::protocol::layout::{Kind, LayoutId, builtin};
+use crate::protocol::tree::{Data, Tree};
+
+/// The name of the property.
+pub(super) const TEXT: &str = "text";
+
+/// Builtin fields that have no text of their own. Compressed bytes can have fragments of any value, even of a secret.
+const UNSEARCHED: [u16; 9] = [
+    builtin::COMPRESSED,
+    builtin::SKIPPED_RECORDS,
+    builtin::XERIAL_CHUNK,
+    builtin::XERIAL_MAGIC,
+    builtin::CRC_32,
+    builtin::CRC_32C,
+    builtin::RECORD_ATTRIBUTES,
+    builtin::TIMESTAMP_DELTA,
+    builtin::OFFSET_DELTA,
+];
+
+/// The texts that an expression looks for, so that they can be marked.
+#[derive(Clone, Debug)]
+pub struct Search(Arc<[Regex]>);
+
+/// A value with a match.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct TextMatch {
+    /// The name of its field.
+    pub field: String,
+    /// The match, and some bytes on both sides of it.
+    pub excerpt: Vec<u8>,
+    /// The place of the match in the excerpt.
+    pub range: Range<usize>,
+    /// Whether the value has more bytes before the excerpt.
+    pub has_more_before: bool,
+    /// Whether it has more after it.
+    pub has_more_after: bool,
+}
+
+impl Search {
+    /// The expression that `--grep` is short for.
+    pub fn expression(text: &str) -> String {
+        format!("{TEXT} matches \"{}\"", pattern(text).replace('\\', "\\\\").replace('"', "\\\""))
+    }
+
+    /// The search that `--grep` makes for a text. `None` if the text is too long.
+    pub fn of_text(text: &str) -> Option<Search> {
+        let regex = RegexBuilder::new(&pattern(text)).unicode(false).case_insensitive(true).build().ok()?;
+        Some(Search(Arc::new([regex])))
+    }
+
+    /// The places of all matches in a text, in ascending order and without overlaps. None is empty.
+    pub fn places(&self, text: &[u8]) -> Vec<Range<usize>> {
+        let mut all =
+            Vec::from_iter(self.0.iter().flat_map(|regex| regex.find_iter(text)).map(|at| at.range()));
+        all.retain(|place| !place.is_empty());
+        all.sort_unstable_by_key(|place| place.start);
+        all.dedup_by(|next, last| {
+            let overlaps = next.start < last.end;
+            if overlaps {
+                last.end = last.end.max(next.end);
+            }
+            overlaps
+        });
+        all
+    }
+
+    /// The first match in the value of the node at `index`. A decoded key or value has one only if its fields have none.
+    pub fn in_node(&self, tree: &Tree, data: Data<'_>, index: usize) -> Option<TextMatch> {
+        let found = self.in_own_value(tree, data, index)?;
+        let mut fields = index + 1..tree.end(index);
+        if fields.any(|field| self.in_own_value(tree, data, field).is_some()) { None } else { Some(found) }
+    }
+
+    fn in_own_value(&self, tree: &Tree, data: Data<'_>, index: usize) -> Option<TextMatch> {
+        let mut found = None;
+        any_in_node(tree, data, index, &mut |text| {
+            let matches = self.0.iter().filter_map(|regex| regex.find(text)).filter(|at| !at.is_empty());
+            let first = matches.min_by_key(|at| at.start());
+            found = first.map(|at| TextMatch::new(&tree.field_of(&tree.nodes[index]).name, text, at.range()));
+            found.is_some()
+        });
+        found
+    }
+}
+
+impl TextMatch {
+    fn new(field: &str, text: &[u8], place: Range<usize>) -> TextMatch {
+        /// The number of bytes on each side of the match.
+        const AROUND: usize = 20;
+        /// A regular expression can match a whole value.
+        const LONGEST: usize = 80;
+        let continues_letter = |at: usize| text.get(at).is_some_and(|byte| byte & 0xc0 == 0x80);
+        // A character has at most three more bytes.
+        let boundary = |at: usize| (at..at + 3).find(|at| !continues_letter(*at)).unwrap_or(at + 3);
+        let match_end = boundary(place.end.min(place.start + LONGEST));
+        let start = boundary(place.start.saturating_sub(AROUND)).min(place.start);
+        let end = boundary(text.len().min(match_end + AROUND));
+        TextMatch {
+            field: field.to_owned(),
+            excerpt: text[start..end].to_vec(),
+            range: place.start - start..match_end - start,
+            has_more_before: start > 0,
+            has_more_after: end < text.len(),
+        }
+    }
+}
+
+impl Query {
+    /// The texts that the expression looks for, if it has any.
+    pub fn search(&self) -> Option<Search> {
+        let mut regexes = Vec::new();
+        wanted_texts(&self.expr, &mut regexes);
+        if regexes.is_empty() { None } else { Some(Search(regexes.into())) }
+    }
+
+    /// The first match of a search in a message, which is decoded again if `tree` lacks records or fields. `topics`
+    /// are those that the message names.
+    pub fn first_match(
+        &self,
+        search: &Search,
+        frame: Frame<'_>,
+        heading: &Heading,
+        tree: &Tree,
+        topics: &[String],
+    ) -> Option<TextMatch> {
+        let mut found = None;
+        each_section(&self.catalogue, heading, topics, frame, tree, true, &mut |tree| {
+            let data = tree.data(frame.bytes);
+            found = (0..tree.nodes.len()).find_map(|index| search.in_node(tree, data, index));
+            found.is_some()
+        });
+        found
+    }
+}
+
+/// Collects the regular expressions that `text` is to match. The syntax limits the depth.
+fn wanted_texts(expr: &Expr<Condition>, regexes: &mut Vec<Regex>) {
+    match expr {
+        Expr::Or(parts) | Expr::And(parts) => parts.iter().for_each(|part| wanted_texts(part, regexes)),
+        Expr::Test(Condition::Text(test)) => {
+            for matcher in &test.matchers {
+                if let Matcher::Regex(true, regex) = matcher {
+                    regexes.push(regex.clone());
+                }
+            }
+        }
+        Expr::Not(_) | Expr::Test(_) => {}
+    }
+}
+
+/// A regular expression for a text. Ours compare bytes, so they ignore only the case of ASCII letters by themselves.
+fn pattern(text: &str) -> String {
+    let mut pattern = String::new();
+    for letter in text.chars() {
+        let (lower, upper) = (letter.to_lowercase(), letter.to_uppercase());
+        if letter.is_ascii() || lower.clone().eq(upper.clone()) {
+            pattern += &regex::escape(letter.encode_utf8(&mut [0; 4]));
+        } else if lower.len() == 1 && upper.len() == 1 {
+            pattern += &format!("(?:{letter}|{lower}|{upper})");
+        } else {
+            pattern.push(letter);
+        }
+    }
+    pattern
+}
+
+/// Calls `accept` for each text in a range of nodes, until it returns `true`.
+pub(super) fn any_text(
+    tree: &Tree,
+    data: Data<'_>,
+    mut nodes: Range<usize>,
+    observed: &Observed,
+    accept: &mut dyn FnMut(Datum<'_>) -> bool,
+) -> bool {
+    nodes.any(|index| {
+        if tree.nodes[index].is_secret() {
+            observed.add(Fact::WasSecret);
+        }
+        any_in_node(tree, data, index, &mut |text| accept(Datum::Bytes(text)))
+    })
+}
+
+/// Calls `accept` for the texts of a single node, until it returns `true`. A secret has none.
+fn any_in_node(tree: &Tree, data: Data<'_>, index: usize, accept: &mut dyn FnMut(&[u8]) -> bool) -> bool {
+    let node = &tree.nodes[index];
+    let is_one_of = |fields: &[u16]| node.layout() == LayoutId::BUILTIN && fields.contains(&node.field());
+    if node.is_secret() || is_one_of(&UNSEARCHED) || is_one_of(&Codec::ALL.map(builtin::compressed_by)) {
+        return false;
+    }
+    match node.kind() {
+        // As for `record.value`, a text can span several fields of a decoded value.
+        Kind::Payload if is_one_of(&[builtin::KEY, builtin::VALUE, builtin::HEADER_VALUE]) => {
+            let is_open = tree.nodes[index..tree.end(index)].iter().all(|node| node.kind() != Kind::Folded);
+            is_open && !tree.holds_secret(index) && tree.content(index, data).is_some_and(accept)
+        }
+        _ if node.is_framing() => false,
+        Kind::String | Kind::Bytes | Kind::VarintBytes => accept(data.slice(node.content(data))),
+        Kind::Text | Kind::Raw => !tree.holds_secret(index) && accept(node.bytes(data)),
+        Kind::Uuid => accept(URL_SAFE_NO_PAD.encode(node.bytes(data)).as_bytes()),
+        Kind::Float => accept(format!("{:?}", node.float(data)).as_bytes()),
+        Kind::Int
+        | Kind::Uint
+        | Kind::Varint
+        | Kind::Uvarint
+        | Kind::LittleInt
+        | Kind::LittleUint
+        | Kind::LittleFloat
+        | Kind::Protobuf
+        | Kind::Scalar => any_in_scalar(tree, data, index, accept),
+        _ => false,
+    }
+}
+
+/// Accepts a scalar, the name of an error code, and what a user's schema makes of a value.
+fn any_in_scalar(tree: &Tree, data: Data<'_>, index: usize, accept: &mut dyn FnMut(&[u8]) -> bool) -> bool {
+    let (field, value) = (tree.field_of(&tree.nodes[index]), tree.scalar(index, data));
+    let is_found = match value {
+        Scalar::Null | Scalar::Bool(_) => false,
+        Scalar::Int(number) => accept(itoa::Buffer::new().format(number).as_bytes()),
+        Scalar::Uint(number) => accept(itoa::Buffer::new().format(number).as_bytes()),
+        Scalar::Float(number) => accept(format!("{number:?}").as_bytes()),
+        Scalar::Text(bytes) | Scalar::Bytes(bytes) => accept(bytes),
+    };
+    if is_found {
+        return true;
+    }
+    if let (Scalar::Int(code), Some(meaning)) = (value, field.meaning)
+        && code != 0
+        && meaning.is_error_code()
+    {
+        return meaning.name(code).is_some_and(|name| accept(name.as_bytes()));
+    }
+    let meaning = field.detail.as_ref().and_then(|detail| detail.meaning(value));
+    meaning.is_some_and(|text| accept(text.as_bytes()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_text_is_found_literally_in_any_case() {
+        let places = |wanted: &str, text: &str| Search::of_text(wanted).unwrap().places(text.as_bytes());
+        assert_eq!(places("a.B", "axb A.b a.b"), [4..7, 8..11]);
+        assert_eq!(places("Größe", "GRÖßE größe groesse"), [0..7, 8..15]);
+        assert!(places("", "any").is_empty());
+        let several = Search(["bc", "abc", "cd", "x"].map(|text| Regex::new(text).unwrap()).into());
+        assert_eq!(several.places(b"x abcde"), [0..1, 2..6]);
+    }
+
+    #[test]
+    fn an_excerpt_has_its_match_and_whole_characters() {
+        let mut random = fastrand::Rng::with_seed(3);
+        for _ in 0..2000 {
+            let mut some = |most| {
+                String::from_iter(
+                    (0..random.usize(..most)).map(|_| ['a', 'é', '日', '🎉'][random.usize(..4)]),
+                )
+            };
+            let (before, wanted, after) = (some(30), some(10) + "x", some(30));
+            let text = format!("{before}{wanted}{after}");
+            let found = TextMatch::new("", text.as_bytes(), before.len()..before.len() + wanted.len());
+            let excerpt = String::from_utf8(found.excerpt).unwrap();
+            assert_eq!(excerpt[found.range.clone()], wanted);
+            assert_eq!(found.has_more_before, excerpt[..found.range.start] != before);
+            assert_eq!(found.has_more_after, excerpt[found.range.end..] != after);
+        }
+        // Bytes that continue no character.
+        assert_eq!(TextMatch::new("", &[0x80; 30], 29..30).range, 17..18);
+    }
+}

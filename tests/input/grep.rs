@@ -1,0 +1,185 @@
+//! `--grep` finds a text wherever a message has it, and marks it.
+
+use std::fs;
+
+use fastrand::Rng;
+use kdissect::capture::Summary;
+use kdissect::inspect::query::{Known, Query, Search};
+use kdissect::protocol::compression::Codec;
+use kdissect::protocol::decode::records::Entry;
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::encode::record_values::{self, Batch, Header, Record};
+use kdissect::protocol::encode::records::encode;
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::{Limits, Tree};
+
+use crate::common::batches::{batch, produce_body};
+use crate::common::program::{Run, kdissect};
+use crate::common::{self, catalogue};
+
+const CODECS: &str = "samples/captures/java_codecs.pcap";
+const ERRORS: &str = "samples/captures/java_errors.pcap";
+
+fn record(number: usize, [key, value, name, header]: [Vec<u8>; 4]) -> Record {
+    Record {
+        attributes: 0,
+        timestamp_delta: 0,
+        offset_delta: number as i32,
+        key: Some(key),
+        value: Some(value),
+        headers: vec![Header { key: name, value: Some(header) }],
+    }
+}
+
+/// A Produce request (v3) with one batch.
+fn request(records: Vec<Record>, attributes: i16) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    encode(&record_values::Entry::Batch(Batch { attributes, ..batch(records) }), &mut bytes).unwrap();
+    let content = [&b"\0\0\0\x03\0\0\0\x07\xff\xff"[..], &produce_body(&bytes)].concat();
+    [&(content.len() as u32).to_be_bytes(), &content[..]].concat()
+}
+
+/// Whether a request matches, and the offsets of its records that are shown.
+fn grep(text: &str, request: &[u8], limits: Limits) -> (bool, Vec<i64>) {
+    let query = Query::parse(&Search::expression(text), catalogue()).unwrap();
+    let (mut decoder, mut tree) = (Decoder::new(catalogue()), Tree::new());
+    let frame = Frame { bytes: request, sized: true };
+    decoder.limits = limits;
+    let heading = decoder.request(frame, &mut tree);
+    let summary = Summary::default();
+    let known = Known {
+        heading: &heading,
+        direction: Direction::Request,
+        client_id: None,
+        size: None,
+        is_malformed: false,
+        connection: None,
+        time: None,
+        latency: None,
+        topics: [&summary.topics; 2],
+        groups: [&summary.groups; 2],
+    };
+    let matches = query.matches(&known, frame, &tree);
+    let first = query.first_match(&query.search().unwrap(), frame, &heading, &tree, &[]);
+    assert_eq!(first.is_some(), matches, "{text}");
+    let records = Entry::within(&tree, tree.data(request), 0..tree.nodes.len());
+    let shown = records.filter(|record| query.shows(record, Direction::Request));
+    (matches, shown.map(|record| record.offset().unwrap()).collect())
+}
+
+#[test]
+fn any_text_is_found_in_the_one_record_that_has_it() {
+    let mut random = Rng::with_seed(common::seed());
+    let letters = Vec::from_iter("abÄé日 \"'\\.*+?()[]{}|^$#&-~%_\n".chars());
+    for round in 0..60 {
+        // The filler has no `Q`.
+        let text =
+            String::from_iter((0..random.usize(1..8)).map(|_| letters[random.usize(..letters.len())])) + "Q";
+        let (chosen, part) = (random.usize(..20), round % 4);
+        let records = (0..20).map(|number| {
+            let mut filler = || Vec::from_iter((0..random.usize(..120)).map(|_| random.u8(..b'Q')));
+            let mut parts = [filler(), filler(), b"name".to_vec(), filler()];
+            if number == chosen {
+                let at = random.usize(..=parts[part].len());
+                parts[part].splice(at..at, text.bytes());
+            }
+            record(number, parts)
+        });
+        let codec = Codec::ALL.get(round % 5).map_or(0, |codec| codec.number() as i16);
+        let request = request(records.collect(), codec);
+        for typed in [text.to_lowercase(), text.to_uppercase()] {
+            assert_eq!(grep(&typed, &request, Limits::default()), (true, vec![chosen as i64]), "{typed:?}");
+        }
+        // Without records in memory, and in sections.
+        for limits in
+            [Limits { records: false, ..Limits::default() }, Limits { nodes: 60, ..Limits::default() }]
+        {
+            assert!(grep(&text, &request, limits).0, "{text:?}");
+            assert!(!grep(&format!("{text}Q"), &request, limits).0, "{text:?}");
+        }
+    }
+}
+
+#[test]
+fn fields_match_by_their_values_and_not_by_their_names_or_lengths() {
+    // The length of the value is 0x82 0x01, and that of the key is `A`.
+    let request = request(vec![record(0, [vec![b'k'; 33], vec![b'v'; 65], Vec::new(), Vec::new()])], 0);
+    for (text, expected) in [
+        ("ORDERS", true),
+        ("30000", true),
+        ("kk", true),
+        ("Bk", false),
+        ("kv", false),
+        ("Timeout", false),
+        ("65", false),
+    ] {
+        assert_eq!(grep(text, &request, Limits::default()).0, expected, "{text}");
+    }
+}
+
+fn numbers(arguments: &[&str]) -> Vec<u64> {
+    let lines = kdissect(["list", "--format", "json"]).args(arguments).run().json_lines();
+    lines.iter().map(|line| line["number"].as_u64().unwrap()).collect()
+}
+
+#[test]
+fn it_is_short_for_an_expression_and_combines_like_other_filters() {
+    for (grep, expression) in [
+        (&["--grep", "too_large"][..], "error == MESSAGE_TOO_LARGE"),
+        (&["--grep", "too_large"], "text matches 'too_large'"),
+        (
+            &["--grep", "too_large", "--grep", "illegal_gen"],
+            "error in (MESSAGE_TOO_LARGE, ILLEGAL_GENERATION)",
+        ),
+        // These have only the id of their topic.
+        (&["--grep", "countr", "--where", "api == Produce"], "api == Produce && topic == 'countries'"),
+        (&["--grep", "countr", "--api", "Produce v13"], "api == Produce && topic == 'countries'"),
+    ] {
+        let found = numbers(&[grep, &[ERRORS]].concat());
+        assert!(!found.is_empty(), "{grep:?}");
+        assert_eq!(found, numbers(&["--where", expression, ERRORS]), "{grep:?}");
+    }
+    let none = kdissect(["list", "--grep", "-no such text", ERRORS]).run();
+    assert!(none.status == 0 && none.errors.contains("no message matches"), "{none:?}");
+    assert!(kdissect(["--where", "all(text ~ 'a')", ERRORS]).run().errors.contains("all(…) does not apply"));
+}
+
+#[test]
+fn lists_of_records_have_those_with_the_text() {
+    for (input, text) in [(CODECS, "order-1002"), ("samples/orders-0", "customer-1")] {
+        let lines = |filter: &[&str]| kdissect(["list", "--records", input]).args(filter).run().ok();
+        let all = lines(&[]);
+        let expected = Vec::from_iter(all.lines().filter(|line| line.contains(text)));
+        assert!((1..all.lines().count()).contains(&expected.len()), "{all}");
+        assert_eq!(Vec::from_iter(lines(&["--grep", text]).lines()), expected);
+    }
+}
+
+/// The marked texts of an output.
+fn marks(arguments: &[&str], input: &[u8]) -> Vec<String> {
+    let shown = kdissect(arguments).args(["--color", "always", "-"]).run_with(input).ok();
+    let marked = shown.split("48;5;220;1m").skip(1);
+    marked.map(|rest| rest.split('\x1b').next().unwrap().to_owned()).collect()
+}
+
+#[test]
+fn a_match_is_marked_even_where_a_value_is_cut() {
+    let long = format!("{}Needle{}", "x".repeat(200), "y".repeat(200)).into_bytes();
+    for value in [b"a Needle".to_vec(), long, b"\0\xffNeedle\x1b[31m".to_vec()] {
+        let request = request(vec![record(0, [b"key".to_vec(), value, Vec::new(), Vec::new()])], 1);
+        for view in
+            [&[][..], &["--view", "annotated"], &["--fields", "value"], &["list"], &["list", "--records"]]
+        {
+            assert_eq!(marks(&[view, &["--grep", "needle"]].concat(), &request), ["Needle"], "{view:?}");
+            assert!(marks(&[view, &["--where", "!(text contains 'thread')"]].concat(), &request).is_empty());
+            let piped = |filter: &[&str]| kdissect(view).args(filter).arg("-").run_with(&request).ok();
+            assert_eq!(piped(&["--grep", "needle"]), piped(&[]), "{view:?}");
+        }
+    }
+    // Neither the size of a value nor its hex digits are marked.
+    let request =
+        request(vec![record(0, [b"h68 bytes".to_vec(), b"68".to_vec(), Vec::new(), Vec::new()])], 0);
+    assert_eq!(marks(&["--grep", "68", "--grep", "bytes"], &request), ["68", "bytes", "68"]);
+    let segment = fs::read("samples/orders-0/00000000000000000000.log").unwrap();
+    assert_eq!(marks(&["--grep", "customer-9"], &segment), ["customer-9"]);
+}
