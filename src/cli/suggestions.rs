@@ -10,12 +10,19 @@ fn max_distance(letters: usize) -> usize {
     }
 }
 
+/// The minimum length of a part of a name. Shorter ones are in too many.
+const MIN_PART: usize = 3;
+/// The maximum number of names to suggest.
+const MAX_NAMES: usize = 4;
+
+/// The letters and digits of a name, in lower case.
+fn plain(name: &str) -> String {
+    let letters = name.chars().filter(|letter| letter.is_ascii_alphanumeric());
+    letters.map(|letter| letter.to_ascii_lowercase()).collect()
+}
+
 /// Finds the most similar name, if any is close. Ignores case and hyphens.
 pub fn nearest<'n>(name: &str, known: impl IntoIterator<Item = &'n str>) -> Option<&'n str> {
-    let plain = |name: &str| {
-        let letters = name.chars().filter(|letter| letter.is_ascii_alphanumeric());
-        letters.map(|letter| letter.to_ascii_lowercase()).collect::<String>()
-    };
     let wanted = plain(name);
     // Longer inputs are not names, and comparing them is slow.
     if wanted.is_empty() || name.len() > 100 {
@@ -26,9 +33,37 @@ pub fn nearest<'n>(name: &str, known: impl IntoIterator<Item = &'n str>) -> Opti
     best.filter(|(distance, _)| *distance <= max_distance(wanted.len())).map(|(_, known)| known)
 }
 
-/// `; did you mean Fetch?`, or an empty string if no name is close.
+/// Finds the names that contain a text, or that are at least half of it, as `CRC` is of `crc32c`. Those that begin with
+/// it come first, and shorter ones before longer ones.
+fn with_part<'n>(text: &str, known: &[&'n str]) -> Vec<&'n str> {
+    let wanted = plain(text);
+    let is_related = |name: &&str| {
+        let name = plain(name);
+        let is_start = wanted.starts_with(&name) && 2 * name.len() >= wanted.len();
+        name.len().min(wanted.len()) >= MIN_PART && (name.contains(&wanted) || is_start)
+    };
+    let mut names = Vec::from_iter(known.iter().copied().filter(is_related));
+    names.sort_by_cached_key(|name| (!plain(name).starts_with(&wanted), name.len(), *name));
+    names.dedup();
+    names
+}
+
+/// `; did you mean Fetch?` for a typo or a part of a name, or else an empty string.
 pub fn did_you_mean<'n>(name: &str, known: impl IntoIterator<Item = &'n str>) -> String {
-    nearest(name, known).map_or_else(String::new, |known| format!("; did you mean {known}?"))
+    let known = Vec::from_iter(known);
+    let names = match nearest(name, known.iter().copied()) {
+        Some(meant) => vec![meant],
+        None => with_part(name, &known),
+    };
+    match &names[..] {
+        [] => String::new(),
+        [only] => format!("; did you mean {only}?"),
+        _ if names.len() > MAX_NAMES + 1 => {
+            let others = names.len() - MAX_NAMES;
+            format!("; did you mean {} or one of {others} others?", names[..MAX_NAMES].join(", "))
+        }
+        [first @ .., last] => format!("; did you mean {} or {last}?", first.join(", ")),
+    }
 }
 
 #[cfg(test)]
@@ -50,5 +85,22 @@ mod tests {
             assert_eq!(nearest(typed, known), meant, "{typed}");
         }
         assert_eq!(did_you_mean("Metdata", known), "; did you mean Metadata?");
+    }
+
+    #[test]
+    fn parts_of_names_get_the_names_that_have_them() {
+        let known =
+            ["OffsetFetch", "FetchSnapshot", "CRC", "Tag1", "Tag2x", "Tag3x", "Tag4x", "Tag5x", "Tag6x"];
+        for (typed, expected) in [
+            ("snap", "; did you mean FetchSnapshot?"),
+            ("fetch", "; did you mean FetchSnapshot or OffsetFetch?"),
+            ("crc32c", "; did you mean CRC?"),
+            ("crc-of-the-batch", ""),
+            ("et", ""),
+        ] {
+            assert_eq!(did_you_mean(typed, known), expected, "{typed}");
+        }
+        let many = "; did you mean Tag2x, Tag3x, Tag4x, Tag5x or one of 2 others?";
+        assert_eq!(did_you_mean("tag", known[4..].iter().copied().chain(["Vintage"])), many);
     }
 }

@@ -1,6 +1,7 @@
 //! Files that packages install with the program: shell completions and manual pages.
 
 use crate::common::program::{Run, kdissect};
+use crate::common::terminal::Terminal;
 
 const COMMANDS: [&str; 16] = [
     "apis",
@@ -36,6 +37,48 @@ fn completions_know_every_command() {
         }
     }
     assert_eq!(kdissect(["completions", "tcsh"]).output().unwrap().status.code(), Some(2));
+}
+
+#[test]
+fn completions_know_apis_errors_and_tours() {
+    for shell in ["bash", "elvish", "fish", "powershell", "zsh"] {
+        let script = printed(&["completions", shell]);
+        for name in ["DescribeTransactions", "NOT_LEADER_OR_FOLLOWER", "sasl-scram"] {
+            assert!(script.contains(name), "{shell} lacks {name}");
+        }
+    }
+}
+
+#[test]
+#[cfg(unix)]
+fn bash_offers_each_name_only_where_it_belongs() {
+    let offered = |line: &str| {
+        let call = format!(
+            "source /dev/stdin; COMP_WORDS=({line}); COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1)); \
+             _kdissect kdissect \"${{COMP_WORDS[COMP_CWORD]}}\" \"${{COMP_WORDS[COMP_CWORD - 1]}}\"; echo \"${{COMPREPLY[@]}}\""
+        );
+        let script = printed(&["completions", "bash"]);
+        std::process::Command::new("bash").args(["-c", &call]).run_with(script.as_bytes()).ok()
+    };
+    for (line, expected) in [
+        ("kdissect page DescribeTr", "DescribeTransactions"),
+        ("kdissect list --api Heartb", "Heartbeat"),
+        ("kdissect errors NOT_LEADER", "NOT_LEADER_OR_FOLLOWER"),
+        ("kdissect tour sa", "sasl-scram"),
+        ("kdissect tour Heartb", ""),
+    ] {
+        assert_eq!(offered(line).trim(), expected, "{line}");
+    }
+}
+
+#[test]
+#[ignore = "needs script"]
+fn a_terminal_gets_a_manual_page_that_is_readable() {
+    for (command, expected) in [("", "Find the cause:"), ("list", "--slower-than <TIME>")] {
+        let end = Terminal::run(&format!("NO_COLOR=1 PAGER=cat \"$KDISSECT\" man {command}"), 100).end();
+        assert!(end.status == 0 && end.sent.contains(expected), "{}", end.sent);
+        assert!(!end.sent.contains(".TH") && !end.sent.contains("\\-"), "{}", end.sent);
+    }
 }
 
 #[test]

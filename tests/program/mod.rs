@@ -6,4 +6,6 @@ mod golden;
 mod kinds_of_input;
 mod live_captures;
 mod secrets;
+#[cfg(unix)]
+mod tips;
 mod typed_back;

@@ -17,6 +17,7 @@ use crate::cli::report::{self, ReportArgs};
 use crate::cli::settings;
 use crate::cli::source::definitions;
 use crate::cli::streams::{say, terminal};
+use crate::cli::suggestions::did_you_mean;
 use inputs::Inputs;
 use kdissect::Note;
 use kdissect::analysis::findings::{Check, Findings, Kind, Listener, Severity};
@@ -170,10 +171,12 @@ fn explain(wanted: &str, args: &CheckArgs) -> Result<Outcome, Error> {
 
 /// Parses the id of a finding, or of a rule for messages.
 fn id(text: &str) -> Result<String, String> {
-    match Kind::find(text).is_some() || Rule::all().iter().any(|rule| rule.id == text) {
-        true => Ok(text.to_owned()),
-        false => Err("no finding has this id (see `kdissect check --explain all`)".to_owned()),
+    if Kind::find(text).is_some() || Rule::all().iter().any(|rule| rule.id == text) {
+        return Ok(text.to_owned());
     }
+    let rules = Rule::all().iter().map(|rule| rule.id.as_str());
+    let suggestion = did_you_mean(text, Kind::all().map(|kind| kind.id).chain(rules));
+    Err(format!("no finding has this id{suggestion} (see `kdissect check --explain all`)"))
 }
 
 /// Prints the notes that are not findings.

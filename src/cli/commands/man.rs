@@ -1,17 +1,23 @@
 //! `kdissect man`: the manual pages.
 
+use std::io::Write;
+
 use clap::{Command, CommandFactory};
 use clap_mangen::Man;
+use owo_colors::Stream;
 
 use crate::cli::args::Args;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::streams::print;
+use crate::cli::settings::has_colors;
+use crate::cli::streams::{Output, print, terminal, written};
 use crate::cli::suggestions::did_you_mean;
 use kdissect::support::escape;
 
 /// Arguments of `kdissect man`.
 #[derive(clap::Args, Debug)]
-#[command(after_help = "To view the page: kdissect man | man -l -")]
+#[command(
+    after_help = "A terminal gets readable text. A pipe or a file gets the source for man: kdissect man > kdissect.1"
+)]
 pub struct ManArgs {
     /// Command to document; kdissect itself by default
     pub command: Option<String>,
@@ -19,13 +25,22 @@ pub struct ManArgs {
 
 /// Runs `kdissect man`.
 pub fn run(args: &ManArgs) -> Result<Outcome, Error> {
-    let mut root = Args::command();
+    let is_terminal = terminal().is_some();
+    let mut root = if is_terminal { super::grouped(Args::command(), "\n") } else { Args::command() };
     // Subcommands get their whole names, such as `kdissect list`.
     root.build();
-    let command = match &args.command {
+    let mut command = match &args.command {
         None => root,
         Some(name) => subcommand(&root, name)?,
     };
+    if is_terminal {
+        // The long help has the same content, and needs no `man`, which some systems lack.
+        let help = command.render_long_help();
+        let text = if has_colors(Stream::Stdout) { help.ansi().to_string() } else { help.to_string() };
+        let mut out = Output::show(true);
+        written(out.write_all(text.as_bytes()).and_then(|()| out.flush()))?;
+        return Ok(Outcome::Fine);
+    }
     let mut page = Vec::new();
     Man::new(command).render(&mut page).map_err(|error| Error(error.to_string()))?;
     print(&page)?;

@@ -1,17 +1,17 @@
 //! Finds the right command for a command line that has failed.
 //!
 //! `operands` handles words that are not files, and `options` the options and values that a command does not have.
-//! Both look up a word in clap's definitions and in those of the protocol.
+//! Both look up a word in clap's definitions and in those of the protocol. `working` checks what they suggest.
 
 mod operands;
 mod options;
+mod working;
 
 use std::ffi::OsString;
 
 use clap::{Command, CommandFactory};
 
 use super::args::Args;
-use super::versions::spelled_out;
 use super::words::{CommandLine, Role};
 use kdissect::support::escape;
 
@@ -67,12 +67,6 @@ impl<'c> Guess<'c> {
     fn replaced<'w>(&'w self, places: std::ops::RangeInclusive<usize>, others: &[&'w str]) -> Vec<&'w str> {
         let words = self.words();
         [&words[..*places.start()], others, &words[*places.end() + 1..]].concat()
-    }
-
-    /// Whether a command accepts these words.
-    fn accepts(&self, command: &str, words: &[&str]) -> bool {
-        let arguments = spelled_out(self.program, whole(command, words).map(OsString::from).collect());
-        self.program.clone().try_get_matches_from(arguments).is_ok()
     }
 }
 

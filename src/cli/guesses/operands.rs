@@ -2,12 +2,16 @@
 
 use std::path::Path;
 
+use clap::CommandFactory;
+
 use super::{Guess, quoted, shown};
+use crate::cli::args::Args;
 use crate::cli::suggestions::nearest;
 use crate::cli::versions;
 use crate::cli::words::{Role, Word, option};
 use kdissect::analysis::findings::Kind;
 use kdissect::input::text;
+use kdissect::learn::encodings::is_literal;
 use kdissect::learn::glossary::Term;
 use kdissect::learn::tour::TOURS;
 use kdissect::protocol::layout::Catalogue;
@@ -33,6 +37,9 @@ const SYNONYMS: [(&str, &[&str]); 12] = [
     ("proxy", &["sniff", "listen"]),
 ];
 
+/// The synonyms of `list` that are followed by a text to search for.
+const SEARCHES: [&str; 3] = ["grep", "search", "find"];
+
 /// What a name stands for, and the command that explains it.
 struct Meaning {
     what: &'static str,
@@ -47,18 +54,40 @@ impl Guess<'_> {
         for (place, word) in self.missing_files() {
             let others = self.replaced(place..=place, &[]);
             if self.line.name.is_empty() && self.program.find_subcommand(&word.text).is_some() {
-                return Some(format!("the command must come first: {}", shown(&word.text, &others)));
+                let line = self.working_or_help(&word.text, &others);
+                return Some(format!("the command must come first: {line}"));
             }
-            if self.line.name.is_empty() && word.index == 1 {
-                match self.command_for(&word.text) {
-                    Some("") if others.is_empty() => return Some(no_command(&["FILE"])),
-                    Some("") => return Some(no_command(&others)),
-                    Some(command) => return Some(did_you_mean(command, &others)),
-                    None => {}
-                }
+            if self.line.name.is_empty()
+                && word.index == 1
+                && let Some(command) = self.command_for(&word.text)
+            {
+                let search =
+                    if SEARCHES.contains(&word.text.as_str()) { self.as_search(&others) } else { None };
+                return Some(search.unwrap_or_else(|| self.other_command(command, &others)));
             }
         }
         None
+    }
+
+    /// Advice to use a command, or none, with these words.
+    pub(super) fn other_command(&self, command: &str, words: &[&str]) -> String {
+        let line = self.working_or_help(command, words);
+        if command.is_empty() {
+            format!("dissecting needs no command: {line}")
+        } else {
+            format!("did you mean the command {command}? Try: {line}")
+        }
+    }
+
+    /// The arguments of grep: a text, and files.
+    fn as_search(&self, words: &[&str]) -> Option<String> {
+        // Case is always ignored.
+        let mut words = Vec::from_iter(words.iter().copied().filter(|word| *word != "-i"));
+        if words.first().is_none_or(|text| exists(text) || text.starts_with('-')) {
+            return None;
+        }
+        words.insert(0, "--grep");
+        Some(format!("to search for a text, try: {}", self.working("list", &words)?))
     }
 
     /// The command that a word is a synonym of.
@@ -78,7 +107,7 @@ impl Guess<'_> {
         if let Some(api) = self.line.words.iter().find(|word| word.is_operand() && word.is_value_of("api"))
             && versions::version(surplus).is_some()
         {
-            return Some(about_api(&api.text, Some(surplus)));
+            return about_api(&api.text, versions::version(surplus), &Catalogue::embedded());
         }
         self.as_option(place)
     }
@@ -95,7 +124,7 @@ impl Guess<'_> {
             return None;
         }
         if Path::new(&word.text).is_file() {
-            return Some(no_command(&[&word.text]));
+            return Some(self.other_command("", &[&word.text]));
         }
         self.about_name(&word.text, &catalogue)
     }
@@ -109,19 +138,26 @@ impl Guess<'_> {
         let has_files = self.line.words.iter().any(|word| is_for_file(word) && exists(&word.text));
         let (name, version) = versions::split(text);
         let is_number = name.parse::<i64>().is_ok();
-        if !is_number && catalogue.find_api(name).is_some() {
-            if has_files && self.line.has("api") {
-                let words = self.replaced(place..=place, &["--api", text]);
-                return Some(format!("{} is an API; try: {}", quoted(name), shown(self.line.name, &words)));
-            }
+        let is_api = !is_number && catalogue.find_api(name).is_some();
+        // The number of a message, or an API, becomes a filter.
+        if has_files && let Some(line) = self.working(self.line.name, &self.words()) {
+            let what = if is_api { "an API" } else { "not a file" };
+            return Some(format!("{} is {what}; try: {line}", quoted(name)));
+        }
+        if is_api {
             let next = self.line.words.get(place + 1).and_then(|next| versions::version(&next.text));
-            return Some(about_api(name, version.or(next).map(|version| format!("v{version}")).as_deref()));
+            return about_api(name, version.or(next), catalogue);
         }
         self.as_bytes()
             .or_else(|| self.as_option(place).filter(|_| has_files))
             .or_else(|| self.about_name(text, catalogue))
             .or_else(|| self.as_address(text))
             .or_else(|| self.as_mistyped_command(place))
+            .or_else(|| {
+                // A word with a dot or a slash is more likely a mistyped file.
+                let is_text = self.line.name == "list" && has_files && !text.contains(['.', '/']);
+                if is_text { self.as_search(&self.words()) } else { None }
+            })
     }
 
     /// Bytes in the place of files. They are not repeated, since they can be long or secret.
@@ -152,7 +188,7 @@ impl Guess<'_> {
         let text = &self.line.words[place].text;
         let name = format!("--{text}");
         if option(self.line.command, &name).is_some() {
-            return Some(format!("try: {}", shown(self.line.name, &self.replaced(place..=place, &[&name]))));
+            return Some(self.with_options(&[&name], &self.replaced(place..=place, &[&name])));
         }
         self.own_value(text, place..=place)
     }
@@ -160,7 +196,7 @@ impl Guess<'_> {
     fn as_address(&self, text: &str) -> Option<String> {
         let (_, port) = text.rsplit_once(':')?;
         port.parse::<u16>().ok().and(self.program.find_subcommand("proxy"))?;
-        Some(format!("to see the traffic to a broker, try: {}", shown("proxy", &[text])))
+        Some(format!("to see the traffic to a broker, try: {}", self.working("proxy", &[text])?))
     }
 
     fn as_mistyped_command(&self, place: usize) -> Option<String> {
@@ -171,7 +207,7 @@ impl Guess<'_> {
         let word =
             nearest(&self.line.words[place].text, self.commands().map(|(name, _)| name).chain(synonyms))?;
         let others = self.replaced(place..=place, &[]);
-        Some(if self.command_for(word).is_some() { no_command(&others) } else { did_you_mean(word, &others) })
+        Some(self.other_command(self.command_for(word).unwrap_or(word), &others))
     }
 
     /// A name that another command explains.
@@ -206,37 +242,50 @@ fn meaning(name: &str, catalogue: &Catalogue) -> Option<Meaning> {
     }
 }
 
-fn is_for_file(word: &Word<'_>) -> bool {
+/// Whether a command takes a word as its operand. Only those that explain names are checked.
+pub(super) fn is_known_by(command: &str, word: &str, catalogue: &Catalogue) -> bool {
+    let (name, version) = versions::split(word);
+    let is_api =
+        catalogue.find_api(name).is_some_and(|api| version.is_none_or(|one| api.versions.contains(one)));
+    match command {
+        "apis" | "sample" => is_api,
+        "page" => is_api || Structure::find(catalogue, name).is_some(),
+        "errors" => ErrorCode::find(word).is_some(),
+        "tour" => TOURS.iter().any(|tour| tour.name == word),
+        "types" => {
+            word == "glossary"
+                || is_literal(word)
+                || WireType::find(word).is_some()
+                || Term::find(word).is_some()
+        }
+        "man" => Args::command().find_subcommand(word).is_some(),
+        _ => true,
+    }
+}
+
+pub(super) fn is_for_file(word: &Word<'_>) -> bool {
     word.is_value_of("files") || word.is_value_of("file")
 }
 
-fn exists(file: &str) -> bool {
+pub(super) fn exists(file: &str) -> bool {
     // A name that is not UTF-8 cannot be looked up by its text.
     file == "-" || file.contains(char::REPLACEMENT_CHARACTER) || Path::new(file).exists()
 }
 
-fn about_api(name: &str, version: Option<&str>) -> String {
-    let page = shown("page", &Vec::from_iter([name].into_iter().chain(version)));
-    format!(
-        "`{page}` shows the fields of this API, and `{}` what each version changes",
-        shown("apis", &[name])
-    )
-}
-
-pub(super) fn no_command(words: &[&str]) -> String {
-    format!("dissecting needs no command: {}", shown("", words))
-}
-
-pub(super) fn did_you_mean(command: &str, words: &[&str]) -> String {
-    format!("did you mean the command {command}? Try: {}", shown(command, words))
+/// The commands that explain an API. A version that it does not have is left out.
+fn about_api(name: &str, version: Option<i16>, catalogue: &Catalogue) -> Option<String> {
+    let api = catalogue.find_api(name)?;
+    let mut page = shown("page", &[name]);
+    if let Some(version) = version.filter(|version| api.versions.contains(*version)) {
+        page += &format!(" v{version}");
+    }
+    let apis = shown("apis", &[name]);
+    Some(format!("`{page}` shows the fields of this API, and `{apis}` what each version changes"))
 }
 
 #[cfg(test)]
 mod tests {
-    use clap::CommandFactory;
-
     use super::*;
-    use crate::cli::args::Args;
 
     #[test]
     fn synonyms_are_for_commands_and_are_none_themselves() {

@@ -6,17 +6,18 @@ use std::sync::Arc;
 
 use clap::{Arg, Command};
 
-use super::operands::{did_you_mean, no_command};
-use super::{Guess, quoted, shown};
+use super::operands::exists;
+use super::{Guess, quoted};
 use crate::cli::suggestions::nearest;
 use crate::cli::words::{Role, option};
 use kdissect::inspect::query::Query;
 use kdissect::protocol::layout::Catalogue;
 
 /// The names that other programs have for an option. The empty name stands for a file, which needs no option.
-const SYNONYMS: [(&str, &[&str]); 8] = [
+const SYNONYMS: [(&str, &[&str]); 9] = [
     ("", &["--file", "--pcap", "--read", "-r", "-i"]),
     ("--where", &["--filter", "--query", "-Y"]),
+    ("--grep", &["--search", "--find", "--contains"]),
     ("--first", &["--limit", "--count", "--head", "-n", "-c"]),
     ("--from", &["--since", "--start", "--after"]),
     ("--to", &["--until", "--end", "--before"]),
@@ -46,7 +47,7 @@ impl Guess<'_> {
     /// A word that is a value of one of the command's options. The option replaces the words at `places`.
     pub(super) fn own_value(&self, value: &str, places: RangeInclusive<usize>) -> Option<String> {
         let name = option_with_value(self.line.command, value)?;
-        Some(format!("try: {}", shown(self.line.name, &self.replaced(places, &[&name, value]))))
+        Some(self.with_options(&[&name, value], &self.replaced(places, &[&name, value])))
     }
 
     fn unknown_option(&self, place: usize) -> Option<String> {
@@ -58,7 +59,8 @@ impl Guess<'_> {
             .commands()
             .filter(|(_, command)| option(command, name).is_some_and(|found| !found.is_hide_set()));
         let owners = Vec::from_iter(owners.map(|(command, _)| (command, self.words())));
-        let mut advice = self.synonym(place);
+        let mut advice =
+            self.as_interface(place).or_else(|| self.as_count(place)).or_else(|| self.synonym(place));
         if !is_typo && owners.is_empty() {
             advice = advice.or_else(|| self.as_condition(bare, place));
         }
@@ -83,19 +85,55 @@ impl Guess<'_> {
         let conditions = [format!("{name} == {value}"), format!("{name} == \"{value}\"")];
         let condition = conditions.iter().find(|text| Query::parse(text, Arc::clone(&catalogue)).is_ok())?;
         let words = self.replaced(place..=place + 1, &["--where", condition]);
-        Some(format!("try: {}", shown(self.line.name, &words)))
+        Some(self.with_options(&["--where", &quoted(condition)], &words))
+    }
+
+    /// tcpdump's `-i eth0`, which a filter for packets can follow.
+    fn as_interface(&self, place: usize) -> Option<String> {
+        let [option, interface, ..] = &self.line.words[place..] else { return None };
+        let has_files = self.line.words.iter().any(|word| word.is_operand() && exists(&word.text));
+        if !matches!(option.text.as_str(), "-i" | "--interface") || !interface.is_operand() || has_files {
+            return None;
+        }
+        let (mut filter, mut options) = (Vec::new(), Vec::new());
+        for (index, (word, text)) in self.line.words.iter().zip(self.words()).enumerate() {
+            if index == place || index == place + 1 {
+                continue;
+            }
+            if word.is_operand() {
+                filter.push(quoted(text));
+            } else {
+                options.push(text);
+            }
+        }
+        options.push("-");
+        let filter = if filter.is_empty() { "port 9092".to_owned() } else { filter.join(" ") };
+        let reader = self.working(self.line.name, &options).or_else(|| self.working("list", &["-"]))?;
+        let interface = quoted(&interface.text);
+        Some(format!(
+            "kdissect does not capture packets; try: tcpdump -i {interface} -U -w - {filter} | {reader}"
+        ))
+    }
+
+    /// grep's `--count`. With a number, it is the limit that tcpdump has.
+    fn as_count(&self, place: usize) -> Option<String> {
+        let has_number = self.line.words.get(place + 1).is_some_and(|next| next.text.parse::<u64>().is_ok());
+        if has_number || !matches!(self.line.words[place].text.as_str(), "--count" | "-c") {
+            return None;
+        }
+        let words = self.replaced(place..=place, &[]);
+        Some(format!("to count messages, try: {}", self.working_or_help("stats", &words)))
     }
 
     fn synonym(&self, place: usize) -> Option<String> {
         let typed = self.line.words[place].text.as_str();
         let (name, _) = SYNONYMS.iter().find(|(_, synonyms)| synonyms.contains(&typed))?;
-        let words = if name.is_empty() {
-            self.replaced(place..=place, &[])
-        } else {
-            option(self.line.command, name)?;
-            self.replaced(place..=place, &[*name])
-        };
-        Some(format!("try: {}", shown(self.line.name, &words)))
+        if name.is_empty() {
+            let line = self.working_or_help(self.line.name, &self.replaced(place..=place, &[]));
+            return Some(format!("files need no option; try: {line}"));
+        }
+        option(self.line.command, name)?;
+        Some(self.with_options(&[name], &self.replaced(place..=place, &[name])))
     }
 
     /// A command with dashes: `--list`.
@@ -103,7 +141,7 @@ impl Guess<'_> {
         let named = self.program.find_subcommand(word).map(Command::get_name);
         let command = named.or_else(|| self.command_for(word))?;
         let others = self.replaced(place..=place, &[]);
-        Some(if command.is_empty() { no_command(&others) } else { did_you_mean(command, &others) })
+        Some(self.other_command(command, &others))
     }
 
     /// A word that is a value of an option of other commands.
@@ -115,7 +153,7 @@ impl Guess<'_> {
         self.elsewhere(&format!("{name} {value} is an option"), owners.collect())
     }
 
-    /// Names the commands that have something, and shows the first that accepts its words.
+    /// Names the commands that have something, and shows the first that works with its words.
     fn elsewhere(&self, subject: &str, owners: Vec<(&str, Vec<&str>)>) -> Option<String> {
         if owners.is_empty() {
             return None;
@@ -127,14 +165,11 @@ impl Guess<'_> {
             }));
         let mut advice = format!("{subject} of {}", names.join(", "));
         // A suggestion must not connect to anything.
-        let is_usable = |command: &str, words: &[&str]| {
-            !matches!(command, "proxy" | "send") && self.accepts(command, words)
-        };
-        let is_for_files = self.line.has("files");
-        if let Some((command, words)) =
-            owners.iter().find(|(command, words)| is_for_files && is_usable(command, words))
+        let mut usable = owners.iter().filter(|(command, _)| !matches!(*command, "proxy" | "send"));
+        if self.line.has("files")
+            && let Some(line) = usable.find_map(|(command, words)| self.working(command, words))
         {
-            advice += &format!("; try: {}", shown(command, words));
+            advice += &format!("; try: {line}");
         }
         Some(advice)
     }
