@@ -27,6 +27,15 @@ impl<'d> Reader<'d> {
         check.findings()
     }
 
+    /// Like [`Reader::check`], for a capture in memory, and without threads or notes.
+    pub(super) fn check_bytes(self, name: &str, capture: &[u8]) -> io::Result<Findings> {
+        let mut on_note = |_: &Note| {};
+        let mut check =
+            Check::new(self.catalogue, &self.filter, &self.settings.budget, WORDING, Notes(&mut on_note));
+        self.without_records().read_bytes(name, capture, &mut check)?;
+        Ok(check.findings())
+    }
+
     /// Returns a sink for this reader that collects the tables of `kdissect stats`, each with at most `top` rows and
     /// one for the others.
     ///

@@ -4,6 +4,7 @@ use std::io;
 
 use super::definitions::Definitions;
 use super::error::{Error, Result};
+use super::html_findings;
 use crate::capture::file::is_capture;
 use crate::capture::reader::{Frames, Note, Reader, Sink};
 use crate::capture::{self, TopicNames};
@@ -23,7 +24,8 @@ use crate::render::printer::{AboutFrame, Form, Printer};
 use crate::render::{Options, Theme};
 
 /// Converts an input to a self-contained HTML page. The input can have frames, a packet capture, a log segment,
-/// or text with bytes, such as a hex dump. `name` is the title of the page.
+/// or text with bytes, such as a hex dump. `name` is the title of the page. The page of a capture begins with what
+/// [`Reader::check`] finds in it.
 ///
 /// # Errors
 /// Returns an error if the input is text that does not represent bytes.
@@ -112,16 +114,16 @@ impl Page<'_> {
     }
 
     fn capture(&mut self, bytes: &[u8]) -> io::Result<()> {
+        let reader = || Reader::new(Definitions::embedded()).budget(&self.printer.budget);
+        let findings = reader().check_bytes(self.name, bytes)?;
+        self.out.extend(html_findings::section(&findings).0.bytes());
         let mut messages = Messages {
             printer: self.printer,
             out: &mut self.out,
             clock: Clock::new(TimeForm::Absolute),
             hints: Hints::default(),
         };
-        Reader::new(Definitions::embedded())
-            .budget(&self.printer.budget)
-            .read_bytes(self.name, bytes, &mut messages)
-            .map(drop)
+        reader().read_bytes(self.name, bytes, &mut messages).map(drop)
     }
 }
 

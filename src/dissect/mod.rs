@@ -9,6 +9,7 @@ mod dissector;
 mod error;
 mod expression;
 mod html;
+mod html_findings;
 mod log;
 mod message;
 mod node;

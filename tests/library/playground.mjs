@@ -102,11 +102,15 @@ try {
   await page.click("#byte");
   await page.run(() => document.getElementById("byte").select());
   await page.type("08");
+  assert.deepEqual(await page.texts("#next-exercise"), []);
   assert.match(await text("#status"), /^Not solved yet/);
   await page.run(() => document.getElementById("byte").select());
   await page.type("07");
   assert.match(await text("#status"), /^Solved\./);
   assert.ok(await page.run(() => document.documentElement.scrollWidth <= 390));
+  await page.click("#next-exercise");
+  await page.until(() => document.getElementById("start").value === "#exercise=first-messages-2");
+  assert.match(await text("#status"), /^Not solved/);
 
   // A link that is followed while typing: the next value goes into the field that is selected then.
   await page.resize(1366, 768);

@@ -63,6 +63,9 @@ try {
   await page.click("#sample-switch button", "Smallest");
   assert.deepEqual(await seen(".part h2"), ["Request"]);
 
+  await open("api/Produce.html");
+  assert.match((await seen(".refusal")).join(), /Kafka would refuse it/);
+
   // Addresses lead to what is hidden at first.
   await open("api/Fetch-v12.html", "#realistic-response");
   assert.match(await title(), /^FetchResponse v12,/);
@@ -75,6 +78,27 @@ try {
   await drop("captures/java_errors.pcap");
   await page.until(() => document.getElementById("result")?.contentDocument.querySelector(".list .row.error"));
   assert.deepEqual(await seen("#opened-file b"), ["java_errors.pcap"]);
+  // Its findings lead to their messages.
+  const number = await page.run(() => {
+    const link = document.getElementById("result").contentDocument.querySelector(".findings details[open] a");
+    link.click();
+    return link.textContent;
+  });
+  await page.until(() => document.getElementById("result").contentDocument.querySelector(".list .selected.error"));
+  assert.equal(`#${await page.run(() => document.getElementById("result").contentDocument.querySelector(".list .selected .number").textContent)}`, number);
+
+  // The filter finds what --grep finds: ten messages, most of them compressed, have this key and the end of this value.
+  await drop("captures/java_codecs.pcap");
+  await page.until(() => document.getElementById("result")?.contentDocument.querySelector(".list")?.textContent.includes("order-service-none"));
+  for (const [text, count] of [["ORDER-1002", 10], ["a-103", 10], ["len=", 0]]) {
+    await page.run((text) => {
+      const search = document.getElementById("result").contentDocument.querySelector(".filters input[type=search]");
+      Object.assign(search, { value: text }).dispatchEvent(new Event("input", { bubbles: true }));
+    }, text);
+    await page.until(() => !document.getElementById("result").contentDocument.querySelector(".status").textContent.includes("searching"));
+    assert.match(await page.run(() => document.getElementById("result").contentDocument.querySelector(".status").textContent), new RegExp(`^${count} of`), text);
+  }
+
   await drop("heartbeat_request_v4.hex");
   await page.until(() => document.getElementById("result")?.contentDocument.querySelector("h2")?.textContent.includes("HeartbeatRequest"));
   await page.run(() => document.getElementById("result").contentDocument.querySelector(".line .link").click());

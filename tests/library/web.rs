@@ -48,6 +48,16 @@ fn every_kind_of_input_becomes_a_page() {
 }
 
 #[test]
+fn only_the_page_of_a_capture_has_findings() {
+    let page = |name: &str| to_html(&fs::read(common::samples().join(name)).unwrap(), name).unwrap();
+    let stuck = page("walkthroughs/stuck.pcap.zst");
+    let (_, findings) = stuck.split_once("<section class=\"findings\"").unwrap();
+    let (first, _) = findings.split_once("</details>").unwrap();
+    assert!(first.contains("(consumer-stuck)") && first.contains("<a href=\"#"), "{first}");
+    assert!(!page("metadata_response_v12.bin").contains("<section class=\"findings\""));
+}
+
+#[test]
 fn the_module_encodes_what_is_typed() {
     let ask = |text: &str| {
         answer(serde_json::json!({ "ask": "encodings", "text": text }).to_string().as_bytes(), &[])

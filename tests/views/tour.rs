@@ -379,6 +379,17 @@ fn the_diagram_has_an_arrow_for_each_message_in_the_order_of_the_wire() {
 }
 
 #[test]
+fn every_tour_opens_with_its_first_step() {
+    for tour in tours() {
+        let html = html_text(&tour);
+        let (_, first) = html.split_once("step-").unwrap();
+        assert!(first.starts_with("1\""), "{}", tour.name);
+        let is_diagram_first = html.find("<nav class=\"conversation\"") < html.find("id=\"step-1\"");
+        assert_eq!(is_diagram_first, tour.name != "encoding", "{}", tour.name);
+    }
+}
+
+#[test]
 fn each_broker_has_a_lane() {
     let mut tour = tour("first-messages");
     let billing = tour.messages.iter_mut().filter(|message| message.client.starts_with("billing"));

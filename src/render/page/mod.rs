@@ -5,6 +5,7 @@
 mod facts;
 pub mod html;
 mod introduction;
+mod refusal;
 pub mod structure;
 
 use std::io::{self, Write};
@@ -50,6 +51,8 @@ pub struct Content<'p> {
 pub struct Part<'p> {
     /// Its heading.
     pub heading: &'p str,
+    /// A paragraph below the heading.
+    pub remark: Option<&'p str>,
     /// The bytes and fields of an example.
     pub view: Option<View<'p>>,
     /// The message that the example is a part of, if it was taken from one.
@@ -69,6 +72,12 @@ impl Documented for ApiPage<'_> {
     fn content(&self) -> Content<'_> {
         let parts = self.samples().map(|sample| Part {
             heading: sample.part(),
+            // The parts before it have a documented layout.
+            remark: if sample.is_realistic && sample.heading.direction == Direction::Request {
+                self.refusal.as_deref()
+            } else {
+                None
+            },
             view: Some(self.view(sample)),
             around: None,
             definition: (!sample.is_realistic).then_some((&*sample.layout.name, sample.definition)),
@@ -97,6 +106,8 @@ pub struct ApiPage<'c> {
     pub about: Option<&'c str>,
     /// Facts about the API and its messages, as names and values.
     pub facts: Vec<(&'static str, String)>,
+    /// Why Kafka would refuse the smallest request, if it would.
+    pub refusal: Option<String>,
     /// The request.
     pub request: Sample<'c>,
     /// The response.
@@ -136,6 +147,7 @@ impl<'c> ApiPage<'c> {
             introduction: introduction::introduction(catalogue, api, &request, &response),
             about: about(&api.name),
             facts: facts::facts(catalogue, api, &request, &response),
+            refusal: refusal::refusal(catalogue, &request),
             request,
             response,
             realistic,
@@ -236,13 +248,8 @@ pub fn write_text(
 ) -> io::Result<()> {
     let (page, mut text) = (page.content(), Text::new());
     heading(&mut text, theme, page.title);
-    for paragraph in page.paragraphs {
-        // Words with hyphens are not split, so that they can be searched for.
-        let wrapping = textwrap::Options::new(options.width)
-            .word_splitter(textwrap::WordSplitter::NoHyphenation)
-            .word_separator(textwrap::WordSeparator::AsciiSpace);
-        text.extend_from_slice(textwrap::fill(&escape::line(paragraph), wrapping).as_bytes());
-        text.extend_from_slice(b"\n\n");
+    for words in page.paragraphs {
+        paragraph(&mut text, words, options.width);
     }
     let widest = page.facts.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
     for (name, value) in page.facts {
@@ -259,6 +266,9 @@ pub fn write_text(
         text.clear();
         text.push(b'\n');
         heading(&mut text, theme, part.heading);
+        if let Some(remark) = part.remark {
+            paragraph(&mut text, remark, options.width);
+        }
         theme.write(out, &text)?;
         text.clear();
         if let Some(view) = part.view {
@@ -273,6 +283,15 @@ pub fn write_text(
         theme.write(out, &text)?;
     }
     Ok(())
+}
+
+fn paragraph(text: &mut Text, words: &str, width: usize) {
+    // Words with hyphens are not split, so that they can be searched for.
+    let wrapping = textwrap::Options::new(width)
+        .word_splitter(textwrap::WordSplitter::NoHyphenation)
+        .word_separator(textwrap::WordSeparator::AsciiSpace);
+    text.extend_from_slice(textwrap::fill(&escape::line(words), wrapping).as_bytes());
+    text.extend_from_slice(b"\n\n");
 }
 
 fn heading(text: &mut Text, theme: &Theme, words: &str) {

@@ -219,9 +219,10 @@ impl Documented for StructurePage<'_> {
         let Structure { name, about, definition, catalogue, .. } = self.structure;
         let examples = self.examples.iter().map(|(heading, example)| {
             let around = example.around.as_ref().map(|around| around.view(catalogue));
-            Part { heading, view: Some(example.view(catalogue)), around, definition: None }
+            Part { heading, remark: None, view: Some(example.view(catalogue)), around, definition: None }
         });
         let text = definition.map(|definition| Part {
+            remark: None,
             heading: "Definition",
             view: None,
             around: None,

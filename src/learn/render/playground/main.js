@@ -34,6 +34,8 @@ let lastGroup;
 let panes;
 /** @type {[string, Draft["reading"]][]} */
 let readings = [];
+/** @type {Exercise[]} All exercises, in the order of the tours. */
+let exercises = [];
 
 /** @param {string} ask @param {object} [members] @returns {any} The answer to a `Request` of `playground/request.rs`. */
 const ask = (ask, members) => {
@@ -54,11 +56,21 @@ const reason = (error) => (error instanceof Error ? error.message : String(error
 /** @param {Draft["reading"]} reading Equal for readings that the menu does not tell apart. */
 const readingKey = (reading) => JSON.stringify(reading, ["kind", "api", "version", "sender"]);
 
+/** What follows a solved exercise. The first exercise of a tour needs what that tour explains. */
+const nextStep = () => {
+  const next = exercises[exercises.findIndex(({ id }) => id === current.exercise?.id) + 1];
+  if (!next) return ["This was the last exercise. ", element("a", { href: "tours.html" }, "All tours")];
+  const link = element("a", { id: "next-exercise", href: `#exercise=${next.id}` }, `Next exercise: ${next.title}`);
+  if (next.tour === current.exercise?.tour) return [link];
+  return [link, ". It belongs to ", element("a", { href: `tour/${next.tour}.html` }, "the next tour"), "."];
+};
+
 /** @param {View} view @param {string[]} notes */
 const showStatus = ({ verdict, problems, hint }, notes) => {
   const lines = problems.map((problem) => element("p.error", {}, problem));
   if (verdict?.kind === "solved") {
-    lines.push(element("p", {}, element("span.solved", {}, "Solved."), " ", current.exercise?.lesson));
+    lines.push(element("p", {}, element("span.solved", {}, "Solved."), " ", ...nextStep()));
+    lines.push(element("p", {}, current.exercise?.lesson));
   } else if (verdict) lines.unshift(element("p", {}, VERDICTS[verdict.kind], verdict.path));
   else if (problems.length === 0) lines.push(element("p", {}, "The frame is well-formed."));
   byId("status").replaceChildren(...lines, ...[hint && `hint: ${hint}`, ...notes].filter(Boolean).map((note) => element("p", {}, note)));
@@ -278,14 +290,14 @@ const load = async () => {
   instance = await instantiate();
   /** @type {{samples: string[], exercises: Exercise[], readings: typeof readings}} */
   const menus = ask("menus");
-  ({ readings } = menus);
+  ({ readings, exercises } = menus);
   selectById("reading").append(...readings.map(([name]) => new Option(name)));
   /** @type {(label: string, isFromClient: boolean) => HTMLElement} */
   const samples = (label, isFromClient) => element("optgroup", { label }, ...menus.samples
     .filter((name) => name.startsWith("clients/") === isFromClient)
     .map((name) => new Option(name.replace(/^clients\/|\.\w+$/g, "").replaceAll("_", " "), name)));
   selectById("start").append(
-    element("optgroup", { label: "Exercises" }, ...menus.exercises.map(({ id, title }) => new Option(title, `#exercise=${id}`))),
+    element("optgroup", { label: "Exercises" }, ...exercises.map(({ id, title }) => new Option(title, `#exercise=${id}`))),
     samples("Samples", false), samples("Frames of real clients", true));
   listen();
   followLink();

@@ -77,6 +77,7 @@ fn article(site: &Site<'_>, entry: &ApiEntry<'_>, page: &ApiPage<'_>) -> io::Res
                             ": " (change(site, overview, name))
                         }
                     }
+                    @if let Some(refusal) = &page.refusal { p.refusal { (Escaped(refusal)) } }
                 }
                 p.realistic-introduction {
                     "These messages have made-up values, like those of a real client and broker. Some arrays may be "

@@ -67,7 +67,7 @@ fn recorded_frame(site: &Site<'_>) -> io::Result<Markup> {
         has_all_docs: true,
         ..View::new(&message.tree, message.frame(), &message.heading, &catalogue)
     };
-    let part = Part { heading: "Request", view: Some(view), around: None, definition: None };
+    let part = Part { heading: "Request", remark: None, view: Some(view), around: None, definition: None };
     Ok(html! { div.recorded { (documentation::parts(site, "", &[part])?) (legend()) } })
 }
 

@@ -98,6 +98,7 @@ fn part(part: &Part<'_>, section: Option<&Section<'_>>) -> Markup {
     html! {
         section id=(id) aria-labelledby={ (id) "-heading" } {
             h2 id={ (id) "-heading" } { (part.heading) }
+            @if let Some(remark) = part.remark { p.prose { (Escaped(remark)) } }
             @if let Some(section) = section {
                 p.title { (Escaped(&title(section.view))) }
                 div.sides {

@@ -73,17 +73,21 @@ pub fn write_html(out: &mut dyn Write, view: TourView<'_>) -> io::Result<()> {
 pub(crate) fn article(view: TourView<'_>, around: &dyn Surroundings) -> io::Result<Markup> {
     let tour = view.tour;
     let mut steps = Steps::new(view, around);
+    // The diagram is in the order of the wire. If that is not how the tour begins, it would send the reader to a late step.
+    let first = view.excerpts().min_by_key(|(_, excerpt)| excerpt.message);
+    let opens_with_diagram = first.is_none_or(|(step, _)| step == 1);
     Ok(html! {
         article.tour {
             h1 { (tour.title) }
             p.prose { (tour.about) }
-            (diagram::diagram(view))
+            @if opens_with_diagram { (diagram::diagram(view)) }
             p.prose {
                 "Each step shows the fields that matter. Open one to see how its value follows from its bytes, or "
                 "open the whole message below them. Colors show the part of the message:"
             }
             (legend())
             @for (number, step) in (1..).zip(&tour.steps) { (steps.step(number, step)?) "\n" }
+            @if !opens_with_diagram { h2 { "The messages in their order" } (diagram::diagram(view)) }
             (apis(view, around))
             (exercises(view, around))
         }

@@ -1,0 +1,47 @@
+//! The findings of a capture, above its messages in a page.
+
+use maud::{Markup, html};
+
+use crate::analysis::findings::{Finding, Findings};
+use crate::render::message::html::escape::Escaped;
+
+/// The maximum number of findings of a kind to show. `kdissect check` has all.
+const SHOWN: usize = 5;
+
+/// A line for each cause, which opens to its findings. Their messages are links into the list below.
+pub(super) fn section(findings: &Findings) -> Markup {
+    html! {
+        section.findings aria-label="findings" tabindex="0" {
+            @if findings.list.is_empty() { p { "No findings." } }
+            @for (place, (causes, consequences)) in findings.diagnoses().enumerate() {
+                @let first = &causes[0];
+                details open[place == 0] {
+                    summary { b.(first.severity.name()) { (first.severity.name()) } " " (first.kind.title) " (" (first.kind.id) ")" }
+                    (list(causes))
+                    @if !consequences.is_empty() { p { "It led to:" } (list(consequences)) }
+                    p { (first.kind.why) }
+                }
+            }
+            @for part in &findings.not_judged { p.remark { "Not judged: " (Escaped(&part.to_string())) "." } }
+        }
+    }
+}
+
+fn list(findings: &[Finding]) -> Markup {
+    html! {
+        ul {
+            @for (place, finding) in findings.iter().take(SHOWN).enumerate() {
+                li {
+                    @if finding.cause.is_some() { (finding.kind.title) ", " }
+                    (Escaped(&finding.subject.to_string())) ": " (Escaped(&finding.detail))
+                    @for number in &finding.evidence.messages { " " a href={ "#" (number) } { "#" (number) } }
+                    // Findings of a kind often have the same advice. That for the cause also ends its consequences.
+                    @if finding.cause.is_none() && findings[..place].iter().all(|other| other.action != finding.action) {
+                        br; b { (Escaped(&finding.action)) }
+                    }
+                }
+            }
+            @if findings.len() > SHOWN { li { "and " (findings.len() - SHOWN) " more" } }
+        }
+    }
+}
