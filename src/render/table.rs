@@ -14,7 +14,7 @@ const LEAST: usize = 16;
 pub struct Table {
     titles: Vec<&'static str>,
     rows: Vec<Vec<Cell>>,
-    /// Whether the last column has remarks on some rows, which can stand below these.
+    /// Whether the last column names the errors of some rows, which can stand below these.
     has_remarks: bool,
 }
 
@@ -212,7 +212,7 @@ impl Table {
                 && !remark.text.is_empty()
             {
                 theme.paint(text, Role::Branch, "+-- ");
-                text.extend_from_slice(remark.text.as_bytes());
+                theme.paint(text, Role::Diagnostic, &remark.text);
                 text.push(b'\n');
             }
         }

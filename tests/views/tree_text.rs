@@ -172,3 +172,19 @@ fn max_elements_limits_the_batches_of_a_records_field() {
     assert!(limited.contains("... 2 more batches, 237 bytes (--max-elements)"), "{limited}");
     assert!(!shown("4").contains("--max-elements"));
 }
+
+#[test]
+fn only_the_content_of_a_value_is_bold() {
+    let arguments = ["--color", "always", "--view", "tree", "samples/produce_request_v11.bin"];
+    let output = crate::common::program::kdissect(arguments).env("COLORFGBG", "").output().unwrap();
+    let shown = String::from_utf8(output.stdout).unwrap();
+    let bold = |name: &str| {
+        let line = shown.lines().find(|line| line.contains(name)).unwrap();
+        String::from_iter(line.split("\x1b[1m").skip(1).map(|rest| rest.split('\x1b').next().unwrap()))
+    };
+    assert_eq!(bold("Acks int16"), "-1 (all in-sync replicas)");
+    assert_eq!(bold("Name string"), "\"orders\"");
+    assert_eq!(bold("key bytes"), "\"order-1\"");
+    assert_eq!(bold("TopicData []") + &bold("length uvarint"), "");
+    assert!(!shown.contains("48;5;"), "no name has a background");
+}

@@ -61,8 +61,7 @@ impl RecordTable {
         }
         Some(RecordTable {
             is_aligned: theme.width().is_some(),
-            // Values are copied from the screen, so the terminal breaks their lines.
-            theme: theme.fitted(None),
+            theme,
             has_header: false,
             widths: COLUMNS.map(|column| column.title.len()),
             rows: Vec::new(),
@@ -148,7 +147,7 @@ mod tests {
             "#12 1.5  payments-10 1234567 null c",
             &format!("#13 2.5  orders-0          9 {} x", "k".repeat(41)),
         ];
-        let terminal = Theme::plain().fitted(Some(30));
+        let terminal = Theme::plain().fitted(Some(80));
         assert_eq!(Vec::from_iter(written(terminal.clone(), &rows).lines()), expected);
         assert_eq!(written(terminal, &[]), "");
     }

@@ -77,9 +77,11 @@ pub fn title(view: View<'_>) -> String {
 pub fn legend(theme: &Theme) -> Vec<u8> {
     let mut line = Text::new();
     if theme.is_colored() {
+        let names: usize = Region::ALL.iter().map(|region| region.name().len()).sum();
+        let is_narrow = theme.width().is_some_and(|width| width < names + 2 * Region::ALL.len());
         for (index, region) in Region::ALL.into_iter().enumerate() {
             if index > 0 {
-                line.extend_from_slice(b"  ");
+                line.extend_from_slice(if is_narrow { b" " } else { b"  " });
             }
             theme.paint(&mut line, Role::Bytes(region), region.name());
         }

@@ -18,12 +18,18 @@ pub fn value_spans(view: View<'_>, index: usize, text: &str, search: Option<&Sea
     let role = if node.is_framing() { None } else { Some(Role::Value) };
     let found = search.and_then(|search| search.in_node(view.tree, view.data(), index));
     // The name beside a topic id is not in the message, but a search finds it too.
-    let mut spans = if found.is_some() || node.kind() == Kind::Uuid {
-        let [before, content, after] = around_content(value);
-        let content = marked(content, role, search);
-        [vec![Span::new(role, before)], content, vec![Span::new(role, after)]].concat()
-    } else {
-        vec![Span::new(role, value)]
+    let search = if found.is_some() || node.kind() == Kind::Uuid { search } else { None };
+    let mut spans = match (value.find('"'), value.rfind('"')) {
+        (Some(first), Some(last)) if first < last => {
+            // Bytes that are text have their size and their hex digits before it.
+            let hex = if is_bytes(value) { Some(Role::Location) } else { role };
+            let opening = vec![Span::new(hex, &value[..first]), Span::new(role, "\"")];
+            let closing = vec![Span::new(role, "\""), Span::new(None, &value[last + 1..])];
+            [opening, marked(&value[first + 1..last], role, search), closing].concat()
+        }
+        // A match in a size or in hex digits would be by chance.
+        _ if is_bytes(value) => vec![Span::new(role, value)],
+        _ => marked(value, role, search),
     };
     spans.push(Span::new(Some(Role::Location), encoding));
     if let Some(found) = found
@@ -61,13 +67,7 @@ pub(crate) fn excerpt(found: &TextMatch) -> [Span; 3] {
     [Span::new(None, &before), Span::new(Some(Role::Match), &text), Span::new(None, &after)]
 }
 
-/// Separates the content of a value from its size and its hex digits, in which a match would be by chance.
-fn around_content(value: &str) -> [&str; 3] {
-    match (value.find('"'), value.rfind('"')) {
-        (Some(first), Some(last)) if first < last => {
-            [&value[..=first], &value[first + 1..last], &value[last..]]
-        }
-        _ if value.split(' ').nth(1).is_some_and(|unit| unit.starts_with("byte")) => [value, "", ""],
-        _ => ["", value, ""],
-    }
+/// Whether the text of a value begins with a number of bytes.
+fn is_bytes(value: &str) -> bool {
+    value.trim_start_matches(|letter: char| letter.is_ascii_digit()).starts_with(" byte")
 }

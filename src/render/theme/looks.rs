@@ -41,7 +41,7 @@ const DARK: Colors = Colors {
 };
 const LIGHT: Colors = Colors {
     names: [239, 90, 26, 23, 22, 24, 94],
-    behind_bytes: [253, 219, 153, 151, 192, 159, 222],
+    behind_bytes: [253, 219, 153, 115, 193, 159, 222],
     bytes: BLACK,
     gray: 242,
     red: 124,

@@ -192,3 +192,29 @@ fn raw_bytes_are_not_written_to_a_terminal() {
     );
     assert!(status == 2 && shown.starts_with("kdissect: refusing"), "{shown}");
 }
+
+#[test]
+#[ignore = "needs script"]
+fn lists_and_the_first_table_keep_their_columns() {
+    let samples = crate::common::samples();
+    let shown = |width, arguments: &[&str]| {
+        in_terminal(&samples, (width, 24), &[arguments, &["--no-pager"]].concat(), &[("NO_COLOR", "1")], "").0
+    };
+    for width in [80, 120] {
+        let list = shown(width, &["list", "--responses", "captures/java_admin.pcap"]);
+        let end_of = |line: &str, word: &str| Some(line[..line.find(word)?].chars().count() + word.len());
+        let latency = end_of(list.lines().next().unwrap(), "latency");
+        let rows = Vec::from_iter(list.lines().filter(|line| line.contains(" ms")));
+        assert!(rows.len() > 10 && rows.iter().all(|row| end_of(row, " ms") == latency), "{list}");
+        assert!(
+            width > 80 || rows.iter().any(|row| row.split(" ms").next().unwrap().contains('…')),
+            "{list}"
+        );
+    }
+    let records = shown(120, &["list", "payments-0"]);
+    let titles = Vec::from_iter(records.lines().next().unwrap().split_whitespace());
+    assert_eq!(titles, ["#", "time", "partition", "offset", "key", "value,", "headers"]);
+    assert!(!shown(120, &["list", "-f", "%k", "payments-0"]).contains("headers"));
+    let table = shown(120, &["stats", "--by", "api", "captures/java_errors.pcap"]);
+    assert!(!table.contains("\n\n") && table.contains("\n+-- OFFSET_OUT_OF_RANGE (1)\n"), "{table}");
+}
