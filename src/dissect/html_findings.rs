@@ -14,12 +14,13 @@ pub(super) fn section(findings: &Findings) -> Markup {
         section.findings aria-label="findings" tabindex="0" {
             @if findings.list.is_empty() { p { "No findings." } }
             @for (place, (causes, consequences)) in findings.diagnoses().enumerate() {
-                @let first = &causes[0];
+                @let kind = causes[0].kind;
+                @let severity = causes[0].severity.name();
                 details open[place == 0] {
-                    summary { b.(first.severity.name()) { (first.severity.name()) } " " (first.kind.title) " (" (first.kind.id) ")" }
+                    summary { b.(severity) { (severity) } " " (kind.title) " (" (kind.id) ")" }
                     (list(causes))
                     @if !consequences.is_empty() { p { "It led to:" } (list(consequences)) }
-                    p { (first.kind.why) }
+                    p { (kind.why) }
                 }
             }
             @for part in &findings.not_judged { p.remark { "Not judged: " (Escaped(&part.to_string())) "." } }
@@ -35,10 +36,9 @@ fn list(findings: &[Finding]) -> Markup {
                     @if finding.cause.is_some() { (finding.kind.title) ", " }
                     (Escaped(&finding.subject.to_string())) ": " (Escaped(&finding.detail))
                     @for number in &finding.evidence.messages { " " a href={ "#" (number) } { "#" (number) } }
-                    // Findings of a kind often have the same advice. That for the cause also ends its consequences.
-                    @if finding.cause.is_none() && findings[..place].iter().all(|other| other.action != finding.action) {
-                        br; b { (Escaped(&finding.action)) }
-                    }
+                    @let is_new = findings[..place].iter().all(|other| other.action != finding.action);
+                    // Consequences end with their cause, so only that has advice.
+                    @if finding.cause.is_none() && is_new { br; b { (Escaped(&finding.action)) } }
                 }
             }
             @if findings.len() > SHOWN { li { "and " (findings.len() - SHOWN) " more" } }

@@ -81,7 +81,8 @@ impl Search {
         all
     }
 
-    /// The first match in the value of the node at `index`. A decoded key or value has one only if its fields have none.
+    /// The first match in the value of the node at `index`. A decoded key or value has one only if its
+    /// fields have none.
     pub fn in_node(&self, tree: &Tree, data: Data<'_>, index: usize) -> Option<TextMatch> {
         let found = self.in_own_value(tree, data, index)?;
         let mut fields = index + 1..tree.end(index);

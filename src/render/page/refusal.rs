@@ -1,4 +1,5 @@
-//! Whether Kafka would refuse the smallest request of a page. That has the right layout, but its values are zero or empty.
+//! Whether Kafka would refuse the smallest request of a page. That has the right layout, but its
+//! values are zero or empty.
 
 use super::Sample;
 use crate::protocol::decode::{Decoder, Frame};

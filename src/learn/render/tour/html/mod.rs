@@ -73,7 +73,8 @@ pub fn write_html(out: &mut dyn Write, view: TourView<'_>) -> io::Result<()> {
 pub(crate) fn article(view: TourView<'_>, around: &dyn Surroundings) -> io::Result<Markup> {
     let tour = view.tour;
     let mut steps = Steps::new(view, around);
-    // The diagram is in the order of the wire. If that is not how the tour begins, it would send the reader to a late step.
+    // The diagram is in the order of the wire. If that is not how the tour begins, it would send the
+    // reader to a late step.
     let first = view.excerpts().min_by_key(|(_, excerpt)| excerpt.message);
     let opens_with_diagram = first.is_none_or(|(step, _)| step == 1);
     Ok(html! {

@@ -99,7 +99,9 @@ class Message {
     const value = this.value(index), name = this.name(index);
     if (this.kind(index) !== FIELD || !value || FRAMING.test(name)) return false;
     if (this.hasChildren(index) && !/^(key|value) /.test(name)) return false;
-    if (!/^("|\d+ byte)/.test(value)) return !this.hasChildren(index) && value.toLowerCase().includes(text);
+    if (!/^("|\d+ byte)/.test(value)) {
+      return !this.hasChildren(index) && !/^(null|true|false)\b/.test(value) && value.toLowerCase().includes(text);
+    }
     // The line has only the beginning of a long value, and the bytes have its length before it.
     const [start, end] = this.range(index), space = this.spaceAt(start);
     const [, count, plusOne, length] = /^(\d+) byte|len(\+1)?=(\d+)\)$/.exec(value) ?? [];
