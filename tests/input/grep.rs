@@ -132,8 +132,8 @@ fn it_is_short_for_an_expression_and_combines_like_other_filters() {
             "error in (MESSAGE_TOO_LARGE, ILLEGAL_GENERATION)",
         ),
         // These have only the id of their topic.
-        (&["--grep", "countr", "--where", "api == Produce"], "api == Produce && topic == 'countries'"),
-        (&["--grep", "countr", "--api", "Produce v13"], "api == Produce && topic == 'countries'"),
+        (&["--grep", "countrie", "--where", "api == Produce"], "api == Produce && topic == 'countries'"),
+        (&["--grep", "countrie", "--api", "Produce v13"], "api == Produce && topic == 'countries'"),
     ] {
         let found = numbers(&[grep, &[ERRORS]].concat());
         assert!(!found.is_empty(), "{grep:?}");

@@ -97,6 +97,7 @@ fn every_suggested_command_works(sweep: &Sweep) {
         }
     }
     let (desk, mistakes) = (Desk::new(), sweep.of(mistakes));
+    assert!(!desk.run("kdissect list missing.pcap c.pcap").errors.contains("try: "));
     let tips: usize = mistakes.iter().map(|mistake| desk.follow_tips(mistake).len()).sum();
     assert!(2 * tips > mistakes.len(), "{tips} tips for {} mistakes", mistakes.len());
 }

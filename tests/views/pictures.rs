@@ -15,6 +15,8 @@ fn the_picture_in_the_readme_is_the_output_for_its_sample() {
         .unwrap();
     assert!(output.status.success(), "{output:?}");
     let text = String::from_utf8(output.stdout).unwrap();
+    // The library takes a background for the color of the text if both are in one sequence.
+    let text = text.replace(";48;5;", "m\x1b[48;5;");
     // Black on white, as the environment variable says.
     let terminal = anstyle_svg::Term::new().fg_color((0, 0, 0).into()).bg_color((255, 255, 255).into());
     let picture = terminal.render_svg(&text);

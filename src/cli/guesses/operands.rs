@@ -140,7 +140,10 @@ impl Guess<'_> {
         let is_number = name.parse::<i64>().is_ok();
         let is_api = !is_number && catalogue.find_api(name).is_some();
         // The number of a message, or an API, becomes a filter.
-        if has_files && let Some(line) = self.working(self.line.name, &self.words()) {
+        if has_files
+            && !is_file_name(text)
+            && let Some(line) = self.working(self.line.name, &self.words())
+        {
             let what = if is_api { "an API" } else { "not a file" };
             return Some(format!("{} is {what}; try: {line}", quoted(name)));
         }
@@ -154,8 +157,7 @@ impl Guess<'_> {
             .or_else(|| self.as_address(text))
             .or_else(|| self.as_mistyped_command(place))
             .or_else(|| {
-                // A word with a dot or a slash is more likely a mistyped file.
-                let is_text = self.line.name == "list" && has_files && !text.contains(['.', '/']);
+                let is_text = self.line.name == "list" && has_files && !is_file_name(text);
                 if is_text { self.as_search(&self.words()) } else { None }
             })
     }
@@ -265,6 +267,12 @@ pub(super) fn is_known_by(command: &str, word: &str, catalogue: &Catalogue) -> b
 
 pub(super) fn is_for_file(word: &Word<'_>) -> bool {
     word.is_value_of("files") || word.is_value_of("file")
+}
+
+/// Whether a word is meant as a file. If that is missing, no command can work, and the next error says so.
+pub(super) fn is_file_name(word: &str) -> bool {
+    let extension = Path::new(word).extension().and_then(|extension| extension.to_str());
+    exists(word) || word.contains('/') || extension.is_some_and(|text| text.starts_with(char::is_alphabetic))
 }
 
 pub(super) fn exists(file: &str) -> bool {

@@ -110,9 +110,7 @@ impl Guess<'_> {
         let filter = if filter.is_empty() { "port 9092".to_owned() } else { filter.join(" ") };
         let reader = self.working(self.line.name, &options).or_else(|| self.working("list", &["-"]))?;
         let interface = quoted(&interface.text);
-        Some(format!(
-            "kdissect does not capture packets; try: tcpdump -i {interface} -U -w - {filter} | {reader}"
-        ))
+        Some(format!("to read live traffic, try: tcpdump -i {interface} -U -w - {filter} | {reader}"))
     }
 
     /// grep's `--count`. With a number, it is the limit that tcpdump has.

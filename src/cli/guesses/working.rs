@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::sync::Arc;
 
-use super::operands::{exists, is_for_file, is_known_by};
+use super::operands::{is_file_name, is_for_file, is_known_by};
 use super::{Guess, quoted, shown, whole};
 use crate::cli::filter::numbers;
 use crate::cli::versions::{self, spelled_out};
@@ -24,7 +24,7 @@ impl Guess<'_> {
         let line = self.read(command, words);
         let mut completed = Vec::new();
         for word in &line.words {
-            if is_for_file(word) && !exists(&word.text) {
+            if is_for_file(word) && !is_file_name(&word.text) {
                 completed.extend(as_filter(&line, &word.text, &catalogue)?);
             } else if is_valid(&line, word, &catalogue) {
                 completed.push(word.text.clone());
@@ -60,7 +60,7 @@ impl Guess<'_> {
     fn missing(&self, line: &CommandLine<'_>) -> Option<Vec<&'static str>> {
         let has = |names: &[&str]| line.words.iter().any(|word| names.contains(&word.text.as_str()));
         let files = |line: &CommandLine<'_>| {
-            line.words.iter().filter(|word| is_for_file(word) && exists(&word.text)).count()
+            line.words.iter().filter(|word| is_for_file(word) && is_file_name(&word.text)).count()
         };
         let mut missing = Vec::new();
         if line.has("files") && files(line) == 0 && !has(&INPUTS) {
