@@ -33,14 +33,14 @@ pub fn nearest<'n>(name: &str, known: impl IntoIterator<Item = &'n str>) -> Opti
     best.filter(|(distance, _)| *distance <= max_distance(wanted.len())).map(|(_, known)| known)
 }
 
-/// Finds the names that contain a text, or that are at least half of it, as `CRC` is of `crc32c`. Those that begin with
-/// it come first, and shorter ones before longer ones.
+/// Finds the names that contain a text, or to which it adds a number, as `crc32c` does to `CRC`. Those that begin
+/// with it come first, and shorter ones before longer ones.
 fn with_part<'n>(text: &str, known: &[&'n str]) -> Vec<&'n str> {
     let wanted = plain(text);
     let is_related = |name: &&str| {
         let name = plain(name);
-        let is_start = wanted.starts_with(&name) && 2 * name.len() >= wanted.len();
-        name.len().min(wanted.len()) >= MIN_PART && (name.contains(&wanted) || is_start)
+        let has_number = wanted.strip_prefix(&name).is_some_and(|rest| rest.starts_with(char::is_numeric));
+        name.len().min(wanted.len()) >= MIN_PART && (name.contains(&wanted) || has_number)
     };
     let mut names = Vec::from_iter(known.iter().copied().filter(is_related));
     names.sort_by_cached_key(|name| (!plain(name).starts_with(&wanted), name.len(), *name));

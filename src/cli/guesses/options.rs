@@ -7,6 +7,7 @@ use std::sync::Arc;
 use clap::{Arg, Command};
 
 use super::operands::exists;
+use super::working::help;
 use super::{Guess, quoted};
 use crate::cli::suggestions::nearest;
 use crate::cli::words::{Role, option};
@@ -131,6 +132,12 @@ impl Guess<'_> {
             return Some(format!("files need no option; try: {line}"));
         }
         option(self.line.command, name)?;
+        // --at would take any other word for the name of a field.
+        let has_number =
+            self.line.words.get(place + 1).is_some_and(|next| next.text.starts_with(char::is_numeric));
+        if typed == "--offset" && !has_number {
+            return Some(format!("use {name} with a number (see `{}`)", help(self.line.name)));
+        }
         Some(self.with_options(&[name], &self.replaced(place..=place, &[name])))
     }
 

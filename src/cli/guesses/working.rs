@@ -7,7 +7,7 @@ use super::operands::{is_file_name, is_for_file, is_known_by};
 use super::{Guess, quoted, shown, whole};
 use crate::cli::filter::numbers;
 use crate::cli::versions::{self, spelled_out};
-use crate::cli::words::{CommandLine, Role, Word};
+use crate::cli::words::{CommandLine, Role, Word, option};
 use kdissect::inspect::query::Query;
 use kdissect::protocol::layout::Catalogue;
 
@@ -31,6 +31,14 @@ impl Guess<'_> {
             } else {
                 return None;
             }
+        }
+        // An option that lacks its value would take a placeholder for it.
+        let last = line.words.last().and_then(|word| match word.role {
+            Role::Option => option(line.command, &word.text),
+            _ => None,
+        });
+        if last.is_some_and(|option| option.get_action().takes_values()) {
+            return None;
         }
         completed.extend(self.missing(&line)?.into_iter().map(str::to_owned));
         let words = Vec::from_iter(completed.iter().map(String::as_str));
