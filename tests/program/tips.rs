@@ -1,4 +1,5 @@
-//! Every command that the program suggests works. The tests make mistakes, and run what they are told in a shell.
+//! Every command that the program suggests works. The tests make mistakes, and run what they are told in a
+//! shell.
 
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
@@ -12,7 +13,7 @@ use crate::common::program::{self, Ran, Run};
 use crate::common::samples;
 use crate::common::sweep::{Sweep, sweep_tests};
 
-/// A directory with two samples, the program, and a `tcpdump` that only prints a sample.
+/// A directory with a sample of each kind, the program, and a `tcpdump` that only prints a sample.
 struct Desk(TempDir);
 
 impl Desk {
@@ -25,6 +26,9 @@ impl Desk {
         fs::set_permissions(path("bin/tcpdump"), fs::Permissions::from_mode(0o755)).unwrap();
         fs::copy(samples().join("captures/java_sasl_plain.pcap"), path("c.pcap")).unwrap();
         fs::copy(samples().join("metadata_request_v12.bin"), path("f.bin")).unwrap();
+        fs::create_dir(path("orders-0")).unwrap();
+        let segment = "orders-0/00000000000000000000.log";
+        fs::copy(samples().join(segment), path(segment)).unwrap();
         desk
     }
 
@@ -78,21 +82,66 @@ fn common_mistakes_get_the_command_that_was_meant() {
         ("describe Produce", "kdissect page Produce"),
         ("describe c.pcap", "kdissect page --help"),
         ("Produce v99", "kdissect page Produce"),
+        ("tour --list", "kdissect tour"),
+        ("errors --list", "kdissect errors"),
+        ("show 0 c.pcap", "kdissect --help"),
+        ("--svg c.pcap", "kdissect --format svg c.pcap --first 1"),
+        // Only the words of a filter go to tcpdump.
+        ("-i eth0 -w out.pcap", "tcpdump -i eth0 -U -w - port 9092 | kdissect -"),
+        ("list -i eth0 -c 10", "tcpdump -i eth0 -U -w - port 9092 | kdissect list -"),
+        ("-i eth0 -n port 9094 -w c.pcap", "tcpdump -i eth0 -U -w - port 9094 | kdissect -"),
+        ("-i eth0 --port 9093", "tcpdump -i eth0 -U -w - port 9093 | kdissect --port 9093 -"),
     ] {
         assert_eq!(desk.follow_tips(mistake).first().map(String::as_str), Some(tip), "{mistake}");
     }
 }
 
+#[test]
+fn a_tip_is_given_only_for_files_that_it_works_with() {
+    let desk = Desk::new();
+    for (mistake, tip, fitting, other) in [
+        ("list --count", "kdissect stats", "f.bin", "orders-0"),
+        ("show 1", "kdissect --message 1", "f.bin", "orders-0"),
+        ("list Fetch", "kdissect list --api Fetch", "f.bin", "orders-0"),
+        ("check 12", "kdissect check --message 12", "c.pcap", "f.bin"),
+        ("check Fetch", "kdissect check --api Fetch", "c.pcap", "f.bin"),
+        ("check --search x", "kdissect check --grep x", "c.pcap", "f.bin"),
+        ("--since 1s", "kdissect --from 1s", "c.pcap", "f.bin"),
+        ("anonymize", "kdissect scrub", "c.pcap", "f.bin"),
+        ("--filter 'size > 9'", "kdissect --where 'size > 9'", "f.bin", "orders-0"),
+    ] {
+        let has_tip = |file: &str| {
+            let tips = desk.follow_tips(&format!("{mistake} {file}"));
+            tips.iter().any(|found| found.starts_with(&format!("{tip} {file}")))
+        };
+        assert!(has_tip(fitting) && !has_tip(other), "{mistake}");
+    }
+    assert_eq!(desk.follow_tips("grep x orders-0"), ["kdissect list --grep x orders-0"]);
+}
+
+#[test]
+fn a_tip_has_no_hidden_word_and_gives_the_right_reason() {
+    let desk = Desk::new();
+    let errors = |mistake: &str| desk.run(&format!("kdissect {mistake}")).errors;
+    let hidden = errors("--filter 'kafka.api_key == 3' c.pcap");
+    assert!(hidden.contains("use --where") && !hidden.contains("hidden argument"), "{hidden}");
+    assert!(errors("list --grep x -i c.pcap").contains("always ignores case"));
+    assert!(errors("list -i c.pcap").contains("files need no option"));
+}
+
 fn every_suggested_command_works(sweep: &Sweep) {
     const WORDS: &str = "show decode analyze ls grep count browse redact convert compare example doc learn lsit 12 \
                          Fetch NOT_COORDINATOR first errors json --count -n --limit --since --offset --filter --search \
-                         -r -i --json --csv --parquet --html --stats --tree --by --partition --group-id";
+                         -r -i --json --csv --parquet --html --svg --stats --tree --by --partition --group-id";
     const AFTER: [&str; 6] = ["", "7", "hello", "Produce", "'size > 9'", "--unknown"];
     let mut mistakes = Vec::new();
-    for command in ["", "list", "stats"] {
+    for command in ["", "list", "stats", "check"] {
         for word in WORDS.split_whitespace() {
             for after in AFTER {
-                mistakes.extend(["", "c.pcap"].map(|file| format!("{command} {word} {after} {file}")));
+                mistakes.extend(
+                    ["", "c.pcap", "f.bin", "orders-0"]
+                        .map(|file| format!("{command} {word} {after} {file}")),
+                );
             }
         }
     }

@@ -1,8 +1,10 @@
 //! Finds the right command for a command line that has failed.
 //!
 //! `operands` handles words that are not files, and `options` the options and values that a command does not have.
-//! Both look up a word in clap's definitions and in those of the protocol. `working` checks what they suggest.
+//! Both look up a word in clap's definitions and in those of the protocol. `working` and `files` check what
+//! they suggest.
 
+mod files;
 mod operands;
 mod options;
 mod working;

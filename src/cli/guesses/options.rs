@@ -6,9 +6,10 @@ use std::sync::Arc;
 
 use clap::{Arg, Command};
 
+use super::files::{has, values};
 use super::operands::exists;
-use super::working::help;
-use super::{Guess, quoted};
+use super::working::{can_be_shown, help};
+use super::{Guess, quoted, shown};
 use crate::cli::suggestions::nearest;
 use crate::cli::words::{Role, option};
 use kdissect::inspect::query::Query;
@@ -26,6 +27,13 @@ const SYNONYMS: [(&str, &[&str]); 9] = [
     ("--api-version", &["--version"]),
     ("--at", &["--offset", "--path"]),
 ];
+
+/// The words with which a filter of tcpdump can begin, or go on after an option.
+const PACKET_FILTERS: [&str; 13] =
+    ["port", "portrange", "host", "net", "src", "dst", "tcp", "ip", "ip6", "vlan", "not", "and", "or"];
+
+/// The commands that list all their names if they get none.
+const LISTING: [&str; 4] = ["tour", "errors", "types", "apis"];
 
 impl Guess<'_> {
     /// The first option or value that the command does not have.
@@ -92,23 +100,35 @@ impl Guess<'_> {
     /// tcpdump's `-i eth0`, which a filter for packets can follow.
     fn as_interface(&self, place: usize) -> Option<String> {
         let [option, interface, ..] = &self.line.words[place..] else { return None };
-        let has_files = self.line.words.iter().any(|word| word.is_operand() && exists(&word.text));
-        if !matches!(option.text.as_str(), "-i" | "--interface") || !interface.is_operand() || has_files {
+        let is_interface = interface.is_operand() && !exists(&interface.text);
+        if !matches!(option.text.as_str(), "-i" | "--interface") || !is_interface {
             return None;
         }
         let (mut filter, mut options) = (Vec::new(), Vec::new());
         for (index, (word, text)) in self.line.words.iter().zip(self.words()).enumerate() {
-            if index == place || index == place + 1 {
-                continue;
-            }
-            if word.is_operand() {
-                filter.push(quoted(text));
-            } else {
-                options.push(text);
+            // tcpdump's own options, such as `-w FILE`, would keep the packets from the pipe.
+            let follows_unknown = index > 0 && matches!(self.line.words[index - 1].role, Role::Unknown);
+            match word.role {
+                Role::Unknown => {}
+                Role::Option | Role::Value(_) => options.push(text),
+                Role::Operand(_) if index == place + 1 => {}
+                Role::Operand(_) if begins_packet_filter(text) => filter.push(text),
+                Role::Operand(_) if follows_unknown => {}
+                Role::Operand(_) if exists(text) => return None,
+                Role::Operand(_) if filter.is_empty() => {}
+                Role::Operand(_) => filter.push(text),
             }
         }
         options.push("-");
-        let filter = if filter.is_empty() { "port 9092".to_owned() } else { filter.join(" ") };
+        let ports = values(&self.line, "port").flat_map(|list| list.split(','));
+        let ports = Vec::from_iter(ports.filter(|port| port.parse::<u16>().is_ok()));
+        let filter = if !filter.is_empty() && filter.iter().all(|word| can_be_shown(word)) {
+            Vec::from_iter(filter.into_iter().map(quoted)).join(" ")
+        } else if ports.is_empty() {
+            "port 9092".to_owned()
+        } else {
+            format!("port {}", ports.join(" or port "))
+        };
         let reader = self.working(self.line.name, &options).or_else(|| self.working("list", &["-"]))?;
         let interface = quoted(&interface.text);
         Some(format!("to read live traffic, try: tcpdump -i {interface} -U -w - {filter} | {reader}"))
@@ -129,7 +149,9 @@ impl Guess<'_> {
         let (name, _) = SYNONYMS.iter().find(|(_, synonyms)| synonyms.contains(&typed))?;
         if name.is_empty() {
             let line = self.working_or_help(self.line.name, &self.replaced(place..=place, &[]));
-            return Some(format!("files need no option; try: {line}"));
+            let is_for_case = typed == "-i" && has(&self.line, &["--grep"]);
+            let reason = if is_for_case { "--grep always ignores case" } else { "files need no option" };
+            return Some(format!("{reason}; try: {line}"));
         }
         option(self.line.command, name)?;
         // --at would take any other word for the name of a field.
@@ -143,6 +165,9 @@ impl Guess<'_> {
 
     /// A command with dashes: `--list`.
     fn as_command(&self, word: &str, place: usize) -> Option<String> {
+        if word == "list" && LISTING.contains(&self.line.name) {
+            return Some(format!("without a name, it lists them all; try: {}", shown(self.line.name, &[])));
+        }
         let named = self.program.find_subcommand(word).map(Command::get_name);
         let command = named.or_else(|| self.command_for(word))?;
         let others = self.replaced(place..=place, &[]);
@@ -178,6 +203,10 @@ impl Guess<'_> {
         }
         Some(advice)
     }
+}
+
+fn begins_packet_filter(text: &str) -> bool {
+    text.starts_with('(') || text.split([' ', '[']).next().is_some_and(|word| PACKET_FILTERS.contains(&word))
 }
 
 /// Whether an option takes a value, or a list, as far as its possible values say.

@@ -3,9 +3,11 @@
 use std::ffi::OsString;
 use std::sync::Arc;
 
+use super::files::{has, takes_its_files, values};
 use super::operands::{is_file_name, is_for_file, is_known_by};
 use super::{Guess, quoted, shown, whole};
 use crate::cli::filter::numbers;
+use crate::cli::secret_arguments::hide;
 use crate::cli::versions::{self, spelled_out};
 use crate::cli::words::{CommandLine, Role, Word, option};
 use kdissect::inspect::query::Query;
@@ -43,8 +45,8 @@ impl Guess<'_> {
         completed.extend(self.missing(&line)?.into_iter().map(str::to_owned));
         let words = Vec::from_iter(completed.iter().map(String::as_str));
         let arguments = spelled_out(self.program, whole(line.name, &words).map(OsString::from).collect());
-        self.program.clone().try_get_matches_from(arguments).ok()?;
-        Some(shown(line.name, &words))
+        let matches = self.program.clone().try_get_matches_from(arguments).ok()?;
+        takes_its_files(&self.read(line.name, &words), &matches).then(|| shown(line.name, &words))
     }
 
     /// Like [`Guess::working`], with the help of the command as the last resort.
@@ -66,23 +68,30 @@ impl Guess<'_> {
 
     /// Placeholders for the input and the output, if a line needs them. `None` if it lacks something else.
     fn missing(&self, line: &CommandLine<'_>) -> Option<Vec<&'static str>> {
-        let has = |names: &[&str]| line.words.iter().any(|word| names.contains(&word.text.as_str()));
         let files = |line: &CommandLine<'_>| {
             line.words.iter().filter(|word| is_for_file(word) && is_file_name(&word.text)).count()
         };
         let mut missing = Vec::new();
-        if line.has("files") && files(line) == 0 && !has(&INPUTS) {
+        if line.has("files") && files(line) == 0 && !has(line, &INPUTS) {
             // An option has taken the file for its value.
             if files(&self.line) > 0 {
                 return None;
             }
             missing.push("FILE");
         }
-        let has_output = has(&["-o", "--output"]);
+        let has_output = has(line, &["-o", "--output"]);
         match line.name {
-            "diff" if files(line) < 2 && !has(&["--message", "--frame", "--hex"]) => return None,
-            "follow" if !has(&FOLLOWED) => return None,
-            "export" if !has_output && !has(&["csv", "ndjson"]) => missing.extend(["-o", "DIR"]),
+            // A picture shows one message, and a file can have more.
+            "" if values(line, "format").any(|format| format == "svg") && !has(line, &INPUTS) => {
+                match values(line, "first").next_back() {
+                    None => missing.extend(["--first", "1"]),
+                    Some("1") => {}
+                    Some(_) => return None,
+                }
+            }
+            "diff" if files(line) < 2 && !has(line, &["--message", "--frame", "--hex"]) => return None,
+            "follow" if !has(line, &FOLLOWED) => return None,
+            "export" if !has_output && !has(line, &["csv", "ndjson"]) => missing.extend(["-o", "DIR"]),
             "cut" | "scrub" if !has_output => missing.extend(["-o", "OUTPUT"]),
             _ => {}
         }
@@ -95,6 +104,11 @@ pub(super) fn help(command: &str) -> String {
     shown(command, &["--help"])
 }
 
+/// Whether a word reaches the user as it is. Otherwise it is hidden as a secret, or cannot be quoted.
+pub(super) fn can_be_shown(word: &str) -> bool {
+    quoted(word) != "..." && hide(word) == word
+}
+
 /// The filter that a word in the place of a file stands for: the number of a message, or an API.
 fn as_filter(line: &CommandLine<'_>, text: &str, catalogue: &Catalogue) -> Option<[String; 2]> {
     if !line.has("expression") {
@@ -104,7 +118,8 @@ fn as_filter(line: &CommandLine<'_>, text: &str, catalogue: &Catalogue) -> Optio
         return Some(["--message".to_owned(), text.to_owned()]);
     }
     let (name, version) = versions::split(text);
-    let api = catalogue.find_api(name)?;
+    // A number is meant as that of a message, even if an API has it for its key.
+    let api = catalogue.find_api(name).filter(|_| name.parse::<i64>().is_err())?;
     // Without a command, a single --api describes frames instead of selecting them.
     if line.name.is_empty() && version.is_none() {
         return Some(["--where".to_owned(), format!("api == {}", api.name)]);
@@ -114,8 +129,7 @@ fn as_filter(line: &CommandLine<'_>, text: &str, catalogue: &Catalogue) -> Optio
 
 /// Whether a word passes the checks that a command makes after clap's.
 fn is_valid(line: &CommandLine<'_>, word: &Word<'_>, catalogue: &Arc<Catalogue>) -> bool {
-    // It is hidden, or cannot be quoted.
-    if quoted(&word.text) == "..." {
+    if !can_be_shown(&word.text) {
         return false;
     }
     match word.role {

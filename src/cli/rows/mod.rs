@@ -8,6 +8,7 @@ use std::io;
 
 pub use lines::RecordListArgs;
 use segments::Segments;
+pub use segments::{has_records, log_file};
 
 use super::budget;
 use super::capture::{say_notes, tell};
@@ -115,7 +116,7 @@ fn explain_segments(counts: RowCounts, query: Option<&Query>) {
 
 /// Says why the selected messages have no rows, or more than the filter names.
 fn explain_captures(counts: RowCounts, selection: &RowSelection, tables: &[Table], first: Option<u64>) {
-    let RowCounts { messages, written, unmatched, aborted, .. } = counts;
+    let RowCounts { messages, written, unmatched, rejected, aborted, .. } = counts;
     if unmatched > 0 && !selection.is_strict {
         say(format!(
             "note: filters select whole messages, so some rows ({unmatched} of {written}) are of other topics or \
@@ -126,7 +127,8 @@ fn explain_captures(counts: RowCounts, selection: &RowSelection, tables: &[Table
         return;
     }
     let names = Vec::from_iter(tables.iter().map(|table| table.name())).join(" or ");
-    if unmatched == 0 {
+    let left_out = unmatched + rejected;
+    if left_out == 0 {
         say(format!("note: the selected messages ({messages}) have no {names}"));
         if tables == [Table::Records] && (selection.filter.errors || selection.filter.slower_than.is_some()) {
             say(
@@ -136,7 +138,7 @@ fn explain_captures(counts: RowCounts, selection: &RowSelection, tables: &[Table
     } else {
         say(if tables == [Table::Records] { "no record matches" } else { "no row matches" });
         say(format!(
-            "note: none of the {names} ({unmatched}) of the selected messages meets all conditions itself"
+            "note: none of the {names} ({left_out}) of the selected messages meets all conditions itself"
         ));
         say_notes(selection.filter.query.iter().flat_map(Query::absences));
     }

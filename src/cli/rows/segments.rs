@@ -103,12 +103,13 @@ impl Segments {
     }
 }
 
-fn has_records(file: &LogFile) -> bool {
+/// Whether a log file consists of batches.
+pub fn has_records(file: &LogFile) -> bool {
     matches!(file.kind, LogFileKind::Segment | LogFileKind::MetadataSnapshot)
 }
 
 /// Detects a log file by its name or its first bytes. Pipes can only be read once, so they are not looked at.
-fn log_file(path: &Path) -> Option<LogFile> {
+pub fn log_file(path: &Path) -> Option<LogFile> {
     let mut head = Vec::new();
     if path.is_file() {
         // An error is reported when the file is read.

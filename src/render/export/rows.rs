@@ -392,8 +392,9 @@ impl Converter<'_, '_, '_> {
         // Conditions for the parts of records always apply to each of them.
         let query = selection.filter.query.as_ref().filter(|_| !selection.is_strict);
         let mut is_wanted = |record: &Entry<'_>, is_aborted| {
-            query.is_none_or(|query| query.shows(record, direction))
-                && self.counts.admit(selection, matches(Some(record)), is_aborted)
+            let is_shown = query.is_none_or(|query| query.shows(record, direction));
+            self.counts.rejected += u64::from(!is_shown);
+            is_shown && self.counts.admit(selection, matches(Some(record)), is_aborted)
         };
         let ends = tree.transaction_ends(data, place.structure, field);
         let is_aborted = &|batch: &[u8]| ends.is_aborted(batch);

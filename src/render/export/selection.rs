@@ -26,6 +26,8 @@ pub struct RowCounts {
     pub written: u64,
     /// The rows that do not match the filter themselves.
     pub unmatched: u64,
+    /// The records that conditions for records leave out, even if the selection is not strict.
+    pub rejected: u64,
     /// The selected records of aborted transactions.
     pub aborted: u64,
     /// The selected records of transactions whose outcome is not known.
