@@ -10,6 +10,7 @@ use super::frame_filter::FrameFilter;
 use super::inputs::{Source, sources};
 use super::output_files;
 use super::repair::Examined;
+use super::rows::has_records;
 use super::settings;
 use super::streams::{Output, say, written};
 use kdissect::capture::reader::{Frames, Identified, LOST, NO_SIZE, Stated};
@@ -88,6 +89,10 @@ pub fn show(
         let message =
             "--where: log files have no messages; select batches by their records, as in record.key";
         return Err(Error(message.to_owned()));
+    }
+    let lacks_records = |input: &Source| matches!(input, Source::Log(log) if !has_records(&log.file));
+    if inputs.iter().any(lacks_records) && query.as_ref().and_then(Query::search).is_some() {
+        say("note: log files without records, such as indexes and partition.metadata, are not searched");
     }
     let is_markup = matches!(args.output.format, Form::Markdown | Form::AsciiDoc | Form::Svg);
     let is_annotated = args.output.view == ViewArg::Annotated;

@@ -19,6 +19,8 @@ use kdissect::protocol::schema::Direction;
 use kdissect::render::capture::clock::TimeForm;
 use kdissect::support::escape;
 
+const TOO_LONG: &str = "--grep: the search is too long; search for a part of the text";
+
 /// The arguments of all commands that read the messages of captures.
 #[derive(clap::Args, Debug)]
 pub struct CaptureArgs {
@@ -106,7 +108,8 @@ pub struct FilterArgs {
 
     /// Only show messages or records that have this text in any field, key, value or header, in any case
     ///
-    /// It also searches compressed batches, but never secrets. On a terminal, the match is marked. It is short for
+    /// It also searches compressed batches, but never secrets. On a terminal, the match is marked. It is
+    /// short for
     /// --where 'text matches "TEXT"', with TEXT taken literally.
     #[arg(long, value_name = "TEXT", allow_hyphen_values = true)]
     pub grep: Vec<String>,
@@ -338,7 +341,11 @@ impl FilterArgs {
             // An error is shown in the text that was typed.
             self.expression.iter().try_for_each(|one| parse(one).map(drop))?;
         }
-        let query = parse(&text)?;
+        let query = parse(&text).map_err(|[reason, part, mark]| {
+            // The expressions are sound on their own, so only the length of the whole can be wrong.
+            let reason = if self.grep.is_empty() { reason } else { TOO_LONG.to_owned() };
+            [reason, part, mark]
+        })?;
         Ok(Some(query.with_budget(super::budget::get())))
     }
 

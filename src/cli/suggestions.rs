@@ -33,8 +33,8 @@ pub fn nearest<'n>(name: &str, known: impl IntoIterator<Item = &'n str>) -> Opti
     best.filter(|(distance, _)| *distance <= max_distance(wanted.len())).map(|(_, known)| known)
 }
 
-/// Finds the names that contain a text, or to which it adds a number, as `crc32c` does to `CRC`. Those that begin
-/// with it come first, and shorter ones before longer ones.
+/// Finds the names that contain a text, or to which it adds a number, as `crc32c` does to `CRC`. Those that
+/// begin with it come first, and shorter ones before longer ones.
 fn with_part<'n>(text: &str, known: &[&'n str]) -> Vec<&'n str> {
     let wanted = plain(text);
     let is_related = |name: &&str| {

@@ -24,8 +24,8 @@ use crate::render::printer::{AboutFrame, Form, Printer};
 use crate::render::{Options, Theme};
 
 /// Converts an input to a self-contained HTML page. The input can have frames, a packet capture, a log segment,
-/// or text with bytes, such as a hex dump. `name` is the title of the page. The page of a capture begins with what
-/// [`Reader::check`] finds in it.
+/// or text with bytes, such as a hex dump. `name` is the title of the page. The page of a capture begins with
+/// what [`Reader::check`] finds in it.
 ///
 /// # Errors
 /// Returns an error if the input is text that does not represent bytes.

@@ -155,6 +155,60 @@ fn lists_of_records_have_those_with_the_text() {
     }
 }
 
+#[test]
+fn records_that_lack_the_text_are_not_called_missing() {
+    let export = |filter: [&str; 2]| {
+        kdissect(["export", "--format", "csv", "--tables", "records", CODECS]).args(filter).run().errors
+    };
+    let rejected = export(["--grep", "orders"]);
+    assert!(rejected.contains("none of the records (40)") && !rejected.contains("have no"), "{rejected}");
+    assert!(export(["--api", "Metadata"]).contains("have no records"));
+}
+
+#[test]
+fn log_files_are_searched_for_the_values_that_they_show() {
+    const PAYMENTS: &str = "samples/payments-0";
+    const SEGMENT: &str = "samples/payments-0/00000000000000000004.log";
+    let run =
+        |command: &[&str], text: &str, input: &str| kdissect(command).args(["--grep", text, input]).run();
+    let offsets = |text: &str| {
+        let listed = run(&["list"], text, PAYMENTS);
+        Vec::from_iter(listed.text().lines().map(|line| line.split(' ').nth(3).unwrap().to_owned()))
+    };
+    assert_eq!(offsets("ABORT"), ["4", "13", "18", "24", "27"]);
+    // Neither is the base value of its batch.
+    assert_eq!(offsets("1717203600001"), ["9", "10"]);
+    assert!(offsets("21").contains(&"21".to_owned()) && !offsets("21").contains(&"22".to_owned()));
+
+    // The base sequence of a marker is only in the header of its batch.
+    let mut segment = fs::read(SEGMENT).unwrap();
+    segment.truncate(78);
+    let piped =
+        |command: &[&str], text: &str| kdissect(command).args(["--grep", text, "-"]).run_with(&segment);
+    assert!(piped(&[], "-1").text().contains("baseSequence"));
+    assert!(!piped(&[], "-2").text().contains("baseSequence"));
+    assert!(piped(&["list"], "-1").text().contains("ABORT"));
+    assert!(!piped(&["list"], "-2").text().contains("ABORT"));
+
+    assert!(run(&[], "north", PAYMENTS).errors.contains("without records"));
+    assert!(!run(&[], "north", SEGMENT).errors.contains("without records"));
+}
+
+#[test]
+fn an_error_names_the_option_that_was_typed() {
+    let errors = |filter: &[&str]| kdissect(["list", CODECS]).args(filter).run().errors;
+    assert!(errors(&["--grep", &"x".repeat(100_000)]).contains("--grep: the search is too long"));
+    assert!(errors(&["--grep", "x", "--where", "size >"]).contains("--where, column"));
+}
+
+#[test]
+fn the_name_of_a_topic_id_is_marked() {
+    let list =
+        |text| kdissect(["list", "--color", "always", "--api", "Produce", "--grep", text, CODECS]).run();
+    assert!(list("orders").text().contains("topic = "));
+    assert!(!list("order-1002").text().contains("topic = "));
+}
+
 /// The marked texts of an output.
 fn marks(arguments: &[&str], input: &[u8]) -> Vec<String> {
     let shown = kdissect(arguments).args(["--color", "always", "-"]).run_with(input).ok();

@@ -87,7 +87,8 @@ try {
   await page.until(() => document.getElementById("result").contentDocument.querySelector(".list .selected.error"));
   assert.equal(`#${await page.run(() => document.getElementById("result").contentDocument.querySelector(".list .selected .number").textContent)}`, number);
 
-  // The filter finds what --grep finds: ten messages, most of them compressed, have this key and the end of this value.
+  // The filter finds what --grep finds: ten messages, most of them compressed, have this key and the end of
+  // this value.
   await drop("captures/java_codecs.pcap");
   await page.until(() => document.getElementById("result")?.contentDocument.querySelector(".list")?.textContent.includes("order-service-none"));
   for (const [text, count] of [["ORDER-1002", 10], ["a-103", 10], ["len=", 0]]) {

@@ -1,6 +1,7 @@
 //! HTML files of messages: they need nothing else, have every line of the tree and every byte, and nothing in
 //! a message can become markup.
 
+use crate::common::program::Run;
 use crate::common::{self, program};
 
 use std::fs;
@@ -202,6 +203,49 @@ fn each_line_of_the_tree_and_each_byte_is_in_the_page() {
         }
     }
     assert!(decompressed > 10, "{decompressed}");
+}
+
+/// Whether a search of the page finds a text in lower case in the values of a message.
+fn has_text(entry: &Entry, words: &[Value], text: &str) -> bool {
+    let bytes = Vec::from_iter(spaces(entry).into_iter().flat_map(|space| space.2));
+    let (lines, searched) = (lines(entry, words), entry.data["searched"].as_array().unwrap());
+    assert_eq!(searched.len(), lines.len());
+    let mut texts = Vec::new();
+    for (index, own) in searched.iter().enumerate() {
+        if own.as_u64() == Some(1) {
+            let value = entry.data["lines"][index][2].as_str().unwrap();
+            texts.push(value.split(' ').next().unwrap().to_owned());
+        }
+        let end = lines[index].bytes.end;
+        texts.extend(own.as_array().into_iter().flatten().map(|one| match one.as_u64() {
+            Some(count) => String::from_utf8_lossy(&bytes[end - count as usize..end]).into_owned(),
+            None => one.as_str().unwrap().to_owned(),
+        }));
+    }
+    texts.iter().any(|one| one.to_lowercase().contains(text))
+}
+
+#[test]
+fn the_page_has_the_texts_that_grep_compares() {
+    let capture = "samples/captures/java_codecs.pcap";
+    let (entries, words) = entries(&page(&[capture]));
+    for (text, is_found) in [
+        ("order-1002", true),
+        ("a-103", true),
+        ("30000", true),
+        ("17", true),
+        ("create", false),
+        ("2023-11-14", false),
+        ("len=", false),
+    ] {
+        let messages = entries.iter().filter(|entry| entry.data["lines"].is_array());
+        let found = messages.filter(|entry| has_text(entry, &words, text));
+        let found = Vec::from_iter(found.map(|entry| entry.facts["number"].clone()));
+        let listed =
+            program::kdissect(["list", "--format", "json", "--grep", text, capture]).run().json_lines();
+        assert_eq!(found, Vec::from_iter(listed.iter().map(|line| line["number"].clone())), "{text}");
+        assert_eq!(!found.is_empty(), is_found, "{text}");
+    }
 }
 
 /// The messages within a page of prose: the bytes of each, with zeros for secrets. Checks that each byte has a field.

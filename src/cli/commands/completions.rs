@@ -39,8 +39,8 @@ pub fn run(args: &CompletionsArgs) -> Result<Outcome, Error> {
     Ok(Outcome::Fine)
 }
 
-/// The names to offer for an argument. They are not its possible values, since it also takes numbers and other
-/// spellings.
+/// The names to offer for an argument. They are not its possible values, since it also takes numbers and
+/// other spellings.
 fn names(command: &str, argument: &Arg) -> Vec<&'static str> {
     match (command, argument.get_id().as_str()) {
         (_, "api") => Definitions::embedded().catalogue().apis().map(|api| api.name.as_str()).collect(),

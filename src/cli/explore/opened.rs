@@ -12,6 +12,7 @@ use kdissect::capture::TopicNames;
 use kdissect::input::log::{Index as LogIndex, LogFileKind, Segment};
 use kdissect::inspect::explain;
 use kdissect::inspect::query::Search;
+use kdissect::protocol::decode::records::Entry as Record;
 use kdissect::protocol::decode::{Decoder, Frame, Heading};
 use kdissect::protocol::layout::{Flags, Kind};
 use kdissect::protocol::tree::{Severity, Tree};
@@ -23,7 +24,8 @@ use kdissect::render::message::tree::parts::{Line, each_line};
 
 /// The elements of arrays and the records of messages with more nodes are folded at first.
 const MANY_NODES: usize = 150;
-/// The lines of larger messages are searched only as far as they are shown. `--grep` still sees their whole values.
+/// The lines of larger messages are searched only as far as they are shown. `--grep` still sees their whole
+/// values.
 const LARGE: usize = 16 << 20;
 
 /// A decoded message.
@@ -206,10 +208,15 @@ impl Opened {
         let data = self.tree.data(&self.bytes);
         let has_name =
             |id: &[u8]| self.names.name(id).is_some_and(|name| !search.places(name.as_bytes()).is_empty());
+        let records = Record::within(&self.tree, data, 0..self.tree.nodes.len());
+        let records = records.filter(|record| search.in_position(record, &self.heading).is_some());
+        let records = Vec::from_iter(records.map(|record| record.index));
         let mut found = nodes.filter(|index| {
             let node = &self.tree.nodes[*index];
             let is_id = node.kind() == Kind::Uuid && !node.is_secret();
-            search.in_node(&self.tree, data, *index).is_some() || is_id && has_name(node.bytes(data))
+            search.in_node(&self.tree, data, *index).is_some()
+                || is_id && has_name(node.bytes(data))
+                || records.binary_search(index).is_ok()
         });
         if last { found.next_back() } else { found.next() }
     }

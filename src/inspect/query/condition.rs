@@ -11,10 +11,11 @@ use super::properties::{Captured, Known, Property};
 use super::record::{RecordCondition, RecordTest};
 use super::route::{Route, error_codes, find};
 use super::syntax::{Comparison, Path};
-use super::text::any_text;
+use super::text::{any_in_position, any_text, has_offsets};
 use super::types::Type;
 use super::{Query, QueryError, is_null};
 use crate::inspect::matching::Part;
+use crate::protocol::decode::records::Entry;
 use crate::protocol::decode::{Decoder, Frame, Heading, Interpretation};
 use crate::protocol::layout::{Catalogue, Layout};
 use crate::protocol::schema::Meanings;
@@ -123,8 +124,10 @@ impl Condition {
                     each_section(catalogue, known.heading, topics, frame, tree, true, &mut |tree| {
                         tree.report_limits(&query.budget);
                         let (data, nodes) = (tree.data(frame.bytes), 0..tree.nodes.len());
-                        result =
-                            any_text(tree, data, nodes, &test.observed, &mut |datum| test.accepts(datum));
+                        let accept: &mut dyn FnMut(Datum<'_>) -> bool = &mut |datum| test.accepts(datum);
+                        result = any_text(tree, data, nodes.clone(), &test.observed, accept)
+                            || Entry::within(tree, data, nodes)
+                                .any(|record| any_in_position(&record, has_offsets(known.heading), accept));
                         result
                     });
                 }

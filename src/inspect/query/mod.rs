@@ -4,8 +4,8 @@
 //! An expression is parsed (`syntax`), and its names are looked up in the definitions (`resolve`). Conditions for
 //! fields are compiled for each layout on first use (`condition`), so that evaluating them only goes through the
 //! nodes on the way to the field (`route`). Conditions for records (`record`) go through all records of a message.
-//! They also say which of these to show (`shown`). Tables apply an expression to each row (`rows`). The property
-//! `text` stands for all values (`text`).
+//! They also say which of these to show (`shown`). Tables apply an expression to each row (`rows`). The
+//! property `text` stands for all values (`text`).
 
 mod aliases;
 mod breadth;
@@ -39,6 +39,7 @@ pub(crate) use properties::Captured;
 pub use properties::Known;
 pub(crate) use rows::RowQuery;
 pub use text::{Search, TextMatch};
+pub(crate) use text::{any_in_node, has_offsets, position};
 
 use self::condition::Condition;
 use self::record::{Joining, RecordTest};
@@ -128,18 +129,32 @@ impl Query {
     /// Whether a batch of a log segment matches. `tree` must have its records.
     pub fn matches_batch(&self, tree: &Tree, batch: &[u8]) -> bool {
         tree.report_limits(&self.budget);
+        let data = tree.data(batch);
+        let records = || Entry::within(tree, data, 0..tree.nodes.len());
+        // A text can also be in the header of the batch, which is all that comes before its first record.
+        let header = records().next().map_or(tree.nodes.len(), |first| first.index);
         if let Some(each) = &self.each {
-            let mut records = Entry::within(tree, tree.data(batch), 0..tree.nodes.len());
-            return self.noted(records.any(|record| each.is_true_for(&record, Direction::Response)));
+            let tests = each.map(&|test| (test, test.is_in_first(header, tree, data)));
+            if header == tree.nodes.len() {
+                let has_text = tests.tests().into_iter().any(|(_, is_in_header)| *is_in_header);
+                return self.noted(has_text && holds(&tests, &|(_, is_in_header)| *is_in_header));
+            }
+            return self.noted(records().any(|record| {
+                holds(&tests, &|(test, is_in_header)| {
+                    *is_in_header || test.is_true(&record, Direction::Response)
+                })
+            }));
         }
         self.noted(holds(self.expr(), &|condition| match condition {
             Condition::Record(condition) => {
                 let mut result = false;
-                condition.see(tree, tree.data(batch), Direction::Response, &mut result);
+                condition.see(tree, data, Direction::Response, &mut result);
                 result
             }
-            Condition::Text(test) => Entry::within(tree, tree.data(batch), 0..tree.nodes.len())
-                .any(|record| test.is_true(&record, Direction::Response)),
+            Condition::Text(test) => {
+                test.is_in_first(header, tree, data)
+                    || records().any(|record| test.is_true(&record, Direction::Response))
+            }
             _ => false,
         }))
     }

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU8, Ordering::Relaxed};
 use super::Query;
 use super::condition::Condition;
 use super::record::RecordCondition;
+use super::text::TEXT;
 
 /// What happened to a condition at least once.
 #[derive(Clone, Copy)]
@@ -89,7 +90,13 @@ impl Query {
                      --value-schema or --key-schema"
                 )
             }),
-            with(Fact::WasSecret).map(|names| format!("{names} can be a secret, and secrets match nothing")),
+            with(Fact::WasSecret).map(|names| {
+                if names == TEXT {
+                    "some values in the input are secret, and secrets match nothing".to_owned()
+                } else {
+                    format!("{names} can be a secret, and secrets match nothing")
+                }
+            }),
             with(Fact::LackedOffset)
                 .map(|_| "records in requests have no offset yet, since the broker assigns it".to_owned()),
         ];

@@ -5,7 +5,7 @@ use super::decoded::any_in_content;
 use super::matcher::{Datum, Matcher};
 use super::observed::{Fact, Observed};
 use super::syntax::{Comparison, Expr, Part, Path};
-use super::text::{TEXT, any_text};
+use super::text::{TEXT, any_in_position, any_text};
 use super::types::{Type, Unit, bare};
 use super::{QueryError, holds};
 use crate::protocol::decode::records::Entry;
@@ -161,6 +161,12 @@ impl RecordTest {
         self.any(record, direction, &mut |datum| self.accepts(datum))
     }
 
+    /// Whether it is one for `text`, and true for the first `count` nodes of a tree.
+    pub fn is_in_first(&self, count: usize, tree: &Tree, data: Data<'_>) -> bool {
+        matches!(self.part, RecordPart::Text)
+            && any_text(tree, data, 0..count, &self.observed, &mut |datum| self.accepts(datum))
+    }
+
     pub fn accepts(&self, datum: Datum<'_>) -> bool {
         self.matchers.iter().any(|matcher| matcher.accepts(datum))
     }
@@ -184,7 +190,8 @@ pub(super) fn joined(parts: Vec<Expr<Condition>>) -> Vec<Expr<Condition>> {
     others
 }
 
-/// The same expression for a single record, if all of its conditions can be joined. The syntax limits the depth.
+/// The same expression for a single record, if all of its conditions can be joined. The syntax limits the
+/// depth.
 pub(super) fn of_each(expr: &Expr<Condition>, joining: Joining) -> Option<Expr<RecordTest>> {
     let all = |parts: &[Expr<Condition>]| -> Option<Vec<_>> {
         parts.iter().map(|part| of_each(part, joining)).collect()
@@ -232,7 +239,10 @@ impl RecordTest {
                     tree.content(index, data).map_or(Datum::Null, |bytes| Datum::Integer(bytes.len() as i64)),
                 )
             }),
-            RecordPart::Text => any_text(tree, data, record.index..tree.end(record.index), observed, accept),
+            RecordPart::Text => {
+                any_text(tree, data, record.index..tree.end(record.index), observed, accept)
+                    || any_in_position(record, direction == Direction::Response, accept)
+            }
             RecordPart::Header(name) => {
                 let headers = record.part(builtin::HEADERS).into_iter().flat_map(|all| tree.parts(all));
                 let mut headers = headers.filter(|header| tree.nodes[*header].is_builtin(builtin::HEADER));

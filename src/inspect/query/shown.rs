@@ -29,9 +29,14 @@ impl Query {
         }
     }
 
-    /// The same for a matching batch of a log segment.
+    /// The same for a matching batch of a log segment. All records stay if only its header has the text.
     pub fn keep_records_of_batch(&self, tree: &mut Tree, batch: &[u8]) {
-        if let Some(shown) = self.each.as_ref().or(self.shown.as_ref()) {
+        let Some(shown) = self.each.as_ref().or(self.shown.as_ref()) else { return };
+        let is_for_header = self.has(&|condition| matches!(condition, Condition::Text(_)))
+            && !Entry::within(tree, tree.data(batch), 0..tree.nodes.len())
+                .any(|record| shown.is_true_for(&record, Direction::Response))
+            && self.matches_batch(tree, batch);
+        if !is_for_header {
             keep(shown, tree, batch, Direction::Response);
         }
     }

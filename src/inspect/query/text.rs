@@ -14,14 +14,17 @@ use super::observed::{Fact, Observed};
 use super::syntax::Expr;
 use crate::protocol::codec::scalar::Scalar;
 use crate::protocol::compression::Codec;
+use crate::protocol::decode::records::Entry;
 use crate::protocol::decode::{Frame, Heading};
 use crate::protocol::layout::{Kind, LayoutId, builtin};
+use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Data, Tree};
 
 /// The name of the property.
 pub(super) const TEXT: &str = "text";
 
-/// Builtin fields that have no text of their own. Compressed bytes can have fragments of any value, even of a secret.
+/// Builtin fields that have no text of their own. Compressed bytes can have fragments of any value, even of a
+/// secret.
 const UNSEARCHED: [u16; 9] = [
     builtin::COMPRESSED,
     builtin::SKIPPED_RECORDS,
@@ -89,19 +92,37 @@ impl Search {
         if fields.any(|field| self.in_own_value(tree, data, field).is_some()) { None } else { Some(found) }
     }
 
+    /// The first match in the offset or the timestamp of a record in the message with this heading.
+    pub fn in_position(&self, record: &Entry<'_>, heading: &Heading) -> Option<TextMatch> {
+        let mut numbers = position(record, has_offsets(heading));
+        numbers.find_map(|(name, number)| self.in_text(name, itoa::Buffer::new().format(number).as_bytes()))
+    }
+
     fn in_own_value(&self, tree: &Tree, data: Data<'_>, index: usize) -> Option<TextMatch> {
         let mut found = None;
         any_in_node(tree, data, index, &mut |text| {
-            let matches = self.0.iter().filter_map(|regex| regex.find(text)).filter(|at| !at.is_empty());
-            let first = matches.min_by_key(|at| at.start());
-            found = first.map(|at| TextMatch::new(&tree.field_of(&tree.nodes[index]).name, text, at.range()));
+            found = self.in_text(&tree.field_of(&tree.nodes[index]).name, text);
             found.is_some()
         });
         found
     }
+
+    fn in_text(&self, field: &str, text: &[u8]) -> Option<TextMatch> {
+        let matches = self.0.iter().filter_map(|regex| regex.find(text)).filter(|at| !at.is_empty());
+        matches.min_by_key(|at| at.start()).map(|at| TextMatch::new(field, text, at.range()))
+    }
 }
 
 impl TextMatch {
+    /// The same without the bytes before the match, for a narrow place.
+    #[must_use]
+    pub fn without_start(mut self) -> TextMatch {
+        self.excerpt.drain(..self.range.start);
+        self.has_more_before |= self.range.start > 0;
+        self.range = 0..self.range.len();
+        self
+    }
+
     fn new(field: &str, text: &[u8], place: Range<usize>) -> TextMatch {
         /// The number of bytes on each side of the match.
         const AROUND: usize = 20;
@@ -131,8 +152,8 @@ impl Query {
         if regexes.is_empty() { None } else { Some(Search(regexes.into())) }
     }
 
-    /// The first match of a search in a message, which is decoded again if `tree` lacks records or fields. `topics`
-    /// are those that the message names.
+    /// The first match of a search in a message, which is decoded again if `tree` lacks records or fields.
+    /// `topics` are those that the message names.
     pub fn first_match(
         &self,
         search: &Search,
@@ -145,9 +166,14 @@ impl Query {
         each_section(&self.catalogue, heading, topics, frame, tree, true, &mut |tree| {
             let data = tree.data(frame.bytes);
             found = (0..tree.nodes.len()).find_map(|index| search.in_node(tree, data, index));
+            if found.is_none() {
+                let mut records = Entry::within(tree, data, 0..tree.nodes.len());
+                found = records.find_map(|record| search.in_position(&record, heading));
+            }
             found.is_some()
         });
-        found
+        // A message can have only the id of a topic.
+        found.or_else(|| topics.iter().find_map(|name| search.in_text("topic", name.as_bytes())))
     }
 }
 
@@ -166,7 +192,8 @@ fn wanted_texts(expr: &Expr<Condition>, regexes: &mut Vec<Regex>) {
     }
 }
 
-/// A regular expression for a text. Ours compare bytes, so they ignore only the case of ASCII letters by themselves.
+/// A regular expression for a text. Ours compare bytes, so they ignore only the case of ASCII letters by
+/// themselves.
 fn pattern(text: &str) -> String {
     let mut pattern = String::new();
     for letter in text.chars() {
@@ -180,6 +207,31 @@ fn pattern(text: &str) -> String {
         }
     }
     pattern
+}
+
+/// Whether the records of a message have their offsets. The broker replaces those in requests. The heading of
+/// a part of a log file has no API.
+pub(crate) fn has_offsets(heading: &Heading) -> bool {
+    heading.direction == Direction::Response || heading.api_key.is_none()
+}
+
+/// The offset and the timestamp of a record, with their names. Its nodes have only the deltas.
+pub(crate) fn position(
+    record: &Entry<'_>,
+    has_offset: bool,
+) -> impl Iterator<Item = (&'static str, i64)> + use<> {
+    let offset = record.offset().filter(|_| has_offset).map(|offset| ("offset", offset));
+    offset.into_iter().chain(record.timestamp().map(|time| ("timestamp", time)))
+}
+
+/// Calls `accept` for the texts of [`position`], until it returns `true`.
+pub(super) fn any_in_position(
+    record: &Entry<'_>,
+    has_offset: bool,
+    accept: &mut dyn FnMut(Datum<'_>) -> bool,
+) -> bool {
+    position(record, has_offset)
+        .any(|(_, number)| accept(Datum::Bytes(itoa::Buffer::new().format(number).as_bytes())))
 }
 
 /// Calls `accept` for each text in a range of nodes, until it returns `true`.
@@ -199,7 +251,12 @@ pub(super) fn any_text(
 }
 
 /// Calls `accept` for the texts of a single node, until it returns `true`. A secret has none.
-fn any_in_node(tree: &Tree, data: Data<'_>, index: usize, accept: &mut dyn FnMut(&[u8]) -> bool) -> bool {
+pub(crate) fn any_in_node(
+    tree: &Tree,
+    data: Data<'_>,
+    index: usize,
+    accept: &mut dyn FnMut(&[u8]) -> bool,
+) -> bool {
     let node = &tree.nodes[index];
     let is_one_of = |fields: &[u16]| node.layout() == LayoutId::BUILTIN && fields.contains(&node.field());
     if node.is_secret() || is_one_of(&UNSEARCHED) || is_one_of(&Codec::ALL.map(builtin::compressed_by)) {
@@ -229,7 +286,8 @@ fn any_in_node(tree: &Tree, data: Data<'_>, index: usize, accept: &mut dyn FnMut
     }
 }
 
-/// Accepts a scalar, the name of an error code, and what a user's schema makes of a value.
+/// Accepts a scalar, the name of an error code or of a type of control record, and what a user's schema makes
+/// of a value.
 fn any_in_scalar(tree: &Tree, data: Data<'_>, index: usize, accept: &mut dyn FnMut(&[u8]) -> bool) -> bool {
     let (field, value) = (tree.field_of(&tree.nodes[index]), tree.scalar(index, data));
     let is_found = match value {
@@ -243,8 +301,7 @@ fn any_in_scalar(tree: &Tree, data: Data<'_>, index: usize, accept: &mut dyn FnM
         return true;
     }
     if let (Scalar::Int(code), Some(meaning)) = (value, field.meaning)
-        && code != 0
-        && meaning.is_error_code()
+        && (code != 0 && meaning.is_error_code() || tree.nodes[index].is_builtin(builtin::CONTROL_TYPE))
     {
         return meaning.name(code).is_some_and(|name| accept(name.as_bytes()));
     }

@@ -137,7 +137,8 @@ impl List<'_> {
                     self.columns.retain(|(column, ..)| *column != dispensable);
                 }
             }
-            // Names of APIs get a seventh of what is left: 25 columns of 80, enough for `ConsumerGroupHeartbeat v1`.
+            // Names of APIs get a seventh of what is left: 25 columns of 80, enough for
+            // `ConsumerGroupHeartbeat v1`.
             let share = width.saturating_sub(used(&self.columns)) / 7;
             if let Some((_, _, Left(api))) =
                 self.columns.iter_mut().find(|(column, ..)| *column == Column::Api)

@@ -9,9 +9,9 @@ use crate::render::theme::{Role, Span};
 
 /// Splits the text of a node's value into spans.
 ///
-/// The value stands out, and the note on its length prefix recedes. Counts and lengths have no role: they only announce
-/// the lines below them. A match is marked. If the text does not show it, since the value is long or binary, an excerpt
-/// is added.
+/// The value stands out, and the note on its length prefix recedes. Counts and lengths have no role: they
+/// only announce the lines below them. A match is marked. If the text does not show it, since the value is
+/// long or binary, an excerpt is added.
 pub fn value_spans(view: View<'_>, index: usize, text: &str, search: Option<&Search>) -> Vec<Span> {
     let node = &view.tree.nodes[index];
     let (value, encoding) = split_encoding(text);
@@ -58,7 +58,7 @@ pub(crate) fn marked(text: &str, role: Option<Role>, search: Option<&Search>) ->
 }
 
 /// A match with the text around it, in quotes.
-pub(crate) fn excerpt(found: &TextMatch) -> [Span; 3] {
+pub fn excerpt(found: &TextMatch) -> [Span; 3] {
     let TextMatch { excerpt, range, .. } = found;
     let ellipsis = |has_more| if has_more { "…" } else { "" };
     let before = format!("\"{}{}", ellipsis(found.has_more_before), escaped_text(&excerpt[..range.start]));

@@ -1,14 +1,14 @@
 //! The look of each role on dark, light and unknown backgrounds.
 //!
-//! Names have the color of their region, values are bold, and what repeats in every line is gray. Only the byte layout,
-//! errors and matches have a color behind them.
+//! Names have the color of their region, values are bold, and what repeats in every line is gray. Only the
+//! byte layout, errors and matches have a color behind them.
 
 use owo_colors::{Style, XtermColors};
 
 use super::{Background, Role};
 
-/// The look of a role: whether it is bold, the color of the text, and the color behind it. Without a color, the
-/// terminal's own is used.
+/// The look of a role: whether it is bold, the color of the text, and the color behind it. Without a color,
+/// the terminal's own is used.
 ///
 /// Colors are numbers of the 256-color palette from 16 on. Those below are different in each terminal, and on
 /// some backgrounds none of them is legible.

@@ -1,9 +1,10 @@
 //! The contrast of all text on common terminals, computed as WCAG 2 defines it.
 //!
 //! What is guaranteed: on a known background, every color has a contrast of 4.5 or more on the four dark or the four
-//! light terminals below. No color of text reaches that on all eight, so on an unknown background names and docs have
-//! 3, which WCAG asks of large text and controls. Bytes, errors and matches have 4.5 there too. Text without a color,
-//! such as values, has the color that the terminal has chosen for text; in Solarized light that is a contrast of 4.1.
+//! light terminals below. No color of text reaches that on all eight, so on an unknown background names and
+//! docs have 3, which WCAG asks of large text and controls. Bytes, errors and matches have 4.5 there too.
+//! Text without a color, such as values, has the color that the terminal has chosen for text; in Solarized
+//! light that is a contrast of 4.1.
 
 use super::*;
 

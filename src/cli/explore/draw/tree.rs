@@ -15,7 +15,7 @@ use kdissect::protocol::layout::Kind;
 use kdissect::protocol::tree::Severity;
 use kdissect::render::View;
 use kdissect::render::message::tree::parts::Line as TreeLine;
-use kdissect::render::message::value_roles::value_spans;
+use kdissect::render::message::value_roles::{excerpt, value_spans};
 use kdissect::render::theme::Role;
 
 /// The fewest columns for a doc. With fewer, the mark of its cut would seem to belong to the value.
@@ -81,10 +81,20 @@ fn line(
     if !line.value.is_empty() {
         value.push(Span::raw(" = "));
     }
-    for span in value_spans(view, node, &line.value, search) {
-        value.push(Span::styled(span.text, span.role.map_or(Style::new(), |role| palette.style(role))));
-    }
     let used = |spans: &[Span<'_>]| spans.iter().map(Span::width).sum::<usize>();
+    let mut parts = value_spans(view, node, &line.value, search);
+    // A match beyond the right edge takes the place of the value.
+    if let Some(first) = parts.iter().position(|part| part.role == Some(Role::Match))
+        && let needed =
+            parts[..=first].iter().map(|part| Span::raw(part.text.as_str()).width()).sum::<usize>()
+        && used(&spans) + used(&value) + needed >= width
+        && let Some(found) = search.and_then(|search| search.in_node(view.tree, view.data(), node))
+    {
+        parts = excerpt(&found.without_start()).into();
+    }
+    for part in parts {
+        value.push(Span::styled(part.text, part.role.map_or(Style::new(), |role| palette.style(role))));
+    }
     // The type gives way to the value. The details have both.
     let type_name = if type_name.is_empty() { String::new() } else { format!(" {type_name}") };
     let type_name = Span::styled(type_name, palette.style(Role::Doc));

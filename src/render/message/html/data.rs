@@ -10,6 +10,7 @@
 //! - `lines` are those of the object tree: the number of the [word](super::words), the number of bytes, the
 //!   value or the text of a diagnostic, the index of an element, and the position, if it is not the expected
 //!   one. A line is expected to begin with its parent, or after the previous line with the same parent.
+//! - `searched` has the [texts](super::searched) of each line that a search compares.
 //!
 //! The explanations are an array of their own, in the order of the lines: steps, and the numbers of reasons.
 
@@ -20,6 +21,7 @@ use base64::engine::general_purpose::STANDARD;
 use base64::write::EncoderWriter;
 
 use super::class;
+use super::searched::Searched;
 use super::words::Words;
 use crate::inspect::explain::Explainer;
 use crate::protocol::layout::{Flags, Kind};
@@ -83,6 +85,7 @@ pub fn write_data(
     // For each depth, the path of the last line and the expected position of the next one.
     let (mut paths, mut next): (Vec<String>, Vec<u64>) = (Vec::new(), vec![0]);
     let (mut text, mut word) = (Vec::with_capacity(FLUSH_AT + 4096), Vec::new());
+    let mut searched = Searched::new(view);
     for (number, line) in Lines::new(view, options, piece).enumerate() {
         let depth = line.depth - first_depth;
         let kind = LineKind::of(view.tree, line.node);
@@ -90,6 +93,7 @@ pub fn write_data(
         paths.truncate(depth);
         let index = write_word(&mut word, view, &line, (kind, depth), &path, &paths)?;
         paths.push(path);
+        searched.add(&line)?;
 
         text.extend_from_slice(if number > 0 { b",[" } else { b"[" });
         words.refer(&mut text, &word);
@@ -127,8 +131,10 @@ pub fn write_data(
         }
     }
     explanations.extend_from_slice(if explanations.is_empty() { b"" } else { b"]" });
-    text.extend_from_slice(b"]}");
-    out.write_all(&text)
+    text.extend_from_slice(b"],\"searched\":");
+    out.write_all(&text)?;
+    searched.write(out)?;
+    out.write_all(b"}")
 }
 
 /// Writes the word of a line. `path` is that of the line, `paths` are those of its ancestors. Returns the

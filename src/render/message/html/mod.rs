@@ -13,6 +13,7 @@ pub(crate) mod embedded;
 mod entry;
 pub mod escape;
 mod pack;
+mod searched;
 mod words;
 
 pub(crate) use data::write_data;

@@ -6,8 +6,6 @@ const words = [];
 /** What a line is. The program has the same numbers. */
 const FIELD = 0, PART = 1, ERROR = 2, NOTE = 3, FOLDED = 4;
 
-/** The names of lines whose values only describe the encoding. */
-const FRAMING = /^(size|length|count|tag|tagged_fields|present|crc|chunk|batchLength|messageSize|(timestamp|offset)Delta)( |$)/;
 const UTF_8 = new TextDecoder();
 
 const decoded = (base64) => {
@@ -20,8 +18,8 @@ const decoded = (base64) => {
 class Message {
   /** `prefix` begins the ids of its elements, on a page that shows several messages at once. */
   constructor(entry, [data, explained], prefix = "") {
-    const { spaces, hidden = [], lines } = JSON.parse(data);
-    Object.assign(this, { entry, lines, explained, prefix });
+    const { spaces, hidden = [], lines, searched } = JSON.parse(data);
+    Object.assign(this, { entry, lines, searched, explained, prefix });
     let start = 0;
     this.spaces = spaces.map(([codec, origin, base64]) => {
       const bytes = decoded(base64);
@@ -94,20 +92,14 @@ class Message {
     return [this.name(index), value && `= ${value}`, this.location(index), this.doc(index)].filter(Boolean).join(" ");
   }
 
-  /** Whether the value of a line has a text in lower case, as for `--grep`. The bytes of secrets are zeros. */
+  /** Whether a line has a text in lower case. The program says which of its texts `--grep` compares. */
   has(index, text) {
-    const value = this.value(index), name = this.name(index);
-    if (this.kind(index) !== FIELD || !value || FRAMING.test(name)) return false;
-    if (this.hasChildren(index) && !/^(key|value) /.test(name)) return false;
-    if (!/^("|\d+ byte)/.test(value)) {
-      return !this.hasChildren(index) && !/^(null|true|false)\b/.test(value) && value.toLowerCase().includes(text);
-    }
-    // The line has only the beginning of a long value, and the bytes have its length before it.
+    const texts = this.searched[index];
+    if (texts === 0) return false;
+    if (texts === 1) return this.value(index).split(" ")[0].toLowerCase().includes(text);
     const [start, end] = this.range(index), space = this.spaceAt(start);
-    const [, count, plusOne, length] = /^(\d+) byte|len(\+1)?=(\d+)\)$/.exec(value) ?? [];
-    const size = Math.min(end - start, Number(count ?? length ?? Infinity) - (plusOne ? 1 : 0));
-    const content = space.bytes.subarray(end - size - space.start, end - space.start);
-    return UTF_8.decode(content).toLowerCase().includes(text);
+    const last = (count) => UTF_8.decode(space.bytes.subarray(end - count - space.start, end - space.start));
+    return texts.some((one) => (typeof one === "number" ? last(one) : one).toLowerCase().includes(text));
   }
 
   /** The first line whose value has a text in lower case; -1 if there is none. */
