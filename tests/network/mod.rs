@@ -9,4 +9,5 @@ mod send;
 mod stores;
 mod tls;
 mod tls_peer;
+mod tutorials;
 mod vendors;

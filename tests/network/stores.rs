@@ -37,11 +37,7 @@ fn assert_refused(ran: &Ran, reason: &str) {
 /// The trusted certificates, the chain and the key of a properties file, as `WriteStores.java` prints them.
 fn contents(text: &str) -> Result<String, String> {
     let settings = Properties::parse(text).tls(None)?.unwrap();
-    let truststore = Store::open(
-        &settings.trusted.clone().unwrap(),
-        StoreRole::Truststore,
-        &settings.truststore_password,
-    )?;
+    let truststore = Store::open(&settings.trusted[0], StoreRole::Truststore, &settings.truststore_password)?;
     let keystore = Store::open(
         &settings.certificate.clone().unwrap(),
         StoreRole::Keystore,

@@ -167,19 +167,12 @@ fn a_trusted_certificate_that_is_no_ca_vouches_only_for_itself() {
 
 #[test]
 fn a_certificate_that_cannot_be_verified_is_explained_and_the_way_out_works() {
-    let any_name = "ssl.endpoint.identification.algorithm=";
-    for (name, cause, way_out, setting, options) in [
-        ("version_1.pem", "X.509 version 1", "--insecure", "", &["--insecure"][..]),
-        ("p521.pem", "P-521", "--insecure", "", &["--insecure"]),
-        ("common_name.pem", "a common name does not count", "ssl.endpoint.identification", any_name, &[]),
-    ] {
-        let broker = format!("localhost:{}", tls_broker(&fixture(name), false, describe));
-        let refused = send(&broker, &format!("ssl.ca.location={CA}"));
-        assert_eq!(refused.status, 2);
-        assert!(refused.errors.contains(cause) && refused.errors.contains(way_out), "{}", refused.errors);
-        let file = properties(&broker, &format!("ssl.ca.location={CA}\n{setting}"));
-        assert!(send_with(&file).args(options).run().ok().contains("orchard"));
-    }
+    let broker = format!("localhost:{}", tls_broker(&fixture("p521.pem"), false, describe));
+    let file = properties(&broker, &format!("ssl.ca.location={CA}"));
+    let refused = send_with(&file).run();
+    assert_eq!(refused.status, 2);
+    assert!(refused.errors.contains("P-521") && refused.errors.contains("--insecure"), "{}", refused.errors);
+    assert!(send_with(&file).arg("--insecure").run().ok().contains("orchard"));
 }
 
 #[test]

@@ -52,7 +52,7 @@ impl TlsArgs {
     pub fn settings(&self) -> Option<TlsSettings> {
         let has_file = self.ca_file.is_some() || self.cert.is_some() || self.key.is_some();
         (self.tls || self.insecure || has_file).then(|| TlsSettings {
-            trusted: self.ca_file.clone().map(StoreLocation::File),
+            trusted: self.ca_file.iter().cloned().map(StoreLocation::File).collect(),
             certificate: self.cert.clone().map(StoreLocation::File),
             key: self.key.clone().map(StoreLocation::File),
             is_insecure: self.insecure,

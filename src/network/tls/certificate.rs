@@ -1,7 +1,19 @@
 //! What TLS needs to know about a certificate (RFC 5280) besides what rustls verifies.
 
-use rustls::pki_types::CertificateDer;
+use std::net::IpAddr;
+use std::time::Duration;
+
+use rustls::CertificateError;
+use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use x509_parser::certificate::X509Certificate;
+use x509_parser::extensions::GeneralName;
+use x509_parser::oid_registry::{OID_X509_EXT_NAME_CONSTRAINTS, OID_X509_EXT_SUBJECT_ALT_NAME};
+use x509_parser::public_key::PublicKey;
+use x509_parser::time::ASN1Time;
 use x509_parser::x509::X509Version;
+
+/// The minimum size of an RSA key that ring accepts.
+pub(super) const MIN_RSA_BITS: usize = 2048;
 
 /// Some fields of a certificate. Its signature is not looked at.
 pub(super) struct CertificateFields {
@@ -11,13 +23,22 @@ pub(super) struct CertificateFields {
     pub issuer: Vec<u8>,
     /// The subject as text, which is not escaped.
     pub name: String,
-    /// Whether the present is within its validity period.
-    pub is_current: bool,
+    /// The last common name of the subject, which is the one that Java takes.
+    pub common_name: Option<String>,
+    /// The hosts among its subject alternative names, for messages. `None` if it lacks that extension.
+    pub alternative_names: Option<Vec<String>>,
+    not_before: UnixTime,
+    not_after: UnixTime,
+    /// `subjectPublicKeyInfo` in DER.
+    pub key_info: Vec<u8>,
     /// The content of `subjectPublicKey`.
     pub public_key: Vec<u8>,
+    /// The size of its key, if that is for RSA and has fewer than [`MIN_RSA_BITS`].
+    pub weak_key_bits: Option<usize>,
     /// Whether it may sign other certificates. Version 1 has no extension to say so; Java and OpenSSL then
     /// allow it if the certificate is self-signed.
     pub is_authority: bool,
+    pub has_name_constraints: bool,
 }
 
 impl CertificateFields {
@@ -34,9 +55,103 @@ impl CertificateFields {
                 .is_ok_and(|usage| usage.is_none_or(|usage| usage.value.key_cert_sign()));
             certificate.is_ca() && may_sign
         };
-        let public_key = certificate.public_key().subject_public_key.data.to_vec();
-        let name = certificate.subject().to_string();
-        let is_current = certificate.validity().is_valid();
-        Some(CertificateFields { subject, issuer, name, is_current, public_key, is_authority })
+        // An extension counts even if its content cannot be parsed.
+        let has_extension = |oid| certificate.extensions().iter().any(|extension| extension.oid == oid);
+        let common_name = certificate.subject().iter_common_name().last();
+        Some(CertificateFields {
+            subject,
+            issuer,
+            name: certificate.subject().to_string(),
+            common_name: common_name.and_then(|name| name.as_str().ok()).map(str::to_owned),
+            alternative_names: has_extension(OID_X509_EXT_SUBJECT_ALT_NAME).then(|| hosts(&certificate)),
+            not_before: unix_time(certificate.validity().not_before),
+            not_after: unix_time(certificate.validity().not_after),
+            key_info: certificate.public_key().raw.to_vec(),
+            public_key: certificate.public_key().subject_public_key.data.to_vec(),
+            weak_key_bits: rsa_bits(&certificate).filter(|bits| *bits < MIN_RSA_BITS),
+            is_authority,
+            has_name_constraints: has_extension(OID_X509_EXT_NAME_CONSTRAINTS),
+        })
+    }
+
+    /// Checks that a time is within its validity period.
+    pub fn verify_dates(&self, time: UnixTime) -> Result<(), CertificateError> {
+        if time < self.not_before {
+            return Err(CertificateError::NotValidYetContext { time, not_before: self.not_before });
+        }
+        if time > self.not_after {
+            return Err(CertificateError::ExpiredContext { time, not_after: self.not_after });
+        }
+        Ok(())
+    }
+
+    /// Whether its common name stands for a host. As in Java, it never stands for an IP address.
+    pub fn has_common_name(&self, host: &ServerName<'_>) -> bool {
+        match (&self.common_name, host) {
+            (Some(name), ServerName::DnsName(host)) => is_name_of(name, host.as_ref()),
+            _ => false,
+        }
+    }
+}
+
+/// Compares a name with a host by the rules for alternative names: `*` is only special as the whole first of
+/// at least three labels, and stands for one label.
+fn is_name_of(name: &str, host: &str) -> bool {
+    match name.strip_prefix("*.") {
+        Some(domain) => {
+            domain.trim_end_matches('.').contains('.')
+                && host.split_once('.').is_some_and(|(_, rest)| rest.eq_ignore_ascii_case(domain))
+        }
+        None => name.eq_ignore_ascii_case(host),
+    }
+}
+
+fn hosts(certificate: &X509Certificate<'_>) -> Vec<String> {
+    let Ok(Some(extension)) = certificate.subject_alternative_name() else { return Vec::new() };
+    let host = |name: &GeneralName<'_>| match *name {
+        GeneralName::DNSName(name) => Some(name.to_owned()),
+        GeneralName::IPAddress(&[a, b, c, d]) => Some(IpAddr::from([a, b, c, d]).to_string()),
+        GeneralName::IPAddress(bytes) => Some(IpAddr::from(<[u8; 16]>::try_from(bytes).ok()?).to_string()),
+        _ => None,
+    };
+    extension.value.general_names.iter().filter_map(host).collect()
+}
+
+fn rsa_bits(certificate: &X509Certificate<'_>) -> Option<usize> {
+    let Ok(PublicKey::RSA(key)) = certificate.public_key().parsed() else { return None };
+    let first = key.modulus.iter().position(|byte| *byte != 0)?;
+    Some(8 * (key.modulus.len() - first) - key.modulus[first].leading_zeros() as usize)
+}
+
+/// A time before 1970 becomes the start of that year.
+fn unix_time(time: ASN1Time) -> UnixTime {
+    UnixTime::since_unix_epoch(Duration::from_secs(u64::try_from(time.timestamp()).unwrap_or(0)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_wildcard_stands_for_one_whole_label() {
+        for name in ["b1.kafka.example", "B1.Kafka.EXAMPLE", "*.kafka.example"] {
+            assert!(is_name_of(name, "b1.kafka.example"), "{name}");
+        }
+        for (name, host) in [
+            ("", "b1"),
+            ("*", "b1"),
+            ("*.", "b1."),
+            ("*.example", "kafka.example"),
+            ("*.example.", "kafka.example."),
+            ("*.kafka.example", "kafka.example"),
+            ("*.kafka.example", "a.b1.kafka.example"),
+            ("b*.kafka.example", "b1.kafka.example"),
+            ("*.*.example", "b1.kafka.example"),
+            ("kafka.example", "b1.kafka.example"),
+            ("kafka.example\0.other.example", "kafka.example"),
+            ("\u{212a}afka.example", "kafka.example"),
+        ] {
+            assert!(!is_name_of(name, host), "{name} {host}");
+        }
     }
 }

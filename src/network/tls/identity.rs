@@ -4,14 +4,15 @@ use std::sync::Arc;
 
 use pkcs5::der::asn1::BitStringRef;
 use pkcs5::der::{AnyRef, Decode, Encode, Tag, TagNumber};
+use rustls::SignatureScheme;
 use rustls::client::ResolvesClientCert;
 use rustls::crypto::KeyProvider;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
 use rustls::sign::{CertifiedKey, SigningKey};
-use rustls::{InconsistentKeys, SignatureScheme};
 
 use super::TlsSettings;
 use super::certificate::CertificateFields;
+use super::failures::explain_dates;
 use super::stores::{Chain, Store, StoreRole, der_element};
 use super::verifier::Intermediate;
 use crate::support::escape;
@@ -63,34 +64,47 @@ impl Identities {
             ));
         }
         let mut all = Identities::default();
+        let mut weakness = String::new();
         for (chain, key) in chains.into_iter().zip(keys) {
+            let fields = CertificateFields::of(&chain[0]);
             let Some(signer) = signer(key, &chain[0], provider) else {
-                all.warnings.push(format!(
-                    "the key of {} is skipped: it is not for {SUPPORTED_KEYS}",
-                    subject(&chain[0])
-                ));
+                let subject = subject(&chain[0]);
+                let reason = match fields.and_then(|fields| fields.weak_key_bits) {
+                    Some(bits) => {
+                        weakness = format!("; {subject} has a weak key, RSA with {bits} bits");
+                        format!("it is weak, RSA with {bits} bits")
+                    }
+                    None => format!("it is not for {SUPPORTED_KEYS}"),
+                };
+                all.warnings.push(format!("the key of {subject} is skipped: {reason}"));
                 continue;
             };
-            let identity = CertifiedKey::new(with_intermediates(chain, trusted), signer);
-            // Other errors mean that rustls cannot read the certificate, as with X.509 version 1. Only the
-            // broker has to.
-            if identity.keys_match() == Err(InconsistentKeys::KeyMismatch.into()) {
+            // rustls can compare them too, but not for X.509 version 1.
+            if let (Some(fields), Some(key)) = (fields, signer.public_key())
+                && fields.key_info != key.as_ref()
+            {
                 return Err(format!(
                     "{name}: its first certificate cannot be used with this private key, which belongs to another \
                      certificate: {}",
                     key_store.name()
                 ));
             }
-            all.usable.push(Arc::new(identity));
+            all.usable.push(Arc::new(CertifiedKey::new(with_intermediates(chain, trusted), signer)));
         }
         if all.usable.is_empty() {
             return Err(format!(
-                "{}: expected the key of the certificate, for {SUPPORTED_KEYS}. If the broker asks for no certificate, \
-                 remove it from the options or from a copy of the file",
+                "{}: expected the key of the certificate, for {SUPPORTED_KEYS}{weakness}. If the broker asks for no \
+                 certificate, remove it from the options or from a copy of the file",
                 key_store.name()
             ));
         }
         all.rank();
+        // The alert of a broker does not say why it refuses a certificate.
+        for certificate in &all.usable[0].cert {
+            if let Some(dates) = wrong_dates(certificate) {
+                all.warnings.push(format!("the client's certificate {} {dates}", subject(certificate)));
+            }
+        }
         Ok(all)
     }
 
@@ -98,9 +112,7 @@ impl Identities {
     /// ours.
     fn rank(&mut self) {
         // A store often keeps an expired certificate beside the renewed one.
-        self.usable.sort_by_key(|identity| {
-            !CertificateFields::of(&identity.cert[0]).is_some_and(|own| own.is_current)
-        });
+        self.usable.sort_by_key(|identity| wrong_dates(&identity.cert[0]).is_some());
         if self.usable.len() > 1 {
             let subjects = Vec::from_iter(self.usable.iter().map(|identity| subject(&identity.cert[0])));
             self.warnings.push(format!(
@@ -125,6 +137,11 @@ impl ResolvesClientCert for Identities {
     fn has_certs(&self) -> bool {
         !self.usable.is_empty()
     }
+}
+
+/// Says when a certificate was or will be valid, unless it is valid now.
+fn wrong_dates(certificate: &CertificateDer<'_>) -> Option<String> {
+    explain_dates(&CertificateFields::of(certificate)?.verify_dates(UnixTime::now()).err()?)
 }
 
 fn subject(certificate: &CertificateDer<'_>) -> String {

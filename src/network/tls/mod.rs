@@ -5,6 +5,7 @@ mod failures;
 mod identity;
 pub mod stores;
 mod verifier;
+mod version_1;
 
 use std::io;
 use std::path::Path;
@@ -26,14 +27,14 @@ pub(super) const KEY_PASSWORD: &str = "ssl.key.password";
 /// The settings for TLS.
 #[derive(Clone, Default)]
 pub struct TlsSettings {
-    /// The certificates to trust; `None` for those of the system.
-    pub trusted: Option<StoreLocation>,
+    /// The certificates to trust; empty for those of the system.
+    pub trusted: Vec<StoreLocation>,
     /// The client's certificate, followed by its chain.
     pub certificate: Option<StoreLocation>,
     /// Its private key; `None` if that is in the same place.
     pub key: Option<StoreLocation>,
     /// Where the key is if it is in neither place. That is the key of a properties file whose certificate an
-    /// option has replaced.
+    /// option or a keystore has replaced.
     pub fallback_key: Option<StoreLocation>,
     /// The password of the store with the certificates to trust.
     pub truststore_password: Password,
@@ -60,8 +61,8 @@ impl TlsSettings {
 
     /// The files that the settings name.
     pub fn files(&self) -> impl Iterator<Item = &Path> {
-        let locations = [&self.trusted, &self.certificate, &self.key, &self.fallback_key];
-        locations.into_iter().flatten().filter_map(StoreLocation::path)
+        let locations = [&self.certificate, &self.key, &self.fallback_key];
+        self.trusted.iter().chain(locations.into_iter().flatten()).filter_map(StoreLocation::path)
     }
 }
 

@@ -9,17 +9,22 @@ use rustls::{CertificateError, DigitallySignedStruct, Error, RootCertStore, Sign
 
 use super::TlsSettings;
 use super::certificate::CertificateFields;
-use super::failures::webpki_error;
+use super::failures::{Refusal, webpki_error};
 use super::stores::{Store, StoreRole};
+use super::version_1::Version1Certificate;
 
 /// ring cannot verify it. It is offered last all the same, so that a broker with such a key shows its
 /// certificate: `--insecure` then works, and the error otherwise names the cause.
 const P521: SignatureScheme = SignatureScheme::ECDSA_NISTP521_SHA512;
 
-/// Verifies certificates as rustls does, but also accepts one that is itself trusted, as Java does.
+/// Verifies certificates as rustls does, and accepts three more kinds, as Java does: one that is itself
+/// trusted, one with X.509 version 1, and one that has its name only in the common name.
 #[derive(Debug)]
 pub(super) struct Verifier {
     roots: RootCertStore,
+    /// The roots without name constraints. rustls applies those only to alternative names, so no other root
+    /// can vouch for a common name.
+    unconstrained_roots: RootCertStore,
     trusted: Vec<CertificateDer<'static>>,
     intermediates: Vec<Intermediate>,
     algorithms: WebPkiSupportedAlgorithms,
@@ -41,6 +46,7 @@ impl Verifier {
         let TlsSettings { is_insecure, skips_name, .. } = *settings;
         let mut verifier = Verifier {
             roots: RootCertStore::empty(),
+            unconstrained_roots: RootCertStore::empty(),
             trusted: Vec::new(),
             intermediates: Vec::new(),
             algorithms,
@@ -50,32 +56,38 @@ impl Verifier {
         if is_insecure {
             return Ok(verifier);
         }
-        let if_empty = match &settings.trusted {
-            Some(location) => {
-                let store = Store::open(location, StoreRole::Truststore, &settings.truststore_password)?;
-                verifier.trusted = store.trusted()?;
-                format!("{}: no certificate in it can be read", store.name())
-            }
-            None => {
-                verifier.trusted = rustls_native_certs::load_native_certs().certs;
-                "no usable CA certificate was found; specify one with --ca-file".to_owned()
-            }
-        };
-        let mut has_certificate = false;
-        for certificate in &verifier.trusted {
-            let Some(fields) = CertificateFields::of(certificate) else { continue };
-            has_certificate = true;
-            // rustls lets any root sign. But to trust a client or a broker is not to trust what its key
-            // signs.
-            if fields.is_authority {
-                verifier.roots.add_parsable_certificates([certificate.clone()]);
-                if fields.subject != fields.issuer {
-                    let certificate = certificate.clone();
-                    verifier.intermediates.push(Intermediate { subject: fields.subject, certificate });
-                }
+        if settings.trusted.is_empty() && !verifier.trust(rustls_native_certs::load_native_certs().certs) {
+            return Err("no usable CA certificate was found; specify one with --ca-file".to_owned());
+        }
+        for location in &settings.trusted {
+            let store = Store::open(location, StoreRole::Truststore, &settings.truststore_password)?;
+            if !verifier.trust(store.trusted()?) {
+                return Err(format!("{}: no certificate in it can be read", store.name()));
             }
         }
-        if has_certificate { Ok(verifier) } else { Err(if_empty) }
+        Ok(verifier)
+    }
+
+    /// Adds trusted certificates. Returns whether any of them can be read.
+    fn trust(&mut self, certificates: Vec<CertificateDer<'static>>) -> bool {
+        let before = self.trusted.len();
+        for certificate in certificates {
+            let Some(fields) = CertificateFields::of(&certificate) else { continue };
+            self.trusted.push(certificate.clone());
+            // rustls lets any root sign. But to trust a client or a broker is not to trust what its key
+            // signs.
+            if !fields.is_authority {
+                continue;
+            }
+            self.roots.add_parsable_certificates([certificate.clone()]);
+            if !fields.has_name_constraints {
+                self.unconstrained_roots.add_parsable_certificates([certificate.clone()]);
+            }
+            if fields.subject != fields.issuer {
+                self.intermediates.push(Intermediate { subject: fields.subject, certificate });
+            }
+        }
+        self.trusted.len() > before
     }
 
     /// The trusted CAs that are not self-signed. There are none if nothing is verified.
@@ -83,26 +95,72 @@ impl Verifier {
         &self.intermediates
     }
 
-    /// Checks the signature of a handshake with `verify`, which is that of rustls for the version of TLS.
+    /// Checks the dates of a certificate of version 3, and that it is trusted or has a chain to `roots`.
+    fn verify_chain(
+        &self,
+        certificate: &CertificateDer<'_>,
+        chain: &[CertificateDer<'_>],
+        roots: &RootCertStore,
+        now: UnixTime,
+    ) -> Result<(), Error> {
+        let parsed = ParsedCertificate::try_from(certificate)?;
+        let verify = |roots, chain| {
+            verify_server_cert_signed_by_trust_anchor(&parsed, roots, chain, now, self.algorithms.all)
+        };
+        if !self.trusted.contains(certificate) {
+            return verify(roots, chain).map_err(|error| as_unknown_issuer(error, certificate));
+        }
+        // Its chain does not matter. rustls checks the validity period before it looks for an issuer.
+        match verify(&RootCertStore::empty(), &[]) {
+            Err(Error::InvalidCertificate(CertificateError::UnknownIssuer)) => Ok(()),
+            Err(error) if webpki_error(&error) == Some(&webpki::Error::CaUsedAsEndEntity) => Ok(()),
+            result => result,
+        }
+    }
+
+    /// Checks that a certificate of version 3 also has a chain in which no CA has name constraints.
+    fn verify_unconstrained_chain(
+        &self,
+        certificate: &CertificateDer<'_>,
+        chain: &[CertificateDer<'_>],
+        now: UnixTime,
+    ) -> Result<(), Error> {
+        let mut chain = chain.to_vec();
+        chain.retain(|issuer| {
+            CertificateFields::of(issuer).is_some_and(|fields| !fields.has_name_constraints)
+        });
+        self.verify_chain(certificate, &chain, &self.unconstrained_roots, now)
+            .map_err(|_| Refusal::ConstrainedCommonName.into())
+    }
+
+    /// Replaces the error of a chain if an issuer in it has a weak key, whose signatures ring calls invalid.
+    fn or_weak_issuer(&self, error: Error, own: &CertificateFields, chain: &[CertificateDer<'_>]) -> Error {
+        let sent = Vec::from_iter(chain.iter().filter_map(CertificateFields::of));
+        let is_issuer = |candidate: &CertificateFields| {
+            sent.iter().chain([own]).any(|signed| signed.issuer == candidate.subject)
+        };
+        let known = self.trusted.iter().chain(chain).filter_map(CertificateFields::of);
+        known.filter(is_issuer).find_map(|issuer| Refusal::of_key(&issuer)).map_or(error, Error::from)
+    }
+
+    /// Checks the signature of a handshake with `verify`, which is the function for the version of TLS.
     fn verify_signature(
         &self,
         signature: &DigitallySignedStruct,
         verify: impl FnOnce() -> Result<HandshakeSignatureValid, Error>,
     ) -> Result<HandshakeSignatureValid, Error> {
-        // The signature of an unverified key proves nothing, and rustls cannot read the key of a certificate
-        // with X.509 version 1.
+        // The signature of an unverified key proves nothing.
         if self.is_insecure {
             return Ok(HandshakeSignatureValid::assertion());
         }
         // rustls would blame the broker for a scheme that was not offered.
         if signature.scheme == P521 {
-            let unsupported = CertificateError::UnsupportedSignatureAlgorithmContext {
-                signature_algorithm_id: Vec::new(),
-                supported_algorithms: Vec::new(),
-            };
-            return Err(unsupported.into());
+            return Err(Refusal::UnsupportedAlgorithm.into());
         }
-        verify()
+        verify().map_err(|error| match error {
+            Error::InvalidCertificate(CertificateError::BadSignature) => Refusal::OtherKey.into(),
+            other => other,
+        })
     }
 }
 
@@ -118,22 +176,30 @@ impl ServerCertVerifier for Verifier {
         if self.is_insecure {
             return Ok(ServerCertVerified::assertion());
         }
-        let parsed = ParsedCertificate::try_from(certificate)?;
-        let verify = |roots, chain| {
-            verify_server_cert_signed_by_trust_anchor(&parsed, roots, chain, now, self.algorithms.all)
-        };
-        if self.trusted.contains(certificate) {
-            // Its chain does not matter. rustls checks the validity period before it looks for an issuer.
-            match verify(&RootCertStore::empty(), &[]) {
-                Err(Error::InvalidCertificate(CertificateError::UnknownIssuer)) => {}
-                Err(error) if webpki_error(&error) == Some(&webpki::Error::CaUsedAsEndEntity) => {}
-                result => result?,
-            }
-        } else {
-            verify(&self.roots, chain).map_err(|error| as_unknown_issuer(error, certificate))?;
+        let fields = CertificateFields::of(certificate).ok_or(CertificateError::BadEncoding)?;
+        if let Some(refusal) = Refusal::of_key(&fields) {
+            return Err(refusal.into());
         }
-        if !self.skips_name {
-            verify_server_name(&parsed, name)?;
+        fields.verify_dates(now)?;
+
+        let version_1 = Version1Certificate::parse(certificate);
+        let trust = match &version_1 {
+            Some(_) if self.trusted.contains(certificate) => Ok(()),
+            Some(own) => own.verify_issuer(&self.unconstrained_roots.roots, &self.algorithms),
+            None => self.verify_chain(certificate, chain, &self.roots, now),
+        };
+        trust.map_err(|error| self.or_weak_issuer(error, &fields, chain))?;
+
+        if self.skips_name {
+            return Ok(ServerCertVerified::assertion());
+        }
+        if fields.alternative_names.is_some() {
+            let parsed = ParsedCertificate::try_from(certificate)?;
+            verify_server_name(&parsed, name).map_err(|_| Refusal::of_name(name, &fields))?;
+        } else if !fields.has_common_name(name) {
+            return Err(Refusal::of_name(name, &fields).into());
+        } else if version_1.is_none() {
+            self.verify_unconstrained_chain(certificate, chain, now)?;
         }
         Ok(ServerCertVerified::assertion())
     }
@@ -144,8 +210,9 @@ impl ServerCertVerifier for Verifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        self.verify_signature(signature, || {
-            verify_tls12_signature(message, certificate, signature, &self.algorithms)
+        self.verify_signature(signature, || match Version1Certificate::parse(certificate) {
+            Some(own) => own.verify_tls12_signature(message, signature, &self.algorithms),
+            None => verify_tls12_signature(message, certificate, signature, &self.algorithms),
         })
     }
 
@@ -155,8 +222,9 @@ impl ServerCertVerifier for Verifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        self.verify_signature(signature, || {
-            verify_tls13_signature(message, certificate, signature, &self.algorithms)
+        self.verify_signature(signature, || match Version1Certificate::parse(certificate) {
+            Some(own) => own.verify_tls13_signature(message, signature, &self.algorithms),
+            None => verify_tls13_signature(message, certificate, signature, &self.algorithms),
         })
     }
 
@@ -178,4 +246,55 @@ fn as_unknown_issuer(error: Error, certificate: &CertificateDer<'_>) -> Error {
         _ => false,
     };
     if is_unknown { CertificateError::UnknownIssuer.into() } else { error }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use rustls::pki_types::pem::PemObject;
+
+    use super::*;
+    use crate::network::stores::StoreLocation;
+
+    fn fixture(name: &str) -> String {
+        format!("tests/network/certificates/tutorial/{name}.pem")
+    }
+
+    fn accepts(certificate: &[u8], seconds: u64) -> bool {
+        let trusted = vec![StoreLocation::File(fixture("ca").into())];
+        #[allow(deprecated, reason = "the program uses it too")]
+        let algorithms = rustls::crypto::ring::default_provider().signature_verification_algorithms;
+        let verifier = Verifier::new(&TlsSettings { trusted, ..TlsSettings::default() }, algorithms).unwrap();
+        let name = ServerName::try_from("localhost").unwrap();
+        let now = UnixTime::since_unix_epoch(Duration::from_secs(seconds));
+        verifier.verify_server_cert(&certificate.into(), &[], &name, &[], now).is_ok()
+    }
+
+    /// The start of 2020, when the certificates were issued.
+    const ISSUED: u64 = 1_577_836_800;
+
+    #[test]
+    fn a_certificate_that_is_changed_cut_or_extended_is_refused() {
+        for name in ["v1", "cn"] {
+            let whole = CertificateDer::from_pem_file(fixture(name)).unwrap().to_vec();
+            assert!(accepts(&whole, ISSUED));
+            assert!(!accepts(&[&whole[..], &[0]].concat(), ISSUED), "{name}");
+            for at in 0..whole.len() {
+                let mut changed = whole.clone();
+                changed[at] ^= 1 << (at % 8);
+                assert!(!accepts(&changed, ISSUED) && !accepts(&whole[..at], ISSUED), "{name} {at}");
+            }
+        }
+    }
+
+    #[test]
+    fn both_ends_of_the_validity_period_are_exact() {
+        const DAY: u64 = 86_400;
+        for name in ["v1_expired", "cn_expired"] {
+            let certificate = CertificateDer::from_pem_file(fixture(name)).unwrap();
+            let times = [ISSUED - 1, ISSUED, ISSUED + DAY, ISSUED + DAY + 1];
+            assert_eq!(times.map(|time| accepts(&certificate, time)), [false, true, true, false], "{name}");
+        }
+    }
 }

@@ -28,7 +28,6 @@ issue broker broker $localhost "${curve[@]}"
 issue client client $localhost "${curve[@]}"
 days=1 issue expired expired $localhost "${curve[@]}"
 issue renewed renewed $localhost "${curve[@]}"
-issue common_name localhost basicConstraints=CA:FALSE "${curve[@]}"
 issue version_1 localhost '' -newkey rsa:2048
 issue p521 p521 $localhost -newkey ec -pkeyopt ec_paramgen_curve:P-521
 issue intermediate intermediate basicConstraints=critical,CA:TRUE "${curve[@]}"

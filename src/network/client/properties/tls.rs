@@ -84,11 +84,16 @@ impl Properties {
         }
         self.refuse_others("ssl.", [HONORED, IRRELEVANT])?;
         let mut tls = given.unwrap_or_default();
-        if tls.trusted.is_none() && !tls.is_insecure {
+        if tls.trusted.is_empty() && !tls.is_insecure {
             tls.is_insecure = self.skips_verification()?;
-            tls.trusted = if tls.is_insecure { None } else { self.trusted()? };
+            tls.trusted = if tls.is_insecure { Vec::new() } else { self.trusted()? };
         }
-        if tls.certificate.is_none() {
+        if tls.certificate.is_none()
+            && let Some(keystore) = self.preferred_keystore()?
+        {
+            tls.certificate = Some(keystore);
+            tls.fallback_key = self.key()?;
+        } else if tls.certificate.is_none() {
             tls.certificate = self.first_source(&CERTIFICATE)?;
             if tls.key.is_none() {
                 tls.key = self.key()?;
@@ -135,18 +140,29 @@ impl Properties {
         Ok(file)
     }
 
-    fn trusted(&self) -> Result<Option<StoreLocation>, String> {
+    fn trusted(&self) -> Result<Vec<StoreLocation>, String> {
         let algorithm = self.get("ssl.trustmanager.algorithm")?.unwrap_or("PKIX");
         if !["PKIX", "SunX509"].iter().any(|usual| usual.eq_ignore_ascii_case(algorithm)) {
             return Err(
                 "ssl.trustmanager.algorithm must be PKIX or SunX509, unless --ca-file is given".to_owned()
             );
         }
-        match self.first_source(&TRUST)? {
-            // librdkafka then looks for the authorities of the system.
-            Some(StoreLocation::File(path)) if path.as_os_str() == "probe" => Ok(None),
-            location => Ok(location),
+        let mut locations = Vec::from_iter(self.first_source(&TRUST)?);
+        // librdkafka trusts both.
+        if self.get("ssl.ca.pem")?.is_some() {
+            locations.extend(self.location(&[], TRUST.file)?);
         }
+        // With this word, it looks for the authorities of the system, unless it has others.
+        locations.retain(|location| location.path().is_none_or(|path| path.as_os_str() != "probe"));
+        Ok(locations)
+    }
+
+    /// The keystore, if it replaces the certificate and the key of other settings, as it does in librdkafka.
+    fn preferred_keystore(&self) -> Result<Option<StoreLocation>, String> {
+        if self.get("ssl.keystore.certificate.chain")?.is_some() || self.get("ssl.keystore.key")?.is_some() {
+            return Ok(None);
+        }
+        self.location(&[], "ssl.keystore.location")
     }
 
     /// The first of some sources that is set. A file that means to give one but gives none is refused: the
@@ -232,8 +248,8 @@ mod tests {
         Properties::parse(&format!("security.protocol=SSL\n{settings}")).tls(None).map(Option::unwrap)
     }
 
-    fn is_file(location: Option<StoreLocation>, name: &str) -> bool {
-        matches!(location, Some(StoreLocation::File(path)) if path.as_os_str() == name)
+    fn is_file(locations: Vec<StoreLocation>, name: &str) -> bool {
+        matches!(&locations[..], [StoreLocation::File(path)] if path.as_os_str() == name)
     }
 
     #[test]
@@ -241,7 +257,7 @@ mod tests {
         let java = Properties::parse("security.protocol=SSL\nssl.truststore.location=a.jks");
         assert!(is_file(java.tls(None).unwrap().unwrap().trusted, "a.jks"));
         let given =
-            TlsSettings { trusted: Some(StoreLocation::File("b.pem".into())), ..TlsSettings::default() };
+            TlsSettings { trusted: vec![StoreLocation::File("b.pem".into())], ..TlsSettings::default() };
         assert!(is_file(java.tls(Some(given)).unwrap().unwrap().trusted, "b.pem"));
         assert!(
             Properties::default().with_variables(|_| Some("hush".to_owned())).tls(None).unwrap().is_none()
@@ -263,7 +279,7 @@ mod tests {
         assert!(!tls("ssl.key.location=-----BEGIN hush").err().unwrap().contains("hush"));
         assert!(tls("ssl.truststore.type=Windows-ROOT").is_err());
         assert!(is_file(tls("ssl.ca.location=c.pem").unwrap().trusted, "c.pem"));
-        assert!(tls("ssl.ca.location=probe").unwrap().trusted.is_none());
+        assert!(tls("ssl.ca.location=probe").unwrap().trusted.is_empty());
     }
 
     #[test]
@@ -277,7 +293,7 @@ mod tests {
         }
         assert!(is_file(tls("ssl.ca.location=\nssl.truststore.location=a.jks").unwrap().trusted, "a.jks"));
         let system = Properties::parse("security.protocol=SSL").with_variables(|_| Some("hush".to_owned()));
-        assert!(system.tls(None).unwrap().unwrap().trusted.is_none());
+        assert!(system.tls(None).unwrap().unwrap().trusted.is_empty());
     }
 
     #[test]

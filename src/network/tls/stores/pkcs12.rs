@@ -37,6 +37,8 @@ pub(super) fn entries(bytes: &[u8], password: Option<&str>) -> Result<Vec<Entry>
             "the password does not decrypt all of it; in PKCS #12, a key must have the password of its store"
                 .to_owned(),
         ),
+        // Its text is the debug output of a parser.
+        Error::X509Error(_) => Fault::Invalid("a certificate in it is malformed".to_owned()),
         _ => Fault::Convertible(
             format!("cannot read this PKCS #12 store ({error})"),
             Conversion::OpensslPkcs12,
