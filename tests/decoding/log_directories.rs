@@ -82,6 +82,17 @@ fn a_segment_damaged_at_each_batch_in_turn_shows_all_others() {
 }
 
 #[test]
+fn zeros_that_can_begin_an_entry_are_a_cut_and_not_padding() {
+    for first in [batch(0, 0, 3, 20), message(0)] {
+        for zeros in 1..40 {
+            let (parts, diagnostics, _) = read(&[first.clone(), vec![0; zeros]].concat(), Some(0));
+            let is_padding = parts[1].kind == PartKind::Padding;
+            assert_eq!((is_padding, diagnostics.is_empty()), (zeros >= 12, zeros >= 12), "{zeros}");
+        }
+    }
+}
+
+#[test]
 fn many_lengths_that_cover_much_of_the_file_lose_no_intact_batch() {
     let mut all: Vec<_> = (0..4000).map(|index| batch(3 * index, 0, 3, 200)).collect();
     let len = all[0].len();

@@ -391,9 +391,7 @@ fn indexes_may_be_cut_anywhere() {
         assert_eq!(index(kind, &bytes, 5).2, []);
         for cut in 1..bytes.len() {
             let (_, _, diagnostics) = index(kind, &bytes[..cut], 5);
-            // Zeros at the end may be preallocated space.
-            let zeros = size < 34 && bytes[cut - cut % size..cut].iter().all(|byte| *byte == 0);
-            assert_eq!(diagnostics.is_empty(), zeros || cut % size == 0, "{extension} {cut}");
+            assert_eq!(diagnostics.is_empty(), cut % size == 0, "{extension} {cut}");
         }
         let mut random = fastrand::Rng::with_seed(common::seed());
         for _ in 0..2000 {
@@ -471,6 +469,9 @@ fn text_files_tell_their_values() {
     assert_eq!((values(&found)[1..].to_vec(), found.diagnostics().count()), (expected.to_vec(), 0));
     let found = lines(TextKind::CleanShutdown, r#"{"version":0,"brokerEpoch":285}"#);
     assert_eq!(values(&found), [int("version", 0), int("brokerEpoch", 285)]);
+    assert_eq!(lines(TextKind::CleanShutdown, "").parts, []);
+    assert_eq!(lines(TextKind::CleanShutdown, "{").diagnostics().count(), 1);
+    assert_eq!(lines(TextKind::QuorumState, "").diagnostics().count(), 1);
     let json = r#" {"leaderId":1, "clusterId":"a,\"}b","currentVoters":[{"voterId":1},{"voterId":2}]} "#;
     let found = lines(TextKind::QuorumState, json);
     let voters = Value::Json(r#"[{"voterId":1},{"voterId":2}]"#.to_owned());

@@ -122,9 +122,11 @@ impl<R: Read> Index<R> {
             return self.snapshot(tree, found).map(Some);
         };
         // An entry of zeros is preallocated space. Only the first entry may be valid, for offset 0, if others
-        // follow.
+        // follow. Brokers allocate whole entries, so fewer zeros are the start of one that is cut.
         let next = self.window.bytes(found);
-        let zero = |entry: &[u8]| !self.format.has_version && entry.iter().all(|byte| *byte == 0);
+        let zero = |entry: &[u8]| {
+            !self.format.has_version && entry.len() == size && entry.iter().all(|byte| *byte == 0)
+        };
         let is_first =
             |entry: usize| self.entries == 0 && entry == 0 && !next.get(size..2 * size).is_none_or(zero);
         let used = next.chunks(size).enumerate();

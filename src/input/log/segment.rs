@@ -151,7 +151,8 @@ impl<R: Read> Segment<R> {
             ));
         }
         let length = entry_start(head).ok().map(|(_, (_, length))| length);
-        if starts_with_zeros(head) && self.window.skip_zeros()? {
+        // Fewer zeros can be the start of an entry that is cut.
+        if head.len() >= LOG_OVERHEAD && starts_with_zeros(head) && self.window.skip_zeros()? {
             let len = self.window.pos() - start;
             self.summary.padding = len;
             let part = Part { kind: PartKind::Padding, start, len };

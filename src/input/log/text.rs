@@ -106,6 +106,8 @@ impl Lines {
             TextKind::PartitionMetadata => properties::read(&mut lines, bytes, &properties::PARTITION),
             TextKind::MetaProperties => properties::read(&mut lines, bytes, &properties::META),
             TextKind::QuorumState => json_object::read(&mut lines, bytes, &json_object::QUORUM_STATE),
+            // Brokers before 3.7 only create the file.
+            TextKind::CleanShutdown if bytes.is_empty() => {}
             TextKind::CleanShutdown => json_object::read(&mut lines, bytes, &json_object::CLEAN_SHUTDOWN),
         }
         lines
