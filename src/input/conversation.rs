@@ -6,7 +6,7 @@ pub(crate) use super::pending::Pending;
 pub(crate) use super::pending::{PendingRequests, response_id};
 use crate::inspect::matching::guess::{decode_response, decode_unrecognized};
 pub use crate::inspect::matching::ranking::Wanted;
-use crate::inspect::matching::ranking::{Choices, Clues, Ranking, Subject, rank};
+use crate::inspect::matching::ranking::{Choices, Clues, Flaw, Ranking, Subject, rank};
 use crate::inspect::matching::{Candidate, Grade, names_client};
 use crate::protocol::decode::conceal::Suspicion;
 use crate::protocol::decode::frame::MIN_RESPONSE_SIZE;
@@ -18,6 +18,10 @@ use crate::support::budget::{Budget, Share};
 
 /// The number of malformed responses without a request in which mistakes are searched at all positions.
 const THOROUGH_SEARCHES: usize = 20;
+
+/// The number of unconvincing frames and values for which all layouts are tried, which takes about a millisecond
+/// each. For later ones, a request and the responses that match all bytes are still found.
+const FULL_RANKINGS: usize = 500;
 
 /// The way a frame was identified.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -68,6 +72,8 @@ pub struct Conversation {
     has_dropped: bool,
     /// The number of thorough searches that are left.
     searches: usize,
+    /// The number of [`FULL_RANKINGS`] that are left.
+    full_rankings: usize,
 }
 
 impl Conversation {
@@ -86,6 +92,7 @@ impl Conversation {
             budget: Budget::default(),
             has_dropped: false,
             searches: 0,
+            full_rankings: FULL_RANKINGS,
         }
     }
 
@@ -144,9 +151,18 @@ impl Conversation {
     fn rank(&mut self, decoder: &Decoder<'_>, choices: Choices<'_>) -> Ranking {
         let request_of =
             |frame: Frame<'_>| self.expected(frame).map(|found| (found.api_key, found.api_version));
-        let clues = Clues { wanted: self.wanted, request_of: &request_of, is_thorough: self.searches > 0 };
+        let is_brief = self.full_rankings == 0;
+        let clues =
+            Clues { wanted: self.wanted, request_of: &request_of, is_thorough: self.searches > 0, is_brief };
         let ranking = rank(decoder.catalogue(), choices, &clues);
         self.searches -= usize::from(ranking.has_searched);
+        self.full_rankings -= usize::from(ranking.has_tried_all);
+        if is_brief && ranking.best().is_none_or(|best| best.flaw != Flaw::None) {
+            self.budget.report_limit(
+                "after 500 frames or values without a clear reading, no flawed responses or parts were guessed",
+                "give fewer at once, or name them with --api or --payload",
+            );
+        }
         ranking
     }
 

@@ -182,10 +182,17 @@ impl<'f> Extent<'f> {
         }
         let has_header = found.is_known || client_id(frame.content()).is_ok();
         reading.is_credible |= names_client(frame) || self.size.delimits() && has_header;
+        reading.is_credible |= found.is_known && self.ends_before_client_id();
         if reading.flaw == Flaw::None && self.size.delimits() && has_only_defaults(frame) {
             return Some(reading.plus(ONLY_HEADER));
         }
         Some(reading)
+    }
+
+    /// Whether a frame of a usual size is cut after the API key, the version and the correlation id of a request.
+    fn ends_before_client_id(&self) -> bool {
+        const FIXED_FIELDS: usize = 8;
+        matches!(self.size, SizeField::Larger(..0x1_0000)) && self.frame.content().len() == FIXED_FIELDS
     }
 
     fn specified_response(&self, catalogue: &Catalogue, (api_key, version): (i16, i16)) -> Option<Reading> {

@@ -57,10 +57,13 @@ pub(crate) struct Clues<'c> {
     pub request_of: &'c dyn Fn(Frame<'_>) -> Option<(i16, i16)>,
     /// Whether to search for a mistake in the middle of a response, which takes much longer than all else.
     pub is_thorough: bool,
+    /// Whether to try only a request and the responses that end with the last byte, as for one of very many inputs.
+    pub is_brief: bool,
 }
 
 impl Clues<'_> {
-    const NONE: Clues<'static> = Clues { wanted: Wanted::Any, request_of: &|_| None, is_thorough: false };
+    const NONE: Clues<'static> =
+        Clues { wanted: Wanted::Any, request_of: &|_| None, is_thorough: false, is_brief: false };
 }
 
 /// The bytes to rank, and the ways in which they may be taken.
@@ -85,11 +88,11 @@ impl<'f> Choices<'f> {
         Choices { frame: Frame::split(input).0, whole: Some(input), takes_parts: true }
     }
 
-    fn extents(&self, catalogue: &Catalogue) -> Vec<Extent<'f>> {
+    fn extents(&self, catalogue: &Catalogue, clues: &Clues<'_>) -> Vec<Extent<'f>> {
         let rest = self.whole.map_or(&[][..], |whole| &whole[self.frame.bytes.len()..]);
         let size = SizeField::of(self.frame, rest.is_empty());
-        let mut extents =
-            vec![Extent { frame: self.frame, size, following: frames_evidence(catalogue, rest) }];
+        let following = if clues.is_brief { 0 } else { frames_evidence(catalogue, rest) };
+        let mut extents = vec![Extent { frame: self.frame, size, following }];
         // A number that counts all bytes after it is a size, not a field that has this value by chance.
         // Some layout matches the start of any batch, but its checksum shows that it is no message.
         if let Some(whole) = self.whole
@@ -117,6 +120,8 @@ pub struct Ranking {
     pub readings: Vec<Reading>,
     /// Whether mistakes were searched for.
     pub(crate) has_searched: bool,
+    /// Whether all layouts were tried, since none was convincing.
+    pub(crate) has_tried_all: bool,
 }
 
 /// Ranks the readings of a whole input of which nothing else is known.
@@ -176,7 +181,13 @@ pub(crate) fn rank(catalogue: &Catalogue, choices: Choices<'_>, clues: &Clues<'_
     {
         return ranking;
     }
-    let extents = choices.extents(catalogue);
+    let extents = choices.extents(catalogue, clues);
+    if clues.is_brief {
+        for extent in &extents {
+            ranking.add(extent.readings(catalogue, clues, Search::Filling));
+        }
+        return ranking;
+    }
     let may_be_part =
         choices.takes_parts && !extents.iter().any(|one| one.has_plain_header(catalogue, clues));
     let part = choices.whole.filter(|whole| may_be_part && whole.len() <= MAX_LEN);
@@ -188,6 +199,7 @@ pub(crate) fn rank(catalogue: &Catalogue, choices: Choices<'_>, clues: &Clues<'_
         }
         ranking.readings.clear();
     }
+    ranking.has_tried_all = true;
     for extent in &extents {
         ranking.add(extent.readings(catalogue, clues, Search::All));
     }
