@@ -13,6 +13,7 @@ use super::repair::Examined;
 use super::rows::has_records;
 use super::settings;
 use super::streams::{Output, say, written};
+use super::text_inputs::say_reading;
 use kdissect::capture::reader::{Frames, Identified, LOST, NO_SIZE, Stated};
 use kdissect::capture::{Filter, Summary, TopicNames};
 use kdissect::input::conversation::Wanted;
@@ -262,11 +263,11 @@ impl Dissector<'_> {
                 Source::Frames(input) => input,
                 Source::Stream(input) => {
                     let (name, stream) = input.open(super::budget::get());
-                    self.frames(&name, stream, several)?;
+                    self.read_input(&name, |this| this.frames(&name, stream, several))?;
                     continue;
                 }
                 Source::Log(mut input) => {
-                    self.log(&mut input)?;
+                    self.read_input(&input.name.clone(), |this| this.log(&mut input))?;
                     continue;
                 }
                 Source::Capture(input) => {
@@ -282,7 +283,8 @@ impl Dissector<'_> {
                 Err(error) => self.complain(&input.name, &error.to_string())?,
                 Ok(_) => {
                     let bytes = input.bytes.unwrap_or_default();
-                    self.frames(&input.name, FrameStream::new(bytes, io::empty()), several)?;
+                    let stream = FrameStream::new(bytes, io::empty());
+                    self.read_input(&input.name, |this| this.frames(&input.name, stream, several))?;
                 }
             }
         }
@@ -308,6 +310,23 @@ impl Dissector<'_> {
             output_files::keep_existing();
         }
         Ok(self.out.flush()?)
+    }
+
+    /// Shows an input with `show`. If it is malformed and was text, says how that was read.
+    fn read_input(
+        &mut self,
+        name: &str,
+        show: impl FnOnce(&mut Self) -> Result<(), RunError>,
+    ) -> Result<(), RunError> {
+        let before = std::mem::replace(&mut self.outcome, Outcome::Fine);
+        let result = show(self);
+        let is_malformed = self.outcome == Outcome::Malformed;
+        self.outcome = self.outcome.max(before);
+        if is_malformed && result.is_ok() {
+            self.out.flush()?;
+            say_reading(name);
+        }
+        result
     }
 
     /// Sets the outcome to malformed.

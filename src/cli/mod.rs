@@ -61,6 +61,9 @@ pub fn main() -> ExitCode {
         None => dissect::run(&args),
         Some(command) => command.run(),
     };
+    if let (Some(commands::Command::List(_)), Ok(exit::Outcome::Malformed)) = (&args.command, &result) {
+        text_inputs::say_readings();
+    }
     let result = output_files::finish(result);
     // An error is shown after the pager has ended, so that it remains on the terminal.
     let shown = streams::written(pager::end());

@@ -22,6 +22,7 @@ mod directions;
 mod dump;
 pub mod language;
 mod lex;
+mod limits;
 mod logs;
 mod packets;
 mod place;
@@ -37,7 +38,9 @@ mod wholeness;
 use std::borrow::Cow;
 use std::fmt;
 
-pub use decoded::{Content, Decoded, Dump, join};
+use crate::support::budget::Budget;
+pub use decoded::{Content, Decoded, Dump, HEX, concatenate, join};
+use limits::TextLimits;
 pub use logs::NO_SOCKETS;
 use place::{Piece, PlacedError};
 
@@ -87,7 +90,16 @@ impl std::error::Error for TextError {}
 ///
 /// If the text does not represent bytes, or has an error, with its position. Never panics.
 pub fn read(input: &[u8]) -> Result<Option<Decoded>, TextError> {
-    read_with(input, reading::read)
+    read_within(input, &Budget::default())
+}
+
+/// Reads a text as [`read`] does, with another memory budget than the default.
+///
+/// # Errors
+///
+/// The same as for [`read`], and if the text has more lines or values than fit the budget.
+pub fn read_within(input: &[u8], budget: &Budget) -> Result<Option<Decoded>, TextError> {
+    read_with(input, budget, reading::read)
 }
 
 /// Reads a text as [`read`] does, except that the strings and lists in a few lines of a log stay as they are.
@@ -95,16 +107,17 @@ pub fn read(input: &[u8]) -> Result<Option<Decoded>, TextError> {
 /// # Errors
 ///
 /// The same as for [`read`].
-pub fn read_bytes(input: &[u8]) -> Result<Option<Decoded>, TextError> {
-    read_with(input, reading::read_bytes)
+pub fn read_bytes(input: &[u8], budget: &Budget) -> Result<Option<Decoded>, TextError> {
+    read_with(input, budget, reading::read_bytes)
 }
 
 fn read_with(
     input: &[u8],
-    read: fn(&str) -> Result<Decoded, TextError>,
+    budget: &Budget,
+    read: fn(&str, TextLimits) -> Result<Decoded, TextError>,
 ) -> Result<Option<Decoded>, TextError> {
     match plain::text(input) {
-        Some(text) if !text.is_empty() => read(&with_line_feeds(text)).map(Some),
+        Some(text) if !text.is_empty() => read(&with_line_feeds(text), TextLimits::of(budget)).map(Some),
         _ => Ok(None),
     }
 }
@@ -114,7 +127,7 @@ fn read_with(
 pub fn is_log(head: &[u8], is_whole: bool) -> bool {
     plain::text(head).map(with_line_feeds).is_some_and(|text| {
         (!is_whole && logs::is_like_log(&text))
-            || logs::read(&text).is_some()
+            || logs::read(&text, TextLimits::default()).is_some()
             || logs::without_bytes(&text).is_some()
     })
 }
@@ -129,11 +142,12 @@ pub fn empty_capture() -> Vec<u8> {
 /// # Errors
 ///
 /// The same as for [`read`].
-pub fn read_packets(input: &[u8]) -> Result<Option<Decoded>, TextError> {
+pub fn read_packets(input: &[u8], budget: &Budget) -> Result<Option<Decoded>, TextError> {
     let Some(text) = plain::text(input).map(with_line_feeds) else { return Ok(None) };
-    match logs::read(&text) {
+    let limits = TextLimits::of(budget);
+    match logs::read(&text, limits) {
         Some(log) => reading::of_log(&text, &log).map(Some),
-        None => reading::read(&text).map(Some),
+        None => reading::read(&text, limits).map(Some),
     }
 }
 

@@ -10,7 +10,7 @@ pub fn check(input: &[u8]) {
         Ok(Some(decoded)) => {
             decoded.notes.iter().for_each(|note| output::check(note.to_string().as_bytes()));
             if let Content::Dumps(dumps) = decoded.content {
-                text::join(dumps);
+                text::join(dumps).iter().for_each(|dump| output::check(dump.reading().as_bytes()));
             }
         }
         read => check_error(read),

@@ -9,6 +9,7 @@ mod marked;
 mod python;
 
 use super::decoded::Found;
+use super::limits::TextLimits;
 use super::place::PlacedError;
 
 /// The values of the first failed assertion, in the order of the text.
@@ -42,15 +43,9 @@ pub(super) fn read(text: &str) -> Result<Option<Assertion>, PlacedError> {
 fn value(text: &str, at: usize, label: &'static str) -> Option<Found> {
     /// Shorter values are counts or codes.
     const SHORTEST: usize = 5;
-    let [mut only] = <[Found; 1]>::try_from(super::reading::find_in(text).ok()?).ok()?;
-    only.notes.iter_mut().for_each(|note| note.at += at);
-    (only.bytes.len() >= SHORTEST).then(|| Found {
-        at,
-        cut: only.cut.map(|cut| at + cut),
-        label: Some(label),
-        may_continue: false,
-        ..only
-    })
+    let [mut only] = <[Found; 1]>::try_from(super::reading::find_in(text, TextLimits::NONE).ok()?).ok()?;
+    only.relocate(|position| at + position);
+    (only.bytes.len() >= SHORTEST).then_some(Found { at, label: Some(label), may_continue: false, ..only })
 }
 
 /// The error for values that a test runner has shortened.
@@ -68,9 +63,14 @@ pub(super) fn cut_before_difference(at: usize) -> PlacedError {
 
 /// Whether a value has dots in its middle, where pytest and RSpec omit a part.
 fn has_dots_in_middle(value: &str) -> bool {
+    dots_in_middle(value).is_some()
+}
+
+/// The position of these dots.
+pub(super) fn dots_in_middle(value: &str) -> Option<usize> {
     // pytest counts the word `bytearray`, which moves the middle.
     const TOLERANCE: usize = 6;
-    value.match_indices("...").any(|(at, _)| (at + 1).abs_diff(value.len() / 2) <= TOLERANCE)
+    value.match_indices("...").map(|(at, _)| at).find(|at| (at + 1).abs_diff(value.len() / 2) <= TOLERANCE)
 }
 
 /// The advice for runners that have no option for whole values.

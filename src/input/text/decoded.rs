@@ -3,7 +3,11 @@
 use super::TextError;
 use super::directions::Directions;
 use super::place::PlacedError;
-use super::wholeness::{frames, is_whole};
+use super::wholeness::{begins_request, frames, is_whole};
+use crate::input::log::content::is_segment;
+
+/// The name of the plainest notation.
+pub const HEX: &str = "hex";
 
 /// The bytes that a text represents.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -17,7 +21,7 @@ pub struct Decoded {
 impl Decoded {
     /// Bytes that are all of a text.
     pub fn of_bytes(bytes: Vec<u8>) -> Decoded {
-        let dump = Dump { line: 1, bytes, ..Dump::default() };
+        let dump = Dump { line: 1, last_line: 1, notation: HEX, bytes, ..Dump::default() };
         Decoded { content: Content::Dumps(vec![dump]), notes: Vec::new() }
     }
 
@@ -41,6 +45,10 @@ pub enum Content {
 pub struct Dump {
     /// The number of its first line, from 1.
     pub line: usize,
+    /// The number of its last line.
+    pub last_line: usize,
+    /// The name of its notation, such as `a hex dump`.
+    pub notation: &'static str,
     /// Its bytes.
     pub bytes: Vec<u8>,
     /// Whether the end of the bytes is omitted in the text.
@@ -51,10 +59,48 @@ pub struct Dump {
     pub may_continue: bool,
 }
 
+impl Dump {
+    /// Says how the text was read, so that a user can tell a misreading from wrong bytes.
+    pub fn reading(&self) -> String {
+        let Dump { line, last_line, notation, .. } = self;
+        let lines =
+            if last_line > line { format!("lines {line} to {last_line}") } else { format!("line {line}") };
+        let bytes = match self.bytes.len() {
+            1 => "1 byte".to_owned(),
+            count => format!("{count} bytes"),
+        };
+        format!("the text was read as {notation}: {bytes} in {lines}")
+    }
+
+    /// Whether it is neither frames, nor a request without its size field, nor batches.
+    pub fn needs_guess(&self) -> bool {
+        !(is_whole(&self.bytes) || begins_request(&self.bytes) || is_segment(&self.bytes))
+    }
+
+    /// Appends the dump that continues it.
+    fn append(&mut self, next: Dump) {
+        self.bytes.extend(next.bytes);
+        self.last_line = self.last_line.max(next.last_line);
+        if self.notation != next.notation {
+            self.notation = MIXED;
+        }
+        self.is_cut = next.is_cut;
+        self.may_continue = next.may_continue;
+        self.label = None;
+    }
+}
+
+/// The name for bytes whose pieces have different notations.
+pub(super) const MIXED: &str = "pieces in several notations";
+
 /// Bytes with their position in the text.
 #[derive(Default, Debug)]
 pub(super) struct Found {
     pub at: usize,
+    /// The position of their end, or any in their last line.
+    pub end: usize,
+    /// See [`Dump::notation`].
+    pub notation: &'static str,
     pub bytes: Vec<u8>,
     /// The position at which the text omits the rest.
     pub cut: Option<usize>,
@@ -66,35 +112,54 @@ pub(super) struct Found {
     pub may_continue: bool,
     /// Whatever could be bytes in or around it, but is left out.
     pub notes: Vec<PlacedError>,
+    /// Notes that only explain.
+    pub remarks: Vec<PlacedError>,
 }
 
 impl Found {
     pub fn new(at: usize, bytes: Vec<u8>) -> Found {
-        Found { at, bytes, ..Found::default() }
+        Found { at, end: at, notation: HEX, bytes, ..Found::default() }
+    }
+
+    /// Bytes that are all of a text.
+    pub fn of_text(text: &str, notation: &'static str, bytes: Vec<u8>) -> Found {
+        Found { end: text.len(), notation, ..Found::new(text.len() - text.trim_start().len(), bytes) }
+    }
+
+    /// Converts all positions to those in another text.
+    pub fn relocate(&mut self, position: impl Fn(usize) -> usize) {
+        self.at = position(self.at);
+        self.end = position(self.end);
+        self.cut = self.cut.map(&position);
+        for note in self.notes.iter_mut().chain(&mut self.remarks) {
+            note.at = position(note.at);
+        }
     }
 
     /// The complete frames of all sides of a connection, and then the rest of each side.
-    pub fn of_directions(directions: &Directions) -> Vec<Found> {
+    pub fn of_directions(text: &str, directions: &Directions) -> Vec<Found> {
         let parts =
             [&directions.frames[..]].into_iter().chain(directions.rests()).filter(|part| !part.is_empty());
-        parts.map(|bytes| Found { may_continue: true, ..Found::new(0, bytes.to_vec()) }).collect()
+        let found = |bytes: &[u8]| Found::of_text(text, "the sides of a connection", bytes.to_vec());
+        parts.map(|bytes| Found { may_continue: true, ..found(bytes) }).collect()
     }
 }
 
 /// Joins dumps that continue in the next one. A client may, for example, log the size of a frame separately
 /// from its content.
+///
+/// If all dumps are one stream of frames, that is the result. Otherwise a stream ends with each dump that ends
+/// with a frame, since the streams are then named by their lines.
 pub fn join(dumps: Vec<Dump>) -> Vec<Dump> {
     let mut streams: Vec<Dump> = Vec::new();
+    let mut is_one_stream = true;
     // The number of bytes of the last stream that belong to complete frames.
     let mut whole = 0;
     for dump in dumps {
+        let is_continued = streams.last().is_none_or(|last| continues(last, whole, &dump));
+        is_one_stream &= is_continued;
         match streams.last_mut() {
-            Some(last) if continues(last, whole, &dump) => {
-                last.bytes.extend(dump.bytes);
-                last.is_cut = dump.is_cut;
-                last.may_continue = dump.may_continue;
-                last.label = None;
-            }
+            Some(last) if is_continued && whole < last.bytes.len() => last.append(dump),
             _ => {
                 streams.push(dump);
                 whole = 0;
@@ -102,7 +167,15 @@ pub fn join(dumps: Vec<Dump>) -> Vec<Dump> {
         }
         whole += streams.last().map_or(0, |last| frames(&last.bytes[whole..]).whole);
     }
-    streams
+    if is_one_stream { Vec::from_iter(concatenate(streams)) } else { streams }
+}
+
+/// Joins all dumps to one.
+pub fn concatenate(dumps: Vec<Dump>) -> Option<Dump> {
+    dumps.into_iter().reduce(|mut all, next| {
+        all.append(next);
+        all
+    })
 }
 
 /// Whether a dump continues a stream, of which `whole` bytes are complete frames.

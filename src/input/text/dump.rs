@@ -2,21 +2,36 @@
 //!
 //! Every row must begin where the previous one ends. This tells offsets from bytes, finds the end of the bytes
 //! before the column of characters, and detects lines that were lost in a paste.
+//!
+//! | Module | Question |
+//! |---|---|
+//! | `margin` | Which word of a line can be an offset? |
+//! | `cells` | Which bytes does a cell stand for? |
+//! | `row`, `shown` | Where can the bytes of a row end, and what do its characters say? |
+//! | `format` | In which notation and base do the offsets advance by the number of bytes? |
+//! | `table` | Which rows belong to one dump, and is one missing? |
+//! | `section` | In which order are the bytes of words? |
 
-mod base;
+mod cells;
+mod format;
 pub(super) mod listing;
+mod margin;
 mod row;
+mod section;
 mod shown;
 pub(super) mod table;
 #[cfg(test)]
 mod tests;
-mod words;
 
-use self::table::Table;
+use self::row::Row;
+pub(super) use self::shown::is_picture;
+use self::table::{MIN_ADDRESS, Table};
 use super::decoded::Found;
 use super::directions::Directions;
+use super::limits::TextLimits;
 use super::packets::link_type;
-use super::place::PlacedError;
+use super::place::{Piece, PlacedError};
+use super::wholeness::is_whole;
 
 /// The dumps of a text.
 #[derive(Default)]
@@ -32,35 +47,65 @@ pub(super) struct Dumps {
 ///
 /// # Errors
 /// If a row is damaged or missing.
-pub(super) fn read(text: &str) -> Result<Option<Dumps>, PlacedError> {
-    if let Some(bytes) = words::read(text)? {
-        return Ok(Some(Dumps { found: vec![Found::new(0, bytes)], ..Dumps::default() }));
-    }
-    let Some(table) = table::read(text)? else { return Ok(None) };
+pub(super) fn read(text: &str, limits: TextLimits) -> Result<Option<Dumps>, PlacedError> {
+    let Some(table) = table::read(text, limits)? else { return Ok(None) };
     // The text around packets describes them.
     if table.sections.iter().any(|section| link_type(&section.bytes).is_some()) {
         return Ok(Some(Dumps { found: sections(table), ..Dumps::default() }));
     }
     let rest = without_rows(text, &table);
     let are_few = table.covered * 16 < text.len();
-    let found = if table.chunks.len() > table.sections.len() { interleaved(&table) } else { sections(table) };
+    let found =
+        if table.chunks.len() > table.sections.len() { interleaved(text, &table) } else { sections(table) };
     Ok(Some(Dumps { found, rest, are_few }))
 }
 
+/// Whether a short text has a dump, sound or damaged.
+pub(super) fn is_in(text: &str) -> bool {
+    text.contains("0000") && !matches!(table::read(text, TextLimits::default()), Ok(None))
+}
+
+/// Whether nearly all of a text is the rows of dumps.
+pub(super) fn fills(text: &str, limits: TextLimits) -> bool {
+    matches!(table::read(text, limits), Ok(Some(table)) if table.covered >= text.len() / 8 * 7)
+}
+
+/// Whether a line is a row with its column of characters, in which quotes and backslashes mean nothing.
+pub(super) fn is_row_with_characters(line: &str) -> bool {
+    let has_characters = |row: Row<'_>| row.most >= 8 && shown::has_characters(&row);
+    margin::Margin::all(Piece::whole(line))
+        .filter_map(|margin| Row::in_notation(margin, cells::Notation::Hex))
+        .any(has_characters)
+}
+
 fn sections(table: Table) -> Vec<Found> {
-    let usable =
-        table.sections.into_iter().filter(|section| section.is_usable() && !section.bytes.is_empty());
-    let found = usable.map(|section| Found {
-        cut: section.cut,
-        time: section.time,
-        may_continue: true,
-        ..Found::new(section.at, section.bytes)
-    });
-    found.collect()
+    let mut all = Vec::new();
+    for section in
+        table.sections.into_iter().filter(|section| section.is_usable() && !section.bytes.is_empty())
+    {
+        let mut remarks = Vec::new();
+        // Whole frames were selected from a packet or a file.
+        if (1..MIN_ADDRESS).contains(&section.start) && !is_whole(&section.bytes) {
+            let start = section.start;
+            let message =
+                format!("this dump starts at offset {start:#x}, so it lacks the first {start} bytes");
+            remarks.push(PlacedError::new(section.at, message));
+        }
+        all.push(Found {
+            end: section.end,
+            notation: section.notation,
+            cut: section.cut,
+            time: section.time,
+            may_continue: true,
+            remarks,
+            ..Found::new(section.at, section.bytes)
+        });
+    }
+    all
 }
 
 /// The messages of dumps whose rows alternate, as the two directions of a connection do.
-fn interleaved(table: &Table) -> Vec<Found> {
+fn interleaved(text: &str, table: &Table) -> Vec<Found> {
     let mut directions = Directions::default();
     let mut done = vec![0; table.sections.len()];
     for (section, length) in &table.chunks {
@@ -70,7 +115,7 @@ fn interleaved(table: &Table) -> Vec<Found> {
             directions.push(*section, bytes);
         }
     }
-    Found::of_directions(&directions)
+    Found::of_directions(text, &directions)
 }
 
 /// Replaces the dumps of a text with spaces, so that all positions remain the same.

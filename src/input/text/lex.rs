@@ -20,29 +20,37 @@ mod scanner;
 mod tests;
 mod tokens;
 mod trivia;
+mod widths;
 
 use self::literal::Link;
 use self::runs::{Evidence, Run};
 use self::tokens::Comments;
-use super::decoded::Found;
+use super::decoded::{Found, HEX};
 use super::language::{Dialect, LANGUAGES};
+use super::limits::{TextLimits, is_limit};
 use super::place::{Piece, PlacedError};
-use super::wholeness::{begins_request, is_whole};
+use super::wholeness::{begins_request, frames, is_whole};
 
 /// Returns the messages in a text. There are none if it has no bytes, or only examples within much other text.
 ///
 /// # Errors
-/// If all its bytes have a mistake, such as a number that is too large.
-pub(super) fn read(text: &str) -> Result<Vec<Found>, PlacedError> {
+/// If all its bytes have a mistake, such as a number that is too large, or if they exceed the limits.
+pub(super) fn read(text: &str, limits: TextLimits) -> Result<Vec<Found>, PlacedError> {
     /// The maximum number of words around bytes that are unlike the protocol.
     const FEW_WORDS: usize = 24;
-    if let Some(bytes) = hex::plain(text).or_else(|| caret::read(text)) {
-        let requests = if is_whole(&bytes) { None } else { request_in_each_line(text) };
-        return Ok(requests.unwrap_or_else(|| vec![Found::new(0, bytes)]));
+    // The numbers in the other columns of a table are valid hex.
+    if !scanner::is_table(text)
+        && let Some(bytes) = hex::plain(text)
+    {
+        let requests = if is_whole(&bytes) { None } else { request_in_each_line(text, limits)? };
+        return Ok(requests.unwrap_or_else(|| vec![Found::of_text(text, HEX, bytes)]));
     }
-    let mut lexed = lex(text, Comments::Skipped)?;
+    if let Some(bytes) = caret::read(text) {
+        return Ok(vec![Found::of_text(text, "characters in caret notation", bytes)]);
+    }
+    let mut lexed = lex(text, Comments::Skipped, limits)?;
     if lexed.best() < Evidence::Written {
-        let opened = lex(text, Comments::Opened)?;
+        let opened = lex(text, Comments::Opened, limits)?;
         if opened.best() == Evidence::Strong {
             lexed = opened;
         }
@@ -56,32 +64,97 @@ pub(super) fn read(text: &str) -> Result<Vec<Found>, PlacedError> {
         Evidence::None => lexed.words == 0,
     };
     let found = if is_meant { runs::select(lexed.runs, best)? } else { Vec::new() };
-    let found: Vec<Found> = found.into_iter().filter(|found| !found.bytes.is_empty()).collect();
+    let mut found: Vec<Found> = found.into_iter().filter(|found| !found.bytes.is_empty()).collect();
     if found.is_empty() {
         return Ok(only_base64(text).into_iter().collect());
+    }
+    remove_shortened_copies(&mut found);
+    for found in &mut found {
+        restore_nul_of_gdb(text, found);
     }
     Ok(found)
 }
 
+/// Only the first values of a text are compared with the others, which keeps the time linear.
+const COMPARED: usize = 16;
+
+/// Removes the values that are cut short if the text also has them in full, as the report of a test can.
+fn remove_shortened_copies(all: &mut Vec<Found>) {
+    /// A size field and an API key. Many messages begin with the same fewer bytes.
+    const SHORTEST: usize = 6;
+    let is_copy = |found: &Found| {
+        let (start, end) = match found.bytes.windows(3).position(|window| window == b"...") {
+            _ if found.cut.is_some() => (&found.bytes[..], &[][..]),
+            Some(at) => (&found.bytes[..at], &found.bytes[at + 3..]),
+            None => return false,
+        };
+        let is_original = |other: &Found| {
+            other.cut.is_none()
+                && other.bytes.len() > found.bytes.len()
+                && other.bytes.starts_with(start)
+                && other.bytes.ends_with(end)
+        };
+        start.len() >= SHORTEST
+            && found.notes.is_empty()
+            && !is_whole(&found.bytes)
+            && all.iter().take(COMPARED).any(is_original)
+    };
+    let copies = Vec::from_iter(all.iter().filter(|found| is_copy(found)).map(|found| found.at));
+    all.retain(|found| copies.binary_search(&found.at).is_err());
+    if let Some(first) = all.first_mut() {
+        let message = "this shortened value is taken for a copy of the whole one, and is not shown";
+        first.remarks.extend(copies.into_iter().map(|at| PlacedError::new(at, message)));
+    }
+}
+
+/// gdb prints an array of characters without its last byte if that is NUL. The size field shows the loss.
+fn restore_nul_of_gdb(text: &str, found: &mut Found) {
+    let is_printed_by_gdb =
+        text.get(..found.at).and_then(|before| before.strip_suffix(" = ")).is_some_and(|name| {
+            let sign = name.trim_end_matches(|c: char| c.is_ascii_digit());
+            sign.len() < name.len() && sign.ends_with('$')
+        });
+    if is_printed_by_gdb && found.cut.is_none() && frames(&found.bytes).missing == Some(1) {
+        found.bytes.push(0);
+        let message = "gdb does not print the last byte of an array if it is NUL; the size field asks for one \
+                       more byte, so it is added";
+        found.remarks.push(PlacedError::new(found.at, message));
+    }
+}
+
 /// Reads plain hex in which each line is a request without its size field.
-fn request_in_each_line(text: &str) -> Option<Vec<Found>> {
+fn request_in_each_line(text: &str, limits: TextLimits) -> Result<Option<Vec<Found>>, PlacedError> {
     let mut requests = Vec::new();
     for line in Piece::whole(text).lines().filter(|line| !line.text.trim().is_empty()) {
-        requests.push(Found::new(line.at, hex::plain(line.text).filter(|bytes| begins_request(bytes))?));
+        let Some(bytes) = hex::plain(line.text).filter(|bytes| begins_request(bytes)) else {
+            return Ok(None);
+        };
+        requests.push(Found::new(line.at, bytes));
+        limits.check_values(requests.len(), line.at)?;
     }
-    Some(requests)
+    Ok(Some(requests))
 }
 
 /// Adds the messages in the text around dumps to these, and notes on other bytes there.
-pub(super) fn read_beside(text: &str, mut dumps: Vec<Found>) -> Vec<Found> {
+///
+/// # Errors
+/// If that text exceeds the limits.
+pub(super) fn read_beside(
+    text: &str,
+    mut dumps: Vec<Found>,
+    limits: TextLimits,
+) -> Result<Vec<Found>, PlacedError> {
     /// Titles have shorter values, such as ids and addresses.
     const SHORTEST: usize = 10;
-    /// Only the first dumps are compared, which keeps the time linear.
-    const COMPARED: usize = 16;
     let between = dumps.first().map_or(0, |first| first.at)..dumps.last().map_or(0, |last| last.at);
     let mut found = Vec::new();
     let mut notes = Vec::new();
-    for run in lex(text, Comments::Skipped).map(|lexed| lexed.runs).unwrap_or_default() {
+    let runs = match lex(text, Comments::Skipped, limits) {
+        Ok(lexed) => lexed.runs,
+        Err(error) if is_limit(&error) => return Err(error),
+        Err(_) => Vec::new(),
+    };
+    for run in runs {
         let bytes = &run.found.bytes;
         // A command or a title may show the bytes of a dump again.
         if dumps
@@ -103,7 +176,7 @@ pub(super) fn read_beside(text: &str, mut dumps: Vec<Found>) -> Vec<Found> {
     }
     dumps.extend(found);
     dumps.sort_by_key(|found| found.at);
-    dumps
+    Ok(dumps)
 }
 
 /// The runs of a text.
@@ -116,8 +189,13 @@ struct Lexed {
 }
 
 impl Lexed {
-    fn of(text: &str, comments: Comments, dialect: Option<Dialect>) -> Result<Lexed, PlacedError> {
-        let scan = scanner::scan(text, comments, dialect);
+    fn of(
+        text: &str,
+        comments: Comments,
+        dialect: Option<Dialect>,
+        limits: TextLimits,
+    ) -> Result<Lexed, PlacedError> {
+        let scan = scanner::scan(text, comments, dialect, limits);
         if let Some(error) = scan.error {
             return Err(error);
         }
@@ -139,8 +217,8 @@ impl Lexed {
 }
 
 /// Finds the runs of a text, in the dialect that gives complete frames if there is one.
-fn lex(text: &str, comments: Comments) -> Result<Lexed, PlacedError> {
-    let mut likely = Lexed::of(text, comments, None)?;
+fn lex(text: &str, comments: Comments, limits: TextLimits) -> Result<Lexed, PlacedError> {
+    let mut likely = Lexed::of(text, comments, None, limits)?;
     if !likely.is_ambiguous {
         return Ok(likely);
     }
@@ -154,7 +232,7 @@ fn lex(text: &str, comments: Comments) -> Result<Lexed, PlacedError> {
         }
         if !tried.contains(&dialect) {
             tried.push(dialect);
-            let other = Lexed::of(text, comments, Some(dialect))?;
+            let other = Lexed::of(text, comments, Some(dialect), limits)?;
             if other.is_whole() {
                 return Ok(other);
             }
@@ -193,7 +271,7 @@ fn only_base64(text: &str) -> Option<Found> {
     if word.len() < SHORTEST || base64::length(word) < word.len() || !(is_mixed || word.starts_with("AA")) {
         return None;
     }
-    Some(Found::new(0, base64::decode(word).ok()?))
+    Some(Found::of_text(text, base64::NAME, base64::decode(word).ok()?))
 }
 
 /// Whether bytes have the zeros of small numbers and lengths. Hashes, ids and words do not.

@@ -17,6 +17,7 @@ mod without_bytes;
 pub use self::strace::NO_SOCKETS;
 pub(super) use self::traffic::Traffic;
 pub(super) use self::without_bytes::{is_like_log, without_bytes};
+use super::limits::TextLimits;
 use super::unwrap::{Line, unwrap};
 
 /// A format of logs.
@@ -44,13 +45,14 @@ pub(super) fn may_have_literals(text: &str) -> bool {
     python::is_possible(text) || kafkajs::is_possible(text)
 }
 
-/// Reads a log. Returns `None` for other text.
-pub(super) fn read(text: &str) -> Option<Traffic> {
+/// Reads a log. Returns `None` for other text, and for one that exceeds the limits, which the reader of other
+/// text then reports.
+pub(super) fn read(text: &str, limits: TextLimits) -> Option<Traffic> {
     let formats: Vec<&Format> = FORMATS.iter().filter(|format| (format.is_possible)(text)).collect();
     if formats.is_empty() {
         return None;
     }
-    let mut unwrapped = unwrap(text);
+    let mut unwrapped = unwrap(text, limits).ok()?;
     let mut log = read_lines(&unwrapped.lines, &formats)?;
     if log.counts_down() {
         unwrapped.reverse();

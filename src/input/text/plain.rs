@@ -2,6 +2,8 @@
 
 use std::borrow::Cow;
 
+use super::limits::TextLimits;
+use super::{dump, logs};
 use crate::support::text_file;
 
 /// Returns the input as text, or `None` for binary data.
@@ -24,19 +26,23 @@ fn is_control(byte: &u8) -> bool {
 }
 
 /// Reads the output of a program that also prints raw bytes: testify in its diff of strings, or an application
-/// next to the log of its client. Each control character becomes U+FFFD, so that no dump continues across it.
+/// next to its log, its trace or a dump. Each control character becomes U+FFFD, so that no dump continues across it.
 fn output_with_controls(input: &[u8]) -> Option<String> {
     /// No message, batch or capture begins with so many characters.
     const START: usize = 16;
+    const SIZE_FIELD: usize = 4;
     /// Rotation by truncating leaves zeros at the start of a file. Shorter runs can be fields.
     const HOLE: usize = 64;
     let zeros = input.iter().take_while(|byte| **byte == 0).count();
     let input = if zeros >= HOLE { &input[zeros..] } else { input };
-    if input.get(..START)?.iter().any(is_control) {
+    let is_plain_until = |end: usize| input.get(..end).is_some_and(|start| !start.iter().any(is_control));
+    if !is_plain_until(SIZE_FIELD) {
         return None;
     }
     let text = String::from_utf8_lossy(input);
-    if !text.contains("--- Expected") && !super::logs::may_be_of_client(&text) {
+    let is_of_program =
+        is_plain_until(START) && (text.contains("--- Expected") || logs::may_be_of_client(&text));
+    if !is_of_program && !has_stray_controls(input) {
         return None;
     }
     let mut pieces = text.split(char::from(ESCAPE));
@@ -44,6 +50,18 @@ fn output_with_controls(input: &[u8]) -> Option<String> {
     let others = pieces.map(|piece| color_length(piece.as_bytes()).map_or(piece, |length| &piece[length..]));
     let is_replaced = |c: char| u8::try_from(c).is_ok_and(|byte| is_control(&byte));
     Some(first.into_iter().chain(others).map(|piece| piece.replace(is_replaced, "\u{fffd}")).collect())
+}
+
+/// Whether an input is a trace or a dump, apart from a few control characters.
+fn has_stray_controls(input: &[u8]) -> bool {
+    /// Commands decide by this many bytes what an input is.
+    const HEAD: usize = 1 << 16;
+    let head = &input[..input.len().min(HEAD)];
+    if head.iter().filter(|byte| is_control(byte)).count() * 64 > head.len() {
+        return false;
+    }
+    let head = String::from_utf8_lossy(head);
+    logs::read(&head, TextLimits::default()).is_some() || dump::is_in(&head)
 }
 
 fn without_controls(input: &[u8]) -> Option<Cow<'_, str>> {

@@ -4,6 +4,7 @@ use super::assertion::changes::{self, Side};
 use super::assertion::{self, Assertion};
 use super::decoded::{Content, Decoded, Dump, Found};
 use super::dump::{self, listing, table};
+use super::limits::{TextLimits, is_limit};
 use super::logs::{self, Traffic, without_bytes};
 use super::packets::{Packet, capture, link_type, split};
 use super::place::{Piece, PlacedError, Places};
@@ -15,18 +16,18 @@ use super::{TextError, directions, lex};
 const NOTHING: &str = "no bytes found";
 
 /// Reads a text.
-pub(super) fn read(text: &str) -> Result<Decoded, TextError> {
+pub(super) fn read(text: &str, limits: TextLimits) -> Result<Decoded, TextError> {
     let placed = |error| TextError::new(text.as_bytes(), error);
-    if let Some(found) = listing::read(text).map_err(placed)? {
+    if let Some(found) = listing::read(text, limits).map_err(placed)? {
         return Ok(decoded(text, found));
     }
     // Hex and lists of numbers, which can be long, need not be searched for the words of logs and tests.
     if !text.bytes().any(|byte| matches!(byte.to_ascii_lowercase(), b'g'..=b'w')) {
-        return Ok(decoded(text, find(text).map_err(placed)?));
+        return Ok(decoded(text, find(text, limits).map_err(placed)?));
     }
-    if let Some(log) = logs::read(text) {
+    if let Some(log) = logs::read(text, limits) {
         if let Some((directions, cut)) = &log.excerpt {
-            let mut found = Found::of_directions(directions);
+            let mut found = Found::of_directions(text, directions);
             if let Some(last) = found.last_mut() {
                 last.cut = *cut;
                 let mut decoded = decoded(text, found);
@@ -38,39 +39,46 @@ pub(super) fn read(text: &str) -> Result<Decoded, TextError> {
         }
         return of_log(text, &log);
     }
-    Ok(decoded(text, unwrapped(text).map_err(placed)?))
+    Ok(decoded(text, unwrapped(text, limits).map_err(placed)?))
 }
 
 /// Finds the bytes in a text without its wrapping, and gives them their positions in the text as it is.
-fn unwrapped(text: &str) -> Result<Vec<Found>, PlacedError> {
-    let unwrapped = unwrap(text);
+fn unwrapped(text: &str, limits: TextLimits) -> Result<Vec<Found>, PlacedError> {
+    let unwrapped = match unwrap(text, limits) {
+        Ok(unwrapped) => unwrapped,
+        // Dumps are read without keeping their lines.
+        Err(_) if dump::fills(text, limits) => return find(text, limits),
+        Err(limit) => return Err(limit),
+    };
     let joined = unwrapped.joined();
+    let wrapping_notes = unwrapped.into_notes();
     if joined.text == text {
-        return pasted(text, text);
+        return pasted(text, text, limits);
     }
     let original = |error: PlacedError| PlacedError { at: joined.original(error.at), ..error };
-    let mut all = match pasted(&joined.text, text) {
+    let mut all = match pasted(&joined.text, text, limits) {
         Ok(all) => all,
         // The bytes may be in what looks like wrapping, such as a field of JSON.
         Err(error) if error.message.starts_with(NOTHING) || without_bytes(text).is_some() => {
-            return pasted(text, text);
+            return pasted(text, text, limits);
         }
         Err(error) => return Err(original(error)),
     };
     for found in &mut all {
-        found.at = joined.original(found.at);
-        found.cut = found.cut.map(|at| joined.original(at));
-        found.notes = found.notes.drain(..).map(original).collect();
+        found.relocate(|at| joined.original(at));
     }
     if let Some(first) = all.first_mut() {
-        first.notes.extend(unwrapped.notes.iter().cloned());
+        first.notes.extend(wrapping_notes);
     }
     Ok(all)
 }
 
 /// Finds the values of an assertion, or else all bytes. The `original` text still has the prefixes of a log.
-fn pasted(text: &str, original: &str) -> Result<Vec<Found>, PlacedError> {
-    let found = find(text);
+fn pasted(text: &str, original: &str, limits: TextLimits) -> Result<Vec<Found>, PlacedError> {
+    let found = find(text, limits);
+    if found.as_ref().is_err_and(is_limit) {
+        return found;
+    }
     let assertion = match assertion::read(text) {
         Ok(assertion) => assertion,
         // A test may have printed the whole values too.
@@ -81,7 +89,7 @@ fn pasted(text: &str, original: &str) -> Result<Vec<Found>, PlacedError> {
         return Ok(of_assertion(assertion, found.unwrap_or_default()));
     }
     if let Some(error) = without_bytes(original)
-        && !is_confirmed(original, &found)
+        && !is_confirmed(original, &found, limits)
     {
         return Err(error);
     }
@@ -89,15 +97,15 @@ fn pasted(text: &str, original: &str) -> Result<Vec<Found>, PlacedError> {
 }
 
 /// Reads a text in which the user means the bytes, even if the lines are from a log.
-pub(super) fn read_bytes(text: &str) -> Result<Decoded, TextError> {
+pub(super) fn read_bytes(text: &str, limits: TextLimits) -> Result<Decoded, TextError> {
     const EXCERPT: usize = 20;
     if text.lines().nth(EXCERPT).is_none()
         && logs::may_have_literals(text)
-        && let Ok(found) = find(text)
+        && let Ok(found) = find(text, limits)
     {
         return Ok(decoded(text, found));
     }
-    read(text)
+    read(text, limits)
 }
 
 /// Converts the sockets in a log to a capture.
@@ -111,12 +119,12 @@ pub(super) fn of_log(text: &str, log: &Traffic) -> Result<Decoded, TextError> {
 /// Whether the result for a text stands even if it is a log that usually has no bytes. Such logs have fields
 /// of messages and other numbers, but also dumps, and a user may have picked a line for the sake of its
 /// bytes.
-fn is_confirmed(text: &str, found: &Result<Vec<Found>, PlacedError>) -> bool {
+fn is_confirmed(text: &str, found: &Result<Vec<Found>, PlacedError>, limits: TextLimits) -> bool {
     const FEW_LINES: usize = 3;
     const SHORTEST_REQUEST: usize = 14;
     // The dumps of the TLS library are certificates and encrypted records.
     let is_of_tls = text.contains("javax.net.ssl|") || text.contains(": TLSv1");
-    let has_rows = || matches!(table::read(text), Ok(Some(_)));
+    let has_rows = || matches!(table::read(text, limits), Ok(Some(_)));
     let is_message = |found: &Found| {
         (is_whole(&found.bytes) && found.bytes.len() >= SHORTEST_REQUEST) || link_type(&found.bytes).is_some()
     };
@@ -129,7 +137,7 @@ fn is_confirmed(text: &str, found: &Result<Vec<Found>, PlacedError>) -> bool {
         Ok(_) if text.lines().nth(FEW_LINES).is_none() => true,
         _ if is_of_tls => false,
         Ok(found) => found.iter().any(is_message) || is_much(found) || has_rows(),
-        Err(_) => table::read(text).is_err(),
+        Err(_) => table::read(text, limits).is_err(),
     }
 }
 
@@ -161,12 +169,12 @@ fn of_assertion(Assertion { values, next }: Assertion, mut all: Vec<Found>) -> V
     vec![one, other]
 }
 
-fn find(text: &str) -> Result<Vec<Found>, PlacedError> {
-    let Some(sides) = changes::sides(text) else { return find_in(text) };
+fn find(text: &str, limits: TextLimits) -> Result<Vec<Found>, PlacedError> {
+    let Some(sides) = changes::sides(text) else { return find_in(text, limits) };
     let labels = text.contains("--- Expected").then_some(["expected", "actual"]);
     let mut all = Vec::new();
     for (index, Side { text, changed_at }) in sides.into_iter().enumerate() {
-        let mut found = find_in(&text)?;
+        let mut found = find_in(&text, limits)?;
         // A diff omits most rows that are the same. The other side is no continuation.
         if let Some(last) = found.last_mut().filter(|last| frames(&last.bytes).missing.is_some()) {
             last.cut = last.cut.or(Some(text.trim_end().len()));
@@ -187,14 +195,14 @@ fn find(text: &str) -> Result<Vec<Found>, PlacedError> {
 }
 
 /// Finds the dumps of a text, and the runs of bytes in the rest of it.
-pub(super) fn find_in(text: &str) -> Result<Vec<Found>, PlacedError> {
+pub(super) fn find_in(text: &str, limits: TextLimits) -> Result<Vec<Found>, PlacedError> {
     if let Some(directions) = directions::read(text)? {
-        return Ok(Found::of_directions(&directions));
+        return Ok(Found::of_directions(text, &directions));
     }
-    let mut found = match dump::read(text)? {
-        None => lex::read(text)?,
-        Some(dumps) if dumps.are_few && lex::read(&dumps.rest)?.is_empty() => Vec::new(),
-        Some(dumps) => lex::read_beside(&dumps.rest, dumps.found),
+    let mut found = match dump::read(text, limits)? {
+        None => lex::read(text, limits)?,
+        Some(dumps) if dumps.are_few && lex::read(&dumps.rest, limits)?.is_empty() => Vec::new(),
+        Some(dumps) => lex::read_beside(&dumps.rest, dumps.found, limits)?,
     };
     found.retain(|found| !found.bytes.is_empty());
     if found.is_empty() { Err(nothing(text)) } else { Ok(found) }
@@ -217,15 +225,15 @@ fn nothing(text: &str) -> PlacedError {
 
 fn decoded(text: &str, mut found: Vec<Found>) -> Decoded {
     let mut notes = Vec::new();
+    let mut remarks = Vec::new();
     for found in &mut found {
+        remarks.append(&mut found.remarks);
         notes.append(&mut found.notes);
         if let Some(at) = found.cut {
             notes.push(PlacedError::new(at, "bytes are omitted here; only those before are decoded"));
         }
     }
-    notes.sort_by_key(|note| note.at);
-    notes.dedup();
-    let notes = placed_notes(text, notes);
+    let mut notes = placed_notes(text, notes);
     if found.iter().any(|found| link_type(&found.bytes).is_some()) {
         let mut packets = Vec::new();
         for found in &found {
@@ -235,11 +243,16 @@ fn decoded(text: &str, mut found: Vec<Found>) -> Decoded {
             return Decoded { content: Content::Capture(capture), notes };
         }
     }
+    notes
+        .extend(placed_notes(text, remarks).into_iter().map(|remark| TextError { is_loss: false, ..remark }));
+    notes.sort_by_key(|note| (note.line, note.column));
     Decoded { content: dumps(text, found), notes }
 }
 
-/// Gives notes, which are in the order of the text, their lines and columns.
-fn placed_notes(text: &str, notes: Vec<PlacedError>) -> Vec<TextError> {
+/// Gives notes their lines and columns, in the order of the text.
+fn placed_notes(text: &str, mut notes: Vec<PlacedError>) -> Vec<TextError> {
+    notes.sort_by_key(|note| note.at);
+    notes.dedup();
     let mut places = Places::new(text.as_bytes());
     let placed = |note: PlacedError| {
         let (line, column) = places.of(note.at);
@@ -250,12 +263,17 @@ fn placed_notes(text: &str, notes: Vec<PlacedError>) -> Vec<TextError> {
 
 fn dumps(text: &str, found: Vec<Found>) -> Content {
     // In a log with the newest line first, the positions descend.
-    let mut starts: Vec<usize> = found.iter().map(|found| found.at).collect();
-    starts.sort_unstable();
+    let text_end = text.trim_end().len();
+    let last_position = |found: &Found| found.end.min(text_end).max(found.at);
+    let mut positions: Vec<usize> = found.iter().flat_map(|found| [found.at, last_position(found)]).collect();
+    positions.sort_unstable();
     let mut places = Places::new(text.as_bytes());
-    let lines: Vec<usize> = starts.iter().map(|at| places.of(*at).0).collect();
+    let lines: Vec<usize> = positions.iter().map(|at| places.of(*at).0).collect();
+    let line_of = |position: usize| lines[positions.partition_point(|at| *at < position)];
     let dump = |found: Found| Dump {
-        line: lines[starts.partition_point(|at| *at < found.at)],
+        line: line_of(found.at),
+        last_line: line_of(last_position(&found)),
+        notation: found.notation,
         bytes: found.bytes,
         is_cut: found.cut.is_some(),
         label: found.label,

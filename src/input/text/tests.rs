@@ -70,7 +70,8 @@ pub(super) fn bytes(text: &str) -> Vec<u8> {
 /// The messages of a text, and the lines of its notes.
 pub(super) fn with_notes(text: &str) -> (Vec<Vec<u8>>, Vec<usize>) {
     let decoded = read(text.as_bytes()).unwrap_or_else(|error| panic!("{text}\n{error}")).expect(text);
-    assert_eq!(decoded.is_incomplete(), !decoded.notes.is_empty(), "{text}");
+    let is_loss = |note: &TextError| !note.message().starts_with("this dump starts at");
+    assert_eq!(decoded.is_incomplete(), decoded.notes.iter().any(is_loss), "{text}");
     let Content::Dumps(dumps) = decoded.content else { panic!("a capture: {text}") };
     (dumps.into_iter().map(|dump| dump.bytes).collect(), decoded.notes.iter().map(|note| note.line).collect())
 }
@@ -318,6 +319,10 @@ fn long_repetitions_do_not_panic_or_overflow_the_stack() {
         "-",
         "w.push(1);",
         "a: 00\n",
+        "0000000 ",
+        "0000000   0\n0000001   0\n",
+        "1\t",
+        "a@b$ 00",
     ] {
         let text = scrap.repeat(15_000 / scrap.len());
         poke(text.as_bytes());

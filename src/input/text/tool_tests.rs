@@ -108,12 +108,10 @@ fn od() {
         round_trip("od", arguments);
     }
     round_trip("od", &["-v", "-An", "-tx1"]);
-    for arguments in [&[][..], &["-x"], &["-A", "x", "-x"], &["-tx4"], &["-b"]] {
+    for arguments in [&[][..], &["-x"], &["-A", "x", "-x"], &["-tx4"], &["-b"], &["-tu2"]] {
         let output = run("od", arguments, &whole_frame());
         check("od", &output, &whole_frame());
     }
-    // Decimal words are refused rather than misread.
-    assert!(super::read(&run("od", &["-tu2"], &whole_frame())).is_err());
 }
 
 #[test]

@@ -9,6 +9,7 @@ mod csv;
 mod json;
 mod order;
 mod prefix;
+mod prompt;
 mod record;
 mod time;
 mod wrapping;
@@ -19,6 +20,7 @@ use std::ops::Range;
 
 pub(super) use self::record::Field;
 use self::time::LogTime;
+use super::limits::TextLimits;
 use super::place::{Piece, PlacedError};
 
 /// The maximum length of all prefixes of a line, in bytes.
@@ -73,16 +75,26 @@ struct Origin {
 }
 
 /// Removes the wrapping of a text. The run time is linear in its length.
-pub(super) fn unwrap(text: &str) -> Unwrapped<'_> {
-    let mut lines: Vec<Line<'_>> = Piece::whole(text).lines().map(Line::of).collect();
+///
+/// # Errors
+/// If its lines and fields exceed the limits.
+pub(super) fn unwrap(text: &str, limits: TextLimits) -> Result<Unwrapped<'_>, PlacedError> {
+    let mut room = limits.room();
+    let count = text.bytes().filter(|byte| *byte == b'\n').count() + 1;
+    room.take_lines(count);
+    room.check()?;
+    let mut lines = Vec::with_capacity(count);
+    lines.extend(Piece::whole(text).lines().map(Line::of));
     let mut is_changed = text.contains(NO_BREAK_SPACE);
+    is_changed |= prompt::remove_attached(&mut lines);
     let mut notes = Vec::new();
     for _ in 0..MAX_LAYERS {
         let is_removed = prefix::remove_marks(&mut lines)
             || wrapping::rejoin(&mut lines)
             || prefix::remove_collectors(&mut lines)
-            || csv::unquote(&mut lines)
-            || json::unquote(&mut lines, &mut notes);
+            || csv::unquote(&mut lines, &mut room)
+            || json::unquote(&mut lines, &mut notes, &mut room);
+        room.check()?;
         if !is_removed {
             break;
         }
@@ -92,7 +104,7 @@ pub(super) fn unwrap(text: &str) -> Unwrapped<'_> {
     }
     is_changed |= order::by_program(&mut lines);
     is_changed |= prefix::remove_levels(&mut lines);
-    Unwrapped { original: text, is_changed, lines, notes }
+    Ok(Unwrapped { original: text, is_changed, lines, notes })
 }
 
 /// The part of a line that can be prefixes.
@@ -106,6 +118,11 @@ impl<'a> Unwrapped<'a> {
     pub fn reverse(&mut self) {
         order::reverse(&mut self.lines, &|_, line| line.continues_record);
         self.is_changed = true;
+    }
+
+    /// Frees the lines.
+    pub fn into_notes(self) -> Vec<PlacedError> {
+        self.notes
     }
 
     /// Joins the lines. Each field that could be bytes becomes a line after that of its record.
@@ -122,7 +139,10 @@ impl<'a> Unwrapped<'a> {
             text.push_str(&line.text);
             text.push('\n');
             for field in line.fields.iter().filter(|field| field.may_be_bytes()) {
-                text.push_str(&format!("{}: {}\n", field.name(), field.literal));
+                match field.dump() {
+                    Some(rows) => text.push_str(&format!("{rows}\n")),
+                    None => text.push_str(&format!("{}: {}\n", field.name(), field.literal)),
+                }
             }
         }
         Joined { text: text.into(), origins }

@@ -9,6 +9,7 @@ use crate::cli::filter::CaptureArgs;
 use crate::cli::inputs::{Input, LogBytes, LogInput, Source, sources};
 use crate::cli::parts::ExtentArgs;
 use crate::cli::streams::{say, written};
+use crate::cli::text_inputs::say_reading;
 use crate::cli::{budget, source};
 use kdissect::analysis::findings::{Check, Conformance, Listener};
 use kdissect::analysis::render::findings::Origin;
@@ -218,6 +219,9 @@ fn read_others(
             }
             if frame.lacks_size {
                 say(format!("{name}: note: {NO_SIZE}"));
+            }
+            if !tree.is_sound() {
+                say_reading(&name);
             }
             found.frame(&name, &frame, &tree);
             has_secret |= is_pasted

@@ -7,10 +7,11 @@
 
 use crate::input::text::REPEAT_LIMIT;
 use crate::input::text::decoded::Found;
+use crate::input::text::limits::TextLimits;
 use crate::input::text::place::{Piece, PlacedError};
 
 /// Returns the bytes of each frame or file, or `None` for other text.
-pub fn read(text: &str) -> Result<Option<Vec<Found>>, PlacedError> {
+pub fn read(text: &str, limits: TextLimits) -> Result<Option<Vec<Found>>, PlacedError> {
     if !is_listing(text) {
         return Ok(None);
     }
@@ -19,12 +20,20 @@ pub fn read(text: &str) -> Result<Option<Vec<Found>>, PlacedError> {
     for row in lines(text).filter_map(Row::of).filter(|row| !row.is_decompressed) {
         let end = found.last().map_or(0, |last| last.bytes.len());
         if row.offset == 0 {
-            found.push(Found { may_continue: true, ..Found::new(row.at, Vec::new()) });
+            found.push(Found {
+                notation: "annotated text",
+                may_continue: true,
+                ..Found::new(row.at, Vec::new())
+            });
+            limits.check_values(found.len(), row.at)?;
         }
-        let Some(Found { bytes, .. }) = found.last_mut().filter(|last| last.bytes.len() == row.offset) else {
+        let Some(Found { bytes, end: last_row, .. }) =
+            found.last_mut().filter(|last| last.bytes.len() == row.offset)
+        else {
             let message = format!("expected offset {end:04x}, found {:04x}; is a line missing?", row.offset);
             return Err(PlacedError::new(row.at, message));
         };
+        *last_row = row.at;
         let mut words = row.bytes.words();
         while let Some(word) = words.next() {
             let fail = |message: &str| PlacedError::new(word.at, message);

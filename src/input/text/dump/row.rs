@@ -3,177 +3,186 @@
 //! The end of the bytes cannot be determined from a single row, as the characters after them may look like
 //! hex. A row therefore lists the possible ends, and the offset of the next row selects one.
 
+use super::cells::{CHARACTER_WIDTH, Cell, Notation};
+use super::margin::Margin;
+use super::shown::is_picture_after;
 use crate::input::text::place::Piece;
-
-/// The notation of the bytes in a row.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Style {
-    /// Groups of hex digits, with or without `0x`.
-    Hex,
-    /// Values separated by tabs in decimal, octal or binary, as gdb's `x/db`, `x/ob` and `x/tb` print them.
-    Values,
-    /// Groups of eight bits, as `xxd -b` prints them.
-    Bits,
-    /// Words of unknown byte order.
-    Words,
-}
 
 /// The common layout of the rows of a dump.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Shape {
-    style: Style,
-    prefixed: bool,
-    marked: bool,
+    notation: Notation,
+    is_prefixed: bool,
+    is_marked: bool,
 }
 
 /// The parts of a row.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Row<'a> {
-    pub(super) shape: Shape,
-    /// The position of the row, after the prefix of a log or an editor.
-    pub(super) at: usize,
-    /// The width of the white space before the row; 0 if other text precedes it.
-    pub(super) indent: usize,
-    /// Whether other text precedes the row.
-    pub(super) is_behind: bool,
-    /// The digits of the offset.
-    pub(super) offset: Piece<'a>,
-    /// The text from the first byte on.
+    pub(super) margin: Margin<'a>,
+    pub(super) notation: Notation,
+    /// The text from the first cell on.
     pub(super) body: Piece<'a>,
-    /// The maximum number of bytes in the row.
+    /// The maximum number of bytes in the row, apart from spaces at the end of a row of characters.
     pub(super) most: usize,
 }
 
 /// The characters used as vertical lines in tables.
 pub(super) const BARS: [char; 4] = ['|', '│', '┊', '¦'];
 
-/// The maximum number of words in a log prefix. Rows after a longer prefix are not found.
-pub(super) const MAX_PREFIX: usize = 12;
+/// The usual number of bytes in a row of characters. Editors remove the spaces at its end.
+const CHARACTERS_IN_ROW: usize = 16;
 
 impl<'a> Row<'a> {
-    /// Finds the row in a line.
+    /// Finds the [evident](Row::evident) row in a line.
     pub(super) fn of(line: Piece<'a>) -> Option<Row<'a>> {
-        let start = line.trim_start();
-        let indent = start.at - line.at;
-        let mut rest = start;
-        for word in 0..MAX_PREFIX {
-            if let Some(row) = Row::at(rest, word == 0) {
-                return Some(Row { indent: if word == 0 { indent } else { 0 }, is_behind: word > 0, ..row });
-            }
-            let end = rest.text.find(char::is_whitespace)?;
-            rest = rest.skip(end).trim_start();
-        }
-        None
+        Margin::all(line).find_map(Row::evident)
     }
 
-    fn at(text: Piece<'a>, first: bool) -> Option<Row<'a>> {
-        let (opened, fenced) =
-            (skip_any(text, &['|', '│', '[', '(']).trim_start(), text.text.starts_with(['|', '│']));
-        let digits = opened.text.strip_prefix("0x").or_else(|| opened.text.strip_prefix("0X"));
-        let prefixed = digits.is_some();
-        let digits = opened.skip(if prefixed { 2 } else { 0 });
-        let width = digits.text.bytes().take_while(u8::is_ascii_hexdigit).count();
-        if !(3..=16).contains(&width) {
-            return None;
-        }
-        // WinDbg separates the digits of an address.
-        if width == 8 && digits.text[width..].starts_with('`') {
-            let rest = digits.skip(width + 1);
-            return Row::at(rest, first).map(|row| Row { at: text.at, ..row });
-        }
-        let (offset, rest) = digits.split(width);
-        let closed = skip_any(rest, &['h', ']', ')']);
-        let named = after_symbol(closed);
-        let mark = named.trim_start();
-        let after = skip_any(mark, &[':', '|', '│']);
-        let (rest, marked) =
-            if after.at > mark.at { (after, true) } else { (named, fenced || closed.at > rest.at) };
+    /// Reads a row that needs no other to be recognized, since signs or spaces set off its offset.
+    pub(super) fn evident(margin: Margin<'a>) -> Option<Row<'a>> {
+        let Margin { is_prefixed, is_marked, rest, .. } = margin;
         let body = rest.trim_start();
-        let gap = body.at - rest.at;
-        let shape = |style| Shape { style, prefixed, marked };
-        let row = |style, most| Row {
-            shape: shape(style),
-            at: text.at,
-            indent: 0,
-            is_behind: false,
-            offset,
-            body,
-            most,
-        };
         if body.text.chars().all(|c| c == ' ' || BARS.contains(&c)) {
-            // The final offset of a dump is on a line of its own.
-            let alone = first && width >= 6 && named.at == digits.at + width && (fenced || !marked);
-            return alone.then(|| row(Style::Hex, 0));
+            return margin.may_be_final.then_some(Row { margin, notation: Notation::Hex, body, most: 0 });
         }
+        let gap = body.at - rest.at;
         if gap == 0 {
             return None;
         }
-        if prefixed && marked && rest.text.starts_with('\t') && !body.text.starts_with("0x") {
-            let row = row(Style::Values, 0);
-            let most = row.values().count();
-            return (most > 0).then_some(Row { most, ..row });
+        if is_prefixed && is_marked && rest.text.starts_with('\t') && !body.text.starts_with("0x") {
+            return Some(Row::new(margin, Notation::Tabbed, body)).filter(|row| row.most > 0);
         }
         // An offset without punctuation is only accepted with the white space that dump tools print.
-        let single = groups(body).next()?.digits.len() == 2;
-        let spaced = width >= 6 && (first || gap >= 2) || width >= 4 && gap >= 2;
-        let is_address = prefixed && width >= 8 && gap >= 2;
-        let is_offset = marked || is_address || (single && spaced);
-        if !is_offset {
+        let width = margin.width();
+        let is_single = Notation::Hex.cells(body).next()?.size() == 1;
+        let is_spaced = (width >= 6 && !margin.is_behind) || (width >= 4 && gap >= 2);
+        let is_address = is_prefixed && width >= 8 && gap >= 2;
+        if !(is_marked || is_address || (is_single && is_spaced)) {
             return None;
         }
-        if let Some(most) = bits(body) {
-            return Some(row(Style::Bits, most));
+        // Without as many characters after them, `00000010` may also be hex.
+        let bits = Row::new(margin, Notation::Bits, body);
+        let has_bits = (1..=bits.most).contains(&bits.after_cells().text.trim().len());
+        Some(if has_bits { bits } else { Row::new(margin, Notation::Hex, body) })
+    }
+
+    /// Reads a row in a notation that only the offsets of its neighbors can confirm.
+    pub(super) fn in_notation(margin: Margin<'a>, notation: Notation) -> Option<Row<'a>> {
+        let rest = margin.rest;
+        if rest.text.trim().is_empty() {
+            return Some(Row { margin, notation, body: rest, most: 0 });
         }
-        let words = body.text.starts_with("0x") && !single;
-        let most = groups(body).map(|group| group.digits.len() / 2).sum();
-        Some(row(if words { Style::Words } else { Style::Hex }, most))
+        if !rest.text.starts_with(char::is_whitespace) {
+            return None;
+        }
+        let row = match notation {
+            // The cells have their places, since a space is a byte too.
+            Notation::Characters => {
+                let end = Row::new(margin, notation, rest).after_cells().at - rest.at;
+                let most = rest.text[..end].trim_end_matches(' ').len() / CHARACTER_WIDTH;
+                Row { margin, notation, body: rest, most }
+            }
+            _ => Row::new(margin, notation, rest.trim_start()),
+        };
+        let after = row.after_cells().text;
+        let is_complete = match notation {
+            Notation::Hex => row.most > 0,
+            _ => after.trim().is_empty() || after.trim_start().starts_with('>'),
+        };
+        is_complete.then_some(row)
+    }
+
+    /// Reads it as bits if it has any. Below other rows of bits, it needs no characters to show that.
+    pub(super) fn or_bits(self) -> Row<'a> {
+        let bits = Row::new(self.margin, Notation::Bits, self.body);
+        if bits.most > 0 { bits } else { self }
+    }
+
+    fn new(margin: Margin<'a>, notation: Notation, body: Piece<'a>) -> Row<'a> {
+        Row { margin, notation, body, most: notation.cells(body).map(|cell| cell.size()).sum() }
+    }
+
+    fn cells(&self) -> impl Iterator<Item = Cell<'a>> + use<'a> {
+        self.notation.cells(self.body)
+    }
+
+    fn after_cells(&self) -> Piece<'a> {
+        self.after(self.ends().last().map_or(0, |(_, end)| end))
+    }
+
+    pub(super) fn shape(&self) -> Shape {
+        Shape {
+            notation: self.notation,
+            is_prefixed: self.margin.is_prefixed,
+            is_marked: self.margin.is_marked,
+        }
     }
 
     /// Whether the offset differs from the bytes as tools make it differ: by a sign, a wide space or a width that no
     /// field has. In `00000000 00 12`, all digits may be bytes.
     pub(super) fn is_set_off(&self) -> bool {
-        let width = self.offset.text.len();
-        self.shape.marked
-            || self.shape.prefixed
-            || self.body.at - self.offset.end() > 1
-            || matches!(width, 6 | 7)
+        self.margin.is_marked
+            || self.margin.is_prefixed
+            || self.body.at - self.margin.offset.end() > 1
+            || matches!(self.margin.width(), 6 | 7)
     }
 
-    /// Whether the row can have a column of characters after its bytes.
+    /// Whether the row can have a column of characters that looks like its cells.
     pub(super) fn may_show(&self) -> bool {
-        self.shape.style == Style::Hex
+        self.notation == Notation::Hex && !self.has_prefixed_words()
     }
 
-    pub(super) fn is_words(&self) -> bool {
-        self.shape.style == Style::Words
+    /// Whether it has words such as `0x0012`, which debuggers print in the byte order of the machine.
+    pub(super) fn has_prefixed_words(&self) -> bool {
+        self.body.text.starts_with("0x") && self.cell_size() > 1
+    }
+
+    /// The number of bytes in its first cell. Several may be in little-endian order.
+    pub(super) fn cell_size(&self) -> usize {
+        self.cells().next().map_or(1, |cell| cell.size())
+    }
+
+    /// The number of bytes that it has if it is not the last row.
+    pub(super) fn full_length(&self) -> usize {
+        if self.notation == Notation::Characters {
+            self.cells().count().max(CHARACTERS_IN_ROW)
+        } else {
+            self.most
+        }
     }
 
     /// Returns the possible ends of the bytes: the number of bytes, and the column relative to the first
     /// byte.
-    pub(super) fn ends(&self) -> impl Iterator<Item = (usize, usize)> {
-        let mut count = 0;
-        let hex = (self.shape.style != Style::Values).then(|| groups(self.body)).into_iter().flatten();
-        let size = if self.shape.style == Style::Bits { 8 } else { 2 };
-        let hex = hex.map(move |group| (group.digits.len() / size, group.end));
-        let values = (self.shape.style == Style::Values).then(|| self.values()).into_iter().flatten();
+    pub(super) fn ends(&self) -> impl Iterator<Item = (usize, usize)> + use<'a> {
         let start = self.body.at;
-        hex.chain(values.map(|(_, end)| (1, end))).map(move |(bytes, end)| {
-            count += bytes;
-            (count, end - start)
+        let mut count = 0;
+        self.cells().map(move |cell| {
+            count += cell.size();
+            (count, cell.end - start)
         })
     }
 
-    /// Returns the column where `count` bytes end, if the text after it can be the column of characters.
-    pub(super) fn end_after(&self, count: usize) -> Option<usize> {
-        let (_, end) =
-            self.ends().take_while(|(found, _)| *found <= count).find(|(found, _)| *found == count)?;
-        (count == self.most || self.is_apart(end)).then_some(end)
+    /// Returns the column where its cells end, if it can have `count` bytes before the `next` row.
+    pub(super) fn end_before(&self, next: &Row<'_>, count: usize) -> Option<usize> {
+        if self.notation == Notation::Characters {
+            return (self.most..=self.full_length()).contains(&count).then_some(self.body.text.len());
+        }
+        let (found, end) = self.ends().find(|(found, _)| *found >= count)?;
+        if found > count {
+            // The last word is padded, and the final offset says how many of its bytes count.
+            let is_padded = next.most == 0 && found == self.most && self.cell_size() > 1;
+            return is_padded.then_some(end);
+        }
+        (count == self.most || self.is_apart(end) || is_picture_after(self, count, end)).then_some(end)
     }
 
     /// Whether the text after a column is separated by as much white space as a column of characters.
     pub(super) fn is_apart(&self, column: usize) -> bool {
         let rest = self.after(column).text;
-        rest.starts_with("  ") || rest.trim_start().starts_with(BARS) || rest.starts_with(" >")
+        // Octal and decimal numbers have wide spaces between them.
+        !matches!(self.notation, Notation::Octal(_) | Notation::Decimal(_))
+            && (rest.starts_with("  ") || rest.trim_start().starts_with(BARS) || rest.starts_with(" >"))
     }
 
     /// Returns the text after a column of the row.
@@ -181,108 +190,21 @@ impl<'a> Row<'a> {
         self.body.skip(column)
     }
 
-    /// Whether bytes are in groups, which may be in little-endian order.
-    pub(super) fn has_groups(&self) -> bool {
-        matches!(self.shape.style, Style::Hex | Style::Words)
-            && groups(self.body).next().is_some_and(|group| group.digits.len() > 2)
-    }
-
-    /// Appends the first `count` bytes. `turned` says that groups are in little-endian order.
+    /// Appends the first `count` bytes. `turned` says that cells are in little-endian order.
     pub(super) fn push(&self, count: usize, turned: bool, bytes: &mut Vec<u8>) {
         let end = bytes.len() + count;
-        if self.shape.style == Style::Values {
-            bytes.extend(self.values().take(count).map(|(value, _)| value));
-        } else {
-            for group in groups(self.body) {
-                if bytes.len() >= end {
-                    break;
-                }
-                if self.shape.style == Style::Bits {
-                    bytes.extend(u8::from_str_radix(group.digits, 2).ok());
-                    continue;
-                }
-                let digit = |byte: u8| char::from(byte).to_digit(16).map_or(0, |value| value as u8);
-                let pairs = group.digits.as_bytes().chunks_exact(2);
-                let start = bytes.len();
-                bytes.extend(pairs.map(|pair| digit(pair[0]) << 4 | digit(pair[1])));
-                if turned {
-                    bytes[start..].reverse();
-                }
+        for cell in self.cells() {
+            let start = bytes.len();
+            if start >= end {
+                break;
+            }
+            cell.push(bytes);
+            if turned {
+                bytes[start..].reverse();
             }
         }
-    }
-
-    /// Returns the values between tabs, with the end of each.
-    fn values(&self) -> impl Iterator<Item = (u8, usize)> + use<'a> {
-        self.body.between(|c| c == '\t').map_while(|value| {
-            // `38 '&'` also shows the byte as a character.
-            let number = value.text.split(' ').next().unwrap_or("");
-            let bits = number.len() == 8 && number.bytes().all(|byte| matches!(byte, b'0' | b'1'));
-            let byte = if bits {
-                u8::from_str_radix(number, 2).ok()
-            } else if number.len() > 1 && number.starts_with('0') {
-                u8::from_str_radix(number, 8).ok()
-            } else {
-                number.parse::<u8>().ok().or_else(|| number.parse::<i8>().ok().map(|value| value as u8))
-            };
-            Some((byte?, value.end()))
-        })
-    }
-}
-
-/// Returns the number of bytes in a row of binary digits, if it has as many characters. Without them,
-/// `0000 0010` may also be hex.
-fn bits(body: Piece<'_>) -> Option<usize> {
-    let is_bits = |digits: &str| digits.len() == 8 && digits.bytes().all(|byte| matches!(byte, b'0' | b'1'));
-    let (mut count, mut end) = (0, body.at);
-    for group in groups(body).take_while(|group| is_bits(group.digits)) {
-        (count, end) = (count + 1, group.end);
-    }
-    let shown = body.skip(end - body.at).text.trim();
-    (count > 0 && !shown.is_empty() && shown.len() <= count).then_some(count)
-}
-
-/// A group of hex digits.
-struct Group<'a> {
-    digits: &'a str,
-    /// The position of its end in the text.
-    end: usize,
-}
-
-/// Returns the groups of whole bytes at the start of a text.
-fn groups<'a>(text: Piece<'a>) -> impl Iterator<Item = Group<'a>> {
-    let mut rest = text;
-    std::iter::from_fn(move || {
-        let mut start = rest.trim_start();
-        // hexyl prints a line in the middle of a row, other tools a dash. A bar may also begin the column of
-        // characters; the next offset resolves this.
-        if let Some(next) = start.text.strip_prefix(['┊', '¦', '-', '|', '│']) {
-            start = start.skip(start.text.len() - next.len()).trim_start();
-        }
-        let digits = start.skip(if start.text.starts_with("0x") { 2 } else { 0 });
-        let width = digits.text.bytes().take_while(u8::is_ascii_hexdigit).count();
-        let (digits, tail) = digits.split(width);
-        let ends = tail.text.chars().next().is_none_or(|c| c.is_whitespace() || "-|│┊¦,>".contains(c));
-        if width == 0 || width % 2 == 1 || !ends {
-            return None;
-        }
-        rest = if tail.text.starts_with(',') { tail.skip(1) } else { tail };
-        Some(Group { digits: digits.text, end: digits.end() })
-    })
-}
-
-/// Skips one of the given characters.
-fn skip_any<'a>(text: Piece<'a>, any: &[char]) -> Piece<'a> {
-    let next = text.text.strip_prefix(any).unwrap_or(text.text);
-    text.skip(text.text.len() - next.len())
-}
-
-/// Skips the symbol of an address in debugger output: ` <buffer+8>`.
-fn after_symbol(text: Piece<'_>) -> Piece<'_> {
-    let symbol = text.text.strip_prefix(" <").and_then(|rest| rest.split_once('>'));
-    match symbol {
-        Some((name, rest)) if !name.contains(char::is_whitespace) => text.skip(text.text.len() - rest.len()),
-        _ => text,
+        // This removes the padding of a word, or restores the spaces at the end of a row of characters.
+        bytes.resize(end, b' ');
     }
 }
 
@@ -294,7 +216,7 @@ mod tests {
         let row = Row::of(Piece::whole(line))?;
         let mut bytes = Vec::new();
         row.push(row.most, false, &mut bytes);
-        Some((row.offset.text, row.indent, bytes))
+        Some((row.margin.offset.text, row.margin.indent, bytes))
     }
 
     #[test]

@@ -15,16 +15,19 @@ pub(super) fn alone(row: &Row<'_>) -> usize {
     row.push(row.most, true, &mut turned);
     let shows =
         |shown: &str, count: usize| pictures(shown, &bytes[..count]) || pictures(shown, &turned[..count]);
+    let has_wide_spaces = row.margin.rest.text.starts_with("    ") && row.cell_size() > 1;
     let mut wide = None;
     for (count, end) in row.ends() {
         let rest = row.after(end).text;
         let shown = rest.trim_start();
         let length = shown.trim_end().len();
         let fenced = shown.starts_with(['|', '│', '>']);
-        if length == 0 || fenced || (length.abs_diff(count) <= 1 && shows(shown, count)) {
+        let is_shown = length.abs_diff(count) <= 1 && shows(shown, count);
+        if length == 0 || fenced || is_shown || is_picture_after(row, count, end) {
             return count;
         }
-        if rest.len() - shown.len() > 2 {
+        // `hexdump -x` has such spaces between all its words.
+        if rest.len() - shown.len() > 2 && !has_wide_spaces {
             wide.get_or_insert(count);
         }
     }
@@ -39,6 +42,29 @@ pub(super) fn has_characters(row: &Row<'_>) -> bool {
     let mut bytes = Vec::new();
     row.push(count, false, &mut bytes);
     shown.len() * 2 > count && pictures(shown, &bytes)
+}
+
+/// Whether the bytes of a row are followed by one character each, and by nothing else.
+pub(super) fn fills_characters(row: &Row<'_>) -> bool {
+    let count = alone(row);
+    row.ends().any(|(found, end)| found == count && is_picture_after(row, count, end))
+}
+
+/// Whether the text after the column `end` is exactly the characters of the `count` bytes before it.
+pub(super) fn is_picture_after(row: &Row<'_>, count: usize, end: usize) -> bool {
+    let shown = row.after(end).text.trim();
+    if shown.is_empty() || shown.len() > count {
+        return false;
+    }
+    let mut bytes = Vec::new();
+    row.push(count, false, &mut bytes);
+    is_picture(shown, &bytes)
+}
+
+/// Whether a text has the printable bytes as themselves and the others as dots, apart from spaces at its ends.
+pub(in crate::input::text) fn is_picture(shown: &str, bytes: &[u8]) -> bool {
+    let character = |byte: &u8| if matches!(byte, b' '..=b'~') { char::from(*byte) } else { '.' };
+    String::from_iter(bytes.iter().map(character)).trim() == shown.trim()
 }
 
 /// Returns the position of the first text after the bytes that can be neither a byte nor the column of
@@ -60,7 +86,7 @@ pub(super) fn stranger(row: &Row<'_>, count: usize) -> Option<usize> {
 /// Compares the characters of a row with its bytes. Returns 1 if they match the bytes as written, -1 if they
 /// match the bytes with each group reversed, and 0 if they match both or neither.
 pub(super) fn order(row: &Row<'_>, count: usize, bytes: &[u8]) -> isize {
-    let end = row.ends().find(|(found, _)| *found == count).map_or(0, |(_, end)| end);
+    let end = row.ends().find(|(found, _)| *found >= count).map_or(0, |(_, end)| end);
     let shown = row.after(end).text.trim_start();
     let mut turned = Vec::new();
     row.push(count, true, &mut turned);
@@ -68,7 +94,11 @@ pub(super) fn order(row: &Row<'_>, count: usize, bytes: &[u8]) -> isize {
         return 0;
     }
     // A bar may be the first character, or the delimiter of the column.
-    let shows = |bytes| pictures(shown, bytes) || pictures(shown.trim_start_matches(BARS), bytes);
+    let shows = |bytes| {
+        pictures(shown, bytes)
+            || pictures(shown.trim_start_matches(BARS), bytes)
+            || shown.strip_prefix('>').is_some_and(|shown| pictures(shown, bytes))
+    };
     isize::from(shows(bytes)) - isize::from(shows(&turned))
 }
 

@@ -4,37 +4,19 @@
 //! offset 0 begins a new dump. Other lines are skipped, unless an offset shows that bytes are missing there.
 //! The two directions of a connection, as printed by tshark and Wireshark, differ in their indentation.
 
-use super::base::{base, number};
-use super::row::{BARS, MAX_PREFIX, Row, Shape};
+use super::cells::Notation;
+use super::format::{Format, PlacedRow, first_row};
+use super::margin::MAX_PREFIX;
+use super::row::{BARS, Row, Shape};
+use super::section::{Section, choose_byte_orders};
 use super::shown::{alone, has_characters, order, stranger};
 use crate::input::text::REPEAT_LIMIT;
+use crate::input::text::limits::TextLimits;
 use crate::input::text::packets::time;
 use crate::input::text::place::{Piece, PlacedError};
-use crate::input::text::wholeness::is_whole;
 
-/// A dump found in a text.
-#[derive(Debug)]
-pub struct Section {
-    /// The position of its first row.
-    pub(super) at: usize,
-    /// The end of its last row.
-    pub(super) end: usize,
-    /// The time at the start of a line before the first row, such as that of a packet.
-    pub(super) time: Option<u64>,
-    pub(super) bytes: Vec<u8>,
-    /// The position at which the text omits the rest.
-    pub(super) cut: Option<usize>,
-    /// Whether the bytes follow an omission, so that their context is unknown.
-    pub(super) follows_omission: bool,
-    /// Whether the first offset may be part of a label, as in `part 100: 00 12`.
-    is_labelled: bool,
-    /// Whether consecutive offsets or other evidence confirm the rows.
-    proven: bool,
-    /// The first column in which characters were found after the bytes.
-    shown: Option<usize>,
-    /// Whether any row has no characters after its bytes.
-    bare: bool,
-}
+/// Greater offsets are addresses in memory.
+pub(super) const MIN_ADDRESS: u64 = 1 << 20;
 
 /// All dumps of a text.
 #[derive(Debug, Default)]
@@ -47,30 +29,24 @@ pub struct Table {
 }
 
 /// Finds the dumps in a text. Returns `None` if there are none.
-pub fn read(text: &str) -> Result<Option<Table>, PlacedError> {
-    let Some(base) = base(text) else {
-        return Ok(None);
-    };
-    // xxd and debuggers can print groups in little-endian order. The column of characters shows the byte
-    // order, or else the size field.
-    let straight = Reader::read(text, base, false)?;
-    let (order, words, is_grouped) = (straight.order, straight.words, straight.is_grouped);
-    let straight = straight.finish();
-    if !is_grouped || (order >= 0 && straight.as_ref().is_some_and(Table::is_whole)) {
-        return Ok(straight);
+pub fn read(text: &str, limits: TextLimits) -> Result<Option<Table>, PlacedError> {
+    let mut reader = Reader::default();
+    let whole = Piece::whole(text);
+    for line in whole.lines() {
+        let below = text[line.end()..].find('\n').map_or(text.len(), |end| line.end() + end + 1);
+        reader.line(line, whole.skip(below))?;
+        limits.check_values(reader.table.sections.len(), line.at)?;
     }
-    let turned = Reader::read(text, base, true)?.finish();
-    if order < 0 || turned.as_ref().is_some_and(Table::is_whole) {
-        return Ok(turned);
+    while !reader.streams.is_empty() {
+        reader.close(0, None)?;
     }
-    match words.filter(|_| !straight.as_ref().is_some_and(Table::is_whole)) {
-        None => Ok(straight),
-        Some(at) => Err(super::words::unknown_order(at)),
-    }
+    let mut table = reader.table;
+    choose_byte_orders(&mut table.sections)?;
+    Ok(table.sections.iter().any(Section::is_usable).then_some(table))
 }
 
 /// The maximum number of interleaved dumps, which differ in their indentation. A further one ends the oldest.
-pub(super) const MAX_STREAMS: usize = 8;
+const MAX_STREAMS: usize = 8;
 
 /// A dump whose last row is still open, as its length depends on the next row.
 struct Stream<'a> {
@@ -78,10 +54,23 @@ struct Stream<'a> {
     chunk: usize,
     row: Row<'a>,
     offset: u64,
+    format: Format,
     /// The position of a `*` after the last row.
     star: Option<usize>,
     /// The number of bytes in the row if no other row follows. Computed on first use.
     count: Option<usize>,
+}
+
+impl<'a> Stream<'a> {
+    /// Reads a line as a row in the format of this dump. `evident` is the row that the line has by itself.
+    fn row_in(&self, line: Piece<'a>, evident: Option<Row<'a>>) -> Option<PlacedRow<'a>> {
+        let format = self.format;
+        if format.notation.is_some() {
+            return format.row(self.row.margin.like_in(line)?);
+        }
+        let row = if self.row.notation == Notation::Bits { evident?.or_bits() } else { evident? };
+        Some(PlacedRow { row, offset: row.margin.value(format.base)?, format })
+    }
 }
 
 /// The text between two rows.
@@ -99,19 +88,10 @@ struct Gap {
     any: bool,
 }
 
+#[derive(Default)]
 struct Reader<'a> {
-    base: u32,
-    /// Whether groups are in little-endian order.
-    turned: bool,
-    /// The number of rows whose characters match the bytes as written, less the number of rows whose
-    /// characters match reversed groups.
-    order: isize,
     /// The number of bytes added by `*` lines.
     repeated: u64,
-    /// Whether any bytes are in groups.
-    is_grouped: bool,
-    /// The position of the first word whose byte order only the size field can show.
-    words: Option<usize>,
     /// The shape and the width of the offset in the first row of the last confirmed dump.
     form: Option<(Shape, usize)>,
     table: Table,
@@ -120,91 +100,80 @@ struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    fn read(text: &'a str, base: u32, turned: bool) -> Result<Reader<'a>, PlacedError> {
-        let (streams, gap) = (Vec::new(), Gap::default());
-        let table = Table::default();
-        let mut reader = Reader {
-            base,
-            turned,
-            order: 0,
-            repeated: 0,
-            is_grouped: false,
-            words: None,
-            form: None,
-            table,
-            streams,
-            gap,
-        };
-        for line in Piece::whole(text).lines() {
-            reader.line(line)?;
-        }
-        while !reader.streams.is_empty() {
-            reader.close(0, None)?;
-        }
-        Ok(reader)
-    }
-
-    fn line(&mut self, line: Piece<'a>) -> Result<(), PlacedError> {
-        let found = Row::of(line).and_then(|row| Some((row, number(row.offset, self.base)?)));
-        let Some((row, offset)) = found else {
-            return self.other(line);
-        };
-        if row.is_words() {
-            self.words.get_or_insert(row.body.at);
-        }
-        let stream = self.streams.iter().position(|stream| stream.row.indent == row.indent);
+    /// Reads a line. `below` is the text after it.
+    fn line(&mut self, line: Piece<'a>, below: Piece<'a>) -> Result<(), PlacedError> {
+        let evident = if self.streams.is_empty() { None } else { Row::of(line) };
+        let row_of = |(index, stream): (usize, &Stream<'a>)| Some((index, stream.row_in(line, evident)?));
+        let aligned = self
+            .streams
+            .iter()
+            .enumerate()
+            .filter_map(row_of)
+            .find(|(index, next)| next.row.margin.indent == self.streams[*index].row.margin.indent);
         // A paste often lacks the indentation of its first line.
-        if stream.is_none()
-            && let Some(last) = self.streams.len().checked_sub(1)
-            && self.joins(last, &row, offset)?
+        let candidate = aligned.or_else(|| self.streams.iter().enumerate().next_back().and_then(row_of));
+        if let Some((index, next)) = candidate
+            && self.joins(index, &next.row, next.offset)?
         {
             self.table.covered += line.text.len();
             self.gap = Gap::default();
             return Ok(());
         }
-        if let Some(index) = stream {
-            if self.joins(index, &row, offset)? {
-                self.table.covered += line.text.len();
-                self.gap = Gap::default();
-                return Ok(());
-            }
+        let mut first = first_row(line, below);
+        if let Some((index, next @ PlacedRow { row, offset, .. })) = aligned {
             self.check_end(index, &row, offset)?;
             // A row in another notation that does not continue the dump is a number in other text.
-            if row.most == 0 || (row.shape != self.streams[index].row.shape && offset != 0) {
+            if row.most == 0 || (row.shape() != self.streams[index].row.shape() && offset != 0) {
                 return self.other(line);
             }
-            self.close(index, Some((offset, row.offset)))?;
-        } else if row.most == 0 {
-            return self.other(line);
+            // Plain hex after a dump can begin with zeros.
+            if first.is_none() && offset == 0 {
+                return self.other(line);
+            }
+            self.close(index, Some((offset, row.margin.offset)))?;
+            first = first.or(Some(next));
         }
-        self.table.covered += line.text.len();
+        let Some(first) = first else { return self.other(line) };
+        self.begin(line, first)
+    }
+
+    /// Begins a dump, which ends any other at its indentation.
+    fn begin(&mut self, line: Piece<'a>, first: PlacedRow<'a>) -> Result<(), PlacedError> {
+        let PlacedRow { row, offset, format } = first;
+        let is_certain = format.notation.is_some() || (row.is_set_off() && has_characters(&row));
         if offset > 0
-            && row.is_set_off()
-            && has_characters(&row)
+            && is_certain
             && let Some(start) = self.gap.start
         {
-            let message = "expected bytes in hex after the offset, as in the following rows";
+            let message = "expected bytes after the offset, as in the following rows";
             return Err(PlacedError::new(start, message));
+        }
+        let is_replaced = |stream: &Stream<'_>| stream.row.margin.indent == row.margin.indent;
+        if let Some(index) = self.streams.iter().position(is_replaced) {
+            // A damaged row may be valid in another notation.
+            self.broken_row(line.trim())?;
+            self.close(index, None)?;
         }
         if self.streams.len() == MAX_STREAMS {
             self.close(0, None)?;
         }
-        self.open(row, offset);
+        self.table.covered += line.text.len();
+        self.open(first);
         Ok(())
     }
 
     /// Returns an error at the final offset of a dump if rows are missing before it.
     fn check_end(&mut self, index: usize, row: &Row<'a>, offset: u64) -> Result<(), PlacedError> {
-        let end = self.streams[index].offset + self.last_count(index) as u64;
-        let near = (end + 1..end + (1 << 16)).contains(&offset) && self.gap.elision.is_none();
-        let same = row.offset.text.len() == self.streams[index].row.offset.text.len();
+        let end = self.streams[index].offset.saturating_add(self.last_count(index) as u64);
+        let near = (1..1 << 16).contains(&offset.saturating_sub(end)) && self.gap.elision.is_none();
+        let same = row.margin.width() == self.streams[index].row.margin.width();
         if row.most > 0 || !near || !same || self.streams[index].star.is_some() {
             return Ok(());
         }
         let message = format!(
             "the bytes before end at {end:#x}, but the offset after them is another; is a line missing?"
         );
-        Err(PlacedError::new(row.offset.at, message))
+        Err(PlacedError::new(row.margin.offset.at, message))
     }
 
     fn other(&mut self, line: Piece<'a>) -> Result<(), PlacedError> {
@@ -232,20 +201,24 @@ impl<'a> Reader<'a> {
         // An offset at the end of a line is the end of the dump.
         for word in line.words().take(MAX_PREFIX).filter(|word| word.end() < line.end()) {
             let digits = word.text.trim_matches(['|', '│', ':']).trim_start_matches("0x");
-            let Some(found) = u64::from_str_radix(digits, self.base).ok().filter(|_| digits.len() >= 4)
-            else {
+            if digits.len() < 4 {
                 continue;
-            };
-            let expected = (0..self.streams.len()).any(|index| {
-                let stream = &self.streams[index];
-                let same = digits.len() == stream.row.offset.text.len() && stream.row.is_set_off();
-                same && found == stream.offset + self.last_count(index) as u64
-            });
-            if expected {
-                let message = "expected bytes in hex after the offset";
-                return Err(PlacedError::new(word.end(), message));
             }
-            if found == 0 {
+            for index in 0..self.streams.len() {
+                let Stream { row, offset, format, .. } = self.streams[index];
+                if digits.len() != row.margin.width() || !(row.is_set_off() || format.notation.is_some()) {
+                    continue;
+                }
+                let end = offset.saturating_add(self.full_count(index) as u64);
+                if u64::from_str_radix(digits, format.base) == Ok(end) {
+                    let cells = if row.notation == Notation::Hex { "in hex" } else { "as in the rows above" };
+                    return Err(PlacedError::new(
+                        word.end(),
+                        format!("expected bytes {cells} after the offset"),
+                    ));
+                }
+            }
+            if digits.bytes().all(|digit| digit == b'0') {
                 self.gap.start.get_or_insert(word.end());
             }
         }
@@ -261,7 +234,7 @@ impl<'a> Reader<'a> {
         if let Some(star) = stream.star {
             return self.repeat(index, row, offset, star);
         }
-        let (count, Some(column)) = (step as usize, stream.row.end_after(step as usize)) else {
+        let (count, Some(column)) = (step as usize, stream.row.end_before(row, step as usize)) else {
             return Ok(false);
         };
         self.settle(index, count, Some(column));
@@ -271,8 +244,8 @@ impl<'a> Reader<'a> {
 
     /// Repeats the last row until the offset of the next one.
     fn repeat(&mut self, index: usize, row: &Row<'a>, offset: u64, star: usize) -> Result<bool, PlacedError> {
-        let count = self.last_count(index);
-        let end = self.streams[index].offset + count as u64;
+        let count = self.full_count(index);
+        let end = self.streams[index].offset.saturating_add(count as u64);
         let missing = offset.saturating_sub(end);
         if count == 0 || missing == 0 || !(missing.is_multiple_of(count as u64) || row.most == 0) {
             return Err(PlacedError::new(
@@ -286,9 +259,7 @@ impl<'a> Reader<'a> {
         }
         self.settle(index, count, None);
         let stream = &self.streams[index];
-        let section = &mut self.table.sections[stream.section];
-        let last = section.bytes[section.bytes.len() - count..].to_vec();
-        section.bytes.extend(last.iter().cycle().take(missing as usize));
+        self.table.sections[stream.section].repeat(count, missing as usize);
         self.table.chunks[stream.chunk].1 += missing as usize;
         self.advance(index, *row, offset);
         Ok(true)
@@ -301,7 +272,8 @@ impl<'a> Reader<'a> {
         self.table.sections[section].proven |= offset - self.streams[index].offset > 1;
         self.table.sections[section].end = row.body.end();
         let chunk = self.chunk(section);
-        self.streams[index] = Stream { section, chunk, row, offset, star: None, count: None };
+        let format = self.streams[index].format;
+        self.streams[index] = Stream { section, chunk, row, offset, format, star: None, count: None };
     }
 
     /// Returns the index of the last chunk if it belongs to the section, or else of a new one.
@@ -312,34 +284,31 @@ impl<'a> Reader<'a> {
         self.table.chunks.len() - 1
     }
 
-    fn open(&mut self, row: Row<'a>, offset: u64) {
+    fn open(&mut self, PlacedRow { row, offset, format }: PlacedRow<'a>) {
         let gap = std::mem::take(&mut self.gap);
         // An offset of 0 or an address, followed by several bytes, is rare in other text.
-        let is_long =
-            row.most >= 4 && row.is_set_off() && (offset == 0 || offset >= 1 << 20 || has_characters(&row));
+        let is_long = row.most >= 4
+            && row.is_set_off()
+            && (offset == 0 || offset >= MIN_ADDRESS || has_characters(&row));
         // A shorter dump counts if it has the form of an earlier one, or the characters of its bytes.
-        let form = (row.shape, row.offset.text.len());
+        let form = (row.shape(), row.margin.width());
         let has_dots = row.body.text.trim_end_matches([' ', '|']).ends_with(&".".repeat(row.most));
-        let proven = is_long || (offset == 0 && form.1 >= 4 && (self.form == Some(form) || has_dots));
+        let proven = is_long
+            || format.notation.is_some()
+            || (offset == 0 && form.1 >= 4 && (self.form == Some(form) || has_dots));
         if is_long {
             self.form = Some(form);
         }
         let section = self.table.sections.len();
         self.table.sections.push(Section {
-            at: row.at,
-            end: row.body.end(),
             time: gap.time,
-            bytes: Vec::new(),
-            cut: None,
             proven,
             follows_omission: gap.elision.is_some() && offset != 0 && section > 0,
-            is_labelled: row.is_behind && (1..1 << 20).contains(&offset),
-            shown: None,
-            bare: false,
+            is_labelled: row.margin.is_behind && (1..MIN_ADDRESS).contains(&offset),
+            ..Section::new(&row, offset, format)
         });
         let chunk = self.chunk(section);
-
-        self.streams.push(Stream { section, chunk, row, offset, star: None, count: None });
+        self.streams.push(Stream { section, chunk, row, offset, format, star: None, count: None });
     }
 
     /// Ends the stream if the next row does not continue it. Returns an error if that row shows that another
@@ -349,8 +318,8 @@ impl<'a> Reader<'a> {
         self.settle(index, count, None);
         let stream = self.streams.remove(index);
         let section = &mut self.table.sections[stream.section];
-        let end = stream.offset + count as u64;
-        let is_first = stream.offset == 0 && stream.row.offset.text.len() >= 4 && stream.row.is_set_off();
+        let end = stream.offset.saturating_add(count as u64);
+        let is_first = stream.offset == 0 && stream.row.margin.width() >= 4 && stream.row.is_set_off();
         let is_row = section.proven || is_first;
         if let Some(at) = stranger(&stream.row, count).filter(|_| is_row) {
             return Err(PlacedError::new(at, "expected a byte in hex"));
@@ -371,7 +340,7 @@ impl<'a> Reader<'a> {
             return Ok(());
         }
         // The address of another variable in a debugger is far away, or follows a command.
-        let is_address = found >= 1 << 20 && (self.gap.prompt || (found < end && self.gap.any));
+        let is_address = found >= MIN_ADDRESS && (self.gap.prompt || (found < end && self.gap.any));
         let far = found.abs_diff(end) > 1 << 16 || is_address;
         if far || !section.proven {
             return Ok(());
@@ -381,7 +350,7 @@ impl<'a> Reader<'a> {
         } else {
             "is there a duplicate line, or one with too many bytes?"
         };
-        let show = |offset: u64| match self.base {
+        let show = |offset: u64| match stream.format.base {
             8 => format!("{offset:04o}"),
             10 => format!("{offset:04}"),
             _ => format!("{offset:04x}"),
@@ -396,10 +365,10 @@ impl<'a> Reader<'a> {
         let stream = &self.streams[index];
         let section = &mut self.table.sections[stream.section];
         let before = section.bytes.len();
-        stream.row.push(count, self.turned, &mut section.bytes);
-        if stream.row.has_groups() {
-            self.is_grouped = true;
-            self.order += order(&stream.row, count, &section.bytes[before..]);
+        stream.row.push(count, false, &mut section.bytes);
+        if let Some(words) = &mut section.words {
+            stream.row.push(count, true, &mut words.turned);
+            words.order += order(&stream.row, count, &section.bytes[before..]);
         }
         self.table.chunks[stream.chunk].1 += count;
         let Some(end) = end else { return };
@@ -418,6 +387,7 @@ impl<'a> Reader<'a> {
         let stream = &mut self.streams[index];
         let (row, section) = (stream.row, &self.table.sections[stream.section]);
         *stream.count.get_or_insert_with(|| match section.shown {
+            _ if row.notation == Notation::Characters => row.most,
             Some(column) => {
                 // The column of characters may begin with a space, so the bytes must end well before it.
                 let ends = row.ends().take_while(|(_, end)| *end < column);
@@ -430,23 +400,10 @@ impl<'a> Reader<'a> {
         })
     }
 
-    fn finish(self) -> Option<Table> {
-        self.table.sections.iter().any(Section::is_usable).then_some(self.table)
-    }
-}
-
-impl Table {
-    /// Whether the dumps consist of complete frames.
-    fn is_whole(&self) -> bool {
-        let usable = self.sections.iter().filter(|section| section.is_usable());
-        is_whole(&usable.flat_map(|section| &section.bytes).copied().collect::<Vec<_>>())
-    }
-}
-
-impl Section {
-    /// Whether the dump is confirmed and complete from its first byte.
-    pub(super) fn is_usable(&self) -> bool {
-        self.proven && !self.follows_omission && !self.is_labelled
+    /// The number of bytes in the open row if it is known not to be the last.
+    fn full_count(&mut self, index: usize) -> usize {
+        let row = self.streams[index].row;
+        if row.notation == Notation::Characters { row.full_length() } else { self.last_count(index) }
     }
 }
 
@@ -461,6 +418,10 @@ fn is_elision(line: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn read(text: &str) -> Result<Option<Table>, PlacedError> {
+        super::read(text, TextLimits::default())
+    }
 
     fn dumps(text: &str) -> Vec<Vec<u8>> {
         let table = read(text).unwrap_or_else(|error| panic!("{text}\n{error:?}"));

@@ -1,7 +1,7 @@
 //! Tests of the dumps that common tools print.
 
-use crate::input::text::REPEAT_LIMIT;
-use crate::input::text::tests::{FRAME, bytes, error, with_notes};
+use crate::input::text::tests::{FRAME, Random, bytes, error, with_notes};
+use crate::input::text::{REPEAT_LIMIT, read};
 
 // The output of xxd, hexdump, od, tshark -x and tcpdump -X for the frame in `tests.rs`.
 const XXD: &str = "\
@@ -50,7 +50,7 @@ fn the_frame_in_every_dump() {
         let stripped: String = text.lines().map(|line| format!("{}\n", line.trim_end())).collect();
         assert_eq!(bytes(&stripped), FRAME, "{stripped}");
         let part: String = text.lines().skip(1).map(|line| format!("{line}\n")).collect();
-        assert_eq!(bytes(&part), FRAME[16..], "{part}");
+        assert_eq!(with_notes(&part), (vec![FRAME[16..].to_vec()], vec![1]), "{part}");
         let first = text.lines().next().unwrap_or("");
         assert_eq!(bytes(first), FRAME[..16], "{first}");
     }
@@ -144,5 +144,162 @@ fn hex_in_groups_is_no_dump() {
             text.replace("# error", "").replace([' ', '\n'], "").len(),
             "{text}"
         );
+    }
+}
+
+#[test]
+fn a_dump_that_starts_late_says_so_unless_it_has_whole_frames() {
+    let late = read(b"0010  61 62 63 64  abcd\n0014  00 00 00 01  ....\n").unwrap().unwrap();
+    assert_eq!(late.notes[0].message(), "this dump starts at offset 0x10, so it lacks the first 16 bytes");
+    assert!(!late.is_incomplete());
+    assert_eq!(bytes("0042  00 00 00 04  ....\n0046  00 00 00 01  ....\n"), [0, 0, 0, 4, 0, 0, 0, 1]);
+    assert_eq!(bytes("0x7ffe3200:  61 62 63 64  abcd\n"), b"abcd");
+}
+
+/// A way to print the bytes of a cell, which are in the order of a number.
+struct Cells {
+    size: usize,
+    print: fn(u32) -> String,
+}
+
+const CELLS: [Cells; 11] = [
+    Cells { size: 1, print: |value| format!(" {value:02x}") },
+    Cells { size: 1, print: |value| format!(" {value:03o}") },
+    Cells { size: 1, print: |value| format!(" {value:3}") },
+    Cells { size: 1, print: |value| format!(" {:4}", value as i8) },
+    Cells { size: 1, print: character_cell },
+    Cells { size: 2, print: |value| format!(" {value:04x}") },
+    Cells { size: 2, print: |value| format!("    {value:04x}") },
+    Cells { size: 2, print: |value| format!(" {value:06o}") },
+    Cells { size: 2, print: |value| format!("   {value:05}") },
+    Cells { size: 4, print: |value| format!(" {value:08x}") },
+    Cells { size: 4, print: |value| format!(" {value:10}") },
+];
+
+fn character_cell(value: u32) -> String {
+    match value as u8 {
+        0 => "  \\0".to_owned(),
+        b'\n' => "  \\n".to_owned(),
+        byte @ b' '..=b'~' => format!("   {}", char::from(byte)),
+        byte => format!(" {byte:03o}"),
+    }
+}
+
+/// Prints the lines of a dump as od and hexdump do, with a random base and byte order.
+fn with_final_offset(frame: &[u8], cells: &Cells, random: &mut Random) -> Vec<String> {
+    let offsets: [fn(usize) -> String; 4] = [
+        |at| format!("{at:07o}"),
+        |at| format!("{at:07x}"),
+        |at| format!("{at:07}"),
+        |at| format!("{at:06x}"),
+    ];
+    let offset = offsets[random.below(4)];
+    let is_little_endian = random.below(2) == 0;
+    let cell = |bytes: &[u8]| {
+        let mut word = bytes.to_vec();
+        word.resize(cells.size, 0);
+        if is_little_endian {
+            word.reverse();
+        }
+        (cells.print)(word.iter().fold(0, |value, byte| value << 8 | u32::from(*byte)))
+    };
+    let row = |(index, bytes): (usize, &[u8])| {
+        offset(16 * index) + &String::from_iter(bytes.chunks(cells.size).map(cell))
+    };
+    frame.chunks(16).enumerate().map(row).chain([offset(frame.len())]).collect()
+}
+
+/// Prints the lines of a dump with a column of characters, with a random margin, grouping and width.
+fn with_characters(frame: &[u8], random: &mut Random) -> Vec<String> {
+    let margins: [fn(usize) -> String; 5] = [
+        |at| format!(" {at:04x}"),
+        |at| format!("{at:04x} -"),
+        |at| format!("  0x{at:08x}"),
+        |at| format!("{at:08x}:"),
+        |at| format!("{at:08}"),
+    ];
+    let margin = margins[random.below(5)];
+    let group = 1 << random.below(3);
+    let width = 8 << random.below(3);
+    let gap = " ".repeat(2 + random.below(2));
+    let row = |(index, bytes): (usize, &[u8])| {
+        let digits = |group: &[u8]| String::from_iter(group.iter().map(|byte| format!("{byte:02x}")));
+        let hex = Vec::from_iter(bytes.chunks(group).map(digits)).join(" ");
+        let shown = |byte: &u8| if matches!(byte, b' '..=b'~') { char::from(*byte) } else { '.' };
+        let columns = 2 * width + width / group - 1;
+        format!("{} {hex:columns$}{gap}{}", margin(width * index), String::from_iter(bytes.iter().map(shown)))
+    };
+    frame.chunks(width).enumerate().map(row).collect()
+}
+
+/// A frame with a header, whose size field is not valid in another byte order.
+fn frame_with_header(random: &mut Random) -> Vec<u8> {
+    let body = [&FRAME[4..14], &random.frame()[4..]].concat();
+    [&(body.len() as u32).to_be_bytes()[..], &body].concat()
+}
+
+#[test]
+fn rows_of_any_shape_give_their_bytes_and_a_lost_row_is_an_error() {
+    let mut random = Random::new("shapes");
+    for round in 0..400 {
+        let frame = frame_with_header(&mut random);
+        let mut lines = match CELLS.get(round % 20) {
+            Some(cells) => with_final_offset(&frame, cells, &mut random),
+            None => with_characters(&frame, &mut random),
+        };
+        if random.below(2) == 0 {
+            lines.iter_mut().for_each(|line| line.truncate(line.trim_end().len()));
+        }
+        let text =
+            |lines: &[String]| format!("dev@box:~$ show frame.bin\n{}\ndev@box:~$ \n", lines.join("\n"));
+        assert_eq!(bytes(&text(&lines)), frame, "{}", text(&lines));
+        if lines.len() > 5 {
+            let lost = 2 + random.below(lines.len() - 3);
+            lines.remove(lost);
+            assert_eq!(error(&text(&lines)).line, lost + 2, "{}", text(&lines));
+        }
+    }
+}
+
+#[test]
+fn each_dump_of_a_text_has_a_format_of_its_own() {
+    let mut random = Random::new("formats");
+    for round in 0..60 {
+        let frames = [(); 3].map(|()| frame_with_header(&mut random));
+        let dumps = [
+            with_final_offset(&frames[0], &CELLS[round % CELLS.len()], &mut random),
+            with_final_offset(&frames[1], &CELLS[random.below(CELLS.len())], &mut random),
+            with_characters(&frames[2], &mut random),
+        ];
+        let text = String::from_iter(dumps.map(|lines| format!("$ show\n{}\n", lines.join("\n"))));
+        assert_eq!(with_notes(&text), (frames.to_vec(), vec![]), "{text}");
+    }
+}
+
+#[test]
+fn words_need_a_size_field_or_characters_for_their_order() {
+    assert!(error("0000000 0000 0600 0201 0403 0005\n0000009\n").message().contains("byte order"));
+    assert_eq!(bytes("0000000 0000 6261  >..ab<\n0000004\n"), b"\0\0ab");
+    assert_eq!(bytes("0000000 0000 6261  >..ba<\n0000004\n"), b"\0\0ba");
+}
+
+#[test]
+fn quotes_and_backslashes_among_the_characters_do_not_make_a_row_a_wrapped_line() {
+    let frame = [&[0, 0, 2, 12][..], &b"\"\\0\\x41\\1 and more"[..16].repeat(33)[..524]].concat();
+    let mut random = Random::new("quotes");
+    for _ in 0..20 {
+        let text = with_characters(&frame, &mut random).join("\n");
+        assert_eq!(bytes(&text), frame, "{text}");
+    }
+}
+
+#[test]
+fn fields_that_count_up_are_no_offsets() {
+    for text in [
+        "0000 0001\n0002 0003\n0004 0005",
+        "0000 0000 0000 0000 0000\n0008 6c61 6d70 2d61 7070",
+        "00000000 00000001\n00000004 00000002\n00000008 00000003",
+    ] {
+        assert_eq!(bytes(text).len() * 2, text.replace([' ', '\n'], "").len(), "{text}");
     }
 }

@@ -5,6 +5,9 @@ use base64::{DecodeError, Engine as _};
 
 use crate::input::text::place::{PlacedError, show_char};
 
+/// The name of the notation.
+pub const NAME: &str = "base64";
+
 /// Decodes the standard and the URL-safe alphabet, with or without padding.
 pub fn decode(text: &str) -> Result<Vec<u8>, PlacedError> {
     let (symbols, last) = symbols(text)?;

@@ -1,5 +1,6 @@
 //! Hex digits: two per byte, in groups with optional separators.
 
+use super::widths::Widths;
 use crate::input::text::place::{Piece, PlacedError};
 
 /// Decodes groups of whole bytes. Each may have the prefix `0x`.
@@ -24,10 +25,12 @@ pub fn plain(text: &str) -> Option<Vec<u8>> {
         return None;
     }
     let mut bytes = Vec::new();
+    let mut widths = Widths::default();
     for group in text.split_ascii_whitespace() {
+        widths.add(group, bytes.len());
         push_group(Piece::whole(group), &mut bytes).ok()?;
     }
-    if bytes.is_empty() { None } else { Some(bytes) }
+    if bytes.is_empty() { None } else { Some(widths.correct(bytes)) }
 }
 
 /// Appends the bytes of a group of hex digits.

@@ -8,6 +8,8 @@ use crate::input::text::wholeness::begins_request;
 #[derive(Debug)]
 pub struct Literal {
     pub at: usize,
+    /// The position of its end.
+    pub end: usize,
     pub value: Value,
     pub link: Link,
     /// Whether it may be bytes by itself. Others, such as a single number or a plain string, only count beside one
@@ -27,8 +29,8 @@ pub enum Value {
     Rows(Box<Numbers>),
     /// A string that stands for its characters and escapes.
     String(Vec<u8>),
-    /// Hex in a string, or base64.
-    Encoded(Vec<u8>),
+    /// Hex in a string, or base64, with the name of that notation.
+    Encoded(Vec<u8>, &'static str),
     /// A string with an error, and the bytes that could be read.
     Invalid(Vec<u8>, PlacedError),
     /// A variable, a call or a calculation.
@@ -50,7 +52,15 @@ pub enum Link {
 
 impl Literal {
     pub fn new(at: usize, value: Value) -> Literal {
-        Literal { at, value, link: Link::Apart, is_anchor: false, is_marked: false, notes: Vec::new() }
+        Literal {
+            at,
+            end: at,
+            value,
+            link: Link::Apart,
+            is_anchor: false,
+            is_marked: false,
+            notes: Vec::new(),
+        }
     }
 
     pub fn begins_request(&self) -> bool {
@@ -64,7 +74,7 @@ impl Literal {
     pub fn bytes(&self) -> &[u8] {
         match &self.value {
             Value::List(numbers) | Value::Rows(numbers) => numbers.bytes(),
-            Value::String(bytes) | Value::Encoded(bytes) | Value::Invalid(bytes, _) => bytes,
+            Value::String(bytes) | Value::Encoded(bytes, _) | Value::Invalid(bytes, _) => bytes,
             Value::Unknown | Value::Omission => &[],
         }
     }

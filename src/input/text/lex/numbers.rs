@@ -4,6 +4,8 @@
 //! its numbers are known, and they decide together.
 
 use super::hex;
+use super::widths::Widths;
+use crate::input::text::decoded::HEX;
 use crate::input::text::language::is_suffix;
 use crate::input::text::place::{Piece, PlacedError};
 use crate::input::text::wholeness::begins_request;
@@ -92,6 +94,7 @@ pub struct Numbers {
     single: Option<PlacedError>,
     /// The position of the first number that may be octal.
     ambiguous: Option<usize>,
+    widths: Widths,
 }
 
 /// The bytes in one interpretation, and the first number that is not valid in it.
@@ -101,11 +104,18 @@ pub struct Reading {
     pub error: Option<PlacedError>,
     /// The position of a number that was read as decimal, but may be octal.
     pub ambiguous: Option<usize>,
+    /// The name of the notation.
+    pub notation: &'static str,
 }
 
 impl Numbers {
     /// Appends a number. `is_octal` is whether a leading zero means octal.
     pub fn push(&mut self, word: Piece<'_>, is_octal: bool) {
+        /// Longer numbers after `0x` are no integers, but bytes as Go's `%#x` prints them.
+        const WIDEST_INTEGER: usize = "0x".len() + 16;
+        let word =
+            if word.text.len() > WIDEST_INTEGER && word.text.starts_with("0x") { word.skip(2) } else { word };
+        self.widths.add(word.text, self.hex.bytes.len());
         self.count += 1;
         let mut number = Number::parse(word.text);
         if let Some(number) = number.as_mut().filter(|number| number.is_ambiguous()) {
@@ -160,6 +170,7 @@ impl Numbers {
     pub fn push_bytes(&mut self, bytes: &[u8]) {
         self.count += 1;
         self.marked += 1;
+        self.widths.add_other();
         self.source.bytes.extend_from_slice(bytes);
         self.hex.bytes.extend_from_slice(bytes);
     }
@@ -171,6 +182,7 @@ impl Numbers {
             bytes.extend(repeated.repeat(times));
         }
         self.count += times;
+        self.widths.add_other();
     }
 
     pub fn fail(&mut self, error: PlacedError) {
@@ -206,13 +218,16 @@ impl Numbers {
             self.lettered > 0 || (self.padded > 0 && self.odd == 0)
         };
         if !is_hex {
-            return Reading { ambiguous: self.ambiguous, ..self.source };
+            return Reading { ambiguous: self.ambiguous, notation: "a list of numbers", ..self.source };
         }
         // Rust's `{:x?}` pads no number. Among padded ones, a single digit is damage.
         if self.padded > 0 || (is_row && is_short) {
             self.hex.error = self.hex.error.into_iter().chain(self.single).min_by_key(|error| error.at);
         }
-        self.hex
+        if self.hex.error.is_none() {
+            self.hex.bytes = self.widths.correct(self.hex.bytes);
+        }
+        Reading { notation: if is_row { HEX } else { "a list of numbers in hex" }, ..self.hex }
     }
 }
 

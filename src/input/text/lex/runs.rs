@@ -5,7 +5,7 @@
 use super::literal::{Link, Literal, Value};
 use super::numbers::Reading;
 use super::{is_binary_data, is_text};
-use crate::input::text::decoded::Found;
+use crate::input::text::decoded::{Found, MIXED};
 use crate::input::text::packets::link_type;
 use crate::input::text::place::PlacedError;
 use crate::input::text::wholeness::{Frames, frames, groups, is_whole};
@@ -45,7 +45,7 @@ pub fn join(literals: Vec<Literal>, are_alone: bool) -> Vec<Run> {
     let mut chain: Vec<Literal> = Vec::new();
     for mut literal in literals {
         literal.is_anchor |=
-            are_alone && matches!(literal.value, Value::List(_) | Value::Rows(_) | Value::Encoded(_));
+            are_alone && matches!(literal.value, Value::List(_) | Value::Rows(_) | Value::Encoded(..));
         if literal.link == Link::Apart {
             push_chain(std::mem::take(&mut chain), &mut runs);
         }
@@ -119,9 +119,13 @@ impl Run {
                 self.found.may_continue = true;
                 numbers.finish(true)
             }
-            Value::String(bytes) | Value::Encoded(bytes) => Reading { bytes, ..Reading::default() },
-            Value::Invalid(bytes, error) => Reading { bytes, error: Some(error), ambiguous: None },
+            Value::String(bytes) => Reading { bytes, notation: "a string", ..Reading::default() },
+            Value::Encoded(bytes, notation) => Reading { bytes, notation, ..Reading::default() },
+            Value::Invalid(bytes, error) => Reading { bytes, error: Some(error), ..Reading::default() },
         };
+        self.found.end = literal.end;
+        self.found.notation =
+            if is_first || self.found.notation == reading.notation { reading.notation } else { MIXED };
         self.values += values;
         self.error = self.error.take().or(reading.error);
         self.ambiguous = self.ambiguous.or(reading.ambiguous);
@@ -177,6 +181,10 @@ pub fn complete(runs: Vec<Run>) -> Vec<Run> {
         let Some(mut first) = runs.next() else { break };
         for next in runs.by_ref().take(count - 1) {
             first.found.bytes.extend(next.found.bytes);
+            first.found.end = next.found.end;
+            if first.found.notation != next.found.notation {
+                first.found.notation = MIXED;
+            }
             first.found.notes.extend(next.found.notes);
             first.found.cut = first.found.cut.or(next.found.cut);
             first.error = first.error.or(next.error);

@@ -8,10 +8,12 @@ mod lists;
 mod rows;
 mod strings;
 
+pub use self::rows::is_table;
 use super::literal::{Link, Literal, Value};
 use super::tokens::{Bracket, Comments, Kind, Token, Tokens};
 use super::trivia::{is_decoder, is_writer, split_path};
 use crate::input::text::language::{Dialect, Meaning, meaning};
+use crate::input::text::limits::TextLimits;
 use crate::input::text::place::{Piece, PlacedError};
 
 /// The literals of a text.
@@ -22,16 +24,19 @@ pub struct Scan {
     pub words: usize,
     /// Whether a string may have other bytes in another dialect.
     pub is_ambiguous: bool,
-    /// The error if repetitions exceed their limit.
+    /// The error if a limit is exceeded.
     pub error: Option<PlacedError>,
 }
 
 /// Finds the literals of a text. Without a `dialect`, each string is read in its most likely one.
-pub fn scan(text: &str, comments: Comments, dialect: Option<Dialect>) -> Scan {
+pub fn scan(text: &str, comments: Comments, dialect: Option<Dialect>, limits: TextLimits) -> Scan {
     let mut scanner = Scanner {
         tokens: Tokens::new(Piece::whole(text), comments),
         comments,
         dialect,
+        is_table: is_table(text),
+        limits,
+        notes: 0,
         scan: Scan::default(),
         previous: None,
         between: Between::Other,
@@ -114,6 +119,11 @@ struct Scanner<'a> {
     tokens: Tokens<'a>,
     comments: Comments,
     dialect: Option<Dialect>,
+    /// See [`is_table`].
+    is_table: bool,
+    limits: TextLimits,
+    /// The number of notes that were added to literals after their start. They take as much memory as values.
+    notes: usize,
     scan: Scan,
     /// The token before the current one.
     previous: Option<Token<'a>>,
@@ -143,11 +153,23 @@ struct Scanner<'a> {
 
 impl<'a> Scanner<'a> {
     fn all(&mut self) {
-        while let Some(token) = self.tokens.next() {
-            if !self.elements(token) && !self.remark(token) {
+        while self.scan.error.is_none()
+            && let Some(token) = self.tokens.next()
+        {
+            if !self.row_with_characters(token) && !self.elements(token) && !self.remark(token) {
                 self.token(token);
             }
             self.previous = Some(token);
+            if self.between == Between::Nothing
+                && let Some(last) = self.scan.literals.last_mut()
+            {
+                last.end = self.tokens.taken_until;
+            }
+            if let Err(limit) =
+                self.limits.check_values(self.scan.literals.len() + self.notes, token.piece.at)
+            {
+                self.scan.error = Some(limit);
+            }
         }
     }
 
@@ -193,6 +215,7 @@ impl<'a> Scanner<'a> {
 
     fn push_linked(&mut self, mut literal: Literal, link: Link) {
         literal.link = link;
+        literal.end = self.tokens.taken_until;
         if link == Link::Apart {
             self.drop_after(self.kept.max(self.scope.start));
         }
@@ -537,6 +560,7 @@ impl<'a> Scanner<'a> {
             Some(last) if is_attached => {
                 let message = "this is not evaluated; the bytes are decoded as they are written";
                 last.notes.push(PlacedError::new(token.piece.at, message));
+                self.notes += 1;
             }
             _ => self.interrupt(token),
         }

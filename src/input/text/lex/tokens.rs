@@ -90,6 +90,8 @@ pub struct Tokens<'a> {
     comments: Comments,
     /// The token that `next` returns. `rest` begins after it.
     ahead: Option<Token<'a>>,
+    /// The end of the token that `next` has returned last.
+    pub taken_until: usize,
     is_in_binary: bool,
     /// The positions up to which a search has failed. Repeating it would take quadratic time.
     no_quote_until: [usize; 3],
@@ -102,6 +104,7 @@ impl<'a> Iterator for Tokens<'a> {
 
     fn next(&mut self) -> Option<Token<'a>> {
         let token = self.ahead?;
+        self.taken_until = token.piece.end();
         self.ahead = self.read_token();
         Some(token)
     }
@@ -114,6 +117,7 @@ impl<'a> Tokens<'a> {
             rest: text,
             comments,
             ahead: None,
+            taken_until: text.at,
             is_in_binary: false,
             no_quote_until: [0; 3],
             no_base64_until: 0,

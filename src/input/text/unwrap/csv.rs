@@ -3,6 +3,7 @@
 use super::record::{self, Field};
 use super::time::{self, has_shape};
 use super::{Line, head};
+use crate::input::text::limits::Room;
 
 /// The first line of a table.
 struct Header {
@@ -18,7 +19,7 @@ struct Row {
 }
 
 /// Replaces the rows of a table by their messages. Returns whether there was one.
-pub(super) fn unquote(lines: &mut Vec<Line<'_>>) -> bool {
+pub(super) fn unquote(lines: &mut Vec<Line<'_>>, room: &mut Room) -> bool {
     /// A title and empty rows can precede the table.
     const FIRST_LINES: usize = 5;
     let first = || lines.iter().take(FIRST_LINES).enumerate();
@@ -26,6 +27,11 @@ pub(super) fn unquote(lines: &mut Vec<Line<'_>>) -> bool {
         .find_map(|(index, line)| Some((index + 1, Header::of(&line.text)?)))
         .or_else(|| first().find_map(|(index, line)| Some((index, Header::for_row(&line.text)?))));
     let Some((start, header)) = table else { return false };
+    // Separators in quotes count too, so this is the most that the cells can take.
+    let cells = lines[start..].iter().map(|line| line.text.matches(header.separator).count() + 1).sum();
+    if !room.take_fields(cells, 0) {
+        return false;
+    }
     let mut rows = lines.split_off(start).into_iter().peekable();
     if !header.names.is_empty() {
         lines.pop();
@@ -43,7 +49,7 @@ pub(super) fn unquote(lines: &mut Vec<Line<'_>>) -> bool {
         let fields = header.fields(row);
         if let Some(message) = record::message(&fields) {
             line.text = "".into();
-            record::push_lines(line, fields, Some(message), lines);
+            record::push_lines(line, fields, Some(message), lines, room);
             is_changed = true;
         } else {
             lines.push(line);

@@ -6,6 +6,7 @@
 
 use super::record::{self, Field};
 use super::{Line, head};
+use crate::input::text::limits::Room;
 use crate::input::text::place::PlacedError;
 
 /// The maximum nesting. The text from there on stays as it is.
@@ -22,10 +23,11 @@ struct Parser<'t> {
     rest: &'t str,
     /// In the order of their starts.
     records: Vec<Record>,
+    room: &'t mut Room,
 }
 
 /// Replaces records by their messages. Returns whether there were any.
-pub(super) fn unquote(lines: &mut Vec<Line<'_>>, notes: &mut Vec<PlacedError>) -> bool {
+pub(super) fn unquote(lines: &mut Vec<Line<'_>>, notes: &mut Vec<PlacedError>, room: &mut Room) -> bool {
     if !lines.iter().any(|line| line.text.contains(['"', '='])) {
         return false;
     }
@@ -34,7 +36,7 @@ pub(super) fn unquote(lines: &mut Vec<Line<'_>>, notes: &mut Vec<PlacedError>) -
     while !rest.as_slice().is_empty() {
         let length = lines_of_document(rest.as_slice());
         let mut document: Vec<Line<'_>> = rest.by_ref().take(length).collect();
-        if unquote_document(&document, lines, notes) {
+        if unquote_document(&document, lines, notes, room) {
             is_changed = true;
         } else {
             lines.append(&mut document);
@@ -62,6 +64,7 @@ fn unquote_document<'a>(
     document: &[Line<'a>],
     lines: &mut Vec<Line<'a>>,
     notes: &mut Vec<PlacedError>,
+    room: &mut Room,
 ) -> bool {
     let joined;
     let text: &str = match document {
@@ -71,7 +74,7 @@ fn unquote_document<'a>(
             &joined
         }
     };
-    let Some((before, parser, is_complete)) = parse(text) else { return false };
+    let Some((before, parser, is_complete)) = parse(text, room) else { return false };
     let has_usual_name = |found: &Record| {
         found.fields.iter().any(|field| field.text.is_some() && record::is_message_name(field.name()))
     };
@@ -108,7 +111,7 @@ fn unquote_document<'a>(
             let note = "journalctl has left out long lines, first this one; export the log again with --all";
             add_note(notes, place(at, "").at, note);
         } else if message.is_some() || !before.is_empty() || fields.iter().any(Field::may_be_bytes) {
-            record::push_lines(place(at, std::mem::take(&mut before)), fields, message, lines);
+            record::push_lines(place(at, std::mem::take(&mut before)), fields, message, lines, parser.room);
         }
     }
     let end = text.len() - parser.rest.len();
@@ -137,11 +140,11 @@ fn is_single_record(text: &str) -> bool {
 
 /// Parses the structure in a text. Returns the text before it, the result, and whether it has reached its
 /// end.
-fn parse(text: &str) -> Option<(&str, Parser<'_>, bool)> {
+fn parse<'t>(text: &'t str, room: &'t mut Room) -> Option<(&'t str, Parser<'t>, bool)> {
     /// After other text, a shorter object can be the characters of a dump.
     const MIN_OBJECT: usize = 40;
     let start = text.trim_start();
-    let mut parser = Parser { text, rest: start, records: vec![Record { at: 0, fields: Vec::new() }] };
+    let mut parser = Parser { text, rest: start, records: vec![Record { at: 0, fields: Vec::new() }], room };
     let inner = start.trim_start_matches(['[', '{', ' ', '\t', '\n']);
     let opening = &start[..start.len() - inner.len()];
     let has_key = quoted_length(inner).is_some_and(|length| inner[length..].trim_start().starts_with(':'));
@@ -224,7 +227,7 @@ fn unescape(content: &str, is_cut: bool) -> Option<String> {
     Some(text + rest)
 }
 
-/// The methods return `None` where the text ends or is invalid. `record` is the index of the one that gets
+/// The methods return `None` where the text ends, is invalid or has no more room. `record` is the index of the one that gets
 /// the fields.
 impl Parser<'_> {
     fn skip(&mut self, sign: char) -> bool {
@@ -287,6 +290,9 @@ impl Parser<'_> {
             if has_fields {
                 self.value(path, record, depth)?;
             } else {
+                if !self.room.take_lines(1) {
+                    return None;
+                }
                 self.records.push(Record { at: self.text.len() - self.rest.len(), fields: Vec::new() });
                 self.value("", self.records.len() - 1, depth)?;
             }
@@ -297,6 +303,9 @@ impl Parser<'_> {
 
     /// Reads a string, a list of numbers, or a word up to one of `ends`.
     fn scalar(&mut self, path: &str, record: usize, ends: &[char]) -> Option<()> {
+        if !self.room.take_fields(1, path.len()) {
+            return None;
+        }
         let is_string = self.rest.starts_with(['"', '\'']);
         let length = if is_string {
             quoted_length(self.rest)

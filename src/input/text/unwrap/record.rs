@@ -2,6 +2,8 @@
 
 use super::time::{self, LogTime};
 use super::{Line, head};
+use crate::input::text::dump;
+use crate::input::text::limits::Room;
 
 /// The names of the field with the message, in lower case. The first that a record has counts.
 const MESSAGES: [&str; 15] = [
@@ -50,7 +52,12 @@ impl Field {
         self.text.as_deref().unwrap_or(&self.literal)
     }
 
-    /// Whether it is a list of numbers, a string with escapes, hex or base64, unless it is a time or an id.
+    /// Its text, if that has the rows of a dump.
+    pub(super) fn dump(&self) -> Option<&str> {
+        self.text.as_deref().filter(|text| text.contains(' ') && dump::is_in(text))
+    }
+
+    /// Whether it is a list of numbers, a string with escapes, hex, base64 or a dump, unless it is a time or an id.
     pub(super) fn may_be_bytes(&self) -> bool {
         const MIN_HEX: usize = 8;
         const MIN_BASE64: usize = 24;
@@ -60,10 +67,11 @@ impl Field {
         }
         let Some(text) = &self.text else { return self.literal.starts_with(['[', '"', '\'']) };
         let is_hex = text.bytes().all(|byte| byte.is_ascii_hexdigit() || b" ,:x[]".contains(&byte));
-        let is_base64 = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+/=".contains(&byte));
+        let is_base64 = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+/=\r\n".contains(&byte));
         (is_hex && text.len() >= MIN_HEX)
             || (is_base64 && (text.starts_with("AA") || text.len() >= MIN_BASE64))
             || text.contains("\\x")
+            || self.dump().is_some()
     }
 
     fn time(&self) -> Option<LogTime> {
@@ -113,6 +121,7 @@ pub(super) fn push_lines<'a>(
     mut fields: Vec<Field>,
     message: Option<usize>,
     lines: &mut Vec<Line<'a>>,
+    room: &mut Room,
 ) {
     let message = message.map(|index| fields.remove(index));
     let text = message.as_ref().map_or("", Field::value);
@@ -124,7 +133,11 @@ pub(super) fn push_lines<'a>(
     // Those of an outer record may have the bytes, or what a reader needs.
     fields.append(&mut outer.fields);
     let text = without_colors(&format!("{}{text}", std::mem::take(&mut outer.text)));
-    for (index, part) in text.trim_end_matches(['\r', '\n']).split('\n').enumerate() {
+    let text = text.trim_end_matches(['\r', '\n']);
+    if !room.take_lines(text.matches('\n').count()) {
+        return;
+    }
+    for (index, part) in text.split('\n').enumerate() {
         lines.push(Line {
             text: part.trim_end_matches('\r').to_owned().into(),
             fields: std::mem::take(&mut fields),

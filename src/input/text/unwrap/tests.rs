@@ -1,5 +1,9 @@
 use super::*;
 
+fn unwrap(text: &str) -> Unwrapped<'_> {
+    super::unwrap(text, TextLimits::default()).unwrap()
+}
+
 fn joined(text: &str) -> String {
     unwrap(text).joined().text.into_owned()
 }

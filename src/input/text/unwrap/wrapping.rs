@@ -7,6 +7,7 @@
 use std::collections::HashSet;
 
 use super::{Line, prefix};
+use crate::input::text::dump;
 
 /// No terminal and no limit is narrower, in characters.
 const MIN_WIDTH: usize = 40;
@@ -80,7 +81,7 @@ fn is_wrapped(lines: &[Line<'_>], margin: usize, starts: &Starts) -> bool {
         let used = width(&line.text);
         let is_full =
             used == margin || (line.text.ends_with(' ') && is_break_needed(used, &next.text, margin));
-        if !is_full || starts.has(&next.text) {
+        if !is_full || starts.has(&next.text) || dump::is_row_with_characters(&line.text) {
             string = OpenString::default();
             continue;
         }

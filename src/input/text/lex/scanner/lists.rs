@@ -7,7 +7,7 @@ use crate::input::text::lex::hex;
 use crate::input::text::lex::literal::{Link, Literal, Value};
 use crate::input::text::lex::numbers::{Number, Numbers};
 use crate::input::text::lex::tokens::{Bracket, Kind, Token};
-use crate::input::text::place::PlacedError;
+use crate::input::text::place::{Piece, PlacedError};
 
 impl<'a> Scanner<'a> {
     pub(super) fn number(&mut self, token: Token<'a>) {
@@ -116,6 +116,17 @@ impl<'a> Scanner<'a> {
             && self.scan.literals.last().is_some_and(is_plain)
     }
 
+    /// Adds a string such as `'0x1f'` to a list of them. Returns whether it is one.
+    pub(super) fn quoted_byte(&mut self, token: Token<'a>, content: Piece<'a>) -> bool {
+        let is_byte = content.text.len() <= 4
+            && content.text.strip_prefix("0x").is_some_and(|digits| u8::from_str_radix(digits, 16).is_ok());
+        if !is_byte || !(self.is_in_list() || self.tokens.next_is(Kind::Comma)) {
+            return false;
+        }
+        self.add_to_list(Token { piece: content, ..token }, false, &|numbers| numbers.push(content, false));
+        true
+    }
+
     /// Adds a character or a segment of a binary. It `is_certain` if it cannot be anything but bytes.
     pub(super) fn push_bytes(&mut self, token: Token<'a>, bytes: &[u8], is_certain: bool) {
         self.add_to_list(token, is_certain, &|numbers| numbers.push_bytes(bytes));
@@ -200,7 +211,7 @@ impl<'a> Scanner<'a> {
         match &mut last.value {
             Value::List(numbers) => numbers.repeat(is_all, times),
             Value::Rows(numbers) => numbers.repeat(false, times),
-            Value::String(bytes) | Value::Encoded(bytes) if is_all || bytes.len() == 1 => {
+            Value::String(bytes) | Value::Encoded(bytes, _) if is_all || bytes.len() == 1 => {
                 *bytes = bytes.repeat(times)
             }
             _ => self.push_linked(Literal::new(token.piece.at, Value::Unknown), Link::Joined),

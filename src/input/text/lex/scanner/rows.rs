@@ -7,6 +7,7 @@
 //! The difficulty is that decimal numbers in the words beside them are valid hex.
 
 use super::{Between, Scanner};
+use crate::input::text::dump::is_picture;
 use crate::input::text::lex::hex;
 use crate::input::text::lex::literal::{Link, Literal, Value};
 use crate::input::text::lex::numbers::{Number, Numbers};
@@ -62,6 +63,38 @@ impl<'a> Scanner<'a> {
             return self.interrupt(first);
         }
         let words = self.words_of_row(first);
+        self.add_row(first, &words);
+    }
+
+    /// Reads a line that has bytes and then their characters, which must not be taken for tokens. Returns whether
+    /// one begins with the token.
+    pub(super) fn row_with_characters(&mut self, first: Token<'a>) -> bool {
+        /// No tool prints more bytes in a row.
+        const LONGEST: usize = 64;
+        if !first.starts_line || first.piece.text.len() != 2 || self.scope.bracket.is_some() {
+            return false;
+        }
+        let line = self.tokens.rest_of_line(first.piece.at);
+        let mut words = Vec::new();
+        let mut bytes = Vec::new();
+        for word in line.words().take(LONGEST) {
+            if word.text.len() != 2 || hex::push_group(word, &mut bytes).is_err() {
+                break;
+            }
+            words.push(word);
+            let after = line.skip(word.end() - line.at).text;
+            // Three dots close to the bytes are an omission.
+            let is_apart = after.starts_with("  ") && after.trim_end() != "  ...";
+            if is_apart && !after.trim().is_empty() && is_picture(after, &bytes) {
+                self.tokens.skip_line(first);
+                self.add_row(first, &words);
+                return true;
+            }
+        }
+        false
+    }
+
+    fn add_row(&mut self, first: Token<'a>, words: &[Piece<'a>]) {
         let mut numbers = Numbers::default();
         words.iter().take(64).for_each(|word| numbers.push(*word, false));
         let remark = self.tokens.peek_in_line().filter(|next| next.kind != Kind::Omission);
@@ -121,8 +154,13 @@ impl<'a> Scanner<'a> {
 
     /// Whether a number belongs to the words before a row: an index, an offset, a count or a name.
     fn is_label(&self, token: Token<'a>) -> bool {
-        let Some(next) = self.tokens.peek_in_line() else { return false };
         let text = token.piece.text;
+        match column_of_bytes(self.tokens.after(token.piece.at).text) {
+            Some(Column::Filled) => return true,
+            Some(Column::Empty) if self.is_table => return true,
+            _ => {}
+        }
+        let Some(next) = self.tokens.peek_in_line() else { return false };
         let is_before_row = || self.tokens.second().is_some_and(|second| second.kind == Kind::Number);
         let follows_bar = self.previous.is_some_and(|previous| previous.kind == Kind::Bar);
         match next.kind {
@@ -204,6 +242,10 @@ impl<'a> Scanner<'a> {
             if !is_group {
                 break;
             }
+            if words.len() == self.limits.words_in_row() {
+                self.scan.error = Some(self.limits.too_many_words(word.piece.at));
+                break;
+            }
             words.push(word.piece);
             self.tokens = ahead;
         }
@@ -260,6 +302,7 @@ impl<'a> Scanner<'a> {
                 if literal.is_anchor {
                     let at = self.tokens.peek().map_or(literal.at, |remark| remark.piece.at);
                     literal.notes.push(PlacedError::new(at, "the number before this is not read as a byte"));
+                    self.notes += 1;
                 }
                 false
             }
@@ -291,16 +334,17 @@ impl<'a> Scanner<'a> {
         }
         let is_byte =
             |word: &Piece<'_>| word.text.len() == 2 && hex::is_group(word.text) && !is_english(word.text);
-        let words: Vec<Piece<'_>> = line.words().collect();
-        let has_zero = |pair: &[Piece<'_>]| pair.iter().any(|word| word.text.starts_with('0'));
-        let are_letters = words.len() > 2
-            && words.iter().take(3).all(|word| {
-                let letter = word.text.trim_matches('\'');
-                letter.len() == 1 && letter.starts_with(char::is_alphabetic)
-            });
+        let has_zero = |pair: &[Piece<'_>; 2]| pair.iter().any(|word| word.text.starts_with('0'));
+        let is_letter = |word: &Piece<'_>| {
+            let letter = word.text.trim_matches('\'');
+            letter.len() == 1 && letter.starts_with(char::is_alphabetic)
+        };
+        let are_letters = line.words().take(3).filter(is_letter).count() == 3;
         let is_announced =
             matches!(remark.kind, Kind::String { content, .. } if self.is_announced(content.text.len()));
-        let pair = words.windows(2).find(|pair| pair.iter().all(is_byte) && has_zero(pair));
+        let mut pairs = line.words().zip(line.words().skip(1)).map(<[Piece<'_>; 2]>::from);
+        let pair = pairs.find(|pair| pair.iter().all(is_byte) && has_zero(pair));
+        self.notes += usize::from(pair.is_some() || are_letters || is_announced);
         if let Some(literal) = self.scan.literals.last_mut() {
             if let Some(pair) = pair {
                 literal
@@ -346,6 +390,42 @@ fn is_remark(row: &[Piece<'_>], word: Token<'_>, after: Option<Token<'_>>, is_ap
         return is_apart || !is_hex || after.is_some_and(is_unit);
     }
     is_apart && (!is_hex || repeats_value())
+}
+
+/// Whether a text has bytes in a column after numbers.
+pub fn is_table(text: &str) -> bool {
+    text.contains('\t') && text.lines().any(|line| column_of_bytes(line) == Some(Column::Filled))
+}
+
+/// The cell for bytes in a row of a table.
+#[derive(PartialEq, Eq)]
+enum Column {
+    Filled,
+    Empty,
+}
+
+/// Finds the cell for bytes after a number, in a line whose cells are separated by tabs, as those of
+/// `tshark -T fields` are. The line is at the start of the text.
+fn column_of_bytes(text: &str) -> Option<Column> {
+    /// Only the start of the line is searched, which keeps the time linear.
+    const SEARCHED: usize = 160;
+    /// The digits of a request header. Shorter hex can be a field among others.
+    const SHORTEST: usize = 20;
+    let digits = text.bytes().take(SEARCHED).take_while(u8::is_ascii_digit).count();
+    if digits == 0 || !text[digits..].starts_with('\t') || !is_count(&text[..digits]) {
+        return None;
+    }
+    let start = &text.as_bytes()[..text.len().min(SEARCHED)];
+    let line = start.split(|byte| matches!(byte, b'\r' | b'\n')).next()?;
+    let is_bytes = |cell: &[u8]| {
+        cell.get(..SHORTEST)
+            .is_some_and(|start| start.iter().all(|byte| byte.is_ascii_hexdigit() || *byte == b':'))
+    };
+    if line.split(|byte| *byte == b'\t').any(is_bytes) {
+        Some(Column::Filled)
+    } else {
+        (line.ends_with(b"\t") && line.len() < SEARCHED).then_some(Column::Empty)
+    }
 }
 
 /// Whether a word is a number as people and programs write counts, ports and versions.

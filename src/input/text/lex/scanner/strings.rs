@@ -1,6 +1,8 @@
 //! Strings: of bytes, of hex, of base64, or of other text that has bytes in it.
 
 use super::{Between, Role, Scanner};
+use crate::input::text::assertion::dots_in_middle;
+use crate::input::text::decoded::HEX;
 use crate::input::text::language::{COMMON, Wide, dialect_of};
 use crate::input::text::lex::escapes::{Unescaped, is_numeric, unescape};
 use crate::input::text::lex::literal::{Link, Literal, Value};
@@ -8,6 +10,7 @@ use crate::input::text::lex::tokens::{Bracket, Kind, Token, Tokens};
 use crate::input::text::lex::trivia::enclosed;
 use crate::input::text::lex::{base64, hex, is_binary_data};
 use crate::input::text::place::{Piece, PlacedError};
+use crate::input::text::wholeness::frames;
 
 /// Arguments that say how a string becomes bytes.
 const ENCODINGS: [&str; 9] =
@@ -23,7 +26,7 @@ impl<'a> Scanner<'a> {
         // Debuggers print a number and then its character.
         let is_repetition =
             follows(Kind::Number) && !token.starts_line && opening == "'" && content.text.len() <= 4;
-        if is_option || is_repetition {
+        if is_option || is_repetition || self.quoted_byte(token, content) {
             return;
         }
         let is_key = self.tokens.peek_in_line().is_some_and(|next| next.kind == Kind::Colon);
@@ -50,7 +53,7 @@ impl<'a> Scanner<'a> {
         }
         // Among strings of hex, an argument that is not hex is yet to be encoded.
         let follows_hex =
-            self.scan.literals.last().is_some_and(|last| matches!(last.value, Value::Encoded(_)));
+            self.scan.literals.last().is_some_and(|last| matches!(last.value, Value::Encoded(..)));
         if self.scope.is_encoded && self.between == Between::Operator && follows_hex {
             return self.unknown(token);
         }
@@ -70,6 +73,13 @@ impl<'a> Scanner<'a> {
         }
         if !(is_marked || is_announced || self.link() == Link::Joined) && self.enter(content) {
             return;
+        }
+        if string.numeric > 0
+            && frames(&string.bytes).missing.is_some()
+            && let Some(head) = before_omission(content)
+        {
+            self.string(Token { kind: Kind::String { opening, content: head, is_closed: true }, ..token });
+            return self.push_linked(Literal::new(head.end(), Value::Omission), Link::Joined);
         }
         let mut literal = self.literal_of(token, content, string);
         literal.is_marked = is_marked;
@@ -172,7 +182,7 @@ impl<'a> Scanner<'a> {
             || begins_tuple
             || self.kept < self.scan.literals.len();
         let continues = !is_first
-            && last.is_some_and(|last| matches!(last.value, Value::Encoded(_)))
+            && last.is_some_and(|last| matches!(last.value, Value::Encoded(..)))
             && self.scope.start < self.scan.literals.len();
         let tail = self.tail(token);
         let names_encoding = |name: &str| {
@@ -186,12 +196,20 @@ impl<'a> Scanner<'a> {
         // PostgreSQL has one `\x` before all digits.
         let digits =
             content.text.strip_prefix("\\x").filter(|digits| digits.len() >= 8 && hex::is_group(digits));
-        let is_long = content.text.len() >= 24;
+        let is_line_of_base64 = content.text.starts_with("AAAA") && content.text.ends_with("\\n");
+        let is_long = content.text.len() >= 24 || is_line_of_base64;
         let is_possible = is_named || ((is_first || continues) && (!is_text || is_long));
-        if !is_possible || (content.text.contains('\\') && digits.is_none()) {
+        if !is_possible {
             return false;
         }
         let mut text = digits.unwrap_or(content.text).to_owned();
+        // Encoders wrap their output, and end it with a line break.
+        if is_long || is_named {
+            text = text.replace("\\n", "").replace("\\r", "");
+        }
+        if text.contains('\\') {
+            return false;
+        }
         let ahead = self.joined_strings(&mut text);
         let uncut = text.trim_end_matches(['.', '…']);
         let is_cut = text.ends_with("...") || text.ends_with('…');
@@ -270,8 +288,8 @@ impl<'a> Scanner<'a> {
         let is_cut = self.tokens.peek_in_line().is_some_and(|next| next.kind == Kind::Omission);
         let start = base64::decode_start(token.piece.text).unwrap_or_default();
         let value = match base64::decode(token.piece.text) {
-            Ok(bytes) => Value::Encoded(bytes),
-            Err(_) if is_cut => Value::Encoded(start),
+            Ok(bytes) => Value::Encoded(bytes, base64::NAME),
+            Err(_) if is_cut => Value::Encoded(start, base64::NAME),
             Err(error) => Value::Invalid(start, PlacedError::new(token.piece.at + error.at, error.message)),
         };
         self.push(Literal { is_anchor: true, ..Literal::new(token.piece.at, value) });
@@ -298,22 +316,40 @@ fn interpolation(opening: &str, content: &str) -> Option<usize> {
     (is_name && (is_hex || (ends_in_escape && !is_announced))).then_some(before.len())
 }
 
+/// The start of a string of which a printer has replaced a part by dots: in its middle, or within an escape.
+fn before_omission(content: Piece<'_>) -> Option<Piece<'_>> {
+    const SHORTEST: usize = 24;
+    let middle = if content.text.len() >= SHORTEST { dots_in_middle(content.text) } else { None };
+    let head = content.split(middle.or_else(|| content.text.find("..."))?).0;
+    let escape = head.text.rfind('\\').filter(|at| !head.text[..*at].ends_with('\\'));
+    let cut_escape = escape.filter(|at| matches!(head.text.as_bytes()[at + 1..], [] | [b'x'] | [b'x', _]));
+    Some(head.split(cut_escape.or(middle)?).0)
+}
+
 /// Decodes hex or base64. Base64 must look like data, unless a function or an argument `names_base64`.
 fn decode(text: Piece<'_>, is_cut: bool, names_base64: bool) -> Option<Value> {
     let digits = text.text.bytes().filter(u8::is_ascii_hexdigit).count();
     let ends_in_half = is_cut && digits % 2 == 1 && text.text.is_ascii() && !text.text.contains('x');
     let whole = if ends_in_half { text.split(text.text.len() - 1).0 } else { text };
     let error = match hex::decode(whole) {
-        Ok(bytes) => return Some(Value::Encoded(bytes)),
+        Ok(bytes) => return Some(Value::Encoded(bytes, HEX)),
         Err(error) => error,
     };
+    // Test data can have the length of a string in hex, and its characters after a bar.
+    if let Some((length, characters)) = text.text.split_once('|')
+        && let Some(bytes) = hex::plain(length).filter(|bytes| bytes[0] == 0)
+    {
+        let is_announced = bytes.ends_with(&(characters.len() as u16).to_be_bytes());
+        let all = [&bytes, characters.as_bytes()].concat();
+        return Some(if is_announced { Value::Encoded(all, HEX) } else { Value::Invalid(all, error) });
+    }
     // Hex with a mistake is often valid base64.
     if text.text.starts_with("00") && digits >= 16 && digits * 8 >= text.text.replace(' ', "").len() * 7 {
         return Some(Value::Invalid(vec![0; digits / 2], error));
     }
     let bytes = if is_cut { base64::decode_start(text.text)? } else { base64::decode(text.text).ok()? };
     let is_data = is_binary_data(&bytes) && bytes.len() >= 8;
-    (!text.text.contains(' ') && (names_base64 || is_data)).then_some(Value::Encoded(bytes))
+    (!text.text.contains(' ') && (names_base64 || is_data)).then_some(Value::Encoded(bytes, base64::NAME))
 }
 
 /// Whether the last two digits of an escape are beyond ASCII.

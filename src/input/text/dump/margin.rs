@@ -1,0 +1,114 @@
+//! The offset at the start of a row, with the signs around it: `00000010:`, `|0010|`, `0x7ffe320 <buffer+8>:`.
+
+use crate::input::text::place::Piece;
+
+/// The maximum number of words in a log prefix. Rows after a longer prefix are not found.
+pub(super) const MAX_PREFIX: usize = 12;
+
+/// A word that can be the offset of a row.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Margin<'a> {
+    /// Its position, after the prefix of a log or an editor.
+    pub at: usize,
+    /// The width of the white space before it; 0 if other text precedes it.
+    pub indent: usize,
+    /// Whether other text precedes it.
+    pub is_behind: bool,
+    /// The digits of the offset.
+    pub offset: Piece<'a>,
+    /// Whether they follow `0x`.
+    pub is_prefixed: bool,
+    /// Whether a colon, a vertical line or a bracket sets it off.
+    pub is_marked: bool,
+    /// Whether it has the form of the offset that ends a dump, on a line of its own.
+    pub may_be_final: bool,
+    /// The rest of the line, with the white space that it begins with.
+    pub rest: Piece<'a>,
+}
+
+impl<'a> Margin<'a> {
+    /// The words of a line that can be an offset, from the left.
+    pub fn all(line: Piece<'a>) -> impl Iterator<Item = Margin<'a>> {
+        let start = line.trim_start();
+        let next_word = |rest: &Piece<'a>| Some(rest.skip(rest.text.find(char::is_whitespace)?).trim_start());
+        std::iter::successors(Some(start), next_word).take(MAX_PREFIX).filter_map(move |word| {
+            let is_behind = word.at > start.at;
+            let indent = if is_behind { 0 } else { start.at - line.at };
+            Some(Margin { indent, ..Margin::at(word, is_behind)? })
+        })
+    }
+
+    fn at(text: Piece<'a>, is_behind: bool) -> Option<Margin<'a>> {
+        let is_fenced = text.text.starts_with(['|', '│']);
+        let opened = skip_any(text, &['|', '│', '[', '(']).trim_start();
+        let is_prefixed = opened.text.starts_with("0x") || opened.text.starts_with("0X");
+        let mut digits = opened.skip(if is_prefixed { 2 } else { 0 });
+        let mut width = hex_width(digits);
+        // WinDbg separates the halves of an address.
+        if width == 8 && digits.text[width..].starts_with('`') {
+            digits = digits.skip(width + 1);
+            width = hex_width(digits);
+        }
+        if !(3..=16).contains(&width) {
+            return None;
+        }
+        let (offset, after) = digits.split(width);
+        let closed = skip_any(after, &['h', ']', ')']);
+        let named = after_symbol(closed);
+        let sign = named.trim_start();
+        let after_sign = skip_any(sign, &[':', '|', '│']);
+        let has_sign = after_sign.at > sign.at;
+        let is_marked = has_sign || is_fenced || closed.at > after.at;
+        Some(Margin {
+            at: text.at,
+            indent: 0,
+            is_behind,
+            offset,
+            is_prefixed,
+            is_marked,
+            may_be_final: !is_behind && width >= 6 && named.at == after.at && (is_fenced || !is_marked),
+            rest: if has_sign { after_sign } else { named },
+        })
+    }
+
+    /// The margin of another line that has the same shape.
+    pub fn like_in<'b>(&self, line: Piece<'b>) -> Option<Margin<'b>> {
+        let is_like = |other: &Margin<'_>| {
+            // An offset gets another digit when it outgrows its column.
+            let has_grown = other.width() == self.width() + 1 && other.offset.text.starts_with('1');
+            (other.width() == self.width() || has_grown)
+                && other.is_prefixed == self.is_prefixed
+                && other.is_marked == self.is_marked
+        };
+        Margin::all(line).take_while(|other| self.is_behind || !other.is_behind).find(is_like)
+    }
+
+    /// The number of digits of the offset.
+    pub fn width(&self) -> usize {
+        self.offset.text.len()
+    }
+
+    /// The offset, if its digits are valid in a base.
+    pub fn value(&self, base: u32) -> Option<u64> {
+        u64::from_str_radix(self.offset.text, base).ok()
+    }
+}
+
+fn hex_width(text: Piece<'_>) -> usize {
+    text.text.bytes().take_while(u8::is_ascii_hexdigit).count()
+}
+
+/// Skips one of the given characters.
+fn skip_any<'a>(text: Piece<'a>, any: &[char]) -> Piece<'a> {
+    let next = text.text.strip_prefix(any).unwrap_or(text.text);
+    text.skip(text.text.len() - next.len())
+}
+
+/// Skips the symbol of an address in debugger output: ` <buffer+8>`.
+fn after_symbol(text: Piece<'_>) -> Piece<'_> {
+    let symbol = text.text.strip_prefix(" <").and_then(|rest| rest.split_once('>'));
+    match symbol {
+        Some((name, rest)) if !name.contains(char::is_whitespace) => text.skip(text.text.len() - rest.len()),
+        _ => text,
+    }
+}
