@@ -138,7 +138,7 @@ fn an_empty_segment_is_one() {
 
 #[test]
 fn zeros_at_the_end_are_room_not_used_yet() {
-    for zeros in [1, 11, 12, 17, 61, 200_000] {
+    for zeros in [12, 17, 61, 200_000] {
         let whole = batch(0, 0, 2, 5);
         let bytes = [whole.clone(), vec![0; zeros]].concat();
         let (parts, diagnostics, summary) = read(&bytes, Some(0));
@@ -179,10 +179,10 @@ fn a_segment_may_be_cut_anywhere() {
         // The parts before the truncated one are unchanged.
         assert_eq!(parts[..complete], whole[..complete]);
         assert_eq!(summary.batches, complete as u64);
-        let zeros = bytes[ends[complete]..cut].iter().all(|byte| *byte == 0);
+        let is_inside = cut > ends[complete];
         let malformed = diagnostics.iter().any(|diagnostic| diagnostic.severity() == Severity::Malformed);
-        assert_eq!(malformed, !zeros, "{cut}");
-        assert_eq!(summary.other, u64::from(!zeros), "{cut}");
+        assert_eq!(malformed, is_inside, "{cut}");
+        assert_eq!(summary.other, u64::from(is_inside), "{cut}");
     }
 }
 

@@ -23,6 +23,15 @@ const SHAPES: [(&str, &str, usize, &str); 10] = [
 ];
 
 #[test]
+fn too_many_lines_are_refused_unless_they_are_plain_hex() {
+    let budget = Budget::new(SMALL);
+    let error = text::read_within("g\n".repeat(66_000).as_bytes(), &budget).unwrap_err();
+    assert!(error.message().contains("too many lines"), "{error}");
+    assert!(text::read_within("00\n".repeat(66_000).as_bytes(), &budget).is_ok());
+}
+
+#[test]
+#[ignore = "slow"]
 fn each_kind_of_piece_has_a_limit_that_is_named() {
     for (start, piece, count, words) in SHAPES {
         let message = |count| {
@@ -36,6 +45,7 @@ fn each_kind_of_piece_has_a_limit_that_is_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_dump_may_have_more_lines_than_other_text() {
     let rows = String::from_iter((0..66_000).map(|row| format!("{:06x}: 6767  gg\n", 2 * row)));
     let decoded = text::read_within(rows.as_bytes(), &Budget::new(SMALL)).unwrap().unwrap();

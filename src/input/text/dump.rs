@@ -23,6 +23,8 @@ pub(super) mod table;
 #[cfg(test)]
 mod tests;
 
+use self::cells::Notation;
+use self::margin::Margin;
 use self::row::Row;
 pub(super) use self::shown::is_picture;
 use self::table::{MIN_ADDRESS, Table};
@@ -70,12 +72,14 @@ pub(super) fn fills(text: &str, limits: TextLimits) -> bool {
     matches!(table::read(text, limits), Ok(Some(table)) if table.covered >= text.len() / 8 * 7)
 }
 
-/// Whether a line is a row with its column of characters, in which quotes and backslashes mean nothing.
+/// Whether a line is a row that shows its bytes as characters, among which quotes and backslashes mean nothing.
 pub(super) fn is_row_with_characters(line: &str) -> bool {
-    let has_characters = |row: Row<'_>| row.most >= 8 && shown::has_characters(&row);
-    margin::Margin::all(Piece::whole(line))
-        .filter_map(|margin| Row::in_notation(margin, cells::Notation::Hex))
-        .any(has_characters)
+    const FEWEST: usize = 8;
+    let long_row = |margin, notation| Row::in_notation(margin, notation).filter(|row| row.most >= FEWEST);
+    Margin::all(Piece::whole(line)).any(|margin| {
+        long_row(margin, Notation::Characters).is_some()
+            || long_row(margin, Notation::Hex).is_some_and(|row| shown::has_characters(&row))
+    })
 }
 
 fn sections(table: Table) -> Vec<Found> {

@@ -77,7 +77,7 @@ fn best_reading<'a>(margin: Margin<'a>, below: Piece<'a>) -> Option<PlacedRow<'a
     let bases: &[u32] = match margin.width() {
         _ if margin.is_prefixed => &[16],
         7 => &[8, 16, 10],
-        _ => &[16, 10, 8],
+        _ => &[16, 10],
     };
     let mut followers = None;
     let mut best: Option<(Agreement, PlacedRow<'a>)> = None;
@@ -144,7 +144,7 @@ fn agreement(first: PlacedRow<'_>, followers: &[Follower<'_>]) -> Agreement {
         };
         agreement.score += if follower.follows_star {
             usize::from(step.is_multiple_of(last.row.full_length()))
-        } else if step == last.row.most {
+        } else if step == last.row.most || (next.row.most == 0 && last.row.is_padded(step)) {
             3
         } else if last.row.end_before(&next.row, step).is_some() {
             1

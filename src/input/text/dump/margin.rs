@@ -57,7 +57,9 @@ impl<'a> Margin<'a> {
         let named = after_symbol(closed);
         let sign = named.trim_start();
         let after_sign = skip_any(sign, &[':', '|', '│']);
-        let has_sign = after_sign.at > sign.at;
+        // `od -c` prints the character of its first cell there.
+        let is_cell = matches!(width, 6 | 7) && sign.at == after.at + 3;
+        let has_sign = after_sign.at > sign.at && !is_cell;
         let is_marked = has_sign || is_fenced || closed.at > after.at;
         Some(Margin {
             at: text.at,

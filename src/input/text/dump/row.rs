@@ -170,11 +170,22 @@ impl<'a> Row<'a> {
         }
         let (found, end) = self.ends().find(|(found, _)| *found >= count)?;
         if found > count {
-            // The last word is padded, and the final offset says how many of its bytes count.
-            let is_padded = next.most == 0 && found == self.most && self.cell_size() > 1;
-            return is_padded.then_some(end);
+            return (next.most == 0 && self.is_padded(count)).then_some(end);
         }
         (count == self.most || self.is_apart(end) || is_picture_after(self, count, end)).then_some(end)
+    }
+
+    /// Whether it can have `count` bytes and then zeros that fill its last word, as the last row of od has.
+    pub(super) fn is_padded(&self, count: usize) -> bool {
+        let Some(last) = self.cells().last() else { return false };
+        let padding = self.most.saturating_sub(count);
+        if !(1..last.size()).contains(&padding) {
+            return false;
+        }
+        let mut word = Vec::new();
+        last.push(&mut word);
+        let zeros = vec![0; padding];
+        word.starts_with(&zeros) || word.ends_with(&zeros)
     }
 
     /// Whether the text after a column is separated by as much white space as a column of characters.

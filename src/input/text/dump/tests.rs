@@ -232,9 +232,9 @@ fn with_characters(frame: &[u8], random: &mut Random) -> Vec<String> {
     frame.chunks(width).enumerate().map(row).collect()
 }
 
-/// A frame with a header, whose size field is not valid in another byte order.
+/// A frame of more than 16 bytes. In a single row, an octal and a decimal offset can both fit.
 fn frame_with_header(random: &mut Random) -> Vec<u8> {
-    let body = [&FRAME[4..14], &random.frame()[4..]].concat();
+    let body = [&FRAME[4..18], &random.frame()[4..]].concat();
     [&(body.len() as u32).to_be_bytes()[..], &body].concat()
 }
 
@@ -279,6 +279,7 @@ fn each_dump_of_a_text_has_a_format_of_its_own() {
 #[test]
 fn words_need_a_size_field_or_characters_for_their_order() {
     assert!(error("0000000 0000 0600 0201 0403 0005\n0000009\n").message().contains("byte order"));
+    assert_eq!(bytes("0000000 06000000 04030201 00000605\n0000012\n"), [0, 0, 0, 6, 1, 2, 3, 4, 5, 6]);
     assert_eq!(bytes("0000000 0000 6261  >..ab<\n0000004\n"), b"\0\0ab");
     assert_eq!(bytes("0000000 0000 6261  >..ba<\n0000004\n"), b"\0\0ba");
 }
