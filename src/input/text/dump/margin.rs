@@ -1,5 +1,6 @@
 //! The offset at the start of a row, with the signs around it: `00000010:`, `|0010|`, `0x7ffe320 <buffer+8>:`.
 
+use super::cells::CHARACTER_WIDTH;
 use crate::input::text::place::Piece;
 
 /// The maximum number of words in a log prefix. Rows after a longer prefix are not found.
@@ -57,8 +58,8 @@ impl<'a> Margin<'a> {
         let named = after_symbol(closed);
         let sign = named.trim_start();
         let after_sign = skip_any(sign, &[':', '|', '│']);
-        // `od -c` prints the character of its first cell there.
-        let is_cell = matches!(width, 6 | 7) && sign.at == after.at + 3;
+        // `od -c` prints the characters of its cells in these columns.
+        let is_cell = matches!(width, 6 | 7) && (sign.at - after.at + 1).is_multiple_of(CHARACTER_WIDTH);
         let has_sign = after_sign.at > sign.at && !is_cell;
         let is_marked = has_sign || is_fenced || closed.at > after.at;
         Some(Margin {

@@ -191,9 +191,18 @@ impl<'a> Row<'a> {
     /// Whether the text after a column is separated by as much white space as a column of characters.
     pub(super) fn is_apart(&self, column: usize) -> bool {
         let rest = self.after(column).text;
-        // Octal and decimal numbers have wide spaces between them.
-        !matches!(self.notation, Notation::Octal(_) | Notation::Decimal(_))
+        !self.has_wide_spaces()
             && (rest.starts_with("  ") || rest.trim_start().starts_with(BARS) || rest.starts_with(" >"))
+    }
+
+    /// Whether wide spaces are between its cells, as between numbers and the words of `hexdump -x`.
+    pub(super) fn has_wide_spaces(&self) -> bool {
+        match self.notation {
+            Notation::Octal(_) | Notation::Decimal(_) => true,
+            _ => {
+                self.margin.width() == 7 && self.margin.rest.text.starts_with("    ") && self.cell_size() == 2
+            }
+        }
     }
 
     /// Returns the text after a column of the row.

@@ -111,7 +111,9 @@ pub(super) fn choose_byte_orders(sections: &mut [Section]) -> Result<(), PlacedE
     let total_order: isize = usable.iter().filter_map(|section| Some(section.words.as_ref()?.order)).sum();
     for section in &mut usable {
         let Some(words) = &section.words else { continue };
-        if words.order > 0 || (words.order == 0 && is_whole(&section.bytes)) {
+        // A size such as 0x0101 fits both orders, and nearly all machines are little-endian.
+        let is_straight = || is_whole(&section.bytes) && !(words.is_native && is_whole(&words.turned));
+        if words.order > 0 || (words.order == 0 && is_straight()) {
             section.words = None;
         } else if words.order < 0 || is_whole(&words.turned) {
             section.turn();

@@ -15,7 +15,6 @@ pub(super) fn alone(row: &Row<'_>) -> usize {
     row.push(row.most, true, &mut turned);
     let shows =
         |shown: &str, count: usize| pictures(shown, &bytes[..count]) || pictures(shown, &turned[..count]);
-    let has_wide_spaces = row.margin.rest.text.starts_with("    ") && row.cell_size() > 1;
     let mut wide = None;
     for (count, end) in row.ends() {
         let rest = row.after(end).text;
@@ -26,8 +25,7 @@ pub(super) fn alone(row: &Row<'_>) -> usize {
         if length == 0 || fenced || is_shown || is_picture_after(row, count, end) {
             return count;
         }
-        // `hexdump -x` has such spaces between all its words.
-        if rest.len() - shown.len() > 2 && !has_wide_spaces {
+        if rest.len() - shown.len() > 2 && !row.has_wide_spaces() {
             wide.get_or_insert(count);
         }
     }
@@ -44,10 +42,12 @@ pub(super) fn has_characters(row: &Row<'_>) -> bool {
     shown.len() * 2 > count && pictures(shown, &bytes)
 }
 
-/// Whether the bytes of a row are followed by one character each, and by nothing else.
+/// Whether the bytes of a row are followed by one character each and by nothing else, and are too many for that
+/// to be chance.
 pub(super) fn fills_characters(row: &Row<'_>) -> bool {
+    const FEWEST: usize = 8;
     let count = alone(row);
-    row.ends().any(|(found, end)| found == count && is_picture_after(row, count, end))
+    count >= FEWEST && row.ends().any(|(found, end)| found == count && is_picture_after(row, count, end))
 }
 
 /// Whether the text after the column `end` is exactly the characters of the `count` bytes before it.

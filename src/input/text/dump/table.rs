@@ -9,7 +9,7 @@ use super::format::{Format, PlacedRow, first_row};
 use super::margin::MAX_PREFIX;
 use super::row::{BARS, Row, Shape};
 use super::section::{Section, choose_byte_orders};
-use super::shown::{alone, has_characters, order, stranger};
+use super::shown::{alone, fills_characters, has_characters, order, stranger};
 use crate::input::text::REPEAT_LIMIT;
 use crate::input::text::limits::TextLimits;
 use crate::input::text::packets::time;
@@ -104,12 +104,10 @@ impl<'a> Reader<'a> {
     fn line(&mut self, line: Piece<'a>, below: Piece<'a>) -> Result<(), PlacedError> {
         let evident = if self.streams.is_empty() { None } else { Row::of(line) };
         let row_of = |(index, stream): (usize, &Stream<'a>)| Some((index, stream.row_in(line, evident)?));
-        let aligned = self
-            .streams
-            .iter()
-            .enumerate()
-            .filter_map(row_of)
-            .find(|(index, next)| next.row.margin.indent == self.streams[*index].row.margin.indent);
+        // The newest dump comes first, since the end of its row can look like the row of an older one.
+        let mut rows = self.streams.iter().enumerate().rev().filter_map(row_of);
+        let aligned =
+            rows.find(|(index, next)| next.row.margin.indent == self.streams[*index].row.margin.indent);
         // A paste often lacks the indentation of its first line.
         let candidate = aligned.or_else(|| self.streams.iter().enumerate().next_back().and_then(row_of));
         if let Some((index, next)) = candidate
@@ -247,7 +245,10 @@ impl<'a> Reader<'a> {
         let count = self.full_count(index);
         let end = self.streams[index].offset.saturating_add(count as u64);
         let missing = offset.saturating_sub(end);
-        if count == 0 || missing == 0 || !(missing.is_multiple_of(count as u64) || row.most == 0) {
+        // BusyBox also prints a `*` for no rows, before a last one that begins like the one above.
+        let agrees =
+            if row.most == 0 { missing > 0 } else { offset >= end && missing.is_multiple_of(count as u64) };
+        if count == 0 || !agrees {
             return Err(PlacedError::new(
                 star,
                 "the offset after `*` does not agree with the rows before it",
@@ -295,6 +296,7 @@ impl<'a> Reader<'a> {
         let has_dots = row.body.text.trim_end_matches([' ', '|']).ends_with(&".".repeat(row.most));
         let proven = is_long
             || format.notation.is_some()
+            || fills_characters(&row)
             || (offset == 0 && form.1 >= 4 && (self.form == Some(form) || has_dots));
         if is_long {
             self.form = Some(form);

@@ -234,7 +234,11 @@ fn with_characters(frame: &[u8], random: &mut Random) -> Vec<String> {
 
 /// A frame of more than 16 bytes. In a single row, an octal and a decimal offset can both fit.
 fn frame_with_header(random: &mut Random) -> Vec<u8> {
-    let body = [&FRAME[4..18], &random.frame()[4..]].concat();
+    let mut body = [&FRAME[4..18], &random.frame()[4..]].concat();
+    // Such a size does not show that words are big-endian.
+    if body.len().is_multiple_of(0x0101) {
+        body.push(1);
+    }
     [&(body.len() as u32).to_be_bytes()[..], &body].concat()
 }
 
@@ -279,6 +283,10 @@ fn each_dump_of_a_text_has_a_format_of_its_own() {
 #[test]
 fn words_need_a_size_field_or_characters_for_their_order() {
     assert!(error("0000000 0000 0600 0201 0403 0005\n0000009\n").message().contains("byte order"));
+    let words = " 0201".repeat(6);
+    let symmetric =
+        format!("0000000 0000 0101{words}\n0000010 0201 0201{words}\n*\n0000100 0201 0201 0001\n0000105\n");
+    assert_eq!(bytes(&symmetric)[..6], [0, 0, 1, 1, 1, 2]);
     assert_eq!(bytes("0000000 06000000 04030201 00000605\n0000012\n"), [0, 0, 0, 6, 1, 2, 3, 4, 5, 6]);
     assert_eq!(bytes("0000000 0000 6261  >..ab<\n0000004\n"), b"\0\0ab");
     assert_eq!(bytes("0000000 0000 6261  >..ba<\n0000004\n"), b"\0\0ba");
