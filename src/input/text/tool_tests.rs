@@ -63,10 +63,11 @@ fn xxd() {
         &["-c", "256"],
         &["-a"],
         &["-d"],
-        &["-o", "4096"],
     ] {
         round_trip("xxd", arguments);
     }
+    // Other bytes than whole frames would get a note on the late start.
+    check("xxd -o", &run("xxd", &["-o", "4096"], &whole_frame()), &whole_frame());
     round_trip("xxd", &["-p"]);
     round_trip("xxd", &["-p", "-u", "-c", "5"]);
     round_trip("xxd", &["-i"]);
