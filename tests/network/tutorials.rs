@@ -117,6 +117,11 @@ fn only_a_ca_without_name_constraints_and_with_a_strong_key_vouches() {
         ("v1_sha1", "ca", Some("SHA-1")),
         ("cn_sha1", "ca", Some("SHA-1")),
         ("cn_for_clients", "ca", Some("lacks serverAuth")),
+        ("cn_for_signing", "ca", ACCEPTED),
+        ("cn_for_certificates", "ca", Some("lacks digitalSignature")),
+        // The key usage of the intermediate CA lacks keyCertSign.
+        ("cn_by_nonsigning", "ca", UNTRUSTED),
+        ("san_by_nonsigning", "ca", UNTRUSTED),
     ] {
         let ran = send(&showing(&tutorial(shown)), &trusting(trusted));
         assert_outcome(&ran, refusal, &format!("{shown} {trusted}"));
@@ -193,6 +198,15 @@ fn the_fault_of_a_client_certificate_is_named() {
         assert_outcome(&ran, Some(reason), &file);
     }
     assert_eq!(send(&broker, &format!("ssl.ca.location={CA}\nssl.certificate.location={CLIENT}")).errors, "");
+}
+
+#[test]
+fn a_compressed_point_matches_only_its_own_key() {
+    for (key, refusal) in [("v1_address", ACCEPTED), ("cn_address", Some("belongs to another certificate"))] {
+        let file = with_key_of(key, "v1_compressed");
+        let settings = format!("ssl.ca.location={CA}\nssl.certificate.location={}", file.path().display());
+        assert_outcome(&send(&showing(BROKER), &settings), refusal, key);
+    }
 }
 
 #[test]

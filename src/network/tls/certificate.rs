@@ -29,8 +29,6 @@ pub(super) struct CertificateFields {
     pub alternative_names: Option<Vec<String>>,
     not_before: UnixTime,
     not_after: UnixTime,
-    /// `subjectPublicKeyInfo` in DER.
-    pub key_info: Vec<u8>,
     /// The content of `subjectPublicKey`.
     pub public_key: Vec<u8>,
     /// The size of its key, if that is for RSA and has fewer than [`MIN_RSA_BITS`].
@@ -39,6 +37,8 @@ pub(super) struct CertificateFields {
     /// allow it if the certificate is self-signed.
     pub is_authority: bool,
     pub has_name_constraints: bool,
+    /// Whether its key usage, if it has one, allows any of the ways in which TLS uses a key.
+    pub is_for_handshakes: bool,
 }
 
 impl CertificateFields {
@@ -55,6 +55,13 @@ impl CertificateFields {
                 .is_ok_and(|usage| usage.is_none_or(|usage| usage.value.key_cert_sign()));
             certificate.is_ca() && may_sign
         };
+        let is_for_handshakes = certificate.key_usage().is_ok_and(|usage| {
+            usage.is_none_or(|usage| {
+                usage.value.digital_signature()
+                    || usage.value.key_encipherment()
+                    || usage.value.key_agreement()
+            })
+        });
         // An extension counts even if its content cannot be parsed.
         let has_extension = |oid| certificate.extensions().iter().any(|extension| extension.oid == oid);
         let common_name = certificate.subject().iter_common_name().last();
@@ -66,11 +73,11 @@ impl CertificateFields {
             alternative_names: has_extension(OID_X509_EXT_SUBJECT_ALT_NAME).then(|| hosts(&certificate)),
             not_before: unix_time(certificate.validity().not_before),
             not_after: unix_time(certificate.validity().not_after),
-            key_info: certificate.public_key().raw.to_vec(),
             public_key: certificate.public_key().subject_public_key.data.to_vec(),
             weak_key_bits: rsa_bits(&certificate).filter(|bits| *bits < MIN_RSA_BITS),
             is_authority,
             has_name_constraints: has_extension(OID_X509_EXT_NAME_CONSTRAINTS),
+            is_for_handshakes,
         })
     }
 
@@ -83,6 +90,18 @@ impl CertificateFields {
             return Err(CertificateError::ExpiredContext { time, not_after: self.not_after });
         }
         Ok(())
+    }
+
+    /// Whether it has the key in a `subjectPublicKeyInfo` in DER, whose point, if it has one, is uncompressed.
+    pub fn has_key(&self, key_info: &[u8]) -> bool {
+        match &self.public_key[..] {
+            // A compressed point of P-256 or P-384 has X, and of Y only whether it is odd (SEC 1, section 2.3.3).
+            [form @ (2 | 3), x @ ..] if matches!(x.len(), 32 | 48) => {
+                let point = &key_info[key_info.len().saturating_sub(2 * x.len())..];
+                point.starts_with(x) && point.last().is_some_and(|last| last % 2 == form % 2)
+            }
+            key => key_info.ends_with(key),
+        }
     }
 
     /// Whether its common name stands for a host. As in Java, it never stands for an IP address.

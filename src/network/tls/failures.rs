@@ -45,6 +45,8 @@ pub(super) enum Refusal {
     UnsupportedAlgorithm,
     #[error("the broker has signed the handshake with a key that does not match its certificate")]
     OtherKey,
+    #[error("the broker's certificate is not meant for servers: its key usage lacks digitalSignature")]
+    KeyUsage,
 }
 
 impl Refusal {

@@ -81,7 +81,7 @@ impl Identities {
             };
             // rustls can compare them too, but not for X.509 version 1.
             if let (Some(fields), Some(key)) = (fields, signer.public_key())
-                && fields.key_info != key.as_ref()
+                && !fields.has_key(key.as_ref())
             {
                 return Err(format!(
                     "{name}: its first certificate cannot be used with this private key, which belongs to another \

@@ -104,11 +104,14 @@ impl Verifier {
         now: UnixTime,
     ) -> Result<(), Error> {
         let parsed = ParsedCertificate::try_from(certificate)?;
+        // rustls does not look at the key usage of an issuer.
+        let mut authorities = chain.to_vec();
+        authorities.retain(|issuer| CertificateFields::of(issuer).is_some_and(|fields| fields.is_authority));
         let verify = |roots, chain| {
             verify_server_cert_signed_by_trust_anchor(&parsed, roots, chain, now, self.algorithms.all)
         };
         if !self.trusted.contains(certificate) {
-            return verify(roots, chain).map_err(|error| as_unknown_issuer(error, certificate));
+            return verify(roots, &authorities).map_err(|error| as_unknown_issuer(error, certificate));
         }
         // Its chain does not matter. rustls checks the validity period before it looks for an issuer.
         match verify(&RootCertStore::empty(), &[]) {
@@ -189,6 +192,10 @@ impl ServerCertVerifier for Verifier {
             None => self.verify_chain(certificate, chain, &self.roots, now),
         };
         trust.map_err(|error| self.or_weak_issuer(error, &fields, chain))?;
+        // Java insists on digitalSignature. OpenSSL, and so librdkafka, accepts two more usages.
+        if !fields.is_for_handshakes && !self.trusted.contains(certificate) {
+            return Err(Refusal::KeyUsage.into());
+        }
 
         if self.skips_name {
             return Ok(ServerCertVerified::assertion());

@@ -52,8 +52,17 @@ done
 issue cn_with_other_host /CN=localhost ca subjectAltName=DNS:other.example
 issue cn_with_email /CN=localhost ca subjectAltName=email:kafka@kafka.example
 issue cn_for_clients /CN=localhost ca extendedKeyUsage=clientAuth
+issue cn_for_signing /CN=localhost ca keyUsage=digitalSignature
+issue cn_for_certificates /CN=localhost ca keyUsage=keyCertSign
+issue nonsigning /CN=nonsigning ca basicConstraints=critical,CA:TRUE$'\n'keyUsage=digitalSignature
+issue cn_by_nonsigning /CN=localhost nonsigning basicConstraints=CA:FALSE
+issue san_by_nonsigning /CN=localhost nonsigning subjectAltName=DNS:localhost
+
+# The key of v1_address as a compressed point.
+openssl ec -in v1_address.key -pubout -conv_form compressed -out compressed.key
+issue v1_compressed /CN=compressed ca "" -force_pubkey compressed.key
 
 # Without its issuer, which would be trusted along with it.
 openssl x509 -in intermediate.pem -out intermediate.key
 mv intermediate.key intermediate.pem
-rm ./*.key constrained_intermediate.pem
+rm ./*.key constrained_intermediate.pem nonsigning.pem
