@@ -57,8 +57,12 @@ pub(super) fn read(text: &str, limits: TextLimits) -> Result<Option<Dumps>, Plac
     }
     let rest = without_rows(text, &table);
     let are_few = table.covered * 16 < text.len();
-    let found =
+    let restored = restored_spaces(&table);
+    let mut found =
         if table.chunks.len() > table.sections.len() { interleaved(text, &table) } else { sections(table) };
+    if let Some(first) = found.first_mut() {
+        first.remarks.extend(restored);
+    }
     Ok(Some(Dumps { found, rest, are_few }))
 }
 
@@ -80,6 +84,14 @@ pub(super) fn is_row_with_characters(line: &str) -> bool {
         long_row(margin, Notation::Characters).is_some()
             || long_row(margin, Notation::Hex).is_some_and(|row| shown::has_characters(&row))
     })
+}
+
+/// A note for each dump of characters that has got spaces which are not in the text.
+fn restored_spaces(table: &Table) -> Vec<PlacedError> {
+    let message = "the offsets ask for more characters here and in any other short row; they are taken to be \
+                   spaces that an editor has removed";
+    let usable = table.sections.iter().filter(|section| section.is_usable());
+    usable.filter_map(|section| Some(PlacedError::new(section.restored?, message))).collect()
 }
 
 fn sections(table: Table) -> Vec<Found> {

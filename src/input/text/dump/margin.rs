@@ -1,6 +1,7 @@
 //! The offset at the start of a row, with the signs around it: `00000010:`, `|0010|`, `0x7ffe320 <buffer+8>:`.
 
 use super::cells::CHARACTER_WIDTH;
+use super::row::BARS;
 use crate::input::text::place::Piece;
 
 /// The maximum number of words in a log prefix. Rows after a longer prefix are not found.
@@ -15,6 +16,8 @@ pub(super) struct Margin<'a> {
     pub indent: usize,
     /// Whether other text precedes it.
     pub is_behind: bool,
+    /// That text, such as the prefix of a log or the mark of a quote.
+    pub prefix: &'a str,
     /// The digits of the offset.
     pub offset: Piece<'a>,
     /// Whether they follow `0x`.
@@ -35,7 +38,8 @@ impl<'a> Margin<'a> {
         std::iter::successors(Some(start), next_word).take(MAX_PREFIX).filter_map(move |word| {
             let is_behind = word.at > start.at;
             let indent = if is_behind { 0 } else { start.at - line.at };
-            Some(Margin { indent, ..Margin::at(word, is_behind)? })
+            let prefix = &start.text[..word.at - start.at];
+            Some(Margin { indent, prefix, ..Margin::at(word, is_behind)? })
         })
     }
 
@@ -66,6 +70,7 @@ impl<'a> Margin<'a> {
             at: text.at,
             indent: 0,
             is_behind,
+            prefix: "",
             offset,
             is_prefixed,
             is_marked,
@@ -84,6 +89,28 @@ impl<'a> Margin<'a> {
                 && other.is_marked == self.is_marked
         };
         Margin::all(line).take_while(|other| self.is_behind || !other.is_behind).find(is_like)
+    }
+
+    /// Whether other text before a word is like that before this offset. Times and counters in it can differ.
+    pub fn has_prefix_like(&self, other: &str) -> bool {
+        let (own_words, words) = (self.prefix.split_whitespace(), other.split_whitespace());
+        own_words.clone().count() == words.clone().count()
+            && (self.prefix.len() == other.len() || own_words.last() == words.last())
+    }
+
+    /// Returns the position of the `*` if a line below this one stands for repeated rows.
+    pub fn star_in(&self, line: Piece<'_>) -> Option<usize> {
+        let is_border = |c: char| c == ' ' || BARS.contains(&c);
+        let line = line.trim();
+        let before = line.text.trim_end_matches(is_border).strip_suffix('*')?;
+        if before.chars().all(is_border) {
+            return Some(line.at);
+        }
+        // A table has its left border between the prefix and the star.
+        let prefix = &before[..before.trim_end_matches(' ').trim_end_matches(BARS).len()];
+        let is_apart = before.ends_with(is_border);
+        (is_apart && (self.has_prefix_like(before) || self.has_prefix_like(prefix)))
+            .then_some(line.at + before.len())
     }
 
     /// The number of digits of the offset.

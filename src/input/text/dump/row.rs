@@ -30,9 +30,6 @@ pub(super) struct Row<'a> {
 /// The characters used as vertical lines in tables.
 pub(super) const BARS: [char; 4] = ['|', '│', '┊', '¦'];
 
-/// The usual number of bytes in a row of characters. Editors remove the spaces at its end.
-const CHARACTERS_IN_ROW: usize = 16;
-
 impl<'a> Row<'a> {
     /// Finds the [evident](Row::evident) row in a line.
     pub(super) fn of(line: Piece<'a>) -> Option<Row<'a>> {
@@ -143,13 +140,14 @@ impl<'a> Row<'a> {
         self.cells().next().map_or(1, |cell| cell.size())
     }
 
-    /// The number of bytes that it has if it is not the last row.
-    pub(super) fn full_length(&self) -> usize {
-        if self.notation == Notation::Characters {
-            self.cells().count().max(CHARACTERS_IN_ROW)
-        } else {
-            self.most
-        }
+    /// The number of bytes that its text has, with the spaces at the end of a row of characters.
+    pub(super) fn written(&self) -> usize {
+        if self.notation == Notation::Characters { self.cells().count() } else { self.most }
+    }
+
+    /// Whether the end of a row of characters shows that no editor has removed spaces from it.
+    pub(super) fn is_untrimmed(&self) -> bool {
+        self.written() > self.most || !self.after_cells().text.trim().is_empty()
     }
 
     /// Returns the possible ends of the bytes: the number of bytes, and the column relative to the first
@@ -165,9 +163,6 @@ impl<'a> Row<'a> {
 
     /// Returns the column where its cells end, if it can have `count` bytes before the `next` row.
     pub(super) fn end_before(&self, next: &Row<'_>, count: usize) -> Option<usize> {
-        if self.notation == Notation::Characters {
-            return (self.most..=self.full_length()).contains(&count).then_some(self.body.text.len());
-        }
         let (found, end) = self.ends().find(|(found, _)| *found >= count)?;
         if found > count {
             return (next.most == 0 && self.is_padded(count)).then_some(end);

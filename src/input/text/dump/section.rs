@@ -34,6 +34,10 @@ pub struct Section {
     pub(super) shown: Option<usize>,
     /// Whether any row has no characters after its bytes.
     pub(super) bare: bool,
+    /// The end of the first row of characters that lacks spaces for which its offsets ask.
+    pub(super) restored: Option<usize>,
+    /// Whether any row of characters [is untrimmed](Row::is_untrimmed).
+    pub(super) is_untrimmed: bool,
 }
 
 /// What is known about the byte order of cells with several bytes.
@@ -77,6 +81,8 @@ impl Section {
             proven: false,
             shown: None,
             bare: false,
+            restored: None,
+            is_untrimmed: false,
         }
     }
 

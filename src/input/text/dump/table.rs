@@ -7,7 +7,7 @@
 use super::cells::Notation;
 use super::format::{Format, PlacedRow, first_row};
 use super::margin::MAX_PREFIX;
-use super::row::{BARS, Row, Shape};
+use super::row::{Row, Shape};
 use super::section::{Section, choose_byte_orders};
 use super::shown::{alone, fills_characters, has_characters, order, stranger};
 use crate::input::text::REPEAT_LIMIT;
@@ -17,6 +17,9 @@ use crate::input::text::place::{Piece, PlacedError};
 
 /// Greater offsets are addresses in memory.
 pub(super) const MIN_ADDRESS: u64 = 1 << 20;
+
+/// The numbers in labels do not advance by the bytes of rows this long.
+const UNLIKE_LABELS: u64 = 8;
 
 /// All dumps of a text.
 #[derive(Debug, Default)]
@@ -41,6 +44,10 @@ pub fn read(text: &str, limits: TextLimits) -> Result<Option<Table>, PlacedError
         reader.close(0, None)?;
     }
     let mut table = reader.table;
+    let untrimmed = table.sections.iter().filter(|section| section.is_usable() && section.is_untrimmed);
+    if let Some(at) = untrimmed.filter_map(|section| section.restored).min() {
+        return Err(PlacedError::new(at, "expected more characters in this row, as the next offset shows"));
+    }
     choose_byte_orders(&mut table.sections)?;
     Ok(table.sections.iter().any(Section::is_usable).then_some(table))
 }
@@ -68,8 +75,19 @@ impl<'a> Stream<'a> {
         if format.notation.is_some() {
             return format.row(self.row.margin.like_in(line)?);
         }
+        let evident = evident.or_else(|| self.final_offset_behind_prefix(line));
         let row = if self.row.notation == Notation::Bits { evident?.or_bits() } else { evident? };
         Some(PlacedRow { row, offset: row.margin.value(format.base)?, format })
+    }
+
+    /// A number alone after other text only ends a dump whose rows have such text too.
+    fn final_offset_behind_prefix(&self, line: Piece<'a>) -> Option<Row<'a>> {
+        let own = self.row.margin;
+        if !own.is_behind || own.is_marked || own.width() < 6 {
+            return None;
+        }
+        let margin = own.like_in(line).filter(|margin| own.has_prefix_like(margin.prefix))?;
+        Row::in_notation(margin, Notation::Hex).filter(|row| row.most == 0)
     }
 }
 
@@ -177,11 +195,10 @@ impl<'a> Reader<'a> {
     fn other(&mut self, line: Piece<'a>) -> Result<(), PlacedError> {
         let trimmed = line.trim();
         self.gap.any = true;
-        if trimmed.text.starts_with(|c| c == '*' || BARS.contains(&c))
-            && trimmed.text.chars().filter(|c| *c != ' ' && !BARS.contains(c)).eq(['*'])
-            && let Some(stream) = self.streams.last_mut()
+        if let Some(stream) = self.streams.last_mut()
+            && let Some(star) = stream.row.margin.star_in(line)
         {
-            stream.star = Some(trimmed.at);
+            stream.star = Some(star);
             return Ok(());
         }
         if is_elision(trimmed.text) {
@@ -232,7 +249,8 @@ impl<'a> Reader<'a> {
         if let Some(star) = stream.star {
             return self.repeat(index, row, offset, star);
         }
-        let (count, Some(column)) = (step as usize, stream.row.end_before(row, step as usize)) else {
+        let count = step as usize;
+        let Some(column) = stream.format.end_before(&stream.row, row, count) else {
             return Ok(false);
         };
         self.settle(index, count, Some(column));
@@ -270,7 +288,9 @@ impl<'a> Reader<'a> {
     fn advance(&mut self, index: usize, row: Row<'a>, offset: u64) {
         let section = self.streams[index].section;
         // Rows of one byte are the elements of an array in a debugger, with their indices.
-        self.table.sections[section].proven |= offset - self.streams[index].offset > 1;
+        let step = offset - self.streams[index].offset;
+        self.table.sections[section].proven |= step > 1;
+        self.table.sections[section].is_labelled &= step < UNLIKE_LABELS;
         self.table.sections[section].end = row.body.end();
         let chunk = self.chunk(section);
         let format = self.streams[index].format;
@@ -306,7 +326,9 @@ impl<'a> Reader<'a> {
             time: gap.time,
             proven,
             follows_omission: gap.elision.is_some() && offset != 0 && section > 0,
-            is_labelled: row.margin.is_behind && (1..MIN_ADDRESS).contains(&offset),
+            is_labelled: row.margin.is_behind
+                && (1..MIN_ADDRESS).contains(&offset)
+                && !fills_characters(&row),
             ..Section::new(&row, offset, format)
         });
         let chunk = self.chunk(section);
@@ -368,6 +390,12 @@ impl<'a> Reader<'a> {
         let section = &mut self.table.sections[stream.section];
         let before = section.bytes.len();
         stream.row.push(count, false, &mut section.bytes);
+        if stream.row.notation == Notation::Characters {
+            section.is_untrimmed |= stream.row.is_untrimmed();
+            if count > stream.row.written() {
+                section.restored.get_or_insert(stream.row.body.end());
+            }
+        }
         if let Some(words) = &mut section.words {
             stream.row.push(count, true, &mut words.turned);
             words.order += order(&stream.row, count, &section.bytes[before..]);
@@ -404,8 +432,8 @@ impl<'a> Reader<'a> {
 
     /// The number of bytes in the open row if it is known not to be the last.
     fn full_count(&mut self, index: usize) -> usize {
-        let row = self.streams[index].row;
-        if row.notation == Notation::Characters { row.full_length() } else { self.last_count(index) }
+        let Stream { row, format, .. } = self.streams[index];
+        if row.notation == Notation::Characters { format.full_length(&row) } else { self.last_count(index) }
     }
 }
 

@@ -176,6 +176,9 @@ const CELLS: [Cells; 11] = [
     Cells { size: 4, print: |value| format!(" {value:10}") },
 ];
 
+/// The index of `od -c` in [`CELLS`].
+const CHARACTERS: usize = 4;
+
 fn character_cell(value: u32) -> String {
     match value as u8 {
         0 => "  \\0".to_owned(),
@@ -251,12 +254,15 @@ fn rows_of_any_shape_give_their_bytes_and_a_lost_row_is_an_error() {
             Some(cells) => with_final_offset(&frame, cells, &mut random),
             None => with_characters(&frame, &mut random),
         };
+        let mut loses_spaces = false;
         if random.below(2) == 0 {
+            loses_spaces = round % 20 == CHARACTERS && lines.iter().any(|line| line.ends_with(' '));
             lines.iter_mut().for_each(|line| line.truncate(line.trim_end().len()));
         }
         let text =
             |lines: &[String]| format!("dev@box:~$ show frame.bin\n{}\ndev@box:~$ \n", lines.join("\n"));
-        assert_eq!(bytes(&text(&lines)), frame, "{}", text(&lines));
+        let (found, notes) = with_notes(&text(&lines));
+        assert_eq!((found, notes.len()), (vec![frame], usize::from(loses_spaces)), "{}", text(&lines));
         if lines.len() > 5 {
             let lost = 2 + random.below(lines.len() - 3);
             lines.remove(lost);
@@ -310,5 +316,98 @@ fn fields_that_count_up_are_no_offsets() {
         "00000000 00000001\n00000004 00000002\n00000008 00000003",
     ] {
         assert_eq!(bytes(text).len() * 2, text.replace([' ', '\n'], "").len(), "{text}");
+    }
+}
+
+/// A frame with repeated rows, and with spaces at the ends of rows of any length.
+fn frame_with_spaces() -> Vec<u8> {
+    let body = [&FRAME[4..], &[b'a'; 93][..], b"a b c d e f g h i j k l m n o p q r s t."].concat();
+    [&(body.len() as u32).to_be_bytes()[..], &body].concat()
+}
+
+/// The lines of `od -c -wWIDTH`, with a `*` for repeated rows if it `folds`.
+fn od_c(frame: &[u8], width: usize, folds: bool) -> Vec<String> {
+    let rows = Vec::from_iter(frame.chunks(width));
+    let mut lines = Vec::new();
+    for (index, row) in rows.iter().enumerate() {
+        if folds && index > 0 && rows[index - 1] == *row {
+            lines.push("*".to_owned());
+        } else {
+            let cells = String::from_iter(row.iter().map(|byte| character_cell(u32::from(*byte))));
+            lines.push(format!("{:07o}{cells}", index * width));
+        }
+    }
+    lines.dedup();
+    lines.push(format!("{:07o}", frame.len()));
+    lines
+}
+
+#[test]
+fn rows_of_characters_have_the_length_that_their_offsets_show() {
+    let frame = frame_with_spaces();
+    for width in [1, 2, 4, 8, 12, 16, 32] {
+        let text = od_c(&frame, width, true).join("\n");
+        assert_eq!(bytes(&text), frame, "{text}");
+        for lost in [2, 3] {
+            let mut lines = od_c(&frame, width, false);
+            lines.remove(lost);
+            assert_eq!(error(&lines.join("\n")).line, lost + 1, "{width}");
+        }
+    }
+}
+
+#[test]
+fn spaces_are_restored_with_a_note_and_only_if_no_row_has_kept_them() {
+    let frame = frame_with_spaces();
+    for width in [8, 16] {
+        let mut lines = od_c(&frame, width, true);
+        let first = lines.iter().position(|line| line.ends_with(' ')).unwrap();
+        let trimmed = Vec::from_iter(lines.iter().map(|line| line.trim_end())).join("\n");
+        assert_eq!(with_notes(&trimmed), (vec![frame.clone()], vec![first + 1]), "{trimmed}");
+        lines[1].truncate(7 + 4 * (width - 1));
+        let found = error(&lines.join("\n"));
+        assert!(found.line == 2 && found.message().contains("more characters"), "{found}");
+    }
+}
+
+#[test]
+fn a_column_of_offsets_of_records_is_no_dump() {
+    for rows in [
+        "104200 0\n104201 0\n104202 0",
+        "104200 0\n104201 0\n104203 0",
+        "2104200 0 7\n2104202 0 9\n2104204 1 7",
+        "104200 1500 70000\n104208 1500 70001\n104216 1500 70002",
+    ] {
+        assert_eq!(bytes(&format!("$ kcat -C -t orders\n{rows}\n$ xxd frame\n{XXD}")), FRAME, "{rows}");
+    }
+    let late = od_c(FRAME, 16, false)[1..].join("\n");
+    assert_eq!(with_notes(&late), (vec![FRAME[16..].to_vec()], vec![1]));
+}
+
+#[test]
+fn size_fields_that_double_are_no_offsets() {
+    for (gap, group) in [(" ", "0012"), ("  ", "0012"), (" ", "00 12")] {
+        let line = |size: usize| format!("{size:08x}{gap}{}\n", vec![group; size / 2].join(" "));
+        let text = String::from_iter([12, 24, 48].map(line));
+        assert_eq!(bytes(&text).len(), 16 + 28 + 52, "{text}");
+    }
+    let row = "0012 ".repeat(8);
+    let late = format!("00000010 {row}\n00000020 {row}\n00000030 {row}\n");
+    assert_eq!(with_notes(&late), (vec![[0, 0x12].repeat(24)], vec![1]));
+}
+
+#[test]
+fn a_prefix_hides_neither_a_late_start_nor_a_star() {
+    let frame = frame_with_spaces();
+    let row = format!("00000000  {}", "61 ".repeat(16));
+    for prefix in ["> ", "12:00:01 DEBUG net - "] {
+        let prefixed = |text: &str| String::from_iter(text.lines().map(|line| format!("{prefix}{line}\n")));
+        let late = prefixed(XXD.split_once('\n').unwrap().1);
+        assert_eq!(with_notes(&late), (vec![FRAME[16..].to_vec()], vec![1]), "{late}");
+        assert_eq!(with_notes(&prefixed(&od_c(&frame, 16, true).join("\n"))).0, [frame.clone()]);
+        assert_eq!(bytes(&prefixed(&format!("{row}\n*\n00000030  61\n00000031"))), [b'a'; 49]);
+        assert_eq!(bytes(&prefixed(&format!("{row}\n*\n00000030"))), [b'a'; 48]);
+        let other = prefixed(&format!("{row}\nls *\n00000030  61"));
+        assert!(error(&other).message().contains("is a line missing"), "{other}");
     }
 }
