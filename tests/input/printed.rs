@@ -161,6 +161,23 @@ fn only_a_string_of_gdb_gets_the_nul_that_it_lacks() {
 }
 
 #[test]
+fn the_nul_of_gdb_is_only_added_to_a_message_that_is_sound_with_it() {
+    let run = |string: &str| kdissect(["-"]).run_with(format!("$1 = \"{string}\"").as_bytes());
+    let too_large = run(r"\000\000\000\r\000\022\000\000\000\000\000\b\000\002ab");
+    assert!(too_large.errors.contains("size field is 13, expected 12"), "{}", too_large.errors);
+    assert!(too_large.errors.contains("none is added"), "{}", too_large.errors);
+    let response = run(r"\000\000\000\n\000\000\000\007\000\000\000\000\000");
+    assert!(response.errors.contains("so it is added"), "{}", response.errors);
+}
+
+#[test]
+fn bytes_after_a_frame_are_not_taken_for_the_name_in_a_prompt() {
+    let whole = Ok(vec![FRAME.to_vec()]);
+    assert_eq!(read(&format!("{}dev@box:~$ ", hex(FRAME))), whole);
+    assert_ne!(read(&format!("{}00dev@box:~$ ", hex(FRAME))), whole);
+}
+
+#[test]
 fn a_stray_control_character_does_not_make_a_trace_or_a_dump_binary() {
     let escapes = String::from_iter(FRAME.iter().map(|byte| format!("\\x{byte:02x}")));
     let call =

@@ -28,6 +28,7 @@ use self::tokens::Comments;
 use super::decoded::{Found, HEX};
 use super::language::{Dialect, LANGUAGES};
 use super::limits::{TextLimits, is_limit};
+use super::logs::is_sound;
 use super::place::{Piece, PlacedError};
 use super::wholeness::{begins_request, frames, is_whole};
 
@@ -69,9 +70,7 @@ pub(super) fn read(text: &str, limits: TextLimits) -> Result<Vec<Found>, PlacedE
         return Ok(only_base64(text).into_iter().collect());
     }
     remove_shortened_copies(&mut found);
-    for found in &mut found {
-        restore_nul_of_gdb(text, found);
-    }
+    restore_nuls_of_gdb(text, &mut found);
     Ok(found)
 }
 
@@ -107,17 +106,30 @@ fn remove_shortened_copies(all: &mut Vec<Found>) {
     }
 }
 
-/// gdb prints an array of characters without its last byte if that is NUL. The size field shows the loss.
-fn restore_nul_of_gdb(text: &str, found: &mut Found) {
-    let is_printed_by_gdb =
+/// gdb prints an array of characters without its last byte if that is NUL. The size field shows the loss, but it
+/// may also be wrong, so the message must be sound with that byte.
+fn restore_nuls_of_gdb(text: &str, all: &mut [Found]) {
+    /// Each may be compared with all responses.
+    const MOST_TRIED: usize = 500;
+    let is_printed_by_gdb = |found: &Found| {
         text.get(..found.at).and_then(|before| before.strip_suffix(" = ")).is_some_and(|name| {
             let sign = name.trim_end_matches(|c: char| c.is_ascii_digit());
             sign.len() < name.len() && sign.ends_with('$')
-        });
-    if is_printed_by_gdb && found.cut.is_none() && frames(&found.bytes).missing == Some(1) {
-        found.bytes.push(0);
-        let message = "gdb does not print the last byte of an array if it is NUL; the size field asks for one \
-                       more byte, so it is added";
+        })
+    };
+    let lacks_byte = |found: &Found| found.cut.is_none() && frames(&found.bytes).missing == Some(1);
+    let short = all.iter_mut().filter(|found| is_printed_by_gdb(found) && lacks_byte(found));
+    for (index, found) in short.enumerate() {
+        let last_frame = [&found.bytes[frames(&found.bytes).whole..], &[0]].concat();
+        let outcome = if index >= MOST_TRIED {
+            format!("it is only added to the first {MOST_TRIED} values that lack a byte")
+        } else if is_sound(&last_frame) {
+            found.bytes.push(0);
+            "the size field asks for one more byte, so it is added".to_owned()
+        } else {
+            "none is added, since the message would not be sound with it".to_owned()
+        };
+        let message = format!("gdb does not print the last byte of an array if it is NUL; {outcome}");
         found.remarks.push(PlacedError::new(found.at, message));
     }
 }

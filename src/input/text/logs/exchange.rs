@@ -2,6 +2,8 @@
 
 use std::sync::LazyLock;
 
+use crate::input::text::wholeness::begins_request;
+use crate::inspect::matching::{Grade, responses};
 use crate::protocol::codec::{frame, primitive};
 use crate::protocol::decode::{Decoder, Frame};
 use crate::protocol::layout::Catalogue;
@@ -45,6 +47,17 @@ impl Request {
         Decoder::new(&CATALOGUE).response(Frame::split(bytes).0, self.api_key, self.api_version, &mut tree);
         tree.is_sound()
     }
+}
+
+/// Whether bytes begin with a well-formed request, or with a frame that all of some response matches.
+pub(in crate::input::text) fn is_sound(bytes: &[u8]) -> bool {
+    let frame = Frame::split(bytes).0;
+    let mut tree = Tree::new();
+    Decoder::new(&CATALOGUE).request(frame, &mut tree);
+    if tree.is_sound() || begins_request(frame.content()) {
+        return tree.is_sound();
+    }
+    responses(&CATALOGUE, frame).first().is_some_and(|best| best.fit.grade == Grade::Sound)
 }
 
 /// The length of the frame that bytes begin with, including its size field, if that is plausible.

@@ -63,5 +63,7 @@ fn start_after_frames(line: &str) -> Option<usize> {
     at_start(&format!("{rest} "))?;
     let bytes = hex::plain(&line[..digits / 2 * 2])?;
     let mut lengths = (bytes.len().saturating_sub(IN_NAME)..=bytes.len()).rev();
-    lengths.find(|length| is_whole(&bytes[..*length])).map(|length| 2 * length)
+    let start = 2 * lengths.find(|length| is_whole(&bytes[..*length]))?;
+    // No name begins with a digit. It belongs to bytes that the size field does not count.
+    (!line[start..].starts_with(|c: char| c.is_ascii_digit())).then_some(start)
 }
