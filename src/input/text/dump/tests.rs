@@ -404,7 +404,7 @@ fn a_prefix_hides_neither_a_late_start_nor_a_star() {
         let prefixed = |text: &str| String::from_iter(text.lines().map(|line| format!("{prefix}{line}\n")));
         let late = prefixed(XXD.split_once('\n').unwrap().1);
         assert_eq!(with_notes(&late), (vec![FRAME[16..].to_vec()], vec![1]), "{late}");
-        assert_eq!(with_notes(&prefixed(&od_c(&frame, 16, true).join("\n"))).0, [frame.clone()]);
+        assert_eq!(with_notes(&prefixed(&od_c(&frame, 16, true).join("\n"))).0, [&frame[..]]);
         assert_eq!(bytes(&prefixed(&format!("{row}\n*\n00000030  61\n00000031"))), [b'a'; 49]);
         assert_eq!(bytes(&prefixed(&format!("{row}\n*\n00000030"))), [b'a'; 48]);
         let other = prefixed(&format!("{row}\nls *\n00000030  61"));
