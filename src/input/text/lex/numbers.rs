@@ -94,6 +94,8 @@ pub struct Numbers {
     single: Option<PlacedError>,
     /// The position of the first number that may be octal.
     ambiguous: Option<usize>,
+    /// How many are a run of bytes after `0x`.
+    prefixed_runs: usize,
     widths: Widths,
 }
 
@@ -113,8 +115,12 @@ impl Numbers {
     pub fn push(&mut self, word: Piece<'_>, is_octal: bool) {
         /// Longer numbers after `0x` are no integers, but bytes as Go's `%#x` prints them.
         const WIDEST_INTEGER: usize = "0x".len() + 16;
-        let word =
-            if word.text.len() > WIDEST_INTEGER && word.text.starts_with("0x") { word.skip(2) } else { word };
+        // Among other numbers, it is a mistyped element.
+        let is_bytes = word.text.len() > WIDEST_INTEGER
+            && word.text.starts_with("0x")
+            && self.prefixed_runs == self.count;
+        self.prefixed_runs += usize::from(is_bytes);
+        let word = if is_bytes { word.skip(2) } else { word };
         self.widths.add(word.text, self.hex.bytes.len());
         self.count += 1;
         let mut number = Number::parse(word.text);
