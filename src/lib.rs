@@ -111,6 +111,7 @@ pub mod wire;
 pub use dissect::{
     Capture, CapturedMessage, Children, Collector, Definitions, DefinitionsBuilder, Diagnostic, Dissector,
     Error, Expression, LogBatch, LogSegment, Message, Messages, Node, Result, Value, dissect, to_html,
+    to_html_with_findings,
 };
 #[doc(inline)]
 pub use {

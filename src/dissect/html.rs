@@ -24,8 +24,7 @@ use crate::render::printer::{AboutFrame, Form, Printer};
 use crate::render::{Options, Theme};
 
 /// Converts an input to a self-contained HTML page. The input can have frames, a packet capture, a log segment,
-/// or text with bytes, such as a hex dump. `name` is the title of the page. The page of a capture begins with
-/// what [`Reader::check`] finds in it.
+/// or text with bytes, such as a hex dump. `name` is the title of the page.
 ///
 /// # Errors
 /// Returns an error if the input is text that does not represent bytes.
@@ -36,9 +35,19 @@ use crate::render::{Options, Theme};
 /// # Ok::<(), kdissect::Error>(())
 /// ```
 pub fn to_html(input: &[u8], name: &str) -> Result<String> {
+    write_page(input, name, false)
+}
+
+/// The page for an input that is dropped on the site. That of a capture begins with what [`Reader::check`] finds.
+#[doc(hidden)]
+pub fn to_html_with_findings(input: &[u8], name: &str) -> Result<String> {
+    write_page(input, name, true)
+}
+
+fn write_page(input: &[u8], name: &str, has_findings: bool) -> Result<String> {
     let catalogue = &*Definitions::embedded().catalogue;
     let printer = Printer::new(catalogue, Form::Html, Options::default(), Theme::plain());
-    let mut page = Page { printer: &printer, name, out: Vec::new() };
+    let mut page = Page { printer: &printer, name, has_findings, out: Vec::new() };
     printer.begin(&mut page.out, name)?;
     match text::read(input).map_err(|error| Error::Text(error.to_string()))? {
         None => page.bytes(input)?,
@@ -55,6 +64,7 @@ pub fn to_html(input: &[u8], name: &str) -> Result<String> {
 struct Page<'p> {
     printer: &'p Printer<'p>,
     name: &'p str,
+    has_findings: bool,
     out: Vec<u8>,
 }
 
@@ -115,8 +125,10 @@ impl Page<'_> {
 
     fn capture(&mut self, bytes: &[u8]) -> io::Result<()> {
         let reader = || Reader::new(Definitions::embedded()).budget(&self.printer.budget);
-        let findings = reader().check_bytes(self.name, bytes)?;
-        self.out.extend(html_findings::section(&findings).0.bytes());
+        if self.has_findings {
+            let findings = reader().check_bytes(self.name, bytes)?;
+            self.out.extend(html_findings::section(&findings).0.bytes());
+        }
         let mut messages = Messages {
             printer: self.printer,
             out: &mut self.out,

@@ -23,7 +23,7 @@ pub use diagnostic::Diagnostic;
 pub use dissector::{Dissector, Messages, dissect};
 pub use error::{Error, Result};
 pub use expression::Expression;
-pub use html::to_html;
+pub use html::{to_html, to_html_with_findings};
 pub use log::{LogBatch, LogSegment};
 pub use message::Message;
 pub use node::{Children, Node};

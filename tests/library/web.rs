@@ -8,7 +8,7 @@ use crate::common;
 use crate::common::program::Run;
 use kdissect::learn::render::playground::answer;
 use kdissect::learn::render::site::{Page, Site};
-use kdissect::to_html;
+use kdissect::{to_html, to_html_with_findings};
 
 fn text(site: &Site<'_>, page: Page) -> String {
     let mut out = Vec::new();
@@ -49,7 +49,8 @@ fn every_kind_of_input_becomes_a_page() {
 
 #[test]
 fn only_the_page_of_a_capture_has_findings() {
-    let page = |name: &str| to_html(&fs::read(common::samples().join(name)).unwrap(), name).unwrap();
+    let page =
+        |name: &str| to_html_with_findings(&fs::read(common::samples().join(name)).unwrap(), name).unwrap();
     let stuck = page("walkthroughs/stuck.pcap.zst");
     let (_, findings) = stuck.split_once("<section class=\"findings\"").unwrap();
     let (first, _) = findings.split_once("</details>").unwrap();
@@ -144,7 +145,7 @@ fn the_module_gives_the_same_pages() {
     ] {
         let path = samples.join(name);
         let output = Command::new("node").args(["-e", SCRIPT]).arg(module).arg(&path).output().unwrap();
-        let expected = to_html(&fs::read(&path).unwrap(), "kdissect").unwrap();
+        let expected = to_html_with_findings(&fs::read(&path).unwrap(), "kdissect").unwrap();
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         assert!(output.stdout == expected.as_bytes(), "{name}: {} bytes", output.stdout.len());
     }

@@ -30,7 +30,7 @@ pub extern "C" fn allocate(len: usize) -> *mut u8 {
 pub unsafe extern "C" fn dissect(input: *const u8, len: usize) -> *const u8 {
     // SAFETY: the memory was initialized by `allocate`, and only `play` releases it.
     let input = unsafe { std::slice::from_raw_parts(input, len) };
-    let page = kdissect::to_html(input, "kdissect").map_err(|error| error.to_string());
+    let page = kdissect::to_html_with_findings(input, "kdissect").map_err(|error| error.to_string());
     mem::ManuallyDrop::new(encoded(page)).as_ptr()
 }
 
