@@ -1,4 +1,4 @@
-//! The dissector and the playground as a WebAssembly module without imports. `docs/web.md` describes how to build
+//! The dissector and the playground as a WebAssembly module without imports. `docs/learning.md` describes how to build
 //! and use it.
 
 use std::cell::RefCell;
