@@ -152,6 +152,11 @@ impl Ledger {
         group.filter(|_| !self.has_twin(client, account.partition)).unwrap_or(account.reader)
     }
 
+    /// Whether the commits of a member go to another account than its fetches, as after a topic got its name late.
+    pub fn has_commits_elsewhere(&self, account: &ReaderAccount) -> bool {
+        self.find(self.reader_of(account), account.partition).is_some_and(|key| key != account.key)
+    }
+
     pub(super) fn find(&self, reader: Reader, partition: PartitionKey) -> Option<AccountKey> {
         self.accounts.get(&(reader, partition)).map(|account| account.key)
     }

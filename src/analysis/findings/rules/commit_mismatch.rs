@@ -206,14 +206,21 @@ fn report_mismatch(cause: Cause, found: &Imbalance<'_, (&Mismatch, &Commits)>, r
 
 fn report_short_commits(state: &State, report: &mut Report<'_>) {
     let Report { cluster, ledger, .. } = *report;
-    // Code that commits the offset of its last record never commits the next one, in any partition.
-    let exact = ledger.accounts().filter(|account| account.exact_commits > 0);
-    let exact: foldhash::HashSet<_> =
-        exact.map(|account| (account.client, account.partition.topic)).collect();
+    // Code that commits the offset of its last record never commits the next one, in any partition. What stopped
+    // reading before the suspect began can have been other code with the same client id.
+    let mut exact_until = foldhash::HashMap::default();
+    for account in ledger.accounts().filter(|account| account.exact_commits > 0) {
+        let until = exact_until.entry((account.client, account.partition.topic)).or_insert(None);
+        *until = ledger.last_fetch(account).max(*until);
+    }
     let suspects = state.0.iter().filter(|(key, _)| {
         let account = ledger.account(*key);
-        !exact.contains(&(account.client, account.partition.topic))
-            && cluster.coverage().is_whole(account.client)
+        let began = account.start.and_then(|start| start.request.time);
+        let is_refuted = account.exact_commits > 0
+            || exact_until
+                .get(&(account.client, account.partition.topic))
+                .is_some_and(|until| *until >= began);
+        !is_refuted && cluster.coverage().is_whole(account.client)
     });
     for ((), found) in report.imbalances(suspects.map(|(key, commits)| (key, (), &commits.short))) {
         let evidence = found.evidence(|short| short.by_one.evidence.clone());

@@ -86,6 +86,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             let silence = between(since.time.max(last_commits[&account.connection]), until);
             if silence >= SILENCE.max(LONGER.saturating_mul(usual.max(waits.longest)))
                 && between(until, report.end()) < SILENCE
+                && !ledger.has_commits_elsewhere(account)
                 && cluster.coverage().is_complete_since(account.client, since.time)
                 && profiles.of(account.client).is_some_and(|profile| !profile.life.was_refused)
             {
