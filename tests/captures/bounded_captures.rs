@@ -138,7 +138,9 @@ fn the_memory_limit_covers_incomplete_messages_of_all_connections() {
     assert!(ran.has_note("memory limit of 64 MiB reached; dropped: the end of "));
     // The last messages are decoded completely, the others only at the beginning.
     assert!(ran.out.contains("orders, 10 bytes missing in the capture"));
-    assert_eq!(ran.out.matches("not decoded").count() + ran.out.matches("malformed").count(), 400);
+    let is_partial = |line: &&str| line.contains("not decoded") || line.contains("unfinished");
+    assert_eq!(ran.out.lines().filter(|line| !line.starts_with("note: ")).filter(is_partial).count(), 400);
+    assert!(!ran.out.contains("malformed"), "{}", ran.out);
     let ran = run("--view tree --docs none -", (TREES, 60), write);
     assert_eq!(ran.status, Some(1), "{}", ran.errors);
     let ran = from_file("--view tree --docs none --max-memory 256M", TREES, write);
