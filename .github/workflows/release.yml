@@ -3,7 +3,7 @@ name: Release
 on:
   push:
     tags: ["v*"]
-  # Builds the archives without publishing them.
+  # Builds and tests the packages without publishing them.
   workflow_dispatch:
 
 permissions:
@@ -23,11 +23,12 @@ jobs:
           path: kdissect.wasm
           if-no-files-found: error
 
-  archives:
-    name: Archive for ${{ matrix.target }}
+  packages:
+    name: Packages for ${{ matrix.target }}
     needs: module
     runs-on: ${{ matrix.os }}
     strategy:
+      fail-fast: false
       matrix:
         include:
           - { os: ubuntu-latest, target: x86_64-unknown-linux-gnu }
@@ -35,33 +36,46 @@ jobs:
           - { os: macos-latest, target: aarch64-apple-darwin }
           - { os: macos-15-intel, target: x86_64-apple-darwin }
           - { os: windows-latest, target: x86_64-pc-windows-msvc }
+    defaults:
+      run:
+        shell: bash
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.12"
+      - name: Install the tools for .deb and .rpm files
+        if: runner.os == 'Linux'
+        run: |
+          sudo apt-get update
+          sudo apt-get install -y golang-go rpm
+          # The test installs them in a user namespace.
+          sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - uses: actions/download-artifact@v4
         with:
           name: module
       - run: .ci/package ${{ matrix.target }} kdissect.wasm
-        shell: bash
+      - run: .ci/packaging/test.py
+        if: runner.os != 'Windows'
       - uses: actions/upload-artifact@v4
         with:
-          name: ${{ matrix.target }}
-          path: |
-            target/archives/*.tar.gz
-            target/archives/*.zip
+          name: packages-${{ matrix.target }}
+          path: target/packages
           if-no-files-found: error
 
   publish:
     name: Publish
     if: github.ref_type == 'tag'
-    needs: archives
+    needs: packages
     runs-on: ubuntu-latest
     permissions:
       contents: write
     steps:
       - uses: actions/download-artifact@v4
         with:
+          pattern: packages-*
           merge-multiple: true
-      - run: sha256sum kdissect-* > SHA256SUMS
-      - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --notes "See CHANGELOG.md." kdissect-* SHA256SUMS
+      - run: sha256sum kdissect* > SHA256SUMS
+      - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --notes "See CHANGELOG.md." kdissect* SHA256SUMS
         env:
           GH_TOKEN: ${{ github.token }}

@@ -17,6 +17,13 @@ Example:
   kdissect site -o kafka-protocol
   xdg-open kafka-protocol/index.html";
 
+/// The module that `.ci/package` builds into the program. Cargo cannot build it in the same run, since it has
+/// another target.
+#[cfg(builtin_wasm)]
+const BUILTIN_WASM: Option<&[u8]> = Some(include_bytes!(env!("KDISSECT_BUILTIN_WASM")));
+#[cfg(not(builtin_wasm))]
+const BUILTIN_WASM: Option<&[u8]> = None;
+
 /// Arguments of `kdissect site`.
 #[derive(clap::Args, Debug)]
 #[command(after_help = EXAMPLES)]
@@ -25,7 +32,8 @@ pub struct SiteArgs {
     #[arg(short, long, value_name = "DIR", help_heading = "Output")]
     pub output: PathBuf,
 
-    /// Add the playground and dissect files in the browser, with the library as this WebAssembly module
+    /// The WebAssembly module for the playground and for dissecting files in the browser. The program in the
+    /// packages of a release has one built in
     #[arg(long, value_name = "FILE")]
     pub wasm: Option<PathBuf>,
 
@@ -42,6 +50,8 @@ pub fn run(args: &SiteArgs) -> Result<Outcome, Error> {
     let mut site = Site::new(settings::catalogue(&args.schemas)?);
     if let Some(path) = &args.wasm {
         site = site.with_module(fs::read(path).map_err(|error| failed(path, error))?);
+    } else if let Some(module) = BUILTIN_WASM {
+        site = site.with_module(module.to_vec());
     }
     let pages = site.pages();
     for page in &pages {

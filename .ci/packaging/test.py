@@ -1,0 +1,231 @@
+#!/usr/bin/env python3
+"""Installs each package in target/packages into an empty directory without Rust, and uses it as the README says.
+
+It also starts the program in a root without libraries, and compares its output with that of an ordinary build. On Linux,
+it needs dpkg, rpm, and root or user namespaces.
+"""
+
+import argparse
+import hashlib
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+import venv
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+import live
+import workload
+from workload import REPOSITORY, SAMPLES, Command
+
+PACKAGES = REPOSITORY / "target/packages"
+INSTALLERS = REPOSITORY / "target/packaging/installers/bin"
+# Rust from rustup is not in these directories.
+SYSTEM_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
+AS_ROOT: Command = [] if os.geteuid() == 0 else ["unshare", "--map-root-user"]
+
+
+def require(condition: object, problem: str) -> None:
+    if not condition:
+        sys.exit(f"failed: {problem}")
+
+
+def run(command: Command, place: Path, **variables: str) -> None:
+    """Runs an installer whose home is `place`."""
+    environment = {"PATH": SYSTEM_PATH, "HOME": str(place), **variables}
+    ran = subprocess.run(command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    require(ran.returncode == 0, f"{shlex.join(map(str, command))}\n{ran.stdout}")
+
+
+def install_archive(package: Path, place: Path) -> None:
+    run(["tar", "-xzf", package, "-C", place], place)
+
+
+def install_with_pip(package: Path, place: Path) -> None:
+    venv.create(place, symlinks=True)
+    run([INSTALLERS / "pip", "--python", place / "bin/python", "install", "--no-index", package], place)
+
+
+def install_with_pipx(package: Path, place: Path) -> None:
+    command: Command = [INSTALLERS / "pipx", "install", "--python", INSTALLERS / "python", package]
+    run(command, place, PATH=f"{INSTALLERS}:{SYSTEM_PATH}", UV_OFFLINE="1")
+
+
+def install_with_uv(package: Path, place: Path) -> None:
+    run([INSTALLERS / "uv", "tool", "install", "--offline", "--python", INSTALLERS / "python", package], place)
+
+
+def install_deb(package: Path, place: Path) -> None:
+    (place / "var/lib/dpkg").mkdir(parents=True)
+    run([*AS_ROOT, "dpkg", f"--root={place}", f"--log={place}/dpkg.log", "--path-include=*", "--install", package], place)
+
+
+def install_rpm(package: Path, place: Path) -> None:
+    run([*AS_ROOT, "rpm", "--root", place, "--install", package], place)
+
+
+@dataclass(frozen=True)
+class Installation:
+    name: str
+    package: str
+    install: Callable[[Path, Path], None]
+    # Patterns for the program, the licenses of dependencies, and what else it must install.
+    program: str
+    licenses: str
+    others: tuple[str, ...]
+
+
+WHEEL_LICENSES = "**/kdissect-*.dist-info/licenses/LICENSE-THIRD-PARTY"
+MANUAL = "**/man1/kdissect-check.1*"
+COMPLETIONS = ("usr/share/bash-completion/*/kdissect", "usr/share/zsh/*/_kdissect", "usr/share/fish/*/kdissect.fish")
+EVERYWHERE = [
+    Installation("archive", "*.tar.gz", install_archive, "*/kdissect", "*/LICENSE-THIRD-PARTY", ("*/man/kdissect.1",)),
+    Installation("pip", "*.whl", install_with_pip, "bin/kdissect", WHEEL_LICENSES, (MANUAL,)),
+    Installation("pipx", "*.whl", install_with_pipx, ".local/bin/kdissect", WHEEL_LICENSES, (MANUAL,)),
+    Installation("uv", "*.whl", install_with_uv, ".local/bin/kdissect", WHEEL_LICENSES, (MANUAL,)),
+]
+ON_LINUX = [
+    Installation("deb", "*.deb", install_deb, "usr/bin/kdissect", "usr/share/doc/*/copyright", (MANUAL, *COMPLETIONS)),
+    Installation("rpm", "*.rpm", install_rpm, "usr/bin/kdissect", "**/LICENSE-THIRD-PARTY", (MANUAL, *COMPLETIONS)),
+]
+
+
+def find(directory: Path, pattern: str) -> Path:
+    found = sorted(directory.glob(pattern))
+    require(found, f"{directory} has no {pattern}")
+    return found[0]
+
+
+@dataclass
+class Example:
+    command: str
+    status: int = 0
+    lines: list[str] = field(default_factory=list)
+
+
+def readme_examples() -> list[Example]:
+    """The indented commands, and those in console blocks with their output."""
+    readme = (REPOSITORY / "README.md").read_text().replace("cargo run --", "kdissect")
+    examples = [Example(command) for command in re.findall(r"^    (kdissect .*)", readme, re.MULTILINE)]
+    for block in re.findall(r"^```console\n(.*?)^```", readme, re.MULTILINE | re.DOTALL):
+        for line in block.splitlines():
+            if line.startswith("$ "):
+                examples.append(Example(line[2:]))
+            elif line.startswith("? "):
+                examples[-1].status = int(line[2:])
+            elif line not in ("", "..."):
+                examples[-1].lines.append(line)
+    return examples
+
+
+def use(program: Path) -> None:
+    """Runs the examples with nothing but the program in the path. One of them writes the site."""
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "samples").symlink_to(SAMPLES)
+        for example in readme_examples():
+            environment = {"PATH": str(program.parent)}
+            ran = subprocess.run(example.command, shell=True, cwd=folder, env=environment, capture_output=True, text=True)
+            printed = (ran.stdout + ran.stderr).splitlines()
+            require(ran.returncode == example.status, f"{example.command}: status {ran.returncode}\n{ran.stderr}")
+            for line in example.lines:
+                require(line in printed, f"{example.command} does not print: {line}")
+        playground = find(Path(folder), "*/playground.html")
+        require('src="module.js"' in playground.read_text(), "the playground does not load its module")
+        # That is the beginning of WebAssembly, in base64.
+        require('"AGFzbQEAAAA' in playground.with_name("module.js").read_text(), "the site has no module")
+    use_proxy([program])
+
+
+def use_proxy(program: Command) -> None:
+    view = live.through_proxy(program, 3, [])
+    require(view.count("Fetch v12") == 6, f"the proxy does not show three fetches with their responses:\n{view}")
+
+
+def check_installation(installation: Installation, place: Path) -> Path:
+    package = find(PACKAGES, installation.package)
+    place.mkdir()
+    start = time.monotonic()
+    installation.install(package, place)
+    seconds = time.monotonic() - start
+    program = find(place, installation.program)
+    licenses = find(place, installation.licenses).read_text()
+    for name in ("\nnom ", "\nring ", "\nzstd-sys ", "\nthe Rust standard library"):
+        require(name in licenses, f"{installation.name} lacks the license of{name}")
+    require("\ntrycmd " not in licenses, f"{installation.name} has the licenses of tests")
+    for pattern in installation.others:
+        find(place, pattern)
+    use(program)
+    print(f"{installation.name:8} {package.stat().st_size / 1e6:5.1f} MB, installed in {seconds:.1f} s, and works", flush=True)
+    return program
+
+
+def check_root_without_libraries(program: Path, root: Path) -> None:
+    (root / "etc").mkdir(parents=True)
+    shutil.copy(program, root / "kdissect")
+    shutil.copy(SAMPLES / "end_txn_request_v4.bin", root)
+    (root / "etc/hosts").write_text("127.0.0.1 localhost\n")
+    # A program that obeyed this would look for a library.
+    (root / "etc/nsswitch.conf").write_text("hosts: myhostname\n")
+    inside: Command = [*AS_ROOT, shutil.which("chroot", path=SYSTEM_PATH) or "chroot", root, "/kdissect"]
+    tree = subprocess.run([*inside, "end_txn_request_v4.bin"], stdout=subprocess.PIPE, text=True, check=True).stdout
+    require("EndTxnRequest" in tree, f"in a root without libraries, it prints:\n{tree}")
+    use_proxy(inside)
+    print("it works in a root without libraries", flush=True)
+
+
+def result(program: Path, command: Command) -> dict[str, object]:
+    """All that a command prints and writes."""
+    with tempfile.TemporaryDirectory() as folder:
+        ran = subprocess.run([program, *command], cwd=folder, capture_output=True)
+        files = {str(path.relative_to(folder)): path.read_bytes() for path in Path(folder).rglob("*") if path.is_file()}
+    return {"status": ran.returncode, "standard output": ran.stdout, "standard error": ran.stderr, **files}
+
+
+def compare(packaged: Path, ordinary: Path) -> None:
+    def difference(command: Command) -> str | None:
+        ours, theirs = result(packaged, command), result(ordinary, command)
+        parts = sorted(part for part in ours | theirs if ours.get(part) != theirs.get(part))
+        return f"{shlex.join(map(str, command))}: {', '.join(parts)}" if parts else None
+
+    commands = workload.sample_commands()
+    for recording in workload.recordings():
+        commands += workload.main_commands([recording]) + workload.other_commands([recording])
+    with ThreadPoolExecutor(os.cpu_count()) as threads:
+        differences = [line for line in threads.map(difference, commands) if line]
+    require(not differences, "the ordinary build has other results:\n" + "\n".join(differences))
+    print(f"{len(commands)} commands on {len(workload.recordings())} recordings and the samples have equal results")
+
+
+def ordinary_build() -> Path:
+    build = REPOSITORY / "target"
+    subprocess.run(["cargo", "build", "--locked", "--release", "--target-dir", build], cwd=REPOSITORY, check=True)
+    return build / "release/kdissect"
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("ordinary", nargs="?", type=Path, help="kdissect as Cargo builds it; built by default")
+    ordinary: Path = parser.parse_args().ordinary or ordinary_build()
+    venv.create(INSTALLERS.parent, symlinks=True, with_pip=True)
+    subprocess.run([INSTALLERS / "pip", "install", "--quiet", "--upgrade", "pip", "pipx", "uv"], check=True)
+    is_linux = sys.platform == "linux"
+    with tempfile.TemporaryDirectory() as folder:
+        installations = EVERYWHERE + ON_LINUX if is_linux else EVERYWHERE
+        programs = [check_installation(one, Path(folder, one.name)) for one in installations]
+        hashes = {hashlib.sha256(program.read_bytes()).digest() for program in programs}
+        require(len(hashes) == 1, "the packages have different binaries")
+        if is_linux:
+            check_root_without_libraries(programs[0], Path(folder, "root"))
+        compare(programs[0], ordinary.resolve())
+
+
+if __name__ == "__main__":
+    main()
