@@ -193,4 +193,18 @@ mod tests {
             );
         }
     }
+
+    #[test]
+    fn a_default_changes_with_the_exact_release() {
+        for (library, key, releases, expected) in [
+            (Library::KafkaPython, "reconnect.backoff.max.ms", ["2.0.3", "2.0.4"], [1000, 30_000]),
+            (Library::FranzGo, "reconnect.backoff.max.ms", ["1.18.1", "1.19.0"], [2500, 5000]),
+            (Library::FranzGo, "connections.max.idle.ms", ["1.20.6", "1.20.7"], [20_000, 30_000]),
+        ] {
+            let config = library.config(key).unwrap();
+            let defaults =
+                releases.map(|release| config.default_for(Role::Consumer, Release::parse(release)).cloned());
+            assert_eq!(defaults, expected.map(|ms| Some(Value::Number(ms))), "{key} {releases:?}");
+        }
+    }
 }
