@@ -23,7 +23,7 @@ Examples:
   kdissect --hex '0000000e 0041 0000 00000000 0000 00 0201 00'
   xxd frame.bin | kdissect -               also hexdump -C, od and other hex dumps
   kdissect --docs full --view tree frame.bin | less
-  kdissect --at 0x2b frame.bin             how the value there follows from its bytes
+  kdissect --at 0x2b frame.bin             the field at this offset, bit by bit
   kdissect capture.pcap                    every message of a packet capture
   kdissect list capture.pcap               one line per message
   kdissect orders-0/*.log                  log segments of a broker; also indexes, checkpoints
@@ -82,16 +82,16 @@ pub struct SchemaArgs {
 #[command(next_help_heading = "Keys and values")]
 pub struct RecordSchemaArgs {
     /// Decode keys and values that have a schema id with these schemas: a directory with files such as 7.avsc and
-    /// 8.proto, or the response of the registry to GET /schemas. Repeat it for several pages
+    /// 8.proto, or a file with the registry's response to GET /schemas. Repeat the option for each page of the response
     #[arg(long, value_name = "DIR-OR-FILE")]
     pub schema_registry: Vec<PathBuf>,
 
-    /// Decode values with this schema: Avro (.avsc), or Protocol Buffers (.proto, or a descriptor set) with the
-    /// name of the message, if it is not the first. Without TOPIC, the schema is for all other topics
+    /// Decode values with this schema: Avro (.avsc) or Protocol Buffers (.proto, or a descriptor set). MESSAGE names
+    /// the Protocol Buffers message, by default the first. Without TOPIC, it applies to topics without their own schema
     #[arg(long, value_name = "[TOPIC=]FILE[#MESSAGE]")]
     pub value_schema: Vec<String>,
 
-    /// Decode keys with this schema
+    /// Decode keys with this schema, which is given as for --value-schema
     #[arg(long, value_name = "[TOPIC=]FILE[#MESSAGE]")]
     pub key_schema: Vec<String>,
 }
@@ -131,8 +131,8 @@ pub struct InputArgs {
     #[arg(long, value_enum, default_value_t = InputArg::Auto, value_name = "KIND")]
     pub input: InputArg,
 
-    /// Topic of log files, if the name of their directory does not say; for captures, only show messages that
-    /// name one of these topics (orders,payments)
+    /// Topic of log files, instead of the one in the name of their directory; for captures, only show messages
+    /// that name one of these topics (orders,payments)
     #[arg(long, value_name = "NAME")]
     pub topic: Vec<String>,
 
@@ -227,8 +227,8 @@ pub struct OutputArgs {
 
     /// Show a faulty message as its sender meant it, with a note at each changed field
     ///
-    /// With --format raw or --literal, the result is the corrected bytes. Sound messages pass unchanged. If there is no
-    /// repair, or there are several with different bytes, the exit status is 1.
+    /// With --format raw or --literal, the result is the corrected bytes. Valid messages are unchanged. If no repair
+    /// is found, or several that give different bytes, the exit status is 1.
     #[arg(long)]
     pub repair: bool,
 
@@ -252,8 +252,8 @@ pub struct OutputArgs {
     #[arg(long, value_enum, default_value_t = RecordsArg::Full)]
     pub records: RecordsArg,
 
-    /// Maximum number of tree nodes in memory (16 bytes each), such as 500k, 2M or 1G. Larger messages are
-    /// still shown in full as text, piece by piece; in JSON, the remaining elements are undecoded bytes
+    /// Maximum number of tree nodes in memory (16 bytes each), such as 500k, 2M or 1G. Text output still shows larger
+    /// messages in full; JSON and HTML leave the rest undecoded, so for them the default grows with --max-memory
     #[arg(long, value_name = "N", value_parser = size, default_value = "2M")]
     pub max_nodes: usize,
 
@@ -261,7 +261,7 @@ pub struct OutputArgs {
     #[arg(long)]
     pub show_secrets: bool,
 
-    /// Output format: text, JSON with one object per message or per node, or a self-contained HTML file
+    /// Output format
     #[arg(long, value_parser = format(MESSAGE_FORMATS), default_value = "text")]
     pub format: Form,
 
@@ -276,8 +276,9 @@ pub struct OutputArgs {
 
     /// Show only these fields and all errors, with one line for each structure: FetchOffset,HighWatermark
     ///
-    /// "body" stands for all fields outside of records, and "error" for none but the errors. topic=NAME,
-    /// partition=N and offset=N leave out other topics, partitions and records. A path stands for its last name.
+    /// "body" selects all fields outside of records, and "error" only the errors. topic=NAME, partition=N and
+    /// offset=N leave out other topics, partitions and records. Only the last part of a path counts, so
+    /// Topics[0].Name selects every field called Name.
     #[arg(long, value_name = "NAMES")]
     #[arg(conflicts_with_all = ["view", "format", "at", "max_depth", "max_elements", "records"])]
     pub fields: Option<Selection>,
@@ -286,8 +287,11 @@ pub struct OutputArgs {
     #[arg(long, value_name = "N", requires = "fields")]
     pub max_lines: Option<usize>,
 
-    /// Add related messages to those that the filters select: pair (the request or response of each), previous:API or next:API (an
-    /// exchange of the same client before or after the first)
+    /// Also show messages that are related to the selected ones: pair, previous:API or next:API
+    ///
+    /// "pair" adds the request or response of each selected message. previous:API and next:API start from the first
+    /// selected message, and add its client's previous or next request of that API, with the response. The capture
+    /// must be a file, not a pipe.
     #[arg(long, value_name = "RELATED", value_delimiter = ',', value_parser = relation)]
     #[arg(help_heading = "Captures")]
     pub with: Vec<Relation>,

@@ -15,11 +15,13 @@ static DECOMPRESSED: OnceLock<usize> = OnceLock::new();
 #[derive(Args, Debug)]
 #[command(next_help_heading = "Limits")]
 pub struct LimitArgs {
-    /// Use at most this much memory, such as 4G [default: 1G, less if the process has less]
+    /// Memory budget for the data that kdissect keeps, such as 4G; the process itself can use more [default: 1G,
+    /// or less if little memory is available]
     #[arg(long, value_name = "SIZE", value_parser = size)]
     max_memory: Option<usize>,
 
-    /// Maximum decompressed size of a batch, such as 500k or 1G [default: 64M, less with little memory]
+    /// Maximum decompressed size of a batch, such as 500k or 1G. For export, scrub and lists of records, use
+    /// --max-memory instead [default: 64M, or less with a small budget]
     #[arg(long, value_name = "SIZE", value_parser = super::args::size)]
     max_decompressed: Option<usize>,
 }

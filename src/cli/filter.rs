@@ -48,69 +48,70 @@ pub struct CaptureArgs {
 #[derive(clap::Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Captures")]
 pub struct FilterArgs {
-    /// Only show the messages with these numbers, such as 362, 10-20 or 1,5,100-
+    /// Only the messages with these numbers, such as 362, 10-20 or 1,5,100-
     #[arg(long, value_name = "NUMBERS", value_delimiter = ',', value_parser = numbers)]
     pub message: Vec<RangeInclusive<u64>>,
 
-    /// Only show messages with these client ids, and their responses
+    /// Only messages with these client ids, and their responses
     #[arg(long, value_name = "ID")]
     pub client_id: Vec<String>,
 
-    /// Only show messages that name one of these groups, and their responses
+    /// Only messages that name one of these groups, and their responses
     #[arg(long, value_name = "NAME")]
     pub group: Vec<String>,
 
-    /// Only show messages with these correlation ids
+    /// Only messages with these correlation ids
     #[arg(long, value_name = "N", allow_negative_numbers = true, value_delimiter = ',')]
     pub correlation_id: Vec<i32>,
 
-    /// Only show messages of the connections with these numbers
+    /// Only messages of the connections with these numbers
     #[arg(long, value_name = "N", value_delimiter = ',')]
     pub connection: Vec<u64>,
 
-    /// Only show messages from or to these hosts: ADDRESS, ADDRESS:PORT or :PORT
+    /// Only messages from or to these hosts: ADDRESS, ADDRESS:PORT or :PORT
     #[arg(long, value_name = "ADDRESS", value_parser = host, value_delimiter = ',')]
     pub host: Vec<Host>,
 
-    /// Only show malformed messages and messages with an error code
+    /// Only malformed messages and messages with an error code
     #[arg(long, overrides_with = "errors")]
     pub errors: bool,
 
-    /// Only show responses that took longer than this to complete, such as 100ms or 1.5s
+    /// Only responses that took longer than this to complete, such as 100ms or 1.5s
     #[arg(long, value_name = "TIME", value_parser = duration)]
     pub slower_than: Vec<i64>,
 
-    /// Only show messages at or after this time, such as 2026-12-01T10:00:00Z, or 3.5s after the first message
+    /// Only messages at or after this time, such as 2026-12-01T10:00:00Z, or 3.5s after the first message
     ///
-    /// Times of Kafka's logs, seconds or milliseconds since 1970, a date and a time of day work too. A time
-    /// without a zone is in UTC.
+    /// Other forms are a timestamp from Kafka's logs (2026-12-01 10:00:00,123), a date, a time of day, and seconds or
+    /// milliseconds since 1970. A time without a zone is in UTC.
     #[arg(long, value_name = "TIME", value_parser = time)]
     pub from: Vec<TypedTime>,
 
-    /// Only show messages at or before this time
+    /// Only messages at or before this time
     #[arg(long, value_name = "TIME", value_parser = time)]
     pub to: Vec<TypedTime>,
 
-    /// Only show messages for which this expression is true, such as 'api == Produce && error'
+    /// Only messages for which this expression is true, such as 'api == Produce && error'
     ///
-    /// An expression compares fields of messages, and properties such as api, size and latency, with values:
+    /// An expression compares fields of messages, and properties such as api, size and latency,
+    /// with values:
     ///
     ///   --where 'latency > 100ms && !(client_id ~ "^admin")'
     ///   --where 'topics.partitions.errorCode == NOT_LEADER_OR_FOLLOWER'
     ///   --where 'api == Produce && request && (acks == 0 || size > 1MB)'
     ///   --where 'record.key == "customer-7" || record.value ~ "timeout"'
     ///
-    /// In a log segment, it selects records. Of a message with many records, only those that match are shown.
+    /// In a log segment, it selects records. If it tests the records of a message, only the
+    /// matching records are shown.
     ///
     /// Operators: == != < <= > >= ~ (regular expression), contains, like, in, not in, ! && ||
     #[arg(long = "where", value_name = "EXPR", verbatim_doc_comment)]
     pub expression: Vec<String>,
 
-    /// Only show messages or records that have this text in any field, key, value or header, in any case
+    /// Only messages or records with this text in any field, key, value or header, ignoring case
     ///
-    /// It also searches compressed batches, but never secrets. On a terminal, the match is marked. It is
-    /// short for
-    /// --where 'text matches "TEXT"', with TEXT taken literally.
+    /// It also searches compressed batches, but never secrets. On a terminal, the match is highlighted. It is short
+    /// for --where 'text matches "TEXT"', with TEXT taken literally.
     #[arg(long, value_name = "TEXT", allow_hyphen_values = true)]
     pub grep: Vec<String>,
 
@@ -136,23 +137,23 @@ pub struct FilterArgs {
 #[derive(clap::Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Captures")]
 pub struct MessageArgs {
-    /// Only show messages of these APIs, by name or key; a version can follow, as in Heartbeat v4
+    /// Only messages of these APIs, by name or key; a version can follow, as in Heartbeat v4
     #[arg(long, value_name = "NAME-OR-KEY", value_delimiter = ',')]
     pub api: Vec<String>,
 
-    /// Only show messages of these API versions
+    /// Only messages of these API versions
     #[arg(long, value_name = "N", allow_negative_numbers = true, value_delimiter = ',')]
     pub api_version: Vec<i16>,
 
-    /// Only show messages that name one of these topics (orders,payments), and their responses
+    /// Only messages that name one of these topics (orders,payments), and their responses
     #[arg(long, value_name = "NAME")]
     pub topic: Vec<String>,
 
-    /// Only show requests
+    /// Only requests
     #[arg(long, visible_alias = "request", conflicts_with = "responses", overrides_with = "requests")]
     pub requests: bool,
 
-    /// Only show responses
+    /// Only responses
     #[arg(long, visible_alias = "response", overrides_with = "responses")]
     pub responses: bool,
 }

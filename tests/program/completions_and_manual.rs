@@ -140,6 +140,14 @@ fn only_the_short_help_leaves_options_out() {
 }
 
 #[test]
+fn the_help_of_a_command_offers_only_what_it_supports() {
+    for (command, unsupported) in [("check", "delta"), ("diff", "--topic"), ("diff", "for captures, only")] {
+        assert!(!printed(&["help", command]).contains(unsupported), "{command}: {unsupported}");
+        assert!(printed(&["--help"]).contains(unsupported), "{unsupported}");
+    }
+}
+
+#[test]
 fn the_help_has_every_command_once_and_stands_alone() {
     let help = printed(&["--help"]);
     assert!(help.contains("Find the cause:\n  check ") && !help.contains("Commands:"), "{help}");

@@ -28,6 +28,8 @@ use kdissect::render::printer::{Form, REPORT_FORMATS};
 
 const FILES: &str = "Captures, or frames, pasted text, log files and log directories; - for standard input";
 
+const TIME: &str = "Format of the times in findings: absolute or relative";
+
 const EXAMPLES: &str = "\
 Severities: error (requests fail or data is lost), warning (it costs time or availability, or data is at \
 risk), info (it works and could work better, or clients recovered quickly).
@@ -40,12 +42,13 @@ Examples:
   kdissect check --format html -o report.html capture.pcap
   kdissect check --format json capture.pcap | jq -r '.findings[].id'
 
-Exit status: 0 on success, 1 if the input is malformed, the result is incomplete or a finding is as serious as \
---fail-on, 2 on wrong usage or unreadable input.";
+Exit status: 0 on success, 1 if the input is malformed, the result is incomplete or a finding reaches the severity \
+of --fail-on, 2 on wrong usage or unreadable input.";
 
 /// Arguments of `kdissect check`.
 #[derive(clap::Args, Debug)]
-#[command(after_help = EXAMPLES, mut_arg("time", |time| time.default_value("relative")))]
+#[command(after_help = EXAMPLES)]
+#[command(mut_arg("time", |time| time.default_value("relative").help(TIME).hide_possible_values(true)))]
 #[command(mut_arg("files", |files| files.help(FILES)))]
 pub struct CheckArgs {
     /// Exit with status 1 if a finding is at least this serious
@@ -56,7 +59,7 @@ pub struct CheckArgs {
     #[arg(long, value_name = "ID", value_delimiter = ',', value_parser = id)]
     pub ignore: Vec<String>,
 
-    /// Explain a finding instead of checking: when it is reported, why it matters, and what to do; `all` for all
+    /// Explain a finding instead of checking: when it is reported, why it matters, and what to do; "all" explains every finding
     #[arg(long, value_name = "ID", conflicts_with_all = ["files", "format"])]
     pub explain: Option<String>,
 

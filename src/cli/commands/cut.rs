@@ -21,14 +21,14 @@ use kdissect::protocol::layout::Catalogue;
 use kdissect::{Note, Sink};
 
 const EXAMPLES: &str = "\
-All packets of a connection are copied if any of its messages matches the filters, with the secrets of its TLS \
-session if they are known. Each packet that completes a matching message has a comment with the number of the \
-message in the input.
+If any message of a connection matches the filters, all packets of the connection are copied, along with its TLS \
+secrets if they are known. The last packet of each matching message gets a comment with the message's number in \
+the input. Passwords and records are copied too; `kdissect scrub` replaces them.
 
 Examples:
   kdissect cut --connection 3 capture.pcap -o connection.pcapng
   kdissect cut --errors --topic orders capture.pcap -o errors.pcapng
-  kdissect cut --messages --from 2026-12-01T10:00:00Z --to 2026-12-01T10:05:00Z capture.pcap -o part.pcapng
+  kdissect cut --messages --from 10:00:00 --to 10:05:00 capture.pcap -o part.pcapng
 
 Exit status: 0 on success, 1 if the input is malformed or the result incomplete, \
 2 on wrong usage, unreadable input or no matches.";
@@ -37,12 +37,11 @@ Exit status: 0 on success, 1 if the input is malformed or the result incomplete,
 #[derive(clap::Args, Debug)]
 #[command(after_help = EXAMPLES, mut_arg("time", |time| time.hide(true)))]
 pub struct CutArgs {
-    /// Captures (pcap or pcapng, optionally compressed), read as one
+    /// Captures (pcap or pcapng, optionally compressed), read as one; they must be files, not pipes
     #[arg(value_name = "FILE", required = true)]
     pub files: Vec<PathBuf>,
 
-    /// Write only the messages that match and the requests or responses that belong to them, as new TCP
-    /// packets without encryption
+    /// Write only the matching messages with their requests or responses, as new, unencrypted TCP packets
     #[arg(long, help_heading = "Output")]
     pub messages: bool,
 

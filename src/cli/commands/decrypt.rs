@@ -12,7 +12,7 @@ use kdissect::capture::reader::PacketItem;
 use kdissect::capture::tls::{NoReceiver, SyntheticPackets, TlsCounts, TlsStreams};
 
 const EXAMPLES: &str = "\
-Anyone who has the output can read the data in it.
+Anyone who has the output can read its traffic, including passwords.
 
 Examples:
   kdissect decrypt --keylog keys.txt capture.pcap -o with_secrets.pcapng
@@ -26,7 +26,7 @@ unreadable input or missing secrets.";
 #[derive(clap::Args, Debug)]
 #[command(after_help = EXAMPLES)]
 pub struct DecryptArgs {
-    /// Captures (pcap or pcapng, optionally compressed), read as one
+    /// Captures (pcap or pcapng, optionally compressed), read as one; with --plain, - for standard input
     #[arg(value_name = "FILE", required = true)]
     pub files: Vec<PathBuf>,
 

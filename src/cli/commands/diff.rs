@@ -34,21 +34,27 @@ use kdissect::{CaptureInput, Note, Sink};
 
 const EXAMPLES: &str = "\
 Fields are compared by name and value, so the API versions may differ; lengths are not compared.
-Array elements are paired by their map keys if they have any, otherwise by similarity;
+Array elements are paired by their key, such as the name of a topic, or else by similarity. In the output, \
 Topics[1/2] is element 1 in a and element 2 in b.
 
 Examples:
   kdissect diff before.bin after.bin
   kdissect diff --ignore correlation_id before.bin after.bin
-  kdissect diff --frame 2,4 conversation.bin
+  kdissect diff --frame 2,4 frames.bin
   kdissect diff --message 12,362 capture.pcap
   kdissect diff failure.txt    the output of a test, with an expected and an actual frame
 
-Exit status: 0 if the frames are equal, 1 if they differ or are malformed, 2 on wrong usage or if not comparable.";
+Exit status: 0 if the frames are equal, 1 if they differ or are malformed, 2 on wrong usage or if they cannot be compared.";
 
 /// Arguments of `kdissect diff`.
 #[derive(clap::Args, Debug)]
 #[command(after_help = EXAMPLES)]
+// The shared options also describe log files and filter captures, which `diff` does not do.
+#[command(mut_arg("input", |input| input.hide(true)), mut_arg("topic", |topic| topic.hide(true)))]
+#[command(mut_arg("request", |request| request.help("Treat both frames as requests")))]
+#[command(mut_arg("response", |response| response.help("Treat both frames as responses")))]
+#[command(mut_arg("api", |api| api.help("API of the responses, by name or key")))]
+#[command(mut_arg("api_version", |version| version.help("API version of the responses")))]
 pub struct DiffArgs {
     /// Two files, a and b, with one frame each (binary or hex dump), or one file with both; - for standard input
     #[arg(value_name = "FILE")]
@@ -68,7 +74,7 @@ pub struct DiffArgs {
     #[arg(long, value_name = "N[,M]", value_parser = frame_numbers, default_value = "1", help_heading = "Input")]
     pub frame: FrameNumbers,
 
-    /// Compare messages N and M of a capture, or N of a first and M of a second capture, as numbered by list
+    /// Compare messages N and M, as numbered by list; with two captures, N is in the first and M in the second
     #[arg(long, value_name = "N[,M]", value_parser = frame_numbers, help_heading = "Captures")]
     #[arg(conflicts_with_all = ["frame", "hex", "base64", "body", "payload", "api", "no_size"])]
     pub message: Option<FrameNumbers>,

@@ -15,7 +15,7 @@ use kdissect::support::escape;
 
 const LEGEND: &str = "\
 retriable  whether Kafka's clients send the request again
-APIs       those that document the error; others can have it too";
+APIs       the APIs that document the error; others can return it too";
 
 /// Arguments of `kdissect errors`.
 #[derive(clap::Args, Debug)]

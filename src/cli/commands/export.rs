@@ -18,8 +18,9 @@ use kdissect::render::export::{
 
 const EXAMPLES: &str = "\
 The files are in folders by table, hour and host: DIR/messages/date=2026-12-17/hour=13/host=broker-1/….parquet. \
-Captures from many machines can be exported to one directory. No row gets into it twice: an export replaces the \
-files whose rows it has, and is refused if it overlaps with them only in part.
+Captures from many machines can be exported to one directory. No row is written twice: an export replaces the \
+files that it fully covers, writes nothing if all of its rows are there already, and is refused if it overlaps a \
+file only in part.
 
 Log segments, or directories with them, can be given instead of captures. They fill the table of records.
 
@@ -44,7 +45,7 @@ Exit status: 0 on success, 1 if the input is malformed or the result incomplete,
     mut_arg("no_pager", |pager| pager.hide(true))
 )]
 pub struct ExportArgs {
-    /// Directory for the files; it can have those of other exports. With --format csv or ndjson, the default is
+    /// Directory for the files; it can contain earlier exports. With --format csv or ndjson, the default is
     /// standard output
     #[arg(short, long, value_name = "DIR", help_heading = "Output")]
     pub output: Option<PathBuf>,
@@ -53,11 +54,12 @@ pub struct ExportArgs {
     #[arg(long, value_enum, default_value_t = FormatArg::Parquet, value_name = "FORMAT", help_heading = "Output")]
     pub format: FormatArg,
 
-    /// Tables to write, separated by commas. Standard output has one, by default messages, or records for log segments
+    /// Tables to write, separated by commas [default: all; on standard output, which takes one table, messages; for log
+    /// segments, records]
     #[arg(long, value_enum, value_delimiter = ',', value_name = "TABLES", help_heading = "Output")]
     pub tables: Vec<TableArg>,
 
-    /// Name of the machine that captured the packets, for the names of directories; by default the name of this
+    /// Name of the machine that captured the packets, for the host= folders; by default the name of this
     /// machine
     #[arg(long, value_name = "NAME", help_heading = "Output")]
     pub host_name: Option<String>,
@@ -66,7 +68,7 @@ pub struct ExportArgs {
     #[arg(long, help_heading = "Output")]
     pub matching_rows: bool,
 
-    /// Write CSV without the apostrophe before text that a spreadsheet would run as a formula
+    /// In CSV, do not put an apostrophe before text that a spreadsheet would run as a formula
     #[arg(long, help_heading = "Output")]
     pub exact_values: bool,
 

@@ -17,8 +17,10 @@ use kdissect::render::Options;
 use kdissect::render::printer::{FORMATS, Form, Printer};
 
 const EXAMPLES: &str = "\
+Select what to follow with --connection, --group, --client-id, --topic, --transactional-id or --producer-id.
+
 Each line has the time since the first message (see --time), and the numbers of the messages as in `kdissect list`.
-Repeated events, such as heartbeats, are counted until something else happens.
+Repeated events, such as heartbeats, are combined into one line until something else happens.
 
 Examples:
   kdissect follow --group billing capture.pcap

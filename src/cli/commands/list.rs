@@ -22,8 +22,10 @@ use kdissect::render::printer::{FORMATS, Form};
 use kdissect::support::escape;
 use kdissect::{Note, Sink};
 
+const FILES: &str = "Captures (merged in order of time), frames, or log segments; - for standard input";
+
 const EXAMPLES: &str = "\
-Filters combine with AND; repeated values of one filter combine with OR.
+A message must match all filters. Repeat a filter such as --topic to accept any of several values.
 
 Examples:
   kdissect list capture.pcap
@@ -40,7 +42,7 @@ Exit status: 0 on success, 1 if the input is malformed or the result incomplete,
 
 /// Arguments of `kdissect list`.
 #[derive(clap::Args, Debug)]
-#[command(after_help = EXAMPLES)]
+#[command(after_help = EXAMPLES, mut_arg("files", |files| files.help(FILES)))]
 pub struct ListArgs {
     #[command(flatten)]
     pub capture: CaptureArgs,
@@ -62,7 +64,7 @@ pub struct LineArgs {
     #[arg(long, value_enum, value_delimiter = ',', value_name = "NAMES", help_heading = "Output")]
     pub columns: Vec<ColumnArg>,
 
-    /// Output format: text, or JSON with one object per message
+    /// Output format: text, or JSON with one object per message or record
     #[arg(long, value_parser = format(FORMATS), default_value = "text", help_heading = "Output")]
     pub format: Form,
 

@@ -16,7 +16,7 @@ use kdissect::support::escape;
 /// Arguments of `kdissect man`.
 #[derive(clap::Args, Debug)]
 #[command(
-    after_help = "A terminal gets readable text. A pipe or a file gets the source for man: kdissect man > kdissect.1"
+    after_help = "On a terminal, this shows plain text. Otherwise it writes roff for man:\n  kdissect man > kdissect.1"
 )]
 pub struct ManArgs {
     /// Command to document; kdissect itself by default

@@ -34,8 +34,8 @@ Examples:
   kdissect proxy --errors --view tree localhost:9092
   kdissect proxy --listen 0.0.0.0 --advertise localhost --first-port 19092 kafka:9092
 
-Exit status: 0 after Ctrl-C, 1 if something was left out, or if the live view had a malformed message or none, 2 on \
-wrong usage or if the recording failed.";
+Exit status: 0 after Ctrl-C, 1 if the result is incomplete, or if the live view saw a malformed message or no \
+message at all, 2 on wrong usage or if the recording failed.";
 
 const FIRST_PORT: u16 = 19092;
 /// The time between two looks at whether a signal has come.
@@ -64,11 +64,11 @@ pub struct ProxyArgs {
     #[arg(short, long)]
     quiet: bool,
 
-    /// Listen on this address. Whoever can reach it can use the brokers as the proxy does
+    /// Listen on this address. Anyone who can reach it gets the proxy's access to the brokers
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1")]
     listen: IpAddr,
 
-    /// Send clients to this host [default: the address of --listen]
+    /// Host name at which clients reach the proxy [default: the address of --listen]
     #[arg(long, value_name = "HOST", value_parser = host)]
     advertise: Option<String>,
 

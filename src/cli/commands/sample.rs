@@ -40,7 +40,7 @@ pub struct SampleArgs {
     #[arg(long, conflicts_with = "random")]
     pub realistic: bool,
 
-    /// Use other topics, offsets and times of the shop
+    /// With --realistic, choose other topics, offsets and times by this seed
     #[arg(long, value_name = "N", requires = "realistic", default_value_t = 0, hide_default_value = true)]
     pub seed: u64,
 

@@ -32,17 +32,17 @@ Names are replaced consistently: addresses, hosts, client ids, topics, groups, t
 others. Keys, values and headers of records, configs, passwords and error messages are replaced by filler. Sizes, \
 times, numbers, error codes and the lengths of names stay.
 
-The output has new TCP packets with these messages, and with how connections began, stalled and \
-ended. TLS is decrypted if its secrets are known. \
+The messages are written as new TCP packets, whose connections begin, stall and end as the original ones did. \
+TLS is decrypted if its secrets are known. \
 Everything else is left out and reported.
 
-With filters, it has the connections with a message that matches, as with `kdissect cut`.
+Filters keep every connection that has a matching message, as in `kdissect cut`.
 
 Examples:
   kdissect scrub capture.pcap -o scrubbed.pcapng
   kdissect scrub --connection 3 capture.pcap -o scrubbed.pcapng
   kdissect scrub --messages --errors --topic orders capture.pcap -o scrubbed.pcapng
-  kdissect scrub --key names.key monday.pcap -o monday_scrubbed.pcapng     # the same names each time
+  kdissect scrub --key names.key capture.pcap -o scrubbed.pcapng    # the same names each time
 
 Exit status: 0 on success, 1 if the input is malformed or the result incomplete, \
 2 on wrong usage, unreadable input or no matches.";
@@ -51,7 +51,7 @@ Exit status: 0 on success, 1 if the input is malformed or the result incomplete,
 #[derive(clap::Args, Debug)]
 #[command(after_help = EXAMPLES, mut_arg("time", |time| time.hide(true)))]
 pub struct ScrubArgs {
-    /// Captures (pcap or pcapng, optionally compressed), read as one; - for standard input, without filters
+    /// Captures (pcap or pcapng, optionally compressed), read as one; - for standard input, unless there are filters
     #[arg(value_name = "FILE", required = true)]
     pub files: Vec<PathBuf>,
 
@@ -60,7 +60,7 @@ pub struct ScrubArgs {
     #[arg(long, value_name = "FILE")]
     pub key: Option<PathBuf>,
 
-    /// Write only the messages that match and the requests or responses that belong to them
+    /// Write only the matching messages with their requests or responses
     #[arg(long, help_heading = "Output")]
     pub messages: bool,
 

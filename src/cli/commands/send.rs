@@ -30,8 +30,9 @@ use kdissect::render::printer::{Form, MESSAGE_FORMATS};
 use kdissect::support::text_file;
 
 const EXAMPLES: &str = "\
-The bytes are sent exactly as they are, malformed ones too. A login with PLAIN or SCRAM comes from --command-config, \
-or from the variables KDISSECT_SASL_MECHANISM, KDISSECT_SASL_USERNAME and KDISSECT_SASL_PASSWORD.
+The bytes are sent exactly as they are, malformed ones too. Credentials for PLAIN or SCRAM come from \
+--command-config, or from the environment variables KDISSECT_SASL_MECHANISM, \
+KDISSECT_SASL_USERNAME and KDISSECT_SASL_PASSWORD.
 
 Examples:
   kdissect send localhost:9092 --api Metadata
@@ -66,11 +67,11 @@ pub struct SendArgs {
     #[arg(long, value_name = "TEXT", group = "request", conflicts_with = "api")]
     base64: Option<String>,
 
-    /// Make a request of this API, whose fields have their defaults
+    /// Build a request of this API; fields that FILE does not give have their default values
     #[arg(long, value_name = "NAME-OR-KEY", required_unless_present_any = ["request", "command_config"])]
     api: Option<String>,
 
-    /// Its version [default: the highest that both the broker and kdissect know]
+    /// Version of that request [default: the highest that both the broker and kdissect know]
     #[arg(long, value_name = "N", requires = "api")]
     api_version: Option<i16>,
 

@@ -42,11 +42,11 @@ pub struct StatsArgs {
     #[arg(long, value_enum, value_delimiter = ',', value_name = "TABLES")]
     pub by: Vec<TableArg>,
 
-    /// Show messages, errors and latencies over time, by intervals such as 500ms, 1s or 5m
+    /// Show messages, errors and latencies over time, in intervals such as 500ms, 1s or 5m
     #[arg(long, value_name = "TIME", value_parser = interval)]
     pub interval: Option<i64>,
 
-    /// Maximum number of rows of each table; the last row is the sum of the others
+    /// Maximum number of rows in each table; one more row sums up the rest
     #[arg(long, value_name = "N", default_value_t = MAX_ROWS)]
     pub top: usize,
 

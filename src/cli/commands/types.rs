@@ -34,7 +34,7 @@ pub struct TypesArgs {
     #[arg(value_name = "NAME", allow_negative_numbers = true)]
     pub name: Vec<String>,
 
-    /// Show the bytes of a text, a number or null; double quotes within VALUE make it text
+    /// Show the bytes of a text, a number or null; to have a number read as text, quote it: '"300"'
     #[arg(long, value_name = "VALUE", allow_hyphen_values = true, conflicts_with = "name")]
     pub value: Option<String>,
 

@@ -37,7 +37,7 @@ pub struct TlsArgs {
     #[arg(long, value_name = "FILE")]
     cert: Option<PathBuf>,
 
-    /// Its private key, if that is not in the same file. Passwords come from -F, or from the variables
+    /// Private key for --cert, if it is in another file. Passwords come from -F, or from the environment variables
     /// KDISSECT_SSL_KEY_PASSWORD, KDISSECT_SSL_KEYSTORE_PASSWORD and KDISSECT_SSL_TRUSTSTORE_PASSWORD
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
@@ -105,11 +105,11 @@ pub struct TreeArgs {
     #[arg(long, value_enum)]
     pub view: Option<ViewArg>,
 
-    /// How much of the documentation of fields to show
+    /// Amount of field documentation to show
     #[arg(long, value_enum, default_value_t = DocsArg::Short)]
     docs: DocsArg,
 
-    /// Show long strings and bytes whole
+    /// Show long strings and bytes in full
     #[arg(long)]
     full_values: bool,
 }
