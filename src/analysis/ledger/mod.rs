@@ -159,7 +159,7 @@ impl Ledger {
     /// Whether another log or account may be opened. They are large, and would leave no room for the exchanges and the
     /// rows from which all tables are made.
     fn has_room(&self) -> bool {
-        let has_room = self.budget.available(Share::Tables) > self.budget.limit(Share::Tables) / 4;
+        let has_room = self.budget.available(Share::Tables) > self.budget.limit(Share::Tables) / 8;
         if !has_room {
             self.budget.report(INCOMPLETE);
         }
