@@ -32,7 +32,7 @@ def main(program: str, file: str, port: str) -> None:
     others = {
         "tcpdump": ["tcpdump", "-r", file, "-w", os.devnull],
         "tshark-tree": [*tshark, "-V", "-O", "kafka"],
-        "tshark-json": [*tshark, "-T", "json"],
+        "tshark-json": [*tshark, "-T", "json", "-J", "kafka"],
     }
     commands = {name: command for name, command in others.items() if shutil.which(command[0])}
     for name, (arguments, _) in COMMANDS.items():
