@@ -65,7 +65,7 @@ pub struct Format {
 }
 
 const TEXT: Format = Format { name: "text", about: "Text for the terminal", form: Form::Page };
-const JSON: Format = Format { name: "json", about: "JSON, one object per line", form: Form::Json };
+const JSON: Format = Format { name: "json", about: "JSON, for other programs", form: Form::Json };
 const HTML: Format = Format { name: "html", about: "Self-contained HTML file", form: Form::Html };
 const MARKDOWN: Format =
     Format { name: "markdown", about: "Markdown with a table of the fields", form: Form::Markdown };
