@@ -81,6 +81,11 @@ impl OffsetRanges {
         self.abridge();
     }
 
+    /// Whether some of the offsets that are only counted can be this one or higher.
+    pub(super) fn may_have_unlisted_from(&self, offset: i64) -> bool {
+        self.unlisted > 0 && self.ranges().first().is_none_or(|first| offset < first.start)
+    }
+
     /// Moves the listed offsets of another set from an offset on to this one.
     pub(super) fn take_from(&mut self, other: &mut OffsetRanges, offset: i64) {
         other.within(offset..i64::MAX).for_each(|range| self.insert(range));

@@ -130,7 +130,7 @@ impl<'d> Statistics<'d> {
         if tables.are_scoped() {
             cluster.inference_note().iter().for_each(&mut on_note);
             // With a filter by topic, the omissions say what was left out.
-            for mix_up in cluster.mix_ups(filter.topics.is_empty()) {
+            for mix_up in cluster.report_mix_ups(filter.topics.is_empty()) {
                 let text =
                     format!("the tables can be wrong about {}; raise --max-memory", escape::line(&mix_up));
                 on_note(&Note::new(text));

@@ -159,6 +159,7 @@ impl Brokers {
         }
         if addresses.len() == ADDRESSES {
             self.owned.release(memory(&addresses.remove(0).node));
+            self.owned.budget().report_fixed_limit("the oldest addresses of a broker were forgotten");
         }
         addresses.push(new);
         if let Some(known) = node.endpoint().and_then(|endpoint| self.endpoints.get_or_default(&endpoint)) {

@@ -62,7 +62,7 @@ const UNKNOWN: &str = "(unknown)";
 
 /// The state of the clusters in a capture. Keys tell them apart.
 pub struct Cluster {
-    budget: Budget,
+    pub(super) budget: Budget,
     /// The memory that the values in its tables own.
     owned: Account,
     pub(super) coverage: Coverage,

@@ -122,8 +122,9 @@ impl Cluster {
         self.canonical(key) != key || until.is_some() && time <= until
     }
 
-    /// What is mixed up since its identity came too late, each as a phrase. The flag includes topics.
-    pub(in crate::analysis) fn mix_ups(&self, with_topics: bool) -> Vec<String> {
+    /// What is mixed up since its identity came too late, each as a phrase. The flag includes topics. If there
+    /// is any, the result is reported as incomplete.
+    pub(in crate::analysis) fn report_mix_ups(&self, with_topics: bool) -> Vec<String> {
         let mut phrases = Vec::new();
         let topics = self.topics.named.iter().filter(|(_, topic)| topic.mixed_until.is_some());
         let names = listed(topics.map(|(key, _)| short(self.topic_name(TopicKey(key)))));
@@ -133,6 +134,9 @@ impl Cluster {
         if self.clusters.is_any_mixed() {
             phrases
                 .push("the topics, groups and transactions of brokers whose cluster showed late".to_owned());
+        }
+        if !phrases.is_empty() {
+            self.budget.report("messages could not wait until their topic or cluster was known");
         }
         phrases
     }

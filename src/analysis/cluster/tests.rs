@@ -88,16 +88,14 @@ fn topics(steps: &[Step]) -> Vec<String> {
 /// The same if no event can wait, followed by the notes.
 fn impatient_topics(steps: &[Step]) -> Vec<String> {
     let mut notes = Vec::new();
-    let mut statistics = Statistics::with_catalogue(
-        &CATALOGUE,
-        &Filter::default(),
-        &[TableKind::Topic],
-        9,
-        &Budget::default(),
-    )
-    .on_note(|note| notes.push(note.to_string()));
+    let budget = Budget::default();
+    let mut statistics =
+        Statistics::with_catalogue(&CATALOGUE, &Filter::default(), &[TableKind::Topic], 9, &budget)
+            .on_note(|note| notes.push(note.to_string()));
     statistics.limit_backlog(0);
     let rows = topics_of(Conversation::new(statistics), steps);
+    let is_wrong = notes.iter().any(|note| note.contains("can be wrong"));
+    assert_eq!(budget.incomplete().len(), usize::from(is_wrong), "{notes:?}");
     [rows, notes].concat()
 }
 

@@ -179,7 +179,7 @@ fn periods(key: PartitionKey, history: &PartitionHistory, cluster: &Cluster) -> 
         cluster: cluster.cluster_label(cluster.cluster_of_topic(key.topic)),
         periods: 1,
         // The rows of a partition stay together, and those that have lost records come first.
-        changes: (history.truncations().len() << 8) as u64 + changes as u64,
+        changes: (history.truncations().len() << 16) as u64 + changes as u64,
         ..LeaderCounts::default()
     };
     let mut rows = Vec::new();

@@ -18,6 +18,8 @@ mod fetched_records;
 mod finding;
 mod imbalances;
 mod kind;
+#[cfg(test)]
+mod limit_tests;
 mod log_repair;
 mod members;
 mod not_judged;

@@ -94,7 +94,7 @@ impl NotJudged {
         if !failed.is_empty() {
             phrases.push(format!("failed connections to {failed} (use --port if it is a broker's)"));
         }
-        for mix_up in report.cluster.mix_ups(true) {
+        for mix_up in report.cluster.report_mix_ups(true) {
             phrases.push(format!("{mix_up} (raise --max-memory)"));
         }
         phrases.extend(self.others.iter().take(SHOWN).cloned());

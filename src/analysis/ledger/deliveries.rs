@@ -10,10 +10,10 @@ use crate::analysis::events::{Details, Exchange, Fetch, Fetched, Handling, Statu
 use crate::analysis::periods::between;
 use crate::analysis::ranges::length;
 use crate::protocol::error_codes::OFFSET_OUT_OF_RANGE;
-use crate::support::budget::{Budget, Table};
+use crate::support::budget::{Account, Table};
 
 /// The number of open transactions of a partition whose delivered records are counted.
-const UNDECIDED: usize = 64;
+const UNDECIDED: usize = 1024;
 
 impl Transit {
     pub(super) fn add(
@@ -153,7 +153,7 @@ impl Ledger {
         let waited = self.add_transits(key.index(), offsets.clone(), exchange);
         let account = self.accounts.at_mut(key.index());
         let mut delivery = Delivery { waited, since_end, reaches_end, offsets, ..Delivery::default() };
-        account.count(&mut delivery, exchange, fetch, row, frame, &self.budget);
+        account.count(&mut delivery, exchange, fetch, row, frame, &mut self.memory);
         account.is_truncated = false;
         account.refused_by = None;
         account.passed.make_room(&mut self.memory);
@@ -214,17 +214,17 @@ impl ReaderAccount {
         fetch: &Fetch,
         row: &Fetched,
         frame: &[u8],
-        budget: &Budget,
+        memory: &mut Account,
     ) {
         let (offsets, now) = (delivery.offsets.clone(), exchange.last().time);
         let known = self.passed.count_within(offsets.clone());
         let mut without_record = length(&offsets) - known;
         for (batch, bytes, handling) in row.handled(frame, fetch.is_read_committed) {
-            let all = batch.records_in(bytes, offsets.start, std::slice::from_ref(&offsets), budget);
+            let all = batch.records_in(bytes, offsets.start, std::slice::from_ref(&offsets), memory.budget());
             let old = if known == 0 {
                 0
             } else {
-                batch.records_in(bytes, offsets.start, self.passed.ranges(), budget).min(all)
+                batch.records_in(bytes, offsets.start, self.passed.ranges(), memory.budget()).min(all)
             };
             let new = all - old;
             without_record = without_record.saturating_sub(new);
@@ -254,7 +254,7 @@ impl ReaderAccount {
                     if let Some(producer) =
                         batch.producer.filter(|_| batch.is_transactional && !fetch.is_read_committed)
                     {
-                        self.await_marker(producer.id, new);
+                        self.await_marker(producer.id, new, memory);
                     }
                 }
             }
@@ -265,11 +265,14 @@ impl ReaderAccount {
         self.tally.compacted = self.tally.compacted.saturating_add(without_record);
     }
 
-    fn await_marker(&mut self, producer: i64, records: u64) {
+    fn await_marker(&mut self, producer: i64, records: u64, memory: &mut Account) {
         let undecided = &mut self.exceptions_mut().undecided;
         if let Some((_, known)) = undecided.iter_mut().find(|(id, _)| *id == producer) {
             *known += records;
-        } else if undecided.len() < UNDECIDED {
+        } else if undecided.len() == UNDECIDED {
+            memory.budget().report_fixed_limit("the aborted records of some transactions are not counted");
+        } else if undecided.len() < undecided.capacity() || memory.take(size_of::<(i64, u64)>()) {
+            undecided.reserve_exact(1);
             undecided.push((producer, records));
         }
     }

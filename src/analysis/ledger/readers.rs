@@ -11,6 +11,8 @@ use crate::support::budget::{Budget, Table};
 
 /// The number of accounts of a partition, the newest first, among which a predecessor is sought.
 pub(super) const SEARCHED: usize = 32;
+/// The number of consumers of a partition with the same client id and address that are told apart.
+const TWINS: u32 = 256;
 
 pub(super) struct Readers {
     pub tracks: Table<(u64, PartitionKey), Track>,
@@ -232,7 +234,7 @@ impl Ledger {
         {
             return Some(nearest.key);
         }
-        for instance in 0..SEARCHED as u32 {
+        for instance in 0..TWINS {
             let reader = Reader::Client { client, instance };
             match self.find(reader, partition) {
                 Some(key) if self.readers.is_busy(self.account(key), exchange) => {}
@@ -242,6 +244,7 @@ impl Ledger {
         }
         let key = self.find(Reader::Client { client, instance: 1 }, partition)?;
         self.accounts.at_mut(key.index()).is_mixed = true;
+        self.budget.report_fixed_limit("some consumers with the same client id are not told apart");
         Some(key)
     }
 

@@ -115,6 +115,11 @@ impl Budget {
         self.report_limit(what, "--max-memory");
     }
 
+    /// Records that something was left out because a capture exceeds a limit that no option raises.
+    pub(crate) fn report_fixed_limit(&self, what: &'static str) {
+        self.report_limit(what, "select a part of the capture with kdissect cut");
+    }
+
     /// Records that something was left out because of the limit that `option` sets.
     #[cold]
     pub(crate) fn report_limit(&self, what: &'static str, option: &'static str) {
@@ -161,6 +166,11 @@ impl Account {
             self.taken += bytes;
         }
         fits
+    }
+
+    /// The budget that it draws on.
+    pub(crate) fn budget(&self) -> &Budget {
+        &self.budget
     }
 
     /// Returns bytes to the share.

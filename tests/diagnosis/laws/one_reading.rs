@@ -65,7 +65,10 @@ fn a_topic_whose_name_comes_too_late_is_not_judged() {
     let recording = Recording::selected("silent/queue_backoff.librdkafka").next().unwrap();
     let is_left_out = |bytes| {
         let findings = check_with_backlog(&recording, midstream(&recording), bytes);
-        findings.not_judged.iter().any(|phrase| phrase.contains("before the topic id got its name"))
+        let is_left_out =
+            findings.not_judged.iter().any(|phrase| phrase.contains("before the topic id got its name"));
+        assert_eq!(findings.is_complete(), !is_left_out);
+        is_left_out
     };
     assert_eq!([8 << 10, usize::MAX].map(is_left_out), [true, false]);
 }

@@ -6,8 +6,8 @@ use crate::analysis::periods::{MILLISECOND, between};
 use crate::capture::{Endpoint, Time};
 use crate::support::budget::HeapSize;
 
-/// The number of followers that are kept of a partition.
-const FOLLOWERS: usize = 16;
+/// The number of followers that are kept of a partition. Every broker of a cluster follows its metadata log.
+const FOLLOWERS: usize = 1024;
 /// The time between a response and the next request that is more than a follower needs.
 const ABSENT: i64 = 125 * MILLISECOND;
 
@@ -262,7 +262,11 @@ impl Cluster {
             let followers = &mut traffic.followers;
             let index = match followers.iter().position(|follower| follower.fetcher.node == key.node) {
                 Some(index) => index,
-                None if followers.len() < FOLLOWERS && self.owned.take(size_of::<Follower>()) => {
+                None if followers.len() == FOLLOWERS => {
+                    self.budget.report_fixed_limit("some followers of a partition are left out");
+                    continue;
+                }
+                None if self.owned.take(size_of::<Follower>()) => {
                     followers.reserve_exact(1);
                     followers.push(Follower::new(key, response, responses));
                     followers.len() - 1

@@ -6,8 +6,8 @@ use crate::analysis::events::{Election, Replicas, Stamp};
 use crate::analysis::periods::SECOND;
 use crate::support::budget::Account;
 
-/// The number of periods that are kept of a partition.
-const PERIODS: usize = 32;
+/// The number of periods that are kept of a partition. A rolling restart adds about ten.
+const PERIODS: usize = 256;
 /// A replica needs longer than this to join the ISR and then leave it, or be left as its only member.
 pub(super) const RECENT: i64 = 3 * SECOND;
 
@@ -156,6 +156,9 @@ impl Leaders {
             let oldest = self.periods.remove(0);
             account.release(size_of::<Period>() + lists_memory(&oldest.replicas));
             self.forgotten += 1;
+            account
+                .budget()
+                .report_fixed_limit("the oldest leaders and replicas of a partition were forgotten");
         }
         self.periods.reserve_exact(1);
         self.periods.push(period);

@@ -7,7 +7,7 @@
 use std::ops::Range;
 
 use super::leaders::Leaders;
-use super::retries::Sequences;
+use super::retries::{Novelty, Sequences};
 use super::truncation::{Server, Sign, Truncation, note_client};
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::events::{Exchange, Fetched, Produced, Stamp, batches};
@@ -40,6 +40,8 @@ pub(super) struct EpochEnd {
 pub(super) struct Log {
     stints: Vec<Stint>,
     epochs: Vec<EpochSpan>,
+    /// The highest end of the stints and epochs that had to make room.
+    forgotten_end: Option<i64>,
     sequences: Sequences,
     high_watermark: Option<Watermark>,
     /// The number of the last response with an error for the partition.
@@ -208,9 +210,13 @@ impl Log {
             crc: batch.crc,
         };
         // The retry of an idempotent producer is answered with the offset of the first attempt.
-        let is_new = self.sequences.add(&batch);
+        let novelty = self.sequences.add(&batch);
         let is_taken = self.stints.iter().any(|stint| stint.acknowledged.count_within(offsets.clone()) > 0);
-        if is_taken && !is_new {
+        if is_taken && novelty != Novelty::New {
+            if novelty == Novelty::Unknown {
+                let what = "a partition has too many producers to tell a retry from a truncation";
+                account.budget().report_fixed_limit(what);
+            }
             return;
         }
         let is_appended = batch.producer.is_none() || is_taken;
@@ -326,7 +332,10 @@ impl Log {
             last: write,
             cut: None,
         };
-        push_latest(&mut self.stints, stint)
+        if let Some(oldest) = push_latest(&mut self.stints, stint) {
+            self.forgotten_end = self.forgotten_end.max(oldest.acknowledged.end());
+        }
+        self.stints.len() - 1
     }
 
     /// Adds the batches of a Fetch response.
@@ -400,7 +409,10 @@ impl Log {
                 server: witness.server(),
                 cut: None,
             };
-            push_latest(&mut self.epochs, span)
+            if let Some(oldest) = push_latest(&mut self.epochs, span) {
+                self.forgotten_end = self.forgotten_end.max(oldest.delivered.end());
+            }
+            self.epochs.len() - 1
         });
         let span = &mut self.epochs[index];
         offsets.end = offsets.end.min(span.cut.unwrap_or(i64::MAX));
@@ -533,7 +545,7 @@ impl Log {
             end: offset,
             acknowledged: OffsetRanges::EMPTY,
             delivered: OffsetRanges::EMPTY,
-            has_uncounted: false,
+            has_uncounted: self.forgotten_end > Some(offset),
             was_committed: false,
             had_acks_all: false,
             producers: Vec::new(),
@@ -545,6 +557,7 @@ impl Log {
             shown: witness.exchange.last(),
             sign,
         };
+        self.forgotten_end = self.forgotten_end.min(Some(offset));
         // Further signs of a known truncation are about records from before it, or from the deposed leader.
         let known_since = self.truncations.last().map_or(0, |known| known.shown.number);
         let mut is_known = true;
@@ -554,8 +567,8 @@ impl Log {
             is_known &= stint.cut.is_some() || stint.last.stamp.number < known_since;
             lost.had_acks_all |= stint.replicated_end > offset;
             lost.include(stint.acknowledged.end().unwrap_or(offset), stint.last.stamp, stint.server);
+            lost.has_uncounted |= stint.acknowledged.may_have_unlisted_from(offset);
             lost.acknowledged.take_from(&mut stint.acknowledged, offset);
-            lost.has_uncounted |= stint.acknowledged.ranges().is_empty() && stint.acknowledged.unlisted() > 0;
             for writer in stint.writers.iter().filter(|writer| writer.end > offset) {
                 note_client(&mut lost.producers, writer.client);
             }
@@ -566,6 +579,7 @@ impl Log {
         {
             is_known &= span.grown.number < known_since;
             lost.include(span.offsets.end, span.grown, span.server);
+            lost.has_uncounted |= span.delivered.may_have_unlisted_from(offset);
             lost.delivered.take_from(&mut span.delivered, offset);
             span.offsets = span.offsets.start.min(offset)..offset;
             span.cut = Some(offset);
@@ -595,6 +609,12 @@ impl Log {
         if lost.acknowledged.count() == 0 && !lost.was_committed {
             return;
         }
+        if lost.has_uncounted {
+            account.budget().report_limit(
+                "a truncation reaches back too far for all lost records to be counted",
+                "kdissect check shows its offsets",
+            );
+        }
         match self.truncations.last_mut() {
             Some(known) if is_known => {
                 if lost.offset < known.offset && account.take(2 * size_of::<Range<i64>>()) {
@@ -616,12 +636,10 @@ fn mask<T>(items: &[T], condition: impl Fn(&T) -> bool) -> u32 {
     items.iter().enumerate().map(|(index, item)| u32::from(condition(item)) << index).sum()
 }
 
-/// Appends an item, for which the oldest one can have to go. Returns its index.
-fn push_latest<T>(items: &mut Vec<T>, item: T) -> usize {
-    if items.len() == KEPT {
-        items.remove(0);
-    }
+/// Appends an item. Returns the oldest one if it has to go for that.
+fn push_latest<T>(items: &mut Vec<T>, item: T) -> Option<T> {
+    let oldest = if items.len() == KEPT { Some(items.remove(0)) } else { None };
     items.reserve_exact(1);
     items.push(item);
-    items.len() - 1
+    oldest
 }

@@ -3,7 +3,16 @@
 use crate::analysis::events::{Batch, Producer};
 
 /// The number of idempotent producers whose retries are recognized.
-const PRODUCERS: usize = 64;
+const PRODUCERS: usize = 1024;
+
+/// Whether a batch was acknowledged before.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Novelty {
+    New,
+    Retry,
+    /// Its producer can be one of those that were forgotten.
+    Unknown,
+}
 
 #[derive(Default)]
 pub(super) struct Sequences {
@@ -33,24 +42,24 @@ impl Sequences {
         size_of_val(&self.latest[..])
     }
 
-    /// Adds an acknowledged batch. Returns whether it is known not to have been acknowledged before.
-    pub fn add(&mut self, batch: &Batch) -> bool {
-        let Some(producer) = batch.producer else { return true };
+    /// Adds an acknowledged batch.
+    pub fn add(&mut self, batch: &Batch) -> Novelty {
+        let Some(producer) = batch.producer else { return Novelty::New };
         let sequence = Sequence { producer, base: batch.base_sequence };
         if let Some(known) = self.latest.iter_mut().rfind(|known| known.producer.id == producer.id) {
-            let is_new = sequence.follows(known);
-            if is_new {
-                *known = sequence;
+            if !sequence.follows(known) {
+                return Novelty::Retry;
             }
-            return is_new;
+            *known = sequence;
+            return Novelty::New;
         }
-        let is_new = !self.has_forgotten;
+        let novelty = if self.has_forgotten { Novelty::Unknown } else { Novelty::New };
         if self.latest.len() == PRODUCERS {
             self.latest.remove(0);
             self.has_forgotten = true;
         }
         self.latest.reserve_exact(1);
         self.latest.push(sequence);
-        is_new
+        novelty
     }
 }

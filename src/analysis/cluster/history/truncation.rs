@@ -17,7 +17,7 @@ pub struct Truncation {
     /// The lost offsets that were acknowledged to producers, and those that consumers had got.
     pub acknowledged: OffsetRanges,
     pub delivered: OffsetRanges,
-    /// Whether acknowledgments that are too old to be kept can be lost too.
+    /// Whether acknowledgments or deliveries that are too old to be kept can be lost too.
     pub has_uncounted: bool,
     /// Whether any of them was below the high watermark, which only rises when the whole ISR has a record.
     pub was_committed: bool,

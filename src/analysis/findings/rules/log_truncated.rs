@@ -152,6 +152,7 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, reason: Reason, losses: &[Los
     });
     let finding = report.add(&KIND, topic, &evidence, format!("the log was truncated: {}", listed(falls)));
     finding.lasts_until(end).rate(Warning, acknowledged + delivered == 0 || reason == Reason::Recreated);
+    let bound = if losses.iter().any(|loss| loss.truncation.has_uncounted) { "at least " } else { "" };
     if acknowledged > 0 {
         let producers: std::collections::BTreeSet<_> = losses
             .iter()
@@ -160,11 +161,10 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, reason: Reason, losses: &[Los
             .collect();
         let acks = if losses.iter().any(|loss| loss.truncation.had_acks_all) { "all" } else { "1" };
         let lost = counted(acknowledged, "acknowledged record");
-        let bound = if losses.iter().any(|loss| loss.truncation.has_uncounted) { "at least " } else { "" };
         finding.and(format!("that loses {bound}{lost} of {} (acks={acks})", listed(producers)));
     }
     if delivered > 0 {
-        finding.and(format!("consumers had already got {}", counted(delivered, "lost offset")));
+        finding.and(format!("consumers had already got {bound}{}", counted(delivered, "lost offset")));
     }
     explain(finding, reason, first);
     for Loss { partition, truncation, .. } in losses {
