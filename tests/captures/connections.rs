@@ -200,3 +200,17 @@ fn the_middle_of_a_response_is_not_a_message() {
     assert_eq!(found.requests, [None, Some(1), None, Some(3)]);
     assert!(found.text().contains("skipped 24 bytes: the capture begins"), "{}", found.text());
 }
+
+#[test]
+fn a_segment_that_comes_after_the_wait_for_it_is_reported() {
+    // The wait ends 32 packets after the client has sent more and the broker has acknowledged the gap.
+    for (delay, is_incomplete) in [(30, false), (40, true)] {
+        let mut wire = (1..100).fold(Wire::open(), |wire, id| wire.exchange(heartbeat(id)));
+        let request = wire.segments.remove(10);
+        wire.segments.insert(10 + delay, request);
+        let settings = Settings::default();
+        let found = wire.read_with(settings.clone());
+        assert_eq!(found.packets.len(), 198 - usize::from(is_incomplete), "{}", found.text());
+        assert_eq!(settings.budget.incomplete().len(), usize::from(is_incomplete), "{}", found.text());
+    }
+}

@@ -3,7 +3,7 @@
 use std::fs;
 
 use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
+use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use kdissect::capture::Segment;
 use serde_json::json;
 
@@ -46,6 +46,10 @@ fn capture() -> Vec<u8> {
         .exchange(fetch(5, NEW_ORDERS, "new order"))
         .exchange(metadata(6, "orders", NEW_ORDERS))
         .exchange(metadata(7, "payments", PAYMENTS));
+    file_of(&wire)
+}
+
+fn file_of(wire: &Wire) -> Vec<u8> {
     let mut packets = Vec::new();
     for ((segment, payload), number) in wire.segments.iter().zip(0..) {
         let segment = TcpSegment::read(&Segment { payload, ..*segment });
@@ -98,6 +102,28 @@ fn a_pipe_says_which_ids_it_has_missed() {
     assert_eq!(advised.errors, "");
     // These messages would not have matched under their name either.
     assert_eq!(list_pipe("--topic orders --api Metadata").errors, "");
+}
+
+#[test]
+fn a_pipe_with_too_many_unnamed_ids_is_incomplete() {
+    let capture = |count: u128| {
+        let topic = |number: u128| json!({"topicId": URL_SAFE_NO_PAD.encode((1 << 100 | number).to_be_bytes()), "partitions": []});
+        let topics = Vec::from_iter((0..count).map(topic));
+        let mut wire = Wire::open().exchange(metadata(1, "orders", ORDERS));
+        for (topics, id) in topics.chunks(2000).zip(2..) {
+            wire = wire.client(&request(("Fetch", 13), id, json!({"topics": topics})));
+        }
+        file_of(&wire)
+    };
+    let list = || kdissect(["list", "--topic", "orders"]);
+    for (count, is_incomplete) in [(10_000, false), (10_001, true)] {
+        let ran = list().arg("-").run_with(&capture(count));
+        assert_eq!(ran.errors.contains("incomplete: --topic"), is_incomplete, "{}", ran.errors);
+        assert_eq!(ran.status, i32::from(is_incomplete));
+    }
+    let file = tempfile::NamedTempFile::new().unwrap();
+    fs::write(&file, capture(10_001)).unwrap();
+    assert_eq!(list().arg(file.path()).run().status, 0);
 }
 
 #[test]

@@ -57,3 +57,16 @@ fn a_reached_limit_names_its_option_and_sets_the_exit_status() {
         assert_eq!(kdissect(options).run_with(&input).status, 0);
     }
 }
+
+#[test]
+fn a_response_to_a_dropped_request_is_reported() {
+    // ListGroups v0. This budget has room for 64 requests.
+    let request = |id: u8| [0, 0, 0, 11, 0, 16, 0, 0, 0, 0, 0, id, 0, 1, b'c'];
+    for (count, answered, is_incomplete) in [(64, 1, false), (65, 65, false), (65, 1, true)] {
+        let mut frames = Vec::from_iter((1..=count).flat_map(request));
+        frames.extend([0, 0, 0, 10, 0, 0, 0, answered, 0, 0, 0, 0, 0, 0]);
+        let ran = kdissect(["list", "--max-memory", "1M", "-"]).run_with(&frames);
+        assert_eq!(ran.errors.contains("incomplete: responses lack"), is_incomplete, "{}", ran.errors);
+        assert_eq!(ran.status, i32::from(is_incomplete));
+    }
+}

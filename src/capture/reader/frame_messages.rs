@@ -53,6 +53,9 @@ pub struct FrameMessages {
     /// The requests without a response, by their numbers.
     requests: BTreeMap<u64, PendingRequest<RequestInfo>>,
     max_requests: usize,
+    /// The number of the last request that had to make room.
+    dropped_until: u64,
+    budget: Budget,
     names: TopicNames,
     summary: Summary,
     identity: Identity<RequestInfo>,
@@ -66,6 +69,8 @@ impl FrameMessages {
             number: 0,
             requests: BTreeMap::new(),
             max_requests: budget.limit(Share::Tables) / 4 / REQUEST,
+            dropped_until: 0,
+            budget: budget.clone(),
             names: TopicNames::within(budget),
             summary: Summary::default(),
             identity: Identity::Unidentified,
@@ -129,6 +134,9 @@ impl FrameMessages {
             self.client_id.clone_from(&request.info.client_id);
             return Identity::Response(request);
         }
+        if found.response_to.is_some_and(|number| number <= self.dropped_until) {
+            self.budget.report("responses lack the client id and topics of their requests");
+        }
         let heading = &found.heading;
         match (&found.reason, heading.direction, heading.api_key.zip(heading.api_version)) {
             (Reason::Nothing, ..) | (Reason::Part, _, None) => Identity::Unidentified,
@@ -152,8 +160,10 @@ impl FrameMessages {
         let mut info = RequestInfo::default();
         (info.client_id, info.summary) = (self.client_id.clone(), Some(Arc::new(self.summary.clone())));
         self.requests.insert(self.number, request.with(info));
-        if self.requests.len() > self.max_requests {
-            self.requests.pop_first();
+        if self.requests.len() > self.max_requests
+            && let Some((number, _)) = self.requests.pop_first()
+        {
+            self.dropped_until = number;
         }
     }
 }

@@ -183,12 +183,15 @@ impl<'d> Reader<'d> {
         inputs: Vec<CaptureInput>,
         sink: &mut (dyn Sink + Send),
     ) -> (Outcome, io::Result<()>) {
-        self.look_up_topic_ids(&inputs);
+        let has_topic_ids = self.look_up_topic_ids(&inputs);
         let is_live = inputs.iter().any(|input| input.size.is_none());
         let threads = self.file_threads(&inputs);
         let stop = self.stop.take();
 
         let mut reading = Reading::new(self, CaptureInput::names(&inputs), is_live, sink);
+        if has_topic_ids {
+            reading.selection.late_names = None;
+        }
         if is_live {
             reading.streams(inputs, stop.as_deref(), sink);
         } else {

@@ -19,7 +19,7 @@ use crate::capture::KeptSummaries;
 /// The state of reading. The sink is passed to each step, so that its owner can use it in between.
 pub(crate) struct Reading<'d> {
     decoder: CaptureDecoder<'d>,
-    selection: Selection,
+    pub(super) selection: Selection,
 }
 
 /// The threads that read files.

@@ -20,7 +20,8 @@ const MAX_NOTES_PER_KIND: u64 = 10;
 pub(super) struct Selection {
     /// `None` if it has no conditions.
     pub sieve: Option<Sieve>,
-    late_names: Option<LateNames>,
+    /// `None` if the filter names no topic, or if the names were looked up beforehand.
+    pub late_names: Option<LateNames>,
     /// `None` if the filter has no conditions for messages.
     scope: Option<NoteScope>,
     /// The number of messages after which reading ends.
@@ -51,7 +52,7 @@ struct NoteCount {
 impl Selection {
     pub fn new(filter: Filter, first: Option<u64>, budget: Budget) -> Selection {
         Selection {
-            late_names: LateNames::of(&filter),
+            late_names: LateNames::of(&filter, &budget),
             scope: NoteScope::of(&filter),
             sieve: (filter != Filter::default()).then(|| Sieve::new(filter)),
             first,

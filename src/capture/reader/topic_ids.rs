@@ -24,11 +24,14 @@ impl Reader<'_> {
     /// Finds the ids of the topics that the filter names, if the inputs can be read twice.
     ///
     /// Other names are left to the main reading, so that an id which a list shows still works as a filter.
-    pub(super) fn look_up_topic_ids(&mut self, inputs: &[CaptureInput]) {
+    /// Returns whether the inputs were searched.
+    pub(super) fn look_up_topic_ids(&mut self, inputs: &[CaptureInput]) -> bool {
         if self.filter.topics.is_empty() {
-            return;
+            return false;
         }
-        let Some(files) = inputs.iter().map(CaptureInput::again).collect::<Option<Vec<_>>>() else { return };
+        let Some(files) = inputs.iter().map(CaptureInput::again).collect::<Option<Vec<_>>>() else {
+            return false;
+        };
         let has_thread = self.uses_threads(&files);
         let settings = Settings {
             limits: Limits { records: false, rules: false, nodes: super::NODES, ..self.settings.limits },
@@ -50,6 +53,7 @@ impl Reader<'_> {
 
         // A topic that was deleted and created again has several ids.
         self.settings.known_topics = decoder.session.topic_names().ids_of(&self.filter.topics);
+        true
     }
 }
 
@@ -80,11 +84,12 @@ pub(super) struct LateNames {
     /// The ids without a name in the messages that meet these conditions.
     unnamed: BTreeSet<TopicId>,
     notes: Vec<String>,
+    budget: Budget,
 }
 
 impl LateNames {
     /// Returns `None` if the filter names no topic.
-    pub fn of(filter: &Filter) -> Option<LateNames> {
+    pub fn of(filter: &Filter, budget: &Budget) -> Option<LateNames> {
         if filter.topics.is_empty() {
             return None;
         }
@@ -93,6 +98,7 @@ impl LateNames {
             others: Filter { topics: Vec::new(), query: None, ..filter.clone() },
             unnamed: BTreeSet::new(),
             notes: Vec::new(),
+            budget: budget.clone(),
         })
     }
 
@@ -102,12 +108,19 @@ impl LateNames {
             self.resolve(names);
         }
         for topic in message.summary.topics.iter() {
-            if self.unnamed.len() < MAX_UNNAMED
-                && let Some(id) = parse_topic_id(topic)
+            if let Some(id) = parse_topic_id(topic)
+                && !self.unnamed.contains(&id)
                 && !self.wanted.contains(topic)
                 && self.others.wants(message, request)
             {
-                self.unnamed.insert(id);
+                if self.unnamed.len() < MAX_UNNAMED {
+                    self.unnamed.insert(id);
+                } else {
+                    self.budget.report_limit(
+                        "--topic can have missed messages, since too many topic ids have no name",
+                        "read a capture from a file",
+                    );
+                }
             }
         }
     }

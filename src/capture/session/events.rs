@@ -127,8 +127,13 @@ impl StreamHandler<'_, '_> {
                 self.with_framer(&mut conn, position.flow, |framer, frames| framer.end(frames));
             }
             Event::TcpNote(flow, note, packet) if !conn.is_foreign() => {
-                if matches!(note, TcpNote::Late { .. }) && conn.doubts.has_skipped_early {
-                    self.state.lose(Loss::Gap);
+                match note {
+                    TcpNote::Late { .. } if conn.doubts.has_skipped_early => self.state.lose(Loss::Gap),
+                    TcpNote::Late { .. } => self.state.settings.budget.report_limit(
+                        "TCP segments that were captured far out of order were ignored",
+                        "see the notes",
+                    ),
+                    _ => {}
                 }
                 let (from, to) = conn.endpoints(flow);
                 self.output.see_note(&CaptureNote::Tcp { connection: conn.number, from, to, note, packet });
