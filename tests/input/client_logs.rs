@@ -370,3 +370,49 @@ fn single_lines_can_be_read_as_bytes() {
         assert!(text.starts_with(title), "{text}");
     }
 }
+
+/// Asserts that a log is read completely with `limit`, and not with one more.
+#[track_caller]
+fn assert_limit(limit: usize, words: &str, log: impl Fn(usize) -> String) {
+    for (count, is_beyond) in [(limit, false), (limit + 1, true)] {
+        let ran = kdissect(["list", "-"]).run_with(log(count).as_bytes());
+        assert_eq!((ran.status, ran.errors.contains(words)), (is_beyond.into(), is_beyond), "{}", ran.errors);
+    }
+}
+
+/// ListGroups v0 from a client with a number, and the response without any group.
+fn list_groups(client: usize, id: u8) -> [Vec<u8>; 2] {
+    let request =
+        [&[0, 0, 0, 15, 0, 16, 0, 0, 0, 0, 0, id, 0, 5], format!("c{client:04}").as_bytes()].concat();
+    [request, vec![0, 0, 0, 10, 0, 0, 0, id, 0, 0, 0, 0, 0, 0]]
+}
+
+#[test]
+fn a_line_with_too_long_a_prefix_is_reported() {
+    for (name, mark) in [("python_parser", "] Recv: b'"), ("strace_closed", "recvfrom(6, \"\\0")] {
+        let log = log(name);
+        let last = log.lines().rfind(|line| line.contains(mark)).unwrap();
+        assert_limit(0, "could not be read", |count| {
+            log.replace(last, &format!("{}{last}", "context ".repeat(10 + 40 * count)))
+        });
+    }
+}
+
+#[test]
+fn too_many_connections_of_python_are_reported_once_an_old_one_goes_on() {
+    let send = |client, id| {
+        let bytes = String::from_iter(list_groups(client, id)[0].iter().map(|byte| format!("\\x{byte:02x}")));
+        format!("DEBUG kafka.protocol.parser node=1[192.0.2.1:9092] Send: b'{bytes}'\n")
+    };
+    let log = |count, last| String::from_iter((0..count).map(|client| send(client, 1))) + &send(last, 2);
+    assert_limit(256, "too many connections", |count| log(count, 0));
+    assert!(!read(&log(300, 299)).1.contains("too many connections"));
+}
+
+#[test]
+fn too_many_requests_of_java_with_one_id_are_reported() {
+    assert_limit(64, "too many requests", |count| {
+        let requests = (0..count).map(|client| record(true, &list_groups(client, 1)[0]));
+        String::from_iter(requests) + &record(false, &list_groups(0, 1)[1]).repeat(count)
+    });
+}

@@ -19,6 +19,9 @@ use crate::input::text::unwrap::{Line, head};
 /// The maximum number of connections to a broker that are told apart, and of requests that wait on each.
 const MOST: usize = 256;
 
+const FORGOTTEN: &str = "too many connections to a broker are open, so this line and later ones can count for \
+                         the wrong one";
+
 const ONLY_BODIES: &str = "this log of kafka-python has only responses that it could not decode, first here; \
                            the connection and the headers of their requests are made from these lines";
 
@@ -98,6 +101,8 @@ struct Log<'a> {
     traffic: Traffic,
     /// The open connections by source and broker, the one that was used last at the end.
     open: HashMap<(&'a str, SocketAddr), Vec<Connection>>,
+    /// Whether a connection had to make room. That is harmless if it had ended without a line in the log.
+    has_forgotten: bool,
     /// The sources and nodes with a request that the parser has announced, and whose bytes follow.
     sending: HashSet<(&'a str, &'a str)>,
     /// The attempts to connect that have no result yet, by source.
@@ -132,6 +137,9 @@ impl<'a> Log<'a> {
         let mut connection = match known.map(|index| open.remove(index)).filter(|_| !is_new) {
             Some(connection) => connection,
             None if is_new || announced.is_some() || received.is_some() => {
+                if !is_new && self.has_forgotten {
+                    self.traffic.note_loss(moment.line, FORGOTTEN);
+                }
                 let any: IpAddr = if remote.is_ipv4() {
                     Ipv4Addr::UNSPECIFIED.into()
                 } else {
@@ -170,7 +178,7 @@ impl<'a> Log<'a> {
         } else if text.starts_with("Abort") || text.starts_with("Closing transport") {
             return end(true, Kind::Close);
         }
-        keep(open, connection);
+        self.has_forgotten |= keep(open, connection);
     }
 
     /// Handles a failure to connect. Its line has no address, so it counts only if all attempts have the
@@ -222,6 +230,8 @@ impl<'a> Log<'a> {
             let socket = self.traffic.socket(Socket { local: None, remote: Some(transfer.remote) });
             if request.as_ref().is_some_and(|request| request.correlation_id == 1) {
                 self.traffic.push(moment, socket, true, Kind::Open);
+            } else if self.has_forgotten {
+                self.traffic.note_loss(moment.line, FORGOTTEN);
             }
             Connection { socket, ..Connection::default() }
         });
@@ -263,16 +273,18 @@ impl<'a> Log<'a> {
             self.traffic.note_loss(moment.line, CUT);
         }
         self.traffic.push(moment, socket, is_sent, Kind::Data(data));
-        keep(open, connection);
+        self.has_forgotten |= keep(open, connection);
     }
 }
 
-/// Adds a connection as the one that was used last.
-fn keep(open: &mut Vec<Connection>, connection: Connection) {
-    if open.len() == MOST {
+/// Adds a connection as the one that was used last. Returns whether the oldest had to go for that.
+fn keep(open: &mut Vec<Connection>, connection: Connection) -> bool {
+    let is_full = open.len() == MOST;
+    if is_full {
         open.remove(0);
     }
     open.push(connection);
+    is_full
 }
 
 /// Keeps the connections that may have sent a request.

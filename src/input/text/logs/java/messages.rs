@@ -14,7 +14,7 @@ use crate::protocol::api_keys::FETCH;
 const PATIENCE: usize = 200;
 
 /// The maximum number of requests that wait with the same correlation id. Older ones are never answered.
-const MOST_WAITING: usize = 16;
+const MOST_WAITING: usize = 64;
 
 /// A length in bytes that full records exceed.
 const ALMOST_FULL: usize = 16_000;
@@ -44,6 +44,8 @@ struct Joiner<'a> {
     incomplete: Vec<Incomplete>,
     /// The requests without a response, by source and correlation id.
     waiting: HashMap<(&'a str, i32), Vec<usize>>,
+    /// The keys of those of which some had to make room.
+    crowded: HashSet<(&'a str, i32)>,
     /// The client ids that each thread has used. A consumer has two threads.
     clients: HashSet<(Thread<'a>, Vec<u8>)>,
     /// The threads that have sent requests.
@@ -134,6 +136,12 @@ impl<'a> Joiner<'a> {
                 Data::part(bytes[..length.min(bytes.len())].to_vec(), length.saturating_sub(bytes.len()))
             };
             if let Some(length) = length(bytes).filter(|_| begins) {
+                let is_crowded = response_id(bytes).is_some_and(|id| self.crowded.contains(&(thread.0, id)));
+                if !is_request && request.is_none() && is_crowded {
+                    let note = "too many requests wait with the same correlation id, so this response and others \
+                                are not paired with theirs";
+                    traffic.note_loss(moment.line, note);
+                }
                 let data = part(length.min(left));
                 done += data.len();
                 self.begin(Message { moment, thread, is_request, data, header, partner: request }, length);
@@ -200,6 +208,7 @@ impl<'a> Joiner<'a> {
             let waiting = self.waiting.entry((source, header.correlation_id)).or_default();
             if waiting.len() == MOST_WAITING {
                 waiting.remove(0);
+                self.crowded.insert((source, header.correlation_id));
             }
             waiting.push(index);
         }

@@ -20,7 +20,8 @@ pub(super) fn message(line: &str) -> Option<&str> {
 /// Whether a line has the label of bytes, or begins like the rest of a line that had it.
 pub(super) fn has_bytes(line: &str) -> bool {
     let start = line.trim_start();
-    LABELS.iter().any(|(label, _)| head(line).contains(label))
+    // The label counts anywhere, so that a line with too long a prefix is reported.
+    LABELS.iter().any(|(label, _)| line.contains(label))
         || ["Send: b", "Recv: b"].iter().any(|label| start.starts_with(label))
 }
 

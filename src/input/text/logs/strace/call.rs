@@ -7,7 +7,7 @@ use super::prefix::Prefix;
 use crate::input::text::logs::exchange::header_length;
 use crate::input::text::logs::literal::{Literal, guessed_in};
 use crate::input::text::logs::traffic::Data;
-use crate::input::text::unwrap::Line;
+use crate::input::text::unwrap::{Line, head};
 
 /// A system call that has returned, or whose line is cut.
 pub(super) struct Call<'a> {
@@ -26,6 +26,11 @@ pub(super) struct Call<'a> {
     pub result: &'a str,
 }
 
+/// Whether a text has a string that begins with a zero, as most messages do.
+fn may_have_message(text: &str) -> bool {
+    text.contains("\"\\0") || text.contains("\"\\x00")
+}
+
 /// Returns the calls of a log, and the indexes of lines with data whose start is missing. Sent data counts at
 /// the start of its call, and all else at the end.
 pub(super) fn calls<'a>(lines: &'a [Line<'a>]) -> (Vec<Call<'a>>, Vec<usize>) {
@@ -33,15 +38,20 @@ pub(super) fn calls<'a>(lines: &'a [Line<'a>]) -> (Vec<Call<'a>>, Vec<usize>) {
     let mut unfinished = HashMap::new();
     let mut orphans = Vec::new();
     for (index, line) in lines.iter().enumerate() {
-        let Some((Prefix { thread, time }, rest)) = Prefix::split(&line.text) else { continue };
+        let Some((Prefix { thread, time }, rest)) = Prefix::split(&line.text) else {
+            let has_long_prefix = !head(&line.text).contains('"');
+            if has_long_prefix && may_have_message(&line.text) {
+                orphans.push(index);
+            }
+            continue;
+        };
         let time = time.or_else(|| line.time(0));
         if let Some((name, rest)) = rest.strip_prefix("<... ").and_then(|rest| rest.split_once(" resumed>")) {
             // The first thread has no number while it is the only one.
             let begun: Option<Call<'_>> = unfinished.remove(&thread).or_else(|| unfinished.remove(&0));
             let (more, result) = returned(rest);
             let Some(begun) = begun.filter(|begun| begun.name == name) else {
-                // Most messages begin with a zero.
-                if more.contains("\"\\0") || more.contains("\"\\x00") {
+                if may_have_message(more) {
                     orphans.push(index);
                 }
                 continue;
