@@ -156,7 +156,8 @@ impl Ledger {
 
     /// Whether the commits of a member go to another account than its fetches, as after a topic got its name late.
     pub fn has_commits_elsewhere(&self, account: &ReaderAccount) -> bool {
-        self.find(self.reader_of(account), account.partition).is_some_and(|key| key != account.key)
+        let of_group = self.find(self.reader_of(account), account.partition);
+        of_group.is_some_and(|key| key != account.key && self.account(key).commits > 0)
     }
 
     pub(super) fn find(&self, reader: Reader, partition: PartitionKey) -> Option<AccountKey> {

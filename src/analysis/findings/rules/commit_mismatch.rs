@@ -206,17 +206,22 @@ fn report_mismatch(cause: Cause, found: &Imbalance<'_, (&Mismatch, &Commits)>, r
 
 fn report_short_commits(state: &State, report: &mut Report<'_>) {
     let Report { cluster, ledger, .. } = *report;
-    // Code that commits the offset of its last record never commits the next one, in any partition. What stopped
-    // reading before the suspect began can have been other code with the same client id.
+    // Code that commits the offset of its last record never commits the next one, in any partition. Another
+    // member that stopped reading before the suspect began can have been other code with the same client id.
     let mut exact_until = foldhash::HashMap::default();
+    let mut exact_members = foldhash::HashSet::default();
     for account in ledger.accounts().filter(|account| account.exact_commits > 0) {
         let until = exact_until.entry((account.client, account.partition.topic)).or_insert(None);
         *until = ledger.last_fetch(account).max(*until);
+        exact_members.extend(account.member.map(|member| (member, account.partition.topic)));
     }
     let suspects = state.0.iter().filter(|(key, _)| {
         let account = ledger.account(*key);
         let began = account.start.and_then(|start| start.request.time);
         let is_refuted = account.exact_commits > 0
+            || account
+                .member
+                .is_some_and(|member| exact_members.contains(&(member, account.partition.topic)))
             || exact_until
                 .get(&(account.client, account.partition.topic))
                 .is_some_and(|until| *until >= began);
