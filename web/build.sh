@@ -6,6 +6,11 @@ cd "$(dirname "$0")"
 profile=${1:-release} target=wasm32-unknown-unknown
 # Cargo shows its progress on standard error, so that the path is all that standard output has.
 build=(build --profile "$profile" --target "$target" --target-dir target)
+if [ "$profile" = release ]; then
+    # Sites are published, and the messages of panics would have the paths of this machine.
+    cargo_home=${CARGO_HOME:-$HOME/.cargo} checkout=$(dirname "$PWD")
+    export CARGO_ENCODED_RUSTFLAGS="--remap-path-prefix=$cargo_home=cargo"$'\x1f'"--remap-path-prefix=$checkout=kdissect"
+fi
 if [ -d "$(rustc --print target-libdir --target "$target")" ]; then
     cargo "${build[@]}"
 elif [ -x /usr/bin/cargo ]; then

@@ -27,10 +27,10 @@ def read(path: Path) -> str:
 
 
 def linked_crates(target: str) -> set[str]:
-    """The name and version of each, for the program and for the module in it. Macros leave no code of their own."""
+    """The name and version of each, for the program and for the module in it."""
     crates = set()
     for manifest, platform in [("Cargo.toml", target), ("web/Cargo.toml", "wasm32-unknown-unknown")]:
-        tree = ["cargo", "tree", "--locked", "--edges", "normal,no-proc-macro", "--prefix", "none"]
+        tree = ["cargo", "tree", "--locked", "--edges", "normal", "--prefix", "none"]
         for line in output(*tree, "--manifest-path", manifest, "--target", platform).splitlines():
             name, version = line.split()[:2]
             if not name.startswith("kdissect"):
@@ -65,9 +65,11 @@ def standard_text(crate: str, expression: str, authors: list[str]) -> str:
 
 
 def runtime_licenses(target: str) -> dict[str, list[str]]:
-    page = read(Path(output("rustc", "--print", "sysroot").strip(), "share/doc/rust/COPYRIGHT-library.html"))
+    rust = Path(output("rustc", "--print", "sysroot").strip(), "share/doc/rust")
+    page = read(rust / "COPYRIGHT-library.html")
     text = re.sub(r"\n\s*\n", "\n\n", html.unescape(re.sub(r"<[^>]*>", "", page)))
-    licenses = {"the Rust standard library": [text.strip()]}
+    only_named = [rust / "licenses/Unicode-3.0.txt", rust / "licenses/BSD-2-Clause.txt"]
+    licenses = {"the Rust standard library": [text.strip(), *map(read, only_named)]}
     if target.endswith("-linux-gnu"):
         # These are the places in Debian and Ubuntu.
         notices = [read(Path("/usr/share/doc/libc6/copyright")), read(Path("/usr/share/common-licenses/LGPL-2.1"))]

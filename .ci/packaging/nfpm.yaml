@@ -23,6 +23,9 @@ contents:
   - { src: completions/kdissect.fish, dst: /usr/share/fish/vendor_completions.d/kdissect.fish }
   - { src: completions/_kdissect, dst: /usr/share/zsh/vendor-completions/_kdissect, packager: deb }
   - { src: completions/_kdissect, dst: /usr/share/zsh/site-functions/_kdissect, packager: rpm }
+  # rpm removes only the directories that a package names.
+  - { dst: /usr/share/doc/kdissect, type: dir }
+  - { dst: /usr/share/licenses/kdissect, type: dir, packager: rpm }
   - { src: "*.md", dst: /usr/share/doc/kdissect/ }
   - { src: docs, dst: /usr/share/doc/kdissect/docs, type: tree }
   # Small images of Debian and Ubuntu drop all of /usr/share/doc but this file.

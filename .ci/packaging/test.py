@@ -30,6 +30,7 @@ PACKAGES = REPOSITORY / "target/packages"
 INSTALLERS = REPOSITORY / "target/packaging/installers/bin"
 # Rust from rustup is not in these directories.
 SYSTEM_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
+INSTALL_SECONDS = 10
 AS_ROOT: Command = [] if os.geteuid() == 0 else ["unshare", "--map-root-user"]
 
 
@@ -123,6 +124,7 @@ def readme_examples() -> list[Example]:
                 examples[-1].status = int(line[2:])
             elif line not in ("", "..."):
                 examples[-1].lines.append(line)
+    require(any(example.lines for example in examples), "the README has no example with its output")
     return examples
 
 
@@ -155,6 +157,7 @@ def check_installation(installation: Installation, place: Path) -> Path:
     start = time.monotonic()
     installation.install(package, place)
     seconds = time.monotonic() - start
+    require(seconds < INSTALL_SECONDS, f"{installation.name} takes {seconds:.0f} s to install")
     program = find(place, installation.program)
     licenses = find(place, installation.licenses).read_text()
     for name in ("\nnom ", "\nring ", "\nzstd-sys ", "\nthe Rust standard library"):
@@ -190,8 +193,12 @@ def result(program: Path, command: Command) -> dict[str, object]:
 
 
 def compare(packaged: Path, ordinary: Path) -> None:
+    refused: list[Command] = []
+
     def difference(command: Command) -> str | None:
         ours, theirs = result(packaged, command), result(ordinary, command)
+        if ours["status"] not in (0, 1):
+            refused.append(command)
         parts = sorted(part for part in ours | theirs if ours.get(part) != theirs.get(part))
         return f"{shlex.join(map(str, command))}: {', '.join(parts)}" if parts else None
 
@@ -201,7 +208,9 @@ def compare(packaged: Path, ordinary: Path) -> None:
     with ThreadPoolExecutor(os.cpu_count()) as threads:
         differences = [line for line in threads.map(difference, commands) if line]
     require(not differences, "the ordinary build has other results:\n" + "\n".join(differences))
-    print(f"{len(commands)} commands on {len(workload.recordings())} recordings and the samples have equal results")
+    # Recordings of failed connections have nothing to cut or follow. Many refusals would mean that little was compared.
+    require(len(refused) < len(commands) / 20, f"{len(refused)} commands were refused, such as {refused[:1]}")
+    print(f"equal results of {len(commands)} commands on {len(workload.recordings())} recordings; {len(refused)} refused")
 
 
 def ordinary_build() -> Path:
@@ -222,6 +231,8 @@ def main() -> None:
         programs = [check_installation(one, Path(folder, one.name)) for one in installations]
         hashes = {hashlib.sha256(program.read_bytes()).digest() for program in programs}
         require(len(hashes) == 1, "the packages have different binaries")
+        for path in (REPOSITORY, Path.home() / ".cargo"):
+            require(bytes(path) not in programs[0].read_bytes(), f"the program contains the path {path}")
         if is_linux:
             check_root_without_libraries(programs[0], Path(folder, "root"))
         compare(programs[0], ordinary.resolve())

@@ -44,11 +44,16 @@ jobs:
       - uses: actions/setup-python@v5
         with:
           python-version: "3.12"
-      - name: Install the tools for .deb and .rpm files
+      - uses: actions/setup-go@v5
+        if: runner.os == 'Linux'
+        with:
+          go-version: stable
+          cache: false
+      - name: Prepare the test of .deb and .rpm files
         if: runner.os == 'Linux'
         run: |
           sudo apt-get update
-          sudo apt-get install -y golang-go rpm
+          sudo apt-get install -y rpm
           # The test installs them in a user namespace.
           sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - uses: actions/download-artifact@v4
@@ -57,6 +62,11 @@ jobs:
       - run: .ci/package ${{ matrix.target }} kdissect.wasm
       - run: .ci/packaging/test.py
         if: runner.os != 'Windows'
+      - name: Try the wheel
+        if: runner.os == 'Windows'
+        run: |
+          python -m pip install target/packages/*.whl
+          kdissect list samples/captures/java_errors.pcap
       - uses: actions/upload-artifact@v4
         with:
           name: packages-${{ matrix.target }}
