@@ -9,7 +9,9 @@ build=(build --profile "$profile" --target "$target" --target-dir target)
 if [ "$profile" = release ]; then
     # Sites are published, and the messages of panics would have the paths of this machine.
     cargo_home=${CARGO_HOME:-$HOME/.cargo} checkout=$(dirname "$PWD")
-    export CARGO_ENCODED_RUSTFLAGS="--remap-path-prefix=$cargo_home=cargo"$'\x1f'"--remap-path-prefix=$checkout=kdissect"
+    flags=("--remap-path-prefix=$cargo_home=cargo" "--remap-path-prefix=$checkout=kdissect")
+    CARGO_ENCODED_RUSTFLAGS=$(IFS=$'\x1f' && echo "${flags[*]}")
+    export CARGO_ENCODED_RUSTFLAGS
 fi
 if [ -d "$(rustc --print target-libdir --target "$target")" ]; then
     cargo "${build[@]}"

@@ -48,8 +48,12 @@ def crate_licenses(target: str) -> dict[str, list[str]]:
     for crate in sorted(linked_crates(target)):
         package = packages[crate]
         files = sorted(Path(package["manifest_path"]).parent.rglob("*"))
-        texts = [read(path) for path in files if path.is_file() and path.suffix != ".rs" and LICENSE_FILE.match(path.name)]
-        licenses[f"{crate} ({package['license']})"] = texts or [standard_text(crate, package["license"], package["authors"])]
+        texts = [
+            read(path) for path in files if path.is_file() and path.suffix != ".rs" and LICENSE_FILE.match(path.name)
+        ]
+        licenses[f"{crate} ({package['license']})"] = texts or [
+            standard_text(crate, package["license"], package["authors"])
+        ]
     return licenses
 
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Installs each package in target/packages into an empty directory without Rust, and uses it as the README says.
 
-It also starts the program in a root without libraries, and compares its output with that of an ordinary build. On Linux,
-it needs dpkg, rpm, and root or user namespaces.
+It also starts the program in a root without libraries, and compares its output with that of an ordinary build.
+On Linux, it needs dpkg, rpm, and root or user namespaces.
 """
 
 import argparse
@@ -66,7 +66,10 @@ def install_with_uv(package: Path, place: Path) -> None:
 
 def install_deb(package: Path, place: Path) -> None:
     (place / "var/lib/dpkg").mkdir(parents=True)
-    run([*AS_ROOT, "dpkg", f"--root={place}", f"--log={place}/dpkg.log", "--path-include=*", "--install", package], place)
+    run(
+        [*AS_ROOT, "dpkg", f"--root={place}", f"--log={place}/dpkg.log", "--path-include=*", "--install", package],
+        place,
+    )
 
 
 def install_rpm(package: Path, place: Path) -> None:
@@ -134,7 +137,9 @@ def use(program: Path) -> None:
         Path(folder, "samples").symlink_to(SAMPLES)
         for example in readme_examples():
             environment = {"PATH": str(program.parent)}
-            ran = subprocess.run(example.command, shell=True, cwd=folder, env=environment, capture_output=True, text=True)
+            ran = subprocess.run(
+                example.command, shell=True, cwd=folder, env=environment, capture_output=True, text=True
+            )
             printed = (ran.stdout + ran.stderr).splitlines()
             require(ran.returncode == example.status, f"{example.command}: status {ran.returncode}\n{ran.stderr}")
             for line in example.lines:
@@ -166,7 +171,10 @@ def check_installation(installation: Installation, place: Path) -> Path:
     for pattern in installation.others:
         find(place, pattern)
     use(program)
-    print(f"{installation.name:8} {package.stat().st_size / 1e6:5.1f} MB, installed in {seconds:.1f} s, and works", flush=True)
+    print(
+        f"{installation.name:8} {package.stat().st_size / 1e6:5.1f} MB, installed in {seconds:.1f} s, and works",
+        flush=True,
+    )
     return program
 
 
@@ -210,7 +218,7 @@ def compare(packaged: Path, ordinary: Path) -> None:
     require(not differences, "the ordinary build has other results:\n" + "\n".join(differences))
     # Recordings of failed connections have nothing to cut or follow. Many refusals would mean that little was compared.
     require(len(refused) < len(commands) / 20, f"{len(refused)} commands were refused, such as {refused[:1]}")
-    print(f"equal results of {len(commands)} commands on {len(workload.recordings())} recordings; {len(refused)} refused")
+    print(f"{len(commands)} commands have equal results; {len(refused)} of them were refused")
 
 
 def ordinary_build() -> Path:
