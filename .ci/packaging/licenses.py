@@ -7,6 +7,7 @@ import subprocess
 import sys
 from collections import defaultdict
 from pathlib import Path
+from typing import Any
 
 LICENSE_FILE = re.compile(r"(licen[cs]e|copying|copyright|notice|unlicense)", re.IGNORECASE)
 
@@ -40,7 +41,7 @@ def linked_crates(target: str) -> set[str]:
 
 def crate_licenses(target: str) -> dict[str, list[str]]:
     """The texts for each crate, including those of the C libraries in it."""
-    packages = {}
+    packages: dict[str, Any] = {}
     for manifest in ["Cargo.toml", "web/Cargo.toml"]:
         metadata = output("cargo", "metadata", "--locked", "--format-version", "1", "--manifest-path", manifest)
         packages |= {f"{package['name']} {package['version']}": package for package in json.loads(metadata)["packages"]}
