@@ -130,6 +130,18 @@ fn hints_say_what_a_given_part_is_instead() {
 }
 
 #[test]
+fn the_hint_for_a_guessed_part_names_no_option_to_omit() {
+    // A short request, and four bytes after it. Together they are nearly the body of a response.
+    let bytes = b"\0\0\0\x0a\0\x12\0\0\0\0\0\x07\xff\xff\xff\xff\xff\xff";
+    let errors = run("", bytes).errors;
+    assert!(
+        errors.contains("begin with a whole frame; try --request") && !errors.contains("omit"),
+        "{errors}"
+    );
+    assert!(run("--request", bytes).errors.contains("frame 2 at offset 0x000e"));
+}
+
+#[test]
 fn internal_topics_are_listed_and_searched_by_their_fields() {
     let key = b"\0\x01\0\x04shop\0\x06orders\0\0\0\x02";
     let value = b"\0\x01\0\0\0\0\0\0\0\x2a\0\0\0\0\x01\x8b\xcf\xe5\x68\0\0\0\x01\x8b\xcf\xe5\x68\0";

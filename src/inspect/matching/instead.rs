@@ -14,8 +14,9 @@ pub(crate) struct Instead {
     pub is_whole_frame: bool,
 }
 
-/// Returns a valid reading of bytes that are malformed as the body or payload in `tree`.
-pub(crate) fn instead(catalogue: &Catalogue, bytes: &[u8], tree: &Tree) -> Option<Instead> {
+/// Returns a valid reading of bytes that are malformed as the body or payload in `tree`. If that part
+/// `is_guess`, the user gave no option that the hint could replace.
+pub(crate) fn instead(catalogue: &Catalogue, bytes: &[u8], tree: &Tree, is_guess: bool) -> Option<Instead> {
     let mut ranking = of_input(catalogue, bytes);
     let given = Part::of(tree);
     ranking.readings.retain(|reading| match reading.subject {
@@ -34,6 +35,14 @@ pub(crate) fn instead(catalogue: &Catalogue, bytes: &[u8], tree: &Tree) -> Optio
     let message =
         ranking.readings.iter().find(|reading| reading.is_credible && reading.direction().is_some());
     let (hint, is_whole_frame) = match message.map(|message| message.size) {
+        Some(SizeField::Exact | SizeField::Smaller(_)) if is_guess => {
+            let direction = message?.direction()?.word();
+            (format!("the bytes can also begin with a whole frame; try --{direction}"), true)
+        }
+        Some(SizeField::Missing) if is_guess => {
+            let direction = message?.direction()?.word();
+            (format!("the bytes can also begin with a header; try --no-size --{direction}"), false)
+        }
         Some(SizeField::Exact | SizeField::Smaller(_)) => {
             (format!("the bytes are a whole frame, with size field and header; omit {option}"), true)
         }

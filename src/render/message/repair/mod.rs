@@ -201,7 +201,7 @@ fn in_part<'c>(
     bytes: &[u8],
     tree: &Tree,
 ) -> (Option<String>, Vec<Repair<'c>>) {
-    let other = instead(catalogue, bytes, tree);
+    let other = instead(catalogue, bytes, tree, repairer.is_guess);
     if other.as_ref().is_some_and(|other| other.is_whole_frame) {
         return (other.map(|other| other.hint), Vec::new());
     }
