@@ -365,6 +365,42 @@ mod tests {
     }
 
     #[test]
+    fn only_its_own_earlier_commits_refute_that_a_member_is_off_by_one() {
+        let read = |talk: &mut Talk, member: &str, partition: i64, end: i64, committed: i64| {
+            let request = [
+                int("ReplicaId", -1),
+                text("Topics.Topic", "orders"),
+                int("Topics.Partitions.Partition", partition),
+                int("Topics.Partitions.FetchOffset", end - 10),
+            ];
+            let response = [
+                text("Responses.Topic", "orders"),
+                int("Responses.Partitions.PartitionIndex", partition),
+                int("Responses.Partitions.HighWatermark", end),
+                ("Responses.Partitions.Records", records(10, 1, |batch| batch.base_offset = end - 10)),
+            ];
+            // Each partition has its own connection, so the first one is no longer read in the end.
+            talk.exchange(50100 + partition as u16, ("Fetch", 11), 1, &request, &response);
+            let commit = [
+                text("Topics.Name", "orders"),
+                int("Topics.Partitions.PartitionIndex", partition),
+                text("MemberId", member),
+                int("Topics.Partitions.CommittedOffset", committed),
+            ];
+            let port = if member == "member-1" { 50001 } else { 50000 };
+            talk.group(port, ("OffsetCommit", 7), &commit, &commit[..2]);
+        };
+        let is_found = |earlier_member: &str| {
+            let end = |round: u16| i64::from(round + 1) * 10;
+            let talk = checked()
+                .repeat(3, 100, |talk, round| read(talk, earlier_member, 1, end(round), end(round)))
+                .repeat(12, 100, |talk, round| read(talk, "member-1", 0, end(round), end(round) - 1));
+            talk.found().iter().any(|(id, _)| *id == "commit-mismatch")
+        };
+        assert_eq!(["member-0", "member-1"].map(is_found), [true, false]);
+    }
+
+    #[test]
     fn commits_are_compared_with_deliveries() {
         talk(&[5]).assert_cause("commit-mismatch", Warning, "ahead of what it got: 35");
         talk(&[0, -4]).assert_cause("commit-mismatch", Warning, "36 after 40");
