@@ -17,7 +17,7 @@ use kdissect::render::export::{
 };
 
 const EXAMPLES: &str = "\
-The files are in folders by table, hour and host: DIR/messages/date=2026-12-17/hour=13/host=broker-1/….parquet. \
+The files are in folders by table, hour and host: DIR/messages/date=2026-12-17/hour=13/host=broker-1/NAME.parquet. \
 Captures from many machines can be exported to one directory. No row is written twice: an export replaces the \
 files that it fully covers, writes nothing if all of its rows are there already, and is refused if it overlaps a \
 file only in part.
