@@ -47,7 +47,7 @@ def other_commands(captures: list[Path]) -> list[Command]:
         ["stats", "--by", TABLES, "--interval", "5s"],
         ["check", "--format", "html", "-o", "findings.html"],
         ["follow", "--connection", "1"],
-        ["cut", "--connection", "1", "-o", "cut.pcapng"],
+        ["cut", "--first", "200", "-o", "cut.pcapng"],
         ["scrub", "--key", SCRUB_KEY, "-o", "scrubbed.pcapng"],
         ["export", "--host-name", "sample", "-o", "tables"],
     ]
