@@ -179,6 +179,21 @@ fn only_accepted_commits_count() {
 }
 
 #[test]
+fn a_negative_commit_replaces_the_committed_offset() {
+    let after = |offset: i64, error: i64| {
+        let mut talk = counted(TableKind::Ledger);
+        commit(&mut talk, "OffsetCommit", 10, 0);
+        commit(&mut talk, "OffsetCommit", offset, error);
+        let Table::Ledger(rows) = talk.table() else { panic!("another table") };
+        assert_eq!(rows.len(), 1, "{rows:?}");
+        (rows[0].counts.commits, rows[0].counts.committed)
+    };
+    assert_eq!(after(-2, 0), (2, None));
+    assert_eq!(after(-2, 22), (1, Some(10)));
+    assert_eq!(after(0, 0), (2, Some(0)));
+}
+
+#[test]
 fn transactions_end_by_a_response_or_by_a_marker() {
     let after = |converse: &dyn Fn(&mut Talk)| {
         let mut talk = counted(TableKind::TransactionalId);

@@ -23,7 +23,17 @@ impl Ledger {
             {
                 account.claim(offset, exchange.request.time);
             }
-            let Some(offset) = row.offset.filter(|_| row.status == Status::Succeeded) else { continue };
+            if row.status != Status::Succeeded {
+                continue;
+            }
+            let Some(offset) = row.offset else {
+                // A coordinator accepts a negative offset, which consumers then take for no commit.
+                if exchange.transactional_id.is_none() {
+                    account.commits += 1;
+                    (account.committed, account.claimed) = (None, None);
+                }
+                continue;
+            };
             match exchange.transactional_id {
                 None => self.commit(key, offset, exchange, cluster),
                 Some(id)
