@@ -247,9 +247,18 @@ impl Involved {
         }
         match (link, common) {
             (Link::Route, _) => self.by(Link::Host).any(|host| other.keys.contains(&host)),
+            (Link::Partition, _) => !self.is_about_other_brokers(other),
             (_, Key::Topic(topic)) => !self.narrowed.contains(&topic) || !other.narrowed.contains(&topic),
             _ => true,
         }
+    }
+
+    /// Whether both findings say which brokers they concern, and have none in common. Two followers of one partition
+    /// fail independently.
+    fn is_about_other_brokers(&self, other: &Involved) -> bool {
+        let both_have_nodes = [self, other].iter().all(|one| one.by(Link::Replica).next().is_some());
+        let mut brokers = self.by(Link::Replica).chain(self.by(Link::Broker));
+        both_have_nodes && !brokers.any(|broker| other.keys.contains(&broker))
     }
 }
 
@@ -478,6 +487,19 @@ mod tests {
             diagnose(list, &[])[1].cause.is_some()
         };
         assert_eq!([1, 7].map(is_linked), [true, false]);
+    }
+
+    #[test]
+    fn a_frozen_follower_does_not_explain_another_one() {
+        let node = |id| Key::Node(NodeKey { cluster: ClusterKey::default(), id });
+        let is_linked = |frozen: Option<i32>| {
+            let mut list =
+                vec![finding("broker-frozen", 9093, [0, 5]), finding("slow-follower", 9092, [3, 4])];
+            list[0].involves([Key::Partition(PartitionKey::default())]).involves(frozen.map(node));
+            list[1].involves([Key::Partition(PartitionKey::default()), node(2)]);
+            diagnose(list, &[])[1].cause.is_some()
+        };
+        assert_eq!([Some(2), None, Some(3)].map(is_linked), [true, true, false]);
     }
 
     #[test]
