@@ -5,6 +5,8 @@ use std::net::IpAddr;
 use super::prelude::*;
 use crate::analysis::events::Flow;
 use crate::analysis::findings::episode_log::note;
+use crate::analysis::intervals::Intervals;
+use crate::capture::Stretch;
 use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
@@ -58,6 +60,8 @@ const ENDLESS: i64 = 10 * SECOND;
 const RECURRING: i64 = 60 * SECOND;
 /// The number of silences without a prompt response between them that make a broker slow rather than frozen.
 const ALWAYS: usize = 3;
+/// The time within which two silences end in the same moment.
+const TOGETHER: i64 = 100 * MILLISECOND;
 /// The retransmissions on a connection that are more than one lost packet.
 const RETRANSMISSIONS: u64 = 2;
 
@@ -90,6 +94,8 @@ struct Silence {
     clients: Vec<ClientKey>,
     /// Whether TCP has acknowledged a request only after most of its delay.
     is_unacknowledged: bool,
+    /// Whether only heartbeats waited.
+    has_only_heartbeats: bool,
     /// The run of late responses that it belongs to. `None` if no late one came.
     run: Option<u64>,
 }
@@ -150,6 +156,7 @@ impl Observer for State {
             evidence: Evidence::default(),
             clients: Vec::new(),
             is_unacknowledged: false,
+            has_only_heartbeats: true,
             run: None,
         };
         let Some(silence) = self.silences.at_or((broker, end), new) else { return };
@@ -157,6 +164,7 @@ impl Observer for State {
         silence.evidence.add(exchange.request);
         silence.evidence.extend_to(Some(end));
         note(&mut silence.clients, exchange.client);
+        silence.has_only_heartbeats &= exchange.api == HEARTBEAT;
         silence.is_unacknowledged |=
             exchange.timing().is_some_and(|timing| timing.unacknowledged >= delay / 2);
         if exchange.response.is_some() {
@@ -179,6 +187,7 @@ impl State {
                 known.evidence.merge(&next.evidence);
                 known.clients.append(&mut next.clients);
                 known.is_unacknowledged |= next.is_unacknowledged;
+                known.has_only_heartbeats &= next.has_only_heartbeats;
                 known.run = known.run.or(next.run);
             }
             is_same
@@ -190,8 +199,22 @@ impl State {
             // One response can just get lost.
             None => silence.evidence.count > 1,
         });
+        remove_waits_for_followers(&mut all);
         all
     }
+}
+
+/// In Kafka 4, a coordinator answers a heartbeat only after its earlier writes are replicated. So if a follower pauses,
+/// heartbeats wait until it leaves the ISR, which is before its pause ends.
+fn remove_waits_for_followers(silences: &mut Vec<Silence>) {
+    let mut paused = Intervals::default();
+    for silence in silences.iter().filter(|silence| !silence.has_only_heartbeats) {
+        paused.insert(Stretch { from: silence.start, to: after(silence.end, -TOGETHER) });
+    }
+    silences.retain(|silence| {
+        let end = Stretch { from: silence.end, to: silence.end };
+        !silence.has_only_heartbeats || paused.touching(&end).is_empty()
+    });
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
@@ -219,7 +242,6 @@ struct Company {
 /// Whether the pause of another broker ends together with this one. Two processes hardly wake up in the same
 /// moment.
 fn is_shared(pause: &Silence, by_end: &[&Silence], cluster: &Cluster) -> bool {
-    const TOGETHER: i64 = 100 * MILLISECOND;
     let is_other_broker =
         |other: Endpoint| match cluster.node_key_at(other).zip(cluster.node_key_at(pause.broker)) {
             Some((other, own)) => other != own,
@@ -366,6 +388,34 @@ mod tests {
         };
         assert!(action(3990).starts_with("The capture does not show the cause"));
         assert!(action(1).starts_with("Look for a pause of the broker"));
+    }
+
+    #[test]
+    fn a_heartbeat_can_wait_for_a_frozen_follower() {
+        let frozen = |api: &'static str, follower_pauses: bool| {
+            let mut talk = checked();
+            let ids = [(2, "Metadata"), (3, api)].map(|(host, api)| {
+                talk.broker = (host, 9092);
+                talk.produce(50000 + u16::from(host), 1, 0);
+                talk.request(50000 + u16::from(host), api, 3, &[])
+            });
+            if !follower_pauses {
+                talk.response(50002, "Metadata", 3, &[], ids[0]);
+            }
+            talk.wait(4000);
+            talk.response(50003, api, 3, &[], ids[1]);
+            talk.wait(4000);
+            if follower_pauses {
+                talk.response(50002, "Metadata", 3, &[], ids[0]);
+            }
+            let pauses = talk.findings().into_iter().filter(|found| found.kind.id == "broker-frozen");
+            pauses.map(|found| found.detail).collect::<Vec<_>>()
+        };
+        let silent = |seconds: u8| format!("no response of any kind for at least {seconds}.00 s");
+        assert_eq!(frozen("Heartbeat", false), [silent(4)]);
+        assert_eq!(frozen("Heartbeat", true).len(), 1);
+        assert!(frozen("Heartbeat", true)[0].starts_with(&silent(8)));
+        assert_eq!(frozen("Metadata", true).len(), 2);
     }
 
     #[test]
