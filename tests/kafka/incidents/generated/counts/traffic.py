@@ -93,7 +93,9 @@ class Traffic(Tables):
                 continue
             sent = [each for each in self.ledger.writes if each.call.connection.client_id == client]
             sent = [each for each in sent if each.call.has_request]
-            acknowledged = sum(each.is_acknowledged_in_capture for each in sent)
+            # The retry of an idempotent producer is acknowledged with the offset that the record already has.
+            accepted = [each for each in sent if each.is_acknowledged_in_capture]
+            acknowledged = len({(each.partition, each.offset, each.name) for each in accepted})
             unanswered = sum(not each.call.has_response for each in sent)
             yield compare("profiles.sentRecords", client, total(profiles, "sentRecords"), exactly(len(sent)))
             for row in self.rows("flows"):
