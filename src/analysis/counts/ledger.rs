@@ -200,10 +200,10 @@ impl Books {
             unobserved: exceptions.unobserved.clone(),
             position: account.position,
             left: ledger.left(account),
-            committed: account.committed,
+            committed: account.stored_offset(),
             uncommitted: account
                 .given()
-                .zip(account.committed)
+                .zip(account.stored_offset())
                 .map(|(given, committed)| given.saturating_sub(committed)),
             commits: account.commits,
             is_mixed: account.is_mixed,

@@ -180,17 +180,19 @@ fn only_accepted_commits_count() {
 
 #[test]
 fn a_negative_commit_replaces_the_committed_offset() {
-    let after = |offset: i64, error: i64| {
+    let after = |offsets: &[i64], error: i64| {
         let mut talk = counted(TableKind::Ledger);
         commit(&mut talk, "OffsetCommit", 10, 0);
-        commit(&mut talk, "OffsetCommit", offset, error);
+        for offset in offsets {
+            commit(&mut talk, "OffsetCommit", *offset, error);
+        }
         let Table::Ledger(rows) = talk.table() else { panic!("another table") };
         assert_eq!(rows.len(), 1, "{rows:?}");
         (rows[0].counts.commits, rows[0].counts.committed)
     };
-    assert_eq!(after(-2, 0), (2, None));
-    assert_eq!(after(-2, 22), (1, Some(10)));
-    assert_eq!(after(0, 0), (2, Some(0)));
+    assert_eq!(after(&[-2], 0), (2, None));
+    assert_eq!(after(&[-2], 22), (1, Some(10)));
+    assert_eq!(after(&[-2, 0], 0), (3, Some(0)));
 }
 
 #[test]

@@ -93,6 +93,8 @@ pub struct ReaderAccount {
     pub passed: OffsetRanges,
     pub tally: Tally,
     pub committed: Option<i64>,
+    /// Whether a negative offset has replaced `committed`, which still tells how far the group has read.
+    pub(super) is_commit_erased: bool,
     /// The last offset that its group was told or has sent without a refusal, and since when. Unlike `committed`, it
     /// does not wait for a response or for the end of a transaction.
     pub claimed: Option<Claim>,
@@ -192,6 +194,7 @@ impl ReaderAccount {
             passed: OffsetRanges::EMPTY,
             tally: Tally::default(),
             committed: None,
+            is_commit_erased: false,
             claimed: None,
             commits: 0,
             exact_commits: 0,
@@ -238,6 +241,11 @@ impl ReaderAccount {
     /// The offset after all that it was given or has sought past.
     pub fn given(&self) -> Option<i64> {
         self.passed.end().max(self.position)
+    }
+
+    /// The offset at which a member that joins now would resume.
+    pub fn stored_offset(&self) -> Option<i64> {
+        self.committed.filter(|_| !self.is_commit_erased)
     }
 
     pub(super) fn claim(&mut self, offset: i64, time: Option<Time>) {

@@ -30,7 +30,7 @@ impl Ledger {
                 // A coordinator accepts a negative offset, which consumers then take for no commit.
                 if exchange.transactional_id.is_none() {
                     account.commits += 1;
-                    (account.committed, account.claimed) = (None, None);
+                    account.is_commit_erased = true;
                 }
                 continue;
             };
@@ -73,6 +73,7 @@ impl Ledger {
         }
         account.deliveries.remove_before(offset);
         account.commits += 1;
+        account.is_commit_erased = false;
         let cut =
             self.readers.tracks.get(&(account.connection, account.partition)).and_then(|track| track.cut);
         // Only its next fetch tells whether it has read on into a cut batch.

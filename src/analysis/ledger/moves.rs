@@ -225,6 +225,7 @@ impl Ledger {
             account.member = lookup.member;
         }
         if let Some(offset) = lookup.committed.offset {
+            account.is_commit_erased = false;
             account.claim(offset, request.time);
         }
         account.stand_at(to, exchange);

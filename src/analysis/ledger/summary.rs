@@ -187,8 +187,8 @@ fn read(
     } else {
         ""
     };
-    let commits = accounts.iter().any(|one| one.committed.is_some());
-    let uncommitted = |one: &ReaderAccount| match one.committed {
+    let commits = accounts.iter().any(|one| one.committed.is_some() || one.commits > 0);
+    let uncommitted = |one: &ReaderAccount| match one.stored_offset() {
         Some(committed) => one.given()?.saturating_sub(committed).try_into().ok(),
         // The partitions that a group leaves out of its commits must not look finished.
         None => (commits && cluster.coverage().is_whole(one.client)).then(|| one.passed.count()),
