@@ -100,6 +100,8 @@ pub(super) struct Span {
     is_configured: bool,
     /// The time before which a standing finding is known not to have been in effect.
     not_before: Option<Time>,
+    /// Whether its nodes are the last known replicas of its partitions, which can be others than at its time.
+    has_inferred_nodes: bool,
     /// The kinds of causes that its own evidence speaks against.
     refuted_causes: &'static [&'static str],
     /// The kinds of consequences that it can only have if they have begun by a time.
@@ -198,6 +200,7 @@ impl Finding {
                 more.extend(replicas.all.iter().map(|id| Key::Node(cluster.node_of(partition, *id))));
             }
         }
+        self.span.has_inferred_nodes = wants_replicas;
         self.keys.extend(more);
     }
 
@@ -212,6 +215,8 @@ struct Involved {
     /// The topics of which it names partitions.
     narrowed: HashSet<TopicKey>,
     clusters: Vec<Key>,
+    /// Whether its rule has said which nodes it concerns.
+    names_nodes: bool,
 }
 
 impl Involved {
@@ -221,7 +226,8 @@ impl Involved {
         let narrowed: HashSet<TopicKey> = finding.keys.iter().filter_map(topic).collect();
         let keys = finding.keys.iter().copied().chain(narrowed.iter().copied().map(Key::Topic)).collect();
         let clusters = finding.keys.iter().copied().filter(|key| matches!(key, Key::Cluster(_))).collect();
-        Involved { keys, narrowed, clusters }
+        let has_nodes = finding.keys.iter().any(|key| matches!(key, Key::Node(_)));
+        Involved { keys, narrowed, clusters, names_nodes: has_nodes && !finding.span.has_inferred_nodes }
     }
 
     /// The keys by which a link can be made.
@@ -256,9 +262,8 @@ impl Involved {
     /// Whether both findings say which brokers they concern, and have none in common. Two followers of one partition
     /// fail independently.
     fn is_about_other_brokers(&self, other: &Involved) -> bool {
-        let both_have_nodes = [self, other].iter().all(|one| one.by(Link::Replica).next().is_some());
         let mut brokers = self.by(Link::Replica).chain(self.by(Link::Broker));
-        both_have_nodes && !brokers.any(|broker| other.keys.contains(&broker))
+        self.names_nodes && other.names_nodes && !brokers.any(|broker| other.keys.contains(&broker))
     }
 }
 
@@ -492,14 +497,16 @@ mod tests {
     #[test]
     fn a_frozen_follower_does_not_explain_another_one() {
         let node = |id| Key::Node(NodeKey { cluster: ClusterKey::default(), id });
-        let is_linked = |frozen: Option<i32>| {
+        let is_linked = |frozen: Option<i32>, has_inferred_nodes: bool| {
             let mut list =
                 vec![finding("broker-frozen", 9093, [0, 5]), finding("slow-follower", 9092, [3, 4])];
             list[0].involves([Key::Partition(PartitionKey::default())]).involves(frozen.map(node));
             list[1].involves([Key::Partition(PartitionKey::default()), node(2)]);
+            list[1].span.has_inferred_nodes = has_inferred_nodes;
             diagnose(list, &[])[1].cause.is_some()
         };
-        assert_eq!([Some(2), None, Some(3)].map(is_linked), [true, true, false]);
+        assert_eq!([Some(2), None, Some(3)].map(|frozen| is_linked(frozen, false)), [true, true, false]);
+        assert!(is_linked(Some(3), true));
     }
 
     #[test]
