@@ -4,9 +4,8 @@ use std::net::IpAddr;
 
 use super::prelude::*;
 use crate::analysis::events::Flow;
+use crate::analysis::findings::availability::identified;
 use crate::analysis::findings::episode_log::note;
-use crate::analysis::intervals::Intervals;
-use crate::capture::Stretch;
 use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
@@ -14,7 +13,8 @@ pub(super) static KIND: Kind = Kind {
     severity: Warning,
     title: "Broker stops answering",
     when: "A broker that is otherwise fast sends no response of any kind for 2 s, although a response is due \
-           that depends on no other broker. A pause below 3 s is info, unless there is another within a \
+           that depends on no other broker. Heartbeats alone do not count just after another broker has stopped, \
+           since a coordinator can wait for it. A pause below 3 s is info, unless there is another within a \
            minute. It is an error if it has not ended after 10 s.",
     why: "Its clients wait, and so do acks=all writes to every partition that it follows.",
     action: "Look for a pause of the broker or of a proxy at that time: garbage collection, swapping, a stalled disk.",
@@ -62,6 +62,8 @@ const RECURRING: i64 = 60 * SECOND;
 const ALWAYS: usize = 3;
 /// The time within which two silences end in the same moment.
 const TOGETHER: i64 = 100 * MILLISECOND;
+/// The default of `replica.lag.time.max.ms`, after which no leader waits for a follower.
+const REPLICA_LAG: i64 = 30 * SECOND;
 /// The retransmissions on a connection that are more than one lost packet.
 const RETRANSMISSIONS: u64 = 2;
 
@@ -199,26 +201,31 @@ impl State {
             // One response can just get lost.
             None => silence.evidence.count > 1,
         });
-        remove_waits_for_followers(&mut all);
         all
     }
 }
 
 /// In Kafka 4, a coordinator answers a heartbeat only after its earlier writes are replicated. So if a follower pauses,
-/// heartbeats wait until it leaves the ISR, which is before its pause ends.
-fn remove_waits_for_followers(silences: &mut Vec<Silence>) {
-    let mut paused = Intervals::default();
-    for silence in silences.iter().filter(|silence| !silence.has_only_heartbeats) {
-        paused.insert(Stretch { from: silence.start, to: after(silence.end, -TOGETHER) });
-    }
-    silences.retain(|silence| {
-        let end = Stretch { from: silence.end, to: silence.end };
-        !silence.has_only_heartbeats || paused.touching(&end).is_empty()
-    });
+/// heartbeats wait until it leaves the ISR.
+fn remove_waits_for_followers(silences: &mut Vec<Silence>, cluster: &Cluster) {
+    let mut pauses: Vec<Silence> = silences.iter().filter(|one| !one.has_only_heartbeats).cloned().collect();
+    pauses.index_sort_by_key(|pause| pause.start);
+    let waits_for_follower = |silence: &Silence| {
+        let first = pauses.partition_point(|pause| between(pause.start, silence.end) > REPLICA_LAG);
+        // The first request to the follower can be a little later than the heartbeat.
+        let mut begun =
+            pauses[first..].iter().take_while(|pause| between(silence.start, pause.start) < SECOND);
+        begun.any(|pause| {
+            let clusters = identified(cluster, pause.broker).zip(identified(cluster, silence.broker));
+            between(silence.end, pause.end) > TOGETHER && clusters.is_none_or(|(other, own)| other == own)
+        })
+    };
+    silences.retain(|silence| !(silence.has_only_heartbeats && waits_for_follower(silence)));
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    let pauses = state.pauses();
+    let mut pauses = state.pauses();
+    remove_waits_for_followers(&mut pauses, report.cluster);
     let mut writes: Vec<&Write> = state.waiting.iter().map(|(_, write)| write).collect();
     writes.index_sort_by_key(|write| write.times[1]);
     let mut by_end: Vec<&Silence> = pauses.iter().collect();
@@ -392,30 +399,39 @@ mod tests {
 
     #[test]
     fn a_heartbeat_can_wait_for_a_frozen_follower() {
-        let frozen = |api: &'static str, follower_pauses: bool| {
+        // The request to the coordinator waits from 50 s to 54 s, and the other broker pauses between two seconds.
+        let is_frozen = |api: &'static str, [from, to]: [i64; 2]| {
             let mut talk = checked();
-            let ids = [(2, "Metadata"), (3, api)].map(|(host, api)| {
+            let ask = |talk: &mut Talk, host: u8, api| {
                 talk.broker = (host, 9092);
                 talk.produce(50000 + u16::from(host), 1, 0);
                 talk.request(50000 + u16::from(host), api, 3, &[])
-            });
-            if !follower_pauses {
-                talk.response(50002, "Metadata", 3, &[], ids[0]);
+            };
+            let (mut own, mut other) = (0, 0);
+            for second in 0..60 {
+                if second == from {
+                    other = ask(&mut talk, 2, "Metadata");
+                } else if second == to {
+                    talk.response(50002, "Metadata", 3, &[], other);
+                }
+                if second == 50 {
+                    own = ask(&mut talk, 3, api);
+                } else if second == 54 {
+                    talk.response(50003, api, 3, &[], own);
+                }
+                talk.wait(1000);
             }
-            talk.wait(4000);
-            talk.response(50003, api, 3, &[], ids[1]);
-            talk.wait(4000);
-            if follower_pauses {
-                talk.response(50002, "Metadata", 3, &[], ids[0]);
-            }
-            let pauses = talk.findings().into_iter().filter(|found| found.kind.id == "broker-frozen");
-            pauses.map(|found| found.detail).collect::<Vec<_>>()
+            let is_about_coordinator = |subject: String| subject.contains("10.0.0.3");
+            talk.findings().iter().any(|found| {
+                found.kind.id == "broker-frozen" && is_about_coordinator(found.subject.to_string())
+            })
         };
-        let silent = |seconds: u8| format!("no response of any kind for at least {seconds}.00 s");
-        assert_eq!(frozen("Heartbeat", false), [silent(4)]);
-        assert_eq!(frozen("Heartbeat", true).len(), 1);
-        assert!(frozen("Heartbeat", true)[0].starts_with(&silent(8)));
-        assert_eq!(frozen("Metadata", true).len(), 2);
+        assert!(!is_frozen("Heartbeat", [49, 58]));
+        assert!(is_frozen("Metadata", [49, 58]));
+        // The other pause ends too early, begins too late, or is so old that the follower has left the ISR.
+        for other in [[49, 52], [53, 58], [5, 58]] {
+            assert!(is_frozen("Heartbeat", other), "{other:?}");
+        }
     }
 
     #[test]
