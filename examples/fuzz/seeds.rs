@@ -77,6 +77,8 @@ pub fn of(entry: &str, random: &mut Rng) -> Vec<Vec<u8>> {
         ]
         .map(Vec::from)
         .into(),
+        #[cfg(feature = "network")]
+        "certificates" => crate::entries::network::SIGNED_CERTIFICATES.to_vec(),
         "stores" => {
             let folder = Path::new(crate::REPOSITORY).join("tests/network/certificates");
             let names = ["chained.pem", "aes.key", "pbes1.key", "keystore.jks", "truststore.jks", "open.p12"];

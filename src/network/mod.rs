@@ -12,7 +12,7 @@ mod tls;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 pub use address::Address;
-pub use tls::{Tls, TlsSettings, TlsVersion, stores};
+pub use tls::{Tls, TlsSettings, TlsVersion, accepts_certificate, stores};
 
 /// The variable of the environment that overrides a setting: `KDISSECT_SASL_USERNAME` for `sasl.username`.
 fn variable_for(setting: &str) -> String {

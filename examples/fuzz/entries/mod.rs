@@ -13,7 +13,7 @@ mod json;
 mod log_files;
 mod logs;
 #[cfg(feature = "network")]
-mod network;
+pub mod network;
 mod output;
 mod parts;
 mod playground;
@@ -38,6 +38,8 @@ pub type Entry = fn(&[u8]);
 pub const ENTRIES: &[(&str, Entry)] = &[
     ("analysis", analysis::check),
     ("captures", captures::check),
+    #[cfg(feature = "network")]
+    ("certificates", network::check_certificate),
     ("definitions", definitions::check),
     ("diff", diff::check),
     #[cfg(feature = "export")]

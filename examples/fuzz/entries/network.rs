@@ -1,11 +1,15 @@
 //! What the proxy and the client of `kdissect send` read from others. Nothing here opens a socket.
 
-use kdissect::network::Address;
+use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
+use std::time::Duration;
+
 use kdissect::network::client::effect;
 use kdissect::network::client::properties::Properties;
 use kdissect::network::client::scram::{Hash, Scram};
 use kdissect::network::proxy::{Pending, Pool, Requests, Responses, Router};
 use kdissect::network::stores::{Password, Store, StoreLocation, StoreRole};
+use kdissect::network::{Address, TlsSettings, accepts_certificate};
 use kdissect::protocol::decode::Frame;
 
 use super::CATALOGUE;
@@ -69,4 +73,27 @@ pub fn check_store(input: &[u8]) {
     assert!(
         errors.into_iter().flatten().all(|error| error.starts_with("store: ") && !error.contains(SECRET))
     );
+}
+
+fn tutorial_file(name: &str) -> PathBuf {
+    Path::new(crate::REPOSITORY).join(format!("tests/network/certificates/tutorial/{name}.pem"))
+}
+
+/// Certificates for localhost that the trusted CA has signed, in DER: one of version 1, and one with only a common name.
+pub static SIGNED_CERTIFICATES: LazyLock<[Vec<u8>; 2]> = LazyLock::new(|| {
+    ["v1", "cn"].map(|name| {
+        let location = StoreLocation::File(tutorial_file(name));
+        let store = Store::open(&location, StoreRole::Truststore, &Password::Missing).unwrap();
+        store.trusted().unwrap()[0].to_vec()
+    })
+});
+
+/// Interprets bytes as the certificate of a broker. Only those that the CA has signed are accepted.
+pub fn check_certificate(input: &[u8]) {
+    /// The start of 2021, when they were valid.
+    const TIME: Duration = Duration::from_secs(1_609_459_200);
+    let trusted = vec![StoreLocation::File(tutorial_file("ca"))];
+    let settings = TlsSettings { trusted, ..TlsSettings::default() };
+    let is_signed = SIGNED_CERTIFICATES.iter().any(|signed| signed == input);
+    assert_eq!(accepts_certificate(&settings, input, "localhost", TIME), Ok(is_signed));
 }

@@ -11,7 +11,7 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-use rustls::crypto::ring;
+use rustls::crypto::{CryptoProvider, ring};
 use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, ClientConnection, version};
 
@@ -19,6 +19,7 @@ pub(super) use failures::explain;
 use identity::Identities;
 use stores::{Password, StoreLocation};
 use verifier::Verifier;
+pub use verifier::accepts_certificate;
 
 pub(super) const TRUSTSTORE_PASSWORD: &str = "ssl.truststore.password";
 pub(super) const KEYSTORE_PASSWORD: &str = "ssl.keystore.password";
@@ -75,6 +76,11 @@ pub enum TlsVersion {
     Tls13,
 }
 
+#[allow(deprecated, reason = "ring lacks post-quantum key exchange, but AWS-LC takes minutes to build")]
+fn provider() -> CryptoProvider {
+    ring::default_provider()
+}
+
 /// The configuration of TLS connections.
 #[derive(Clone)]
 pub struct Tls {
@@ -88,11 +94,7 @@ impl Tls {
     /// # Errors
     /// If one cannot be read, or lacks what it should have.
     pub fn new(settings: &TlsSettings) -> Result<Tls, String> {
-        #[allow(
-            deprecated,
-            reason = "ring lacks post-quantum key exchange, but AWS-LC takes minutes to build"
-        )]
-        let provider = ring::default_provider();
+        let provider = provider();
         let verifier = Verifier::new(settings, provider.signature_verification_algorithms)?;
         let identities = Identities::new(settings, verifier.intermediates(), provider.key_provider)?;
         let warnings = identities.warnings.clone();

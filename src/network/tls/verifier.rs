@@ -1,5 +1,7 @@
 //! Which certificates of brokers are accepted.
 
+use std::time::Duration;
+
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
 use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
@@ -240,6 +242,23 @@ impl ServerCertVerifier for Verifier {
     }
 }
 
+/// Whether a broker at `host` may show a certificate in DER, at a time since 1970. This lets tests and the fuzzer
+/// do without a handshake.
+///
+/// # Errors
+/// If the trusted certificates cannot be read, or `host` is no name or address.
+pub fn accepts_certificate(
+    settings: &TlsSettings,
+    certificate: &[u8],
+    host: &str,
+    time: Duration,
+) -> Result<bool, String> {
+    let verifier = Verifier::new(settings, super::provider().signature_verification_algorithms)?;
+    let name = ServerName::try_from(host).map_err(|error| error.to_string())?;
+    let now = UnixTime::since_unix_epoch(time);
+    Ok(verifier.verify_server_cert(&certificate.into(), &[], &name, &[], now).is_ok())
+}
+
 /// Replaces the errors which only mean that no trusted CA has signed a certificate.
 fn as_unknown_issuer(error: Error, certificate: &CertificateDer<'_>) -> Error {
     let is_unknown = match webpki_error(&error) {
@@ -257,8 +276,6 @@ fn as_unknown_issuer(error: Error, certificate: &CertificateDer<'_>) -> Error {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use rustls::pki_types::pem::PemObject;
 
     use super::*;
@@ -270,12 +287,8 @@ mod tests {
 
     fn accepts(certificate: &[u8], seconds: u64) -> bool {
         let trusted = vec![StoreLocation::File(fixture("ca").into())];
-        #[allow(deprecated, reason = "the program uses it too")]
-        let algorithms = rustls::crypto::ring::default_provider().signature_verification_algorithms;
-        let verifier = Verifier::new(&TlsSettings { trusted, ..TlsSettings::default() }, algorithms).unwrap();
-        let name = ServerName::try_from("localhost").unwrap();
-        let now = UnixTime::since_unix_epoch(Duration::from_secs(seconds));
-        verifier.verify_server_cert(&certificate.into(), &[], &name, &[], now).is_ok()
+        let settings = TlsSettings { trusted, ..TlsSettings::default() };
+        accepts_certificate(&settings, certificate, "localhost", Duration::from_secs(seconds)).unwrap()
     }
 
     /// The start of 2020, when the certificates were issued.
