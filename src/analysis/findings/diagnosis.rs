@@ -100,8 +100,9 @@ pub(super) struct Span {
     is_configured: bool,
     /// The time before which a standing finding is known not to have been in effect.
     not_before: Option<Time>,
-    /// Whether its nodes are the last known replicas of its partitions, which can be others than at its time.
-    has_inferred_nodes: bool,
+    /// Whether its rule has said which nodes it concerns. Otherwise, its nodes are the last known replicas of its
+    /// partitions, which can be others than at its time.
+    names_nodes: bool,
     /// The kinds of causes that its own evidence speaks against.
     refuted_causes: &'static [&'static str],
     /// The kinds of consequences that it can only have if they have begun by a time.
@@ -179,9 +180,10 @@ impl Finding {
 
     /// Adds the clusters and the replicas that follow from what it involves.
     pub(super) fn locate(&mut self, cluster: &Cluster) {
+        self.span.names_nodes = self.keys.iter().any(|key| matches!(key, Key::Node(_)));
         // A finding that names a node is about that one, and not about the other replicas of its partitions.
-        let wants_replicas = !self.keys.iter().any(|key| matches!(key, Key::Node(_)))
-            && !self.kind.explains.iter().any(|(link, _)| *link == Link::Replica);
+        let wants_replicas =
+            !self.span.names_nodes && !self.kind.explains.iter().any(|(link, _)| *link == Link::Replica);
         let mut more = HashSet::default();
         for key in &self.keys {
             let scope = match *key {
@@ -200,7 +202,6 @@ impl Finding {
                 more.extend(replicas.all.iter().map(|id| Key::Node(cluster.node_of(partition, *id))));
             }
         }
-        self.span.has_inferred_nodes = wants_replicas;
         self.keys.extend(more);
     }
 
@@ -215,7 +216,6 @@ struct Involved {
     /// The topics of which it names partitions.
     narrowed: HashSet<TopicKey>,
     clusters: Vec<Key>,
-    /// Whether its rule has said which nodes it concerns.
     names_nodes: bool,
 }
 
@@ -226,8 +226,7 @@ impl Involved {
         let narrowed: HashSet<TopicKey> = finding.keys.iter().filter_map(topic).collect();
         let keys = finding.keys.iter().copied().chain(narrowed.iter().copied().map(Key::Topic)).collect();
         let clusters = finding.keys.iter().copied().filter(|key| matches!(key, Key::Cluster(_))).collect();
-        let has_nodes = finding.keys.iter().any(|key| matches!(key, Key::Node(_)));
-        Involved { keys, narrowed, clusters, names_nodes: has_nodes && !finding.span.has_inferred_nodes }
+        Involved { keys, narrowed, clusters, names_nodes: finding.span.names_nodes }
     }
 
     /// The keys by which a link can be made.
@@ -502,7 +501,8 @@ mod tests {
                 vec![finding("broker-frozen", 9093, [0, 5]), finding("slow-follower", 9092, [3, 4])];
             list[0].involves([Key::Partition(PartitionKey::default())]).involves(frozen.map(node));
             list[1].involves([Key::Partition(PartitionKey::default()), node(2)]);
-            list[1].span.has_inferred_nodes = has_inferred_nodes;
+            list[0].span.names_nodes = frozen.is_some();
+            list[1].span.names_nodes = !has_inferred_nodes;
             diagnose(list, &[])[1].cause.is_some()
         };
         assert_eq!([Some(2), None, Some(3)].map(|frozen| is_linked(frozen, false)), [true, true, false]);
