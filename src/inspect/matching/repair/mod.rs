@@ -6,6 +6,7 @@
 //! edits. `rewrite` gives the bytes that the sender meant, and the `proof` decodes them. The result is every
 //! explanation with a proof that is about as good as the best one.
 
+mod asked;
 mod costs;
 mod edit;
 mod formats;
@@ -19,6 +20,7 @@ mod values;
 mod versions;
 mod walk;
 
+pub use asked::Asked;
 pub(crate) use edit::{Change, Reach};
 pub(crate) use formats::Duty;
 pub use mistake::Explanation;
@@ -60,12 +62,14 @@ pub struct Suspect<'s> {
     pub is_guess: bool,
     /// The topic of its records, if it names none.
     pub topic: Option<Topic>,
+    /// What its request has asked for, if it is a response to a known one.
+    pub asked: Option<&'s Asked>,
 }
 
 impl<'s> Suspect<'s> {
     /// A frame that is all of its input, and is decoded as what it is known to be.
     pub fn certain(frame: Frame<'s>, heading: &'s Heading, tree: &'s Tree) -> Suspect<'s> {
-        Suspect { input: frame.bytes, frame, heading, tree, is_guess: false, topic: None }
+        Suspect { input: frame.bytes, frame, heading, tree, is_guess: false, topic: None, asked: None }
     }
 }
 
