@@ -1,5 +1,6 @@
 //! Encodes messages and records, and creates samples of them.
 
+pub(crate) mod convert;
 pub mod frame;
 pub mod from_tree;
 pub mod message;

@@ -53,6 +53,30 @@ pub fn structure(layout: &Layout, body: &Body) -> Struct {
     Struct { fields, tagged: Vec::new() }
 }
 
+/// The default of a field, or its empty value if the default is null and this version does not allow that.
+pub(crate) fn allowed(layout: &Layout, step: &Step) -> Value {
+    match value(layout, step) {
+        Value::Null if step.nullable => Value::Null,
+        Value::Null | Value::Struct(_) => empty(layout, step),
+        value => value,
+    }
+}
+
+/// The value that is closest to null.
+pub(crate) fn empty(layout: &Layout, step: &Step) -> Value {
+    match step.op {
+        Op::String | Op::Bytes | Op::Records => Value::Bytes(Vec::new()),
+        Op::Array => Value::Array(Vec::new()),
+        Op::Struct => {
+            let steps = layout.steps_of(&layout.bodies[usize::from(step.target)]);
+            Value::Struct(Struct::from(Vec::from_iter(
+                steps.iter().map(|step| allowed(layout, step)),
+            )))
+        }
+        _ => value(layout, step),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -5,9 +5,10 @@ use super::patch::Patch;
 use super::value::prefix;
 use crate::learn::playground::draft::Byte;
 use crate::protocol::encode::message::encode_value;
-use crate::protocol::layout::compiled::{Op, Step};
-use crate::protocol::layout::value::{Struct, Value};
-use crate::protocol::layout::{Kind, Layout, builtin, default};
+use crate::protocol::layout::compiled::Step;
+use crate::protocol::layout::default::empty;
+use crate::protocol::layout::value::Value;
+use crate::protocol::layout::{Kind, Layout, builtin};
 use crate::protocol::schema::Direction;
 
 /// A header with an empty key and an empty value.
@@ -92,30 +93,6 @@ pub fn remove(patch: &mut Patch<'_>, index: usize) -> Result<(), String> {
         }
     }
     Ok(())
-}
-
-/// The default of a field, or its empty value if the default is null and this version does not allow that.
-pub fn allowed_default(layout: &Layout, step: &Step) -> Value {
-    match default::value(layout, step) {
-        Value::Null if step.nullable => Value::Null,
-        Value::Null | Value::Struct(_) => empty(layout, step),
-        value => value,
-    }
-}
-
-/// The value that is closest to null.
-pub fn empty(layout: &Layout, step: &Step) -> Value {
-    match step.op {
-        Op::String | Op::Bytes | Op::Records => Value::Bytes(Vec::new()),
-        Op::Array => Value::Array(Vec::new()),
-        Op::Struct => {
-            let steps = layout.steps_of(&layout.bodies[usize::from(step.target)]);
-            Value::Struct(Struct::from(Vec::from_iter(
-                steps.iter().map(|step| allowed_default(layout, step)),
-            )))
-        }
-        _ => default::value(layout, step),
-    }
 }
 
 fn encoded(layout: &Layout, step: &Step, value: &Value) -> Result<Vec<Byte>, String> {
