@@ -269,14 +269,15 @@ sweep_tests!(the_search_finds_the_best_of_all_responses);
 
 #[test]
 fn a_request_of_an_unknown_version_shows_its_header() {
-    for (hex, api) in [
-        ("0000000e 0003 0063 00000005 0003 617070 00", "Metadata"),
-        ("0000000b 0012 7001 00000005 ffff 00", "ApiVersions"),
+    for (hex, api, status) in [
+        ("0000000e 0003 0063 00000005 0003 617070 00", "Metadata", 1),
+        // This is a legal probe.
+        ("0000000b 0012 7001 00000005 ffff 00", "ApiVersions", 0),
     ] {
         let ran = kdissect(["--format", "json", "--hex", hex]).run();
         assert_eq!(
             (ran.json()["apiName"].as_str(), ran.json()["correlationId"].as_i64(), ran.status),
-            (Some(api), Some(5), 1)
+            (Some(api), Some(5), status)
         );
     }
     // A Heartbeat response whose correlation id looks like Metadata v99.

@@ -441,7 +441,9 @@ impl<'c> Decoder<'c> {
         let unknown = match (heading.api_key, heading.api_version) {
             (Some(key), Some(version)) => Some(match self.catalogue.api(key) {
                 Some(Api { name, versions, .. }) => {
-                    DiagnosticKind::UnknownVersion { api: name.clone(), version, known: *versions }
+                    let is_probe =
+                        heading.direction == Direction::Request && Rules::get().downgrade(key).is_some();
+                    DiagnosticKind::UnknownVersion { api: name.clone(), version, known: *versions, is_probe }
                 }
                 None => DiagnosticKind::UnknownApi { key },
             }),

@@ -87,6 +87,7 @@ impl DiagnosticKind {
             | Repaired(_)
             | BoolByte { .. }
             | Padding { .. }
+            | UnknownVersion { is_probe: true, .. }
             | Downgraded { .. }
             | Unanswered { .. }
             | TooLarge { .. }

@@ -130,6 +130,8 @@ pub enum DiagnosticKind {
         version: i16,
         /// The known versions.
         known: Versions,
+        /// Whether it is a request that brokers answer in any version, to say which ones they support.
+        is_probe: bool,
     },
     /// A response in a different version than its request.
     Downgraded {

@@ -56,8 +56,13 @@ pub(super) fn text_of(tree: &Tree, diagnostic: &Diagnostic) -> String {
         // The API and the version.
         Kind::Unrecognized => "not a known request, and no response matches all bytes".into(),
         Kind::UnknownApi { key } => format!("unknown API key {key}; body not decoded"),
-        Kind::UnknownVersion { ref api, version, known } => {
-            format!("unknown {api} version {version} (known versions: {known}); body not decoded")
+        Kind::UnknownVersion { ref api, version, known, is_probe } => {
+            let probe = if is_probe {
+                "; this is a legal probe, which brokers answer with UNSUPPORTED_VERSION"
+            } else {
+                ""
+            };
+            format!("unknown {api} version {version} (known versions: {known}); body not decoded{probe}")
         }
         Kind::Downgraded { asked, got, reason } => {
             format!("response version is {got}, not the requested {asked}: {reason}")
