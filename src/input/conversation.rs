@@ -1,20 +1,25 @@
 //! Identifies the frames of an input: requests by their header, responses by their request.
 
+mod answers;
+
 use std::borrow::Cow;
 
 pub(crate) use super::pending::Pending;
 pub(crate) use super::pending::{PendingRequests, response_id};
-use crate::inspect::matching::guess::{decode_response, decode_unrecognized};
+use super::recent_requests::RecentRequests;
+use crate::inspect::matching::guess::{conceal_as_nearest, decode_response, decode_unrecognized};
 pub use crate::inspect::matching::ranking::Wanted;
-use crate::inspect::matching::ranking::{Choices, Clues, Flaw, Ranking, Subject, rank};
+use crate::inspect::matching::ranking::{Choices, Clues, Flaw, Ranking, SizeField, Subject, rank};
 use crate::inspect::matching::{Candidate, Grade, names_client};
-use crate::protocol::decode::conceal::Suspicion;
-use crate::protocol::decode::frame::MIN_RESPONSE_SIZE;
+use crate::protocol::api_keys::PRODUCE;
+use crate::protocol::decode::conceal::{Suspicion, forget_hidden};
+use crate::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
 use crate::protocol::decode::{Decoder, Frame, Heading, payload};
 use crate::protocol::layout::Kind;
 use crate::protocol::schema::{Direction, Rules};
 use crate::protocol::tree::Tree;
 use crate::support::budget::{Budget, Share};
+use answers::{is_clear, is_whole};
 
 /// The number of malformed responses without a request in which mistakes are searched at all positions.
 const THOROUGH_SEARCHES: usize = 20;
@@ -54,6 +59,11 @@ impl Reason {
 pub struct Conversation {
     wanted: Wanted,
     pending: PendingRequests,
+    requests: RecentRequests,
+    /// The highest number of a request that was answered. A broker answers in order, so earlier ones are not in turn.
+    answered_until: u64,
+    /// Whether the last frame was sound, so that the next one begins where it seems to.
+    is_after_sound: bool,
     /// The sender of the next SASL token, while tokens are sent without a header.
     token_from: Option<Direction>,
     /// The API key and version of the last request, if it determines the format of SASL tokens.
@@ -65,8 +75,10 @@ pub struct Conversation {
     suspicion: Suspicion,
     /// Whether the last frame can carry a secret, and only its size field says that this ended with it.
     may_continue: bool,
-    /// The number of the request that the last frame answered.
-    response_to: Option<u64>,
+    /// The request that the last frame answered.
+    answered: Option<Pending>,
+    /// Whether that frame has another correlation id than the request.
+    is_presumed: bool,
     budget: Budget,
     /// Whether pending requests were dropped to stay within the budget.
     has_dropped: bool,
@@ -82,13 +94,17 @@ impl Conversation {
         Conversation {
             wanted,
             pending: PendingRequests::default(),
+            requests: RecentRequests::default(),
+            answered_until: 0,
+            is_after_sound: true,
             token_from: None,
             handshake: None,
             is_fresh: true,
             seen: 0,
             suspicion: Suspicion::default(),
             may_continue: false,
-            response_to: None,
+            answered: None,
+            is_presumed: false,
             budget: Budget::default(),
             has_dropped: false,
             searches: 0,
@@ -133,7 +149,19 @@ impl Conversation {
             return None;
         }
         let takes_parts = takes_parts && !decoder.has_sensitive_header(Frame::unsized_bytes(whole));
-        Some(self.rank(decoder, Choices { frame, whole: Some(whole), takes_parts }))
+        let ranking = self.rank(decoder, Choices { frame, whole: Some(whole), takes_parts });
+        // A wrong size before an awaited correlation id is more likely than a doubtful message without a size.
+        let bare = Frame::unsized_bytes(whole);
+        if let Some(best) = ranking.best()
+            && best.size == SizeField::Missing
+            && self.addressed(frame).is_some()
+            && self.expected(bare).is_none()
+            && !is_clear(best, bare)
+            && !self.is_plain_request(decoder.catalogue(), bare)
+        {
+            return None;
+        }
+        Some(ranking)
     }
 
     /// Whether bytes must stay a frame since that conceals a secret which another reading could show.
@@ -191,7 +219,12 @@ impl Conversation {
 
     /// The number of the frame that the last one answered, from 1.
     pub fn response_to(&self) -> Option<u64> {
-        self.response_to
+        self.answered.map(|request| request.number)
+    }
+
+    /// The correlation id of the request that the last frame answered, and its bytes if they are still kept.
+    pub(crate) fn answered(&self) -> Option<(i32, Option<Frame<'_>>)> {
+        self.answered.map(|request| (request.correlation_id, self.requests.get(request.number)))
     }
 
     /// Splits the next frame off `input`, as [`Frame::split`] does, or the next SASL token, which may be
@@ -226,7 +259,8 @@ impl Conversation {
         ranking: Option<&Ranking>,
         tree: &mut Tree,
     ) -> (Heading, Reason) {
-        self.response_to = None;
+        self.answered = None;
+        self.is_presumed = false;
         let (heading, reason) = match self.wanted {
             Wanted::Requests => (decoder.request(frame, tree), Reason::Certain),
             Wanted::Responses(Some((key, version))) => {
@@ -245,11 +279,11 @@ impl Conversation {
             Wanted::Any => self.any(decoder, frame, ranking, tree),
         };
         let awaited = self.pending.apis().map(|(key, _)| key);
-        let is_guess = !reason.candidates().is_empty();
+        let is_guess = !reason.candidates().is_empty() || self.is_presumed;
         if is_guess && self.has_dropped {
             self.budget.report("responses were not paired with their requests");
         }
-        if self.may_continue && !has_plausible_size(frame) && self.response_to.is_none() {
+        if self.may_continue && !has_plausible_size(frame) && self.answered.is_none() {
             self.suspicion = Suspicion::Overrun;
         }
         self.may_continue = frame.sized && tree.root_layout().is_some_and(|layout| layout.is_sensitive);
@@ -257,13 +291,18 @@ impl Conversation {
             true => (decoder.unrecognized_secret(frame, tree), Reason::Nothing),
             false => (heading, reason),
         };
+        if reason == Reason::Nothing {
+            self.answered = None;
+        }
+        self.answered_until = self.answered_until.max(self.response_to().unwrap_or(0));
+        self.is_after_sound = tree.is_sound();
         // A size that is much too small leaves too little of a request to identify it.
         if (is_guess || heading.api_key.is_none()) && decoder.has_sensitive_key(frame.content()) {
             self.suspicion = Suspicion::Overrun;
         }
         self.is_fresh = false;
         self.seen += 1;
-        self.remember(&heading);
+        self.remember(frame, &heading);
         (heading, reason)
     }
 
@@ -292,7 +331,7 @@ impl Conversation {
         if let Some(request) = expected {
             let heading = request.response(decoder, frame, tree);
             if tree.is_sound() {
-                self.response_to = self.pending.take(request.correlation_id).map(|request| request.number);
+                self.answered = self.pending.take(request.correlation_id);
                 if request.tokens_follow() {
                     self.token_from = Some(Direction::Request);
                 }
@@ -318,8 +357,15 @@ impl Conversation {
         let is_sensitive = heading.header_version.is_some()
             && (decoder.has_sensitive_header(frame)
                 || best.is_none() && decoder.catalogue().is_sensitive_api(heading.api_key));
-        if is_sensitive || best.is_some_and(|best| best.direction() == Some(Direction::Request)) {
-            // `tree` still has the decoded request.
+        let is_request = best.is_some_and(|best| best.direction() == Some(Direction::Request));
+        // `tree` still has the decoded request.
+        if is_sensitive || is_request && !self.may_be_response(decoder, frame, &heading, tree) {
+            return (heading, Reason::Certain);
+        }
+        if let Some(heading) = self.flawed_answer(decoder, frame, &ranking, tree) {
+            return (heading, Reason::Paired);
+        }
+        if is_request {
             return (heading, Reason::Certain);
         }
         let mut candidates = ranking.responses();
@@ -329,6 +375,55 @@ impl Conversation {
             decoder.conceal_as_request(frame, tree);
         }
         guessed
+    }
+
+    /// Whether a frame that was decoded as a request into `tree` may only look like one, as any response with a small
+    /// correlation id looks like a malformed Produce request.
+    fn may_be_response(
+        &self,
+        decoder: &Decoder<'_>,
+        frame: Frame<'_>,
+        heading: &Heading,
+        tree: &Tree,
+    ) -> bool {
+        heading.api_key == Some(PRODUCE)
+            && !tree.is_sound()
+            && !(has_batch(tree) && names_client(frame))
+            && !self.is_plain_request(decoder.catalogue(), frame)
+    }
+
+    /// Decodes a frame that is no request as the response to an open one, unless it is clearly something else.
+    fn flawed_answer(
+        &mut self,
+        decoder: &mut Decoder<'_>,
+        frame: Frame<'_>,
+        ranking: &Ranking,
+        tree: &mut Tree,
+    ) -> Option<Heading> {
+        if frame.sized && bad_size(frame.bytes, MIN_RESPONSE_SIZE).flatten().is_some() {
+            return None;
+        }
+        let is_other = ranking.best().is_some_and(|best| is_clear(best, frame));
+        let request = match self.addressed(frame) {
+            Some(request) if !is_other || self.expected(frame).is_some() => {
+                self.pending.take(request.correlation_id)?
+            }
+            _ => {
+                // The request stays open, in case a response with its id follows.
+                let request = self.presumed(frame, ranking)?;
+                self.is_presumed = true;
+                request
+            }
+        };
+        self.answered = Some(request);
+        let mut heading = request.response(decoder, frame, tree);
+        decoder.conceal_as_request(frame, tree);
+        if self.is_presumed && !tree.is_sound() {
+            conceal_as_nearest(decoder, frame, tree);
+            tree.conceal_named(frame.bytes);
+        }
+        forget_hidden(frame, &mut heading, tree);
+        Some(heading)
     }
 
     /// Decodes a frame as a SASL token without a header, if it is one. The frame has already been decoded as
@@ -371,8 +466,11 @@ impl Conversation {
         self.pending.find(awaited_id(frame)?).copied()
     }
 
-    /// Returns the request that has waited longest, if a frame is a response without a known request.
+    /// Returns the request that has waited longest, if the last frame is a response with an unknown correlation id.
     pub fn unanswered(&self, reason: &Reason) -> Option<&Pending> {
+        if self.is_presumed {
+            return self.answered.as_ref();
+        }
         let is_unmatched = matches!(reason, Reason::Fits(_) | Reason::Nearest(_));
         self.pending.oldest().filter(|_| is_unmatched)
     }
@@ -387,17 +485,18 @@ impl Conversation {
     /// Decodes a frame as the response to the pending request with its correlation id.
     fn paired(&mut self, decoder: &mut Decoder<'_>, frame: Frame<'_>, tree: &mut Tree) -> Option<Heading> {
         let request = self.pending.take(awaited_id(frame)?)?;
-        self.response_to = Some(request.number);
+        self.answered = Some(request);
         Some(request.response(decoder, frame, tree))
     }
 
-    fn remember(&mut self, heading: &Heading) {
+    fn remember(&mut self, frame: Frame<'_>, heading: &Heading) {
         let Some(request) = Pending::of(heading, self.seen, None).filter(|_| heading.answered) else {
             return;
         };
         self.handshake =
             Rules::get().is_handshake(request.api_key).then_some((request.api_key, request.api_version));
         self.pending.push(request);
+        self.requests.push(request.number, frame);
         // Files of requests alone are common, so they get only a small share.
         if self.pending.memory() > self.budget.limit(Share::Names) / 2 {
             self.has_dropped |= self.pending.pop().is_some();
@@ -418,8 +517,7 @@ fn awaited_id(frame: Frame<'_>) -> Option<i32> {
 fn are_frames(mut input: &[u8]) -> bool {
     while !input.is_empty() {
         let (frame, rest) = Frame::split(input);
-        let size = frame.size().and_then(|size| usize::try_from(size).ok());
-        if size.is_none_or(|size| size < MIN_RESPONSE_SIZE as usize || size != frame.content().len()) {
+        if !is_whole(frame) {
             return false;
         }
         input = rest;
@@ -453,12 +551,14 @@ fn is_surely_request(heading: &Heading, frame: Frame<'_>, tree: &Tree) -> bool {
     // With a correlation id below 65536, which is common, a response begins with two zero bytes, the API key
     // of Produce, followed by a possible version. However, it never has a batch with a valid checksum at the
     // right position.
-    let has_batch = || tree.nodes.iter().any(|node| node.kind() == Kind::Batch);
+    let is_distinct = || heading.api_key != Some(PRODUCE) || has_batch(tree);
     // A request with correlation id 1 also looks like a response with one name, and a few more bytes can complete that.
     let is_padded = || names_client(frame) && tree.only_trailing(&[]).is_some_and(|bytes| bytes <= 8);
-    (tree.is_sound() || is_padded())
-        && names_its_client(heading, frame)
-        && (heading.api_key != Some(0) || has_batch())
+    (tree.is_sound() || is_padded()) && names_its_client(heading, frame) && is_distinct()
+}
+
+fn has_batch(tree: &Tree) -> bool {
+    tree.nodes.iter().any(|node| node.kind() == Kind::Batch)
 }
 
 /// Whether a frame decoded as a request has a known API and version and a readable client id.

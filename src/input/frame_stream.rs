@@ -141,6 +141,7 @@ impl<R: Read> FrameStream<R> {
     pub fn end_frame_after(&mut self, len: usize) {
         self.current = len.min(self.buffer.len() - self.done);
         self.left = 0;
+        self.has_bad_size = false;
     }
 
     /// Skips the rest of a frame that exceeded the budget.

@@ -15,6 +15,7 @@ pub mod json_value;
 pub mod log;
 pub mod made_up;
 mod pending;
+mod recent_requests;
 pub mod same_api;
 pub mod text;
 pub mod titles;

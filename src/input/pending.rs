@@ -145,6 +145,14 @@ impl<Info, Time> PendingRequests<Info, Time> {
         self.older.as_ref().map_or(self.newest.front(), |older| older.by_number.values().next())
     }
 
+    /// The oldest request with a higher number than this.
+    pub fn first_after(&self, number: u64) -> Option<&Pending<Info, Time>> {
+        let older = self.older.as_ref().and_then(|older| older.by_number.range(number + 1..).next());
+        older
+            .map(|(_, request)| request)
+            .or_else(|| self.newest.iter().find(|request| request.number > number))
+    }
+
     /// The request that was added last.
     #[inline]
     pub fn last(&self) -> Option<&Pending<Info, Time>> {
@@ -233,6 +241,8 @@ mod tests {
                 }
                 assert!(all.iter().eq(&expected));
                 assert_eq!((all.len(), all.last()), (expected.len(), expected.last()));
+                let after = random.u64(number.saturating_sub(100)..=number);
+                assert_eq!(all.first_after(after), expected.iter().find(|request| request.number > after));
                 let apis = expected.iter().map(|request| (request.api_key, 0));
                 assert_eq!(BTreeSet::from_iter(all.apis()), BTreeSet::from_iter(apis));
             }

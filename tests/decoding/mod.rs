@@ -23,6 +23,7 @@ fn list_name(name: &str, corpus: bool) -> String {
     if corpus { format!("{name}_in_the_corpus") } else { name.to_owned() }
 }
 
+mod answers;
 mod bounded_frames;
 mod broken_frames;
 mod checksums;

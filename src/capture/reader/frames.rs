@@ -1,5 +1,7 @@
 //! Frames outside of captures: from files, pasted text and the callers of the library.
 
+mod asked;
+
 use std::io::{self, Read};
 
 use crate::input::conversation::{Conversation, Reason, Wanted};
@@ -8,7 +10,7 @@ use crate::input::titles::Extent;
 use crate::inspect::matching::guess::conceal_as_body;
 use crate::inspect::matching::names::{Alternative, names};
 use crate::inspect::matching::ranking::{EntryStart, MAX_LEN, Ranking, SizeField, Subject};
-use crate::inspect::matching::repair::Suspect;
+use crate::inspect::matching::repair::{Asked, Suspect, is_flawed};
 use crate::inspect::matching::{Grade, Part, request};
 use crate::protocol::decode::conceal::forget_hidden;
 use crate::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
@@ -58,7 +60,9 @@ pub struct Identified<'f> {
     pub reason: Reason,
     /// The number of the frame that it answers, from 1.
     pub response_to: Option<u64>,
-    /// For a response whose request is unknown, a hint that names a request without a response.
+    /// What that request has asked for, if the response is flawed, lacks its size field or has another correlation id.
+    pub asked: Option<Asked>,
+    /// For a response with an unknown correlation id, a hint that names a request without a response.
     pub unmatched: Option<String>,
     /// The readings of its input, if it is the first frame and the input may be a part of a message.
     pub ranking: Ranking,
@@ -125,6 +129,12 @@ impl Frames {
             return Ok(Some((self.titled(message, &place, decoder, tree), place)));
         }
         let first = stream.current();
+        if let Some(len) = self.conversation.unsized_answer(catalogue, first.frame, first.following) {
+            stream.end_frame_after(len);
+            let mut place = stream.current();
+            place.frame.sized = false;
+            return Ok(Some((self.decode(place.frame, place.following, None, decoder, tree), place)));
+        }
         let input = is_whole.then_some(first.following);
         let ranking = self.conversation.rank_extents(decoder, first.frame, input, self.takes_parts);
         let mut place =
@@ -201,7 +211,7 @@ impl Frames {
             }
             _ => self.conversation.decode(decoder, place.frame, tree),
         };
-        self.identified(place.frame, place.following, decoded, decoder.catalogue())
+        self.identified(place.frame, place.following, decoded, decoder.catalogue(), tree)
     }
 
     /// Decodes the first frame of `rest` into `tree`, and removes it. Returns `None` at the end.
@@ -213,6 +223,16 @@ impl Frames {
     ) -> Option<Identified<'f>> {
         let following = Some(*rest).filter(|input| !input.is_empty())?;
         let mut frame = self.conversation.split(following).0;
+        if let Some(len) = self.conversation.unsized_answer(decoder.catalogue(), frame, following) {
+            *rest = &following[len..];
+            return Some(self.decode(
+                Frame::unsized_bytes(&following[..len]),
+                following,
+                None,
+                decoder,
+                tree,
+            ));
+        }
         let input = (self.conversation.is_fresh() && following.len() <= MAX_LEN).then_some(following);
         let ranking = self.conversation.rank_extents(decoder, frame, input, false);
         if has_no_size(ranking.as_ref()) {
@@ -230,6 +250,9 @@ impl Frames {
         tree: &mut Tree,
     ) -> Identified<'f> {
         let first = self.conversation.split(bytes).0;
+        if self.conversation.unsized_answer(decoder.catalogue(), first, bytes).is_some() {
+            return self.decode(Frame::unsized_bytes(bytes), bytes, None, decoder, tree);
+        }
         let ranking = self.conversation.rank_extents(decoder, first, Some(bytes), false);
         let frame = Frame { bytes, sized: !has_no_size(ranking.as_ref()) };
         self.decode(frame, bytes, ranking.as_ref(), decoder, tree)
@@ -246,7 +269,7 @@ impl Frames {
         let decoded = self.conversation.decode_ranked(decoder, frame, ranking, tree);
         Identified {
             lacks_size: !frame.sized,
-            ..self.identified(frame, following, decoded, decoder.catalogue())
+            ..self.identified(frame, following, decoded, decoder.catalogue(), tree)
         }
     }
 
@@ -256,6 +279,7 @@ impl Frames {
         following: &'f [u8],
         (heading, reason): (Heading, Reason),
         catalogue: &Catalogue,
+        tree: &Tree,
     ) -> Identified<'f> {
         let unmatched = self.conversation.unanswered(&reason).zip(heading.correlation_id).map(|(request, id)| {
             let api = catalogue.api_name(request.api_key);
@@ -265,7 +289,19 @@ impl Frames {
             )
         });
         let response_to = self.conversation.response_to();
-        Identified { following, reason, response_to, unmatched, ..Identified::certain(frame, heading) }
+        let is_faulty = || is_flawed(tree) || unmatched.is_some() || !frame.sized;
+        let asked = if response_to.is_some() && is_faulty() { self.asked(catalogue) } else { None };
+        Identified { following, reason, response_to, asked, unmatched, ..Identified::certain(frame, heading) }
+    }
+
+    /// What the request has asked for that the last frame answered.
+    fn asked(&self, catalogue: &Catalogue) -> Option<Asked> {
+        let (correlation_id, request) = self.conversation.answered()?;
+        let Some(request) = request else { return Some(Asked { correlation_id, ..Asked::default() }) };
+        let (mut decoder, mut tree) = (Decoder::new(catalogue), Tree::new());
+        decoder.limits.records = false;
+        decoder.request(request, &mut tree);
+        Some(Asked::of_request(correlation_id, request, &tree))
     }
 }
 
@@ -283,6 +319,7 @@ impl<'f> Identified<'f> {
             heading,
             reason: Reason::Certain,
             response_to: None,
+            asked: None,
             unmatched: None,
             ranking: Ranking::default(),
             alternatives: Vec::new(),
@@ -296,7 +333,13 @@ impl<'f> Identified<'f> {
         let is_guess = !self.reason.candidates().is_empty()
             || self.reason == Reason::Part
                 && self.ranking.best().is_some_and(|best| best.direction().is_none());
-        Suspect { input: self.following, is_guess, ..Suspect::certain(self.frame, &self.heading, tree) }
+        let asked = self.asked.as_ref();
+        Suspect {
+            input: self.following,
+            is_guess,
+            asked,
+            ..Suspect::certain(self.frame, &self.heading, tree)
+        }
     }
 
     /// The notes on a frame whose type is ambiguous, with the options that resolve it.

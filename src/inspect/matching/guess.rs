@@ -44,12 +44,17 @@ pub fn decode_response(
 /// what would be secret in the messages that match it best.
 pub fn decode_unrecognized(decoder: &mut Decoder<'_>, frame: Frame<'_>, tree: &mut Tree) -> Heading {
     let heading = decoder.unrecognized(frame, tree);
+    conceal_as_nearest(decoder, frame, tree);
+    heading
+}
+
+/// Conceals what would be secret in the messages that match a malformed frame best.
+pub fn conceal_as_nearest(decoder: &mut Decoder<'_>, frame: Frame<'_>, tree: &mut Tree) {
     if frame.bytes.len() <= MAX_UNRECOGNIZED
         && let Some(nearest) = responses(decoder.catalogue(), frame).first()
     {
         decoder.conceal_broken(frame, nearest.fit.stop, tree);
     }
-    heading
 }
 
 /// Conceals what would be secret if an input were the body of a message, with or without a size field. `tree` has its

@@ -106,7 +106,7 @@ pub fn request(catalogue: &Catalogue, frame: Frame<'_>) -> Option<Candidate> {
 }
 
 /// Returns the client id of a frame that is decoded as a request, unless it is absent or null.
-fn client_id(frame: Frame<'_>) -> Option<&[u8]> {
+pub(crate) fn client_id(frame: Frame<'_>) -> Option<&[u8]> {
     primitive::parsed(codec::frame::client_id(frame.content()))?
 }
 

@@ -43,7 +43,8 @@ pub(crate) fn convert_message(
     let mut losses = Losses::default();
     for (kind, to) in [(Kind::Header, header), (Kind::Body, Some(body))] {
         let Some(to) = to else { continue };
-        let node = std::iter::once(0).chain(tree.children(0)).find(|node| tree.nodes[*node].kind() == kind)?;
+        let node =
+            std::iter::once(0).chain(tree.children(0)).find(|node| tree.nodes[*node].kind() == kind)?;
         let from = tree.layout(tree.nodes[node].layout())?;
         let values = struct_from_tree(tree, bytes, node, from, &from.bodies[0])?;
         let mut values =

@@ -69,9 +69,7 @@ pub(crate) fn empty(layout: &Layout, step: &Step) -> Value {
         Op::Array => Value::Array(Vec::new()),
         Op::Struct => {
             let steps = layout.steps_of(&layout.bodies[usize::from(step.target)]);
-            Value::Struct(Struct::from(Vec::from_iter(
-                steps.iter().map(|step| allowed(layout, step)),
-            )))
+            Value::Struct(Struct::from(Vec::from_iter(steps.iter().map(|step| allowed(layout, step)))))
         }
         _ => value(layout, step),
     }

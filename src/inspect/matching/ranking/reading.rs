@@ -177,7 +177,7 @@ impl Flaw {
     }
 
     /// Whether nothing contradicts the layout.
-    pub(super) fn keeps_layout(self) -> bool {
+    pub(crate) fn keeps_layout(self) -> bool {
         matches!(self, Flaw::None | Flaw::Inside | Flaw::Cut | Flaw::Oversized(_))
     }
 
