@@ -11,5 +11,6 @@ mod interface;
 mod library;
 mod library_0be84552;
 mod library_4b15caf;
+mod library_694cc3b7;
 mod library_b49c3fcb;
 mod stored_files;
