@@ -16,4 +16,4 @@ mod recorded_captures;
 mod tls_captures;
 mod tls_secrets;
 mod topic_ids;
-mod wire;
+pub mod wire;

@@ -4,6 +4,7 @@ mod advice;
 mod capture_reports;
 mod checked;
 mod findings;
+mod frames;
 mod generated;
 mod incidents;
 mod laws;

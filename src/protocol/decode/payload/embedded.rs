@@ -58,9 +58,8 @@ pub(crate) fn embedded<'c>(
         |(layout, _): Known<'_>| catalogue.layout(&layout.name, layout.version).map(|found| &**found);
     let fields = |prefix, header, body| Some(Embedded::Fields { prefix, header, body: layout(body)? });
     match reading {
-        Reading::Prefixed { field: builtin::PAYLOAD_VERSION, known } => {
-            layout(known).map(Embedded::Versioned)
-        }
+        Reading::Prefixed { field: builtin::PAYLOAD_VERSION, known }
+        | Reading::Unfit { newest: known, .. } => layout(known).map(Embedded::Versioned),
         Reading::Prefixed { known, .. } => fields(2, None, known),
         Reading::Plain(known) => fields(0, None, known),
         Reading::Metadata { known, .. } => {

@@ -4,7 +4,7 @@
 //! the format, and the name of the assignor that of the user data in it.
 
 use super::context::Context;
-use super::reading::{Reading, fits};
+use super::reading::{Reading, fits, is_readable};
 use super::topics::versioned;
 use crate::protocol::codec::primitive;
 use crate::protocol::decode::cursor::Cursor;
@@ -40,7 +40,7 @@ fn of_group<'b, R: Receiver>(
 ) -> Option<Reading<'b>> {
     let (after, version) = primitive::int16(content).ok()?;
     match context.text(Slot::ProtocolType) {
-        Some("consumer") => versioned(CONSUMER[part], version, cursor),
+        Some("consumer") => of_consumer(CONSUMER[part], content, cursor),
         Some("connect") => versioned(CONNECT[part], version, cursor),
         Some(other) if !other.is_empty() => None,
         // Older versions do not contain the protocol type.
@@ -48,23 +48,63 @@ fn of_group<'b, R: Receiver>(
             let fitting = [CONSUMER[part], CONNECT[part]]
                 .into_iter()
                 .find(|name| cursor.layout(name, version).is_some_and(|(layout, _)| fits(layout, after)));
-            // A subscription is only a list of names, which any protocol can have.
-            let flawed = || (part == 1 && begins_like_assignment(content)).then_some(CONSUMER[part]);
-            versioned(fitting.or_else(flawed)?, version, cursor)
+            match fitting {
+                Some(name) => versioned(name, version, cursor),
+                // A subscription is only a list of names, which any protocol can have.
+                None if part == 1 && begins_like_assignment(content) => {
+                    of_consumer(CONSUMER[part], content, cursor)
+                }
+                None => None,
+            }
         }
     }
 }
 
+/// Kafka reads an unknown version of a consumer's payload as the newest one that it knows (`ConsumerProtocol`), since
+/// versions only add fields at the end. Bytes that lack even the oldest fields are not of a newer version.
+fn of_consumer<'b, R: Receiver>(
+    name: &str,
+    content: &[u8],
+    cursor: &mut Cursor<'b, R>,
+) -> Option<Reading<'b>> {
+    let (after, version) = primitive::int16(content).ok()?;
+    let reading = versioned(name, version, cursor)?;
+    let Reading::Unknown { known, .. } = reading else { return Some(reading) };
+    if is_readable(cursor.scope.catalogue?.layout(name, known.low())?, after) {
+        return Some(reading);
+    }
+    Some(Reading::Unfit { newest: cursor.layout(name, known.high())?, known })
+}
+
 /// Whether bytes begin as the assignments of consumers do: with a small version, a count, the name of a topic after
-/// its length, and small numbers. No other known protocol does, so they are taken for one even with a mistake.
+/// its length, and small numbers. No other known protocol does, so they are taken for one even with a mistake. The
+/// version may be missing, and the lengths may be compact like those of the message around them.
 fn begins_like_assignment(content: &[u8]) -> bool {
     /// A shorter name can appear by chance.
     const MIN_NAME: usize = 3;
-    let [0, 0..=3, 0, 0, high, low, rest @ ..] = content else { return false };
-    let Ok((after, Some(name))) = primitive::nullable_string(rest) else { return false };
     let is_legal = |byte: &u8| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-');
-    let has_numbers = after.iter().take(6).filter(|byte| **byte == 0).count() >= 3;
-    [*high, *low] != [0, 0] && name.len() >= MIN_NAME && name.iter().all(is_legal) && has_numbers
+    let is_topic = |fields: &[u8]| {
+        let Some((name, after)) = first_name(fields) else { return false };
+        let has_numbers = after.iter().take(6).filter(|byte| **byte == 0).count() >= 3;
+        name.len() >= MIN_NAME && name.iter().all(is_legal) && has_numbers
+    };
+    is_topic(content) || matches!(content, [0, 0..=3, fields @ ..] if is_topic(fields))
+}
+
+/// The string that begins an array of a few elements in either encoding, and the bytes after it.
+fn first_name(array: &[u8]) -> Option<(&[u8], &[u8])> {
+    match array {
+        [0, 0, 0, 0, ..] => None,
+        [0, 0, _, _, rest @ ..] => {
+            let (after, name) = primitive::nullable_string(rest).ok()?;
+            Some((name?, after))
+        }
+        [2..0x80, rest @ ..] => {
+            let (rest, length) = primitive::uvarint(rest).ok()?;
+            rest.split_at_checked(length.checked_sub(1)? as usize)
+        }
+        _ => None,
+    }
 }
 
 pub(super) fn subscription_user_data<'b, R: Receiver>(

@@ -24,6 +24,8 @@ pub(crate) enum Reading<'c> {
     Prefixed { field: u16, known: Known<'c> },
     /// An unknown int16 version, then raw bytes.
     Unknown { field: u16, known: Versions },
+    /// An unknown int16 version, then bytes that no version can have.
+    Unfit { newest: Known<'c>, known: Versions },
     /// Fields without a version.
     Plain(Known<'c>),
     /// A record of the metadata log.
@@ -129,6 +131,14 @@ impl Reading<'_> {
                 fields.cursor.raw_rest(builtin::PAYLOAD_BYTES);
                 Ok(())
             }
+            Reading::Unfit { newest, known } => {
+                let cursor = &mut fields.cursor;
+                let version = primitive::int16(cursor.rest).map_or(0, |(_, version)| version);
+                let kind = DiagnosticKind::UnfitVersion { version, known: *known };
+                cursor.report(builtin::PAYLOAD_VERSION, cursor.pos(), kind);
+                int16(fields, builtin::PAYLOAD_VERSION)?;
+                fields.message(&route(*newest))
+            }
             Reading::Plain(known) => fields.message(&route(*known)),
             Reading::Metadata { known, is_sensitive } => {
                 fields.cursor.is_sensitive |= *is_sensitive;
@@ -222,6 +232,11 @@ fn metrics<R: Receiver>(cursor: &mut Cursor<'_, R>) {
 /// Whether a layout matches the bytes exactly and without diagnostics.
 pub(super) fn fits(layout: &Layout, bytes: &[u8]) -> bool {
     left_after(layout, bytes) == Some(0)
+}
+
+/// Whether bytes begin with the fields of a layout.
+pub(super) fn is_readable(layout: &Layout, bytes: &[u8]) -> bool {
+    left_after(layout, bytes).is_some()
 }
 
 /// Whether a layout matches all but the last few of so many bytes that this is no coincidence.

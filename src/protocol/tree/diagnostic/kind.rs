@@ -344,6 +344,13 @@ pub enum DiagnosticKind {
         /// The known versions or types.
         known: Versions,
     },
+    /// A payload of an unknown version without the fields that all versions have.
+    UnfitVersion {
+        /// The stated version.
+        version: i16,
+        /// The known versions.
+        known: Versions,
+    },
     /// Embedded bytes, given alone, do not match any possible definition.
     UnfitPayload,
     /// A metadata record of an unknown type or version.

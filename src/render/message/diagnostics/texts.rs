@@ -123,6 +123,10 @@ pub(super) fn text_of(tree: &Tree, diagnostic: &Diagnostic) -> String {
         Kind::UnknownPayload { version, known } => {
             format!("unknown version {version} (known versions: {known}); the rest is not decoded")
         }
+        Kind::UnfitVersion { version, known } => format!(
+            "unknown version {version} (known versions: {known}), and the fields after it fit none; the version may be \
+             missing"
+        ),
         Kind::UnfitPayload => "no matching definition or version; not decoded".into(),
         Kind::UnknownRecord => "unknown record type or version; not decoded".into(),
         Kind::Encoding { reason } => reason.into(),

@@ -1,0 +1,79 @@
+//! `kdissect check` on frames: each fault with the nearest input that is fine.
+
+use kdissect::protocol::codec::hex;
+use serde_json::{Value as Json, json};
+
+use crate::captures::wire::{request, response};
+use crate::common::program::{Run, kdissect};
+
+/// The findings for a sequence of frames, each as its severity, id and detail.
+fn findings(frames: &[&[u8]]) -> Vec<String> {
+    let report = report(frames);
+    let line =
+        |finding: &Json| ["severity", "id", "detail"].map(|key| finding[key].as_str().unwrap()).join(" ");
+    report["findings"].as_array().unwrap().iter().map(line).collect()
+}
+
+fn report(frames: &[&[u8]]) -> Json {
+    kdissect(["check", "--format", "json", "--hex", &hex::digits(&frames.concat())]).run().json()
+}
+
+/// Checks that there is one finding, which has these texts.
+#[track_caller]
+fn assert_finding(frames: &[&[u8]], texts: &[&str]) {
+    let found = findings(frames);
+    assert!(matches!(&found[..], [only] if texts.iter().all(|text| only.contains(text))), "{found:#?}");
+}
+
+#[track_caller]
+fn assert_fine(frames: &[&[u8]]) {
+    assert_eq!(findings(frames), [""; 0]);
+}
+
+fn sized(content: &[u8]) -> Vec<u8> {
+    [&(content.len() as u32).to_be_bytes(), content].concat()
+}
+
+/// The text "marker" in base64.
+const MARKER: &str = "bWFya2Vy";
+
+/// A frame whose bytes field with the [`MARKER`], in a flexible version, has another short content.
+fn with_payload(frame: &[u8], payload: &[u8]) -> Vec<u8> {
+    let at = frame.windows(7).position(|bytes| bytes == b"\x07marker").unwrap();
+    sized(&[&frame[4..at], &[payload.len() as u8 + 1], payload, &frame[at + 7..]].concat())
+}
+
+#[test]
+fn a_consumer_payload_needs_its_version_and_plain_lengths() {
+    let sync = |version, protocol_type: Json, assignment: &[u8]| {
+        let assignments = json!([{"memberId": "m", "assignment": MARKER}]);
+        let mut body = json!({"groupId": "billing", "memberId": "m", "assignments": assignments});
+        if version >= 5 {
+            body["protocolType"] = protocol_type;
+            body["protocolName"] = "range".into();
+        }
+        with_payload(&request(("SyncGroup", version), 1, body), assignment)
+    };
+    let plain = &b"\0\0\0\x01\0\x08payments\0\0\0\x01\0\0\0\x02\xff\xff\xff\xff"[..];
+    let compact = &b"\x02\x09payments\x02\0\0\0\x02\0\0\0"[..];
+    for wrong in [plain.to_vec(), compact.to_vec(), [&[0, 1], compact].concat()] {
+        assert_finding(&[&sync(5, "consumer".into(), &wrong)], &["error malformed-message", "Assignment"]);
+        assert_finding(&[&sync(4, Json::Null, &wrong)], &["warning malformed-message", "Assignment"]);
+        assert_fine(&[&sync(5, "other".into(), &wrong)]);
+    }
+    for right in [[&[0, 1], plain].concat(), [&[0, 9], plain, b"newer"].concat()] {
+        assert_fine(&[&sync(5, "consumer".into(), &right)]);
+        assert_fine(&[&sync(4, Json::Null, &right)]);
+    }
+    assert_fine(&[&sync(4, Json::Null, br#"{"error":0,"master":"node-1"}"#)]);
+
+    let join = |subscription: &[u8]| {
+        let protocols = json!([{"name": "range", "metadata": MARKER}]);
+        let mut body = json!({"groupId": "billing", "protocolType": "consumer", "protocols": protocols});
+        body["sessionTimeoutMs"] = 45_000.into();
+        body["rebalanceTimeoutMs"] = 300_000.into();
+        with_payload(&request(("JoinGroup", 6), 1, body), subscription)
+    };
+    assert_finding(&[&join(b"\x02\x09payments\0\0")], &["error malformed-message", "Metadata.version"]);
+    assert_fine(&[&join(b"\0\0\0\0\0\x01\0\x08payments\xff\xff\xff\xff")]);
+}
