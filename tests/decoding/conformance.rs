@@ -10,6 +10,7 @@ use super::verdicts::recorded;
 use crate::common::program::{Run, kdissect};
 use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::{self, catalogue};
+use kdissect::protocol::compression::Codec;
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::layout::{Kind, NodeType};
 use kdissect::protocol::schema::Direction::{self, Request, Response};
@@ -93,6 +94,46 @@ fn each_rule_is_violated_by_a_test() {
         seen.extend(decode((Request, 0, 0), &verdict.frame, Limits { records: false, ..with_rules() }).0);
     }
     assert_eq!(seen, Rule::all().iter().map(|rule| &*rule.id).collect());
+}
+
+/// A message of magic 0 or 1 with a codec and a value.
+fn old_message(magic: u8, codec: u8, value: &[u8]) -> Vec<u8> {
+    let timestamp = &1_700_000_000_000_i64.to_be_bytes()[..8 * usize::from(magic)];
+    let length = (value.len() as u32).to_be_bytes();
+    let covered = [&[magic, codec], timestamp, &[0xff; 4], &length, value].concat();
+    let size = (covered.len() as u32 + 4).to_be_bytes();
+    [&[0; 8][..], &size, &crc32fast::hash(&covered).to_be_bytes(), &covered].concat()
+}
+
+#[test]
+fn old_messages_need_independent_lz4_blocks() {
+    // The flags, and the header checksum: the standard one, and that of clients before KIP-57.
+    let (independent, linked, with_old_checksum) =
+        ([0x60, 0x40, 0x82], [0x40, 0x40, 0xc0], [0x60, 0x40, 0x1a]);
+    for (magic, header, is_refused) in [
+        (0, independent, false),
+        (1, independent, false),
+        (0, linked, true),
+        (1, linked, true),
+        (0, with_old_checksum, false),
+        (1, with_old_checksum, true),
+    ] {
+        let mut packed = Codec::Lz4.compress(&old_message(magic, 0, b"parcel"));
+        packed[4..7].copy_from_slice(&header);
+        let records = old_message(magic, Codec::Lz4.number(), &packed);
+        let partition = &b"\0\0\0\x01\0\x06orders\0\0\0\x01\0\0\0\0"[..];
+        let records = [&(records.len() as u32).to_be_bytes()[..], &records].concat();
+        let produce = [b"\0\0\0\x02\0\0\0\x01\0\0\0\x01\0\0\x75\x30", partition, &records].concat();
+        let fetch = [b"\0\0\0\x01\0\0\0\0", partition, &[0; 10], &records].concat();
+        for (message, content) in [((Request, 0, 2), produce), ((Response, 1, 2), fetch)] {
+            let frame = [&(content.len() as u32).to_be_bytes()[..], &content].concat();
+            for records in [false, true] {
+                let found = decode(message, &frame, Limits { records, ..with_rules() }).0;
+                let expected: &[&str] = if is_refused { &["lz4-header"] } else { &[] };
+                assert_eq!(found, expected, "{message:?}, magic {magic}, {header:x?}");
+            }
+        }
+    }
 }
 
 #[test]

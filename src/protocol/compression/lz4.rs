@@ -21,6 +21,8 @@ const UNCOMPRESSED: u32 = 1 << 31;
 const USUAL_RATIO: usize = 8;
 /// The maximum distance of back references in bytes.
 const WINDOW: usize = 64 << 10;
+/// The refusal of a header whose checksum is not the standard one.
+const OTHER_CHECKSUM: &str = "another checksum";
 
 pub(super) fn decompress(
     input: &[u8],
@@ -63,7 +65,7 @@ pub(crate) fn lz4_refusal(input: &[u8]) -> Option<Lz4Refusal> {
         Err(DecompressError::Unsupported(found)) => return refuse(found),
         Ok(header) if header.linked => return refuse("linked blocks"),
         Ok(header) if header.has_reserved_bits => return refuse("reserved bits"),
-        Ok(_) if !outcome.oddities.is_empty() => return refuse("another checksum"),
+        Ok(_) if !outcome.oddities.is_empty() => return refuse(OTHER_CHECKSUM),
         header => header.ok()?,
     };
     while let length @ 1.. = frames.u32().ok()? {
@@ -74,6 +76,16 @@ pub(crate) fn lz4_refusal(input: &[u8]) -> Option<Lz4Refusal> {
     let has_more =
         frames.u32().ok()? == MAGIC && frames.header(0, &mut outcome).is_ok() && frames.u32().ok()? != 0;
     has_more.then_some(Lz4Refusal::SecondFrame(end))
+}
+
+/// What Kafka refuses in the LZ4 header of a message of magic 0 or 1. It has one reader for all formats, which skips
+/// only the header checksum of magic 0 (KIP-57).
+pub(crate) fn lz4_refusal_in_message(input: &[u8], magic: i8) -> Option<&'static str> {
+    match lz4_refusal(input)? {
+        Lz4Refusal::Header(OTHER_CHECKSUM) if magic == 0 => None,
+        Lz4Refusal::Header(found) => Some(found),
+        Lz4Refusal::SecondFrame(_) => None,
+    }
 }
 
 /// A position in a sequence of frames.

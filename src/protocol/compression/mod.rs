@@ -12,7 +12,7 @@ mod zstd;
 
 use std::io::Read;
 
-pub(crate) use lz4::{Lz4Refusal, lz4_refusal};
+pub(crate) use lz4::{Lz4Refusal, lz4_refusal, lz4_refusal_in_message};
 pub use packing::Packing;
 
 use crate::protocol::codec::record_batch::COMPRESSION_CODEC_MASK;

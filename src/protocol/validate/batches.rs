@@ -8,7 +8,9 @@ use crate::protocol::codec::record_batch::{
     BatchHeader, CONTROL_FLAG_MASK, MAGIC_OFFSET, TIMESTAMP_TYPE_MASK, TRANSACTIONAL_FLAG_MASK, batch_header,
     entry, is_absolute_timestamp,
 };
-use crate::protocol::compression::{Codec, Compression, DecompressError, Lz4Refusal, Oddity, lz4_refusal};
+use crate::protocol::compression::{
+    Codec, Compression, DecompressError, Lz4Refusal, Oddity, lz4_refusal, lz4_refusal_in_message,
+};
 use crate::protocol::layout::{Kind, Layout, builtin};
 use crate::protocol::tree::{Diagnostic, DiagnosticKind, Severity, Tree, Violation};
 
@@ -99,6 +101,9 @@ impl Batches<'_> {
                     format_args!("magic {magic} in v{version}"),
                 );
             }
+            if let Some(violation) = lz4_of_message(bytes) {
+                self.note(batch, builtin::MESSAGE_ATTRIBUTES, for_consumer(violation));
+            }
             let Ok((records, header)) = batch_header(bytes) else { continue };
             let BatchHeader { base_offset, last_offset_delta, record_count, .. } = header;
             if let Some(last) = last_offset.filter(|last| base_offset <= *last) {
@@ -113,11 +118,8 @@ impl Batches<'_> {
             if last_offset_delta < record_count.saturating_sub(1) {
                 self.report(batch, builtin::LAST_OFFSET_DELTA, "fetched-offsets", delta_and_count(&header));
             }
-            if let Some(mut violation) = self.lz4(batch, &header, records) {
-                if !violation.rule.is_tolerated {
-                    violation.outcome = "the Java client fails with an exception".into();
-                }
-                self.note(batch, builtin::ATTRIBUTES, DiagnosticKind::Violation(violation));
+            if let Some(violation) = self.lz4(batch, &header, records) {
+                self.note(batch, builtin::ATTRIBUTES, for_consumer(violation));
             }
         }
     }
@@ -145,9 +147,15 @@ impl Batches<'_> {
         }
     }
 
-    /// Checks the offsets in the compressed messages of magic 1 whose content was decoded.
+    /// Checks the framing of compressed messages, and the offsets in those of magic 1 whose content was decoded.
     fn produced_messages(&mut self, records: usize) {
         for wrapper in Vec::from_iter(self.tree.children(records)) {
+            let node = self.tree.nodes[wrapper];
+            if node.kind() == Kind::Batch
+                && let Some(violation) = lz4_of_message(node.bytes(self.frame))
+            {
+                self.note(wrapper, builtin::MESSAGE_ATTRIBUTES, DiagnosticKind::Violation(violation));
+            }
             let mut nodes = wrapper..self.tree.end(wrapper);
             let Some(set) = nodes.find_map(|index| self.tree.buffer_of(index)) else { continue };
             let inner = nom::combinator::iterator(&set.bytes[..], message).map(|inner| inner.header);
@@ -278,6 +286,24 @@ impl Batches<'_> {
             "a second frame",
         ))
     }
+}
+
+/// Checks the LZ4 header of an entry, if it is a message of magic 0 or 1.
+fn lz4_of_message(entry: &[u8]) -> Option<Violation> {
+    let (_, wrapper) = message(entry).ok()?;
+    if Compression::of(wrapper.header.attributes.into()) != Compression::With(Codec::Lz4) {
+        return None;
+    }
+    let found = lz4_refusal_in_message(wrapper.value?, wrapper.header.magic)?;
+    Some(Violation::of("lz4-header", found))
+}
+
+/// The note on fetched data that violates a rule for produced data.
+fn for_consumer(mut violation: Violation) -> DiagnosticKind {
+    if !violation.rule.is_tolerated {
+        violation.outcome = "the Java client fails with an exception".into();
+    }
+    DiagnosticKind::Violation(violation)
 }
 
 fn delta_and_count(header: &BatchHeader) -> String {
