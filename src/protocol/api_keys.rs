@@ -15,6 +15,7 @@ pub(crate) const SYNC_GROUP: i16 = 14;
 pub(crate) const SASL_HANDSHAKE: i16 = 17;
 pub(crate) const API_VERSIONS: i16 = 18;
 pub(crate) const CREATE_TOPICS: i16 = 19;
+pub(crate) const DELETE_TOPICS: i16 = 20;
 pub(crate) const DELETE_RECORDS: i16 = 21;
 pub(crate) const INIT_PRODUCER_ID: i16 = 22;
 pub(crate) const OFFSET_FOR_LEADER_EPOCH: i16 = 23;
@@ -25,8 +26,11 @@ pub(crate) const WRITE_TXN_MARKERS: i16 = 27;
 pub(crate) const TXN_OFFSET_COMMIT: i16 = 28;
 pub(crate) const SASL_AUTHENTICATE: i16 = 36;
 pub(crate) const CREATE_PARTITIONS: i16 = 37;
+pub(crate) const ALTER_PARTITION_REASSIGNMENTS: i16 = 45;
 pub(crate) const LIST_PARTITION_REASSIGNMENTS: i16 = 46;
+pub(crate) const OFFSET_DELETE: i16 = 47;
 pub(crate) const DESCRIBE_CLUSTER: i16 = 60;
+pub(crate) const DESCRIBE_PRODUCERS: i16 = 61;
 pub(crate) const BROKER_REGISTRATION: i16 = 62;
 pub(crate) const CONSUMER_GROUP_HEARTBEAT: i16 = 68;
 pub(crate) const GET_TELEMETRY_SUBSCRIPTIONS: i16 = 71;
@@ -60,6 +64,7 @@ mod tests {
             (super::SASL_HANDSHAKE, "SaslHandshake"),
             (super::API_VERSIONS, "ApiVersions"),
             (super::CREATE_TOPICS, "CreateTopics"),
+            (super::DELETE_TOPICS, "DeleteTopics"),
             (super::DELETE_RECORDS, "DeleteRecords"),
             (super::INIT_PRODUCER_ID, "InitProducerId"),
             (super::OFFSET_FOR_LEADER_EPOCH, "OffsetForLeaderEpoch"),
@@ -70,8 +75,11 @@ mod tests {
             (super::TXN_OFFSET_COMMIT, "TxnOffsetCommit"),
             (super::SASL_AUTHENTICATE, "SaslAuthenticate"),
             (super::CREATE_PARTITIONS, "CreatePartitions"),
+            (super::ALTER_PARTITION_REASSIGNMENTS, "AlterPartitionReassignments"),
             (super::LIST_PARTITION_REASSIGNMENTS, "ListPartitionReassignments"),
+            (super::OFFSET_DELETE, "OffsetDelete"),
             (super::DESCRIBE_CLUSTER, "DescribeCluster"),
+            (super::DESCRIBE_PRODUCERS, "DescribeProducers"),
             (super::BROKER_REGISTRATION, "BrokerRegistration"),
             (super::CONSUMER_GROUP_HEARTBEAT, "ConsumerGroupHeartbeat"),
             (super::GET_TELEMETRY_SUBSCRIPTIONS, "GetTelemetrySubscriptions"),

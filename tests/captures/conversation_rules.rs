@@ -100,6 +100,56 @@ fn responses_have_the_partitions_of_their_requests() {
 }
 
 #[test]
+fn responses_to_administrators_have_the_topics_of_their_requests() {
+    let exchange = |api, asked: &Json, answered: Json| {
+        Wire::open().client(&request(api, 1, asked.clone())).broker(&response(api, 1, answered))
+    };
+    let topics = |name: &str| json!([{"name": name, "partitions": [{"partitionIndex": 4}]}]);
+    for (api, asked, array) in [
+        (("DescribeTopicPartitions", 0), json!({"topics": [{"name": "orders"}]}), "topics"),
+        (
+            ("DescribeProducers", 0),
+            json!({"topics": [{"name": "orders", "partitionIndexes": [4]}]}),
+            "topics",
+        ),
+        (("OffsetDelete", 0), json!({"groupId": "billing", "topics": topics("orders")}), "topics"),
+        (("AlterPartitionReassignments", 0), json!({"topics": topics("orders")}), "responses"),
+    ] {
+        check(&exchange(api, &asked, json!({array: topics("orders")})), &[]);
+        check(
+            &exchange(api, &asked, json!({array: topics("other")})),
+            &[("partitions-differ", Broker, "adds")],
+        );
+    }
+    let deleted = |asked: Json, name: &str| {
+        exchange(("DeleteTopics", 6), &json!({"topics": [asked]}), json!({"responses": [{"name": name}]}))
+    };
+    check(
+        &deleted(json!({"name": "orders"}), "other"),
+        &[("partitions-differ", Broker, "lacks topic orders")],
+    );
+    check(&deleted(json!({"name": "orders"}), "orders"), &[]);
+    check(&deleted(json!({"name": null, "topicId": "AAAAAAAAAAAAAAAAAAAACQ"}), "orders"), &[]);
+    let refused = json!({"errorCode": 69});
+    check(&exchange(("OffsetDelete", 0), &json!({"groupId": "g", "topics": topics("orders")}), refused), &[]);
+
+    let (api, both) = (("DescribeTopicPartitions", 0), json!([{"name": "orders"}, {"name": "stock"}]));
+    let cursor = json!({"topicName": "stock", "partitionIndex": 0});
+    let lacks = [("partitions-differ", Broker, "lacks topic stock")];
+    check(&exchange(api, &json!({"topics": both}), json!({"topics": topics("orders")})), &lacks);
+    check(
+        &exchange(api, &json!({"topics": both}), json!({"topics": topics("orders"), "nextCursor": cursor})),
+        &[],
+    );
+    check(
+        &exchange(api, &json!({"topics": both, "cursor": cursor}), json!({"topics": topics("stock")})),
+        &[],
+    );
+    check(&exchange(api, &json!({"topics": both, "responsePartitionLimit": -1}), json!({})), &[]);
+    check(&exchange(api, &json!({"topics": []}), json!({"topics": topics("orders")})), &[]);
+}
+
+#[test]
 fn requests_have_offered_versions() {
     let after = |error: i16, key: i16, highest: i16| {
         let offer =

@@ -74,7 +74,7 @@ impl ConversationRule {
             ConversationRule::PartitionsDiffer => [
                 "partitions-differ",
                 "A response has a result for each topic and partition of its request, and for no other. \
-                 Incremental and throttled Fetch responses are exempt.",
+                 Incremental and throttled Fetch responses are exempt, and so are those with a cursor.",
                 "Clients reject the response, or wait for the missing result until they time out.",
             ],
             ConversationRule::VersionNotOffered => [

@@ -38,7 +38,7 @@ pub struct Partitions {
     /// `None` if the message is not compared.
     repeated: Option<Repeated>,
     is_request: bool,
-    /// Whether a response can have nothing at all: a throttled Fetch, or Metadata with an error at its end.
+    /// Whether a response can have nothing at all: a throttled Fetch, or one with an error for the whole request.
     may_be_empty: bool,
     /// In the order of the message, each with its kind and its length. Most responses have the same bytes here as their
     /// requests.
@@ -61,7 +61,10 @@ impl Partitions {
     pub fn start(&mut self, heading: &Heading, is_wanted: bool) {
         self.entries.clear();
         self.is_request = heading.direction == Direction::Request;
-        self.may_be_empty = matches!(heading.api_key, Some(api::FETCH | api::METADATA));
+        self.may_be_empty = matches!(
+            heading.api_key,
+            Some(api::FETCH | api::METADATA | api::ALTER_PARTITION_REASSIGNMENTS | api::OFFSET_DELETE)
+        );
         self.repeated = match heading.api_key.filter(|_| is_wanted) {
             Some(
                 api::PRODUCE
@@ -70,9 +73,18 @@ impl Partitions {
                 | api::OFFSET_COMMIT
                 | api::DELETE_RECORDS
                 | api::OFFSET_FOR_LEADER_EPOCH
-                | api::TXN_OFFSET_COMMIT,
+                | api::TXN_OFFSET_COMMIT
+                | api::ALTER_PARTITION_REASSIGNMENTS
+                | api::OFFSET_DELETE
+                | api::DESCRIBE_PRODUCERS,
             ) => Some(Repeated::Partitions),
-            Some(api::METADATA | api::CREATE_TOPICS | api::CREATE_PARTITIONS) => Some(Repeated::Topics),
+            Some(
+                api::METADATA
+                | api::CREATE_TOPICS
+                | api::DELETE_TOPICS
+                | api::CREATE_PARTITIONS
+                | api::DESCRIBE_TOPIC_PARTITIONS,
+            ) => Some(Repeated::Topics),
             _ => None,
         };
     }
@@ -87,17 +99,21 @@ impl Partitions {
     fn collect(&mut self, repeated: Repeated, tree: &Tree, data: Data<'_>) -> Option<Repeated> {
         let layout = tree.root_layout()?;
         let has_partitions = repeated == Repeated::Partitions;
-        if self.is_request && layout.api_key == Some(api::FETCH) && is_incremental(tree, data) {
-            return None;
-        }
-        let topics = Marks::TOPIC | Marks::TOPIC_ID | Marks::HIDDEN;
-        for found in Walk::new(tree, data, if has_partitions { topics | Marks::PARTITION } else { topics }) {
+        let partitions = match layout.api_key {
+            Some(api::FETCH) if self.is_request && is_incremental(tree, data) => return None,
+            Some(api::DESCRIBE_TOPIC_PARTITIONS) if is_paged(tree, data) => return None,
+            // In other APIs, lists of numbers are not what is asked for: a Fetch request lists what to forget.
+            Some(api::DESCRIBE_PRODUCERS) => Marks::PARTITION | Marks::LISTED_PARTITION,
+            _ if has_partitions => Marks::PARTITION,
+            _ => Marks::empty(),
+        };
+        for found in Walk::new(tree, data, Marks::TOPIC | Marks::TOPIC_ID | Marks::HIDDEN | partitions) {
             match found.mark {
                 Marks::TOPIC => self.add(NAME, found.bytes)?,
                 Marks::TOPIC_ID if has_partitions => self.add(ID, found.bytes)?,
                 // The request asks for the name.
                 Marks::TOPIC_ID if self.is_request && !found.is_zero() => return None,
-                Marks::PARTITION => self.add(PARTITION, found.bytes)?,
+                Marks::PARTITION | Marks::LISTED_PARTITION => self.add(PARTITION, found.bytes)?,
                 Marks::HIDDEN => return None,
                 _ => {}
             }
@@ -159,6 +175,16 @@ fn is_incremental(tree: &Tree, data: Data<'_>) -> bool {
     let mut before_topics = tree.nodes.iter().take_while(|node| node.kind() != Kind::Array);
     before_topics.any(|node| {
         node.kind() == Kind::Int && &*tree.field_of(node).name == "SessionEpoch" && node.int(data) > 0
+    })
+}
+
+/// Whether a message of DescribeTopicPartitions has a cursor, or leaves no room for partitions. The response then has only
+/// a part of the topics.
+fn is_paged(tree: &Tree, data: Data<'_>) -> bool {
+    tree.nodes.iter().any(|node| match node.kind() {
+        Kind::String => &*tree.field_of(node).name == "TopicName",
+        Kind::Int => &*tree.field_of(node).name == "ResponsePartitionLimit" && node.int(data) <= 0,
+        _ => false,
     })
 }
 
