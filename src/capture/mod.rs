@@ -67,6 +67,7 @@ pub(crate) use note::{CaptureNoteKind, ConnectionEnd, ConnectionNote, TlsNote};
 pub(crate) use preamble::Preamble;
 pub use rules::ConversationRule;
 pub(crate) use rules::Violation;
+pub(crate) use rules::partitions::Partitions;
 pub use segment::{Endpoint, Segment, Time, duration};
 pub use selection::{SelectedConnections, Selection};
 pub use session::{KeptSummaries, Session, Settings};

@@ -77,3 +77,21 @@ fn a_consumer_payload_needs_its_version_and_plain_lengths() {
     assert_finding(&[&join(b"\x02\x09payments\0\0")], &["error malformed-message", "Metadata.version"]);
     assert_fine(&[&join(b"\0\0\0\0\0\x01\0\x08payments\xff\xff\xff\xff")]);
 }
+
+#[test]
+fn a_response_has_the_topics_of_its_request() {
+    let (own, other) = ("AAAAAAAAAAAAAAAAAAAACQ", "AAAAAAAAAAAAAAAAAAAACg");
+    let ask = |id, topic: &str| {
+        request(("Fetch", 16), id, json!({"topics": [{"topicId": topic, "partitions": [{"partition": 3}]}]}))
+    };
+    let answer = |id, topic: &str, index: i32| {
+        let topics = json!([{"topicId": topic, "partitions": [{"partitionIndex": index}]}]);
+        response(("Fetch", 16), id, json!({"responses": topics}))
+    };
+    assert_fine(&[&ask(7, own), &answer(7, own, 3)]);
+    assert_finding(&[&ask(7, own), &answer(7, other, 3)], &["error partitions-differ", own, other]);
+    assert_finding(&[&ask(7, own), &answer(7, own, 0)], &["#2 to Fetch request #1 lacks partition 3"]);
+    assert_fine(&[&ask(7, own), &ask(8, other), &answer(8, other, 3), &answer(7, own, 3)]);
+    // These can be from two connections.
+    assert_fine(&[&ask(7, own), &ask(7, other), &answer(7, other, 3), &answer(7, own, 3)]);
+}

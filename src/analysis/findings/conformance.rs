@@ -8,6 +8,7 @@ use std::sync::LazyLock;
 use super::diagnosis::{Key, Link};
 use super::failures::{Meaning, described};
 use super::fetched_records::FetchedRecords;
+use super::frame_pairs::FramePairs;
 use super::report::Report;
 use super::rows::Rows;
 use super::{Evidence, Kind, Severity, Subject, log_repair};
@@ -182,6 +183,7 @@ pub struct Conformance<'c> {
     wording: Wording,
     faults: Rows<FaultKey, Fault, 512>,
     fetched: FetchedRecords<ClientKey>,
+    pairs: FramePairs<'c>,
     /// The inputs that are not captures, as far as they have faults.
     inputs: Vec<Input>,
     /// The number of the last selected message of a capture, and its client.
@@ -266,7 +268,7 @@ fn is_in_batch(tree: &Tree, node: usize) -> bool {
 }
 
 /// Decodes a message, and passes on the tree of each section.
-fn each_section(
+pub(super) fn each_section(
     catalogue: &Catalogue,
     frame: Frame<'_>,
     heading: &Heading,
@@ -295,6 +297,7 @@ impl<'c> Conformance<'c> {
             wording,
             faults,
             fetched: FetchedRecords::new(),
+            pairs: FramePairs::new(catalogue, budget),
             inputs: Vec::new(),
             last,
             hints: 0,
@@ -309,6 +312,7 @@ impl<'c> Conformance<'c> {
     pub fn frame(&mut self, input: &str, frame: &Identified<'_>, tree: &Tree) {
         self.frames += 1;
         self.error_code(input, frame, tree);
+        self.other_partitions(input, frame, tree);
 
         let is_unknown = matches!(frame.reason, Reason::Nothing);
         let has_bad_records = self.has_bad_records(tree, frame.frame, &frame.heading, ClientKey::OTHERS);
@@ -343,6 +347,15 @@ impl<'c> Conformance<'c> {
         {
             self.add(place, kind, Severity::Warning, Detail::None, || text.clone());
         }
+    }
+
+    /// Adds a response outside of a capture whose topics or partitions are not those of its request.
+    fn other_partitions(&mut self, input: &str, frame: &Identified<'_>, tree: &Tree) {
+        let Some(text) = self.pairs.add(self.frames, frame, tree) else { return };
+        let Some(kind) = Kind::find(ConversationRule::PartitionsDiffer.id()) else { return };
+        let place =
+            Place { message: Some(self.frames), api: frame.heading.api_key, ..self.file(input, None) };
+        self.add(place, kind, kind.severity, Detail::None, || text);
     }
 
     /// Adds the first error code of a response outside of a capture. Whether the client got past it is not known.

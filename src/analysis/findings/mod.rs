@@ -16,6 +16,7 @@ mod evidence;
 mod failures;
 mod fetched_records;
 mod finding;
+mod frame_pairs;
 mod imbalances;
 mod kind;
 #[cfg(test)]
