@@ -95,3 +95,30 @@ fn a_response_has_the_topics_of_its_request() {
     // These can be from two connections.
     assert_fine(&[&ask(7, own), &ask(7, other), &answer(7, other, 3), &answer(7, own, 3)]);
 }
+
+#[test]
+fn a_client_may_ask_for_versions_in_an_unknown_version() {
+    let header = &b"\0\x12\x27\x0f\0\0\0\x07\0\x04shop"[..];
+    let probe = sized(&[header, b"\0\x05shop\x021\0"].concat());
+    let refusal = json!({"errorCode": 35, "apiKeys": [{"apiKey": 18, "maxVersion": 4}]});
+    assert_fine(&[&probe]);
+    assert_fine(&[&probe, &response(("ApiVersions", 0), 7, refusal.clone())]);
+    assert_finding(
+        &[&probe, &response(("ApiVersions", 3), 7, refusal)],
+        &["ApiVersionsResponse", "layout of v0"],
+    );
+    // Other APIs allow no probes.
+    assert_finding(&[&sized(&[b"\0\x03", &probe[6..]].concat())], &["malformed-message", "Metadata"]);
+}
+
+#[test]
+fn a_malformed_request_does_not_hide_the_fault_of_its_response() {
+    let api = ("FindCoordinator", 1);
+    let asked = request(api, 7, json!({"key": "billing"}));
+    let answer = response(api, 7, json!({"host": "kafka-1", "port": 9092}));
+    let found = findings(&[&sized(&asked[4..asked.len() - 1]), &sized(&answer[4..answer.len() - 1])]);
+    assert!(
+        matches!(&found[..], [one, other] if one.contains("Request") && other.contains("Response")),
+        "{found:#?}"
+    );
+}

@@ -208,8 +208,18 @@ enum Sender {
     File(usize),
 }
 
-/// A sender, the id of a kind, the severity, what else sets the fault apart, and an API key.
-type FaultKey = (Sender, &'static str, Severity, Detail, Option<i16>);
+/// What the faults of one finding have in common.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+struct FaultKey {
+    sender: Sender,
+    /// The id of the kind.
+    id: &'static str,
+    severity: Severity,
+    detail: Detail,
+    api: Option<i16>,
+    /// A file has both requests and responses, which are from different senders.
+    direction: Option<Direction>,
+}
 
 /// What sets faults of one kind apart.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -239,6 +249,7 @@ struct Place {
     message: Option<u64>,
     time: Option<Time>,
     api: Option<i16>,
+    direction: Option<Direction>,
     is_in_batch: bool,
 }
 
@@ -326,8 +337,7 @@ impl<'c> Conformance<'c> {
         {
             return;
         }
-        let place =
-            Place { message: Some(self.frames), api: frame.heading.api_key, ..self.file(input, None) };
+        let place = self.place_of_frame(input, frame);
         self.sections(place, tree, frame, has_bad_records);
         if let Some(((api, version), kind)) = removed.zip(Kind::find("removed-version")) {
             let name = self.catalogue.api_name(api);
@@ -353,8 +363,7 @@ impl<'c> Conformance<'c> {
     fn other_partitions(&mut self, input: &str, frame: &Identified<'_>, tree: &Tree) {
         let Some(text) = self.pairs.add(self.frames, frame, tree) else { return };
         let Some(kind) = Kind::find(ConversationRule::PartitionsDiffer.id()) else { return };
-        let place =
-            Place { message: Some(self.frames), api: frame.heading.api_key, ..self.file(input, None) };
+        let place = self.place_of_frame(input, frame);
         self.add(place, kind, kind.severity, Detail::None, || text);
     }
 
@@ -375,7 +384,7 @@ impl<'c> Conformance<'c> {
             Meaning::Retriable => Severity::Info,
             Meaning::Final => Severity::Warning,
         };
-        let place = Place { message: Some(self.frames), api: Some(api), ..self.file(input, None) };
+        let place = self.place_of_frame(input, frame);
         let api = self.catalogue.api_name(api);
         self.add(place, kind, severity, Detail::ErrorCode(code), || {
             let name = error.name.unwrap_or_else(|| format!("error {code}"));
@@ -438,6 +447,7 @@ impl<'c> Conformance<'c> {
                 message: Some(message.number),
                 time: message.last.time,
                 api: message.heading.api_key,
+                direction: None,
                 is_in_batch: false,
             };
             let frame = Identified::certain(message.frame, message.heading.clone());
@@ -460,9 +470,21 @@ impl<'c> Conformance<'c> {
                 message: Some(violation.message),
                 time: violation.time,
                 api: None,
+                direction: None,
                 is_in_batch: false,
             };
             self.add(place, kind, kind.severity, Detail::None, || violation.text.clone());
+        }
+    }
+
+    /// The place of the frame that was added last.
+    fn place_of_frame(&mut self, input: &str, frame: &Identified<'_>) -> Place {
+        let Heading { api_key, direction, .. } = frame.heading;
+        Place {
+            message: Some(self.frames),
+            api: api_key,
+            direction: Some(direction),
+            ..self.file(input, None)
         }
     }
 
@@ -475,6 +497,7 @@ impl<'c> Conformance<'c> {
             message: None,
             time: None,
             api: None,
+            direction: None,
             is_in_batch: false,
         }
     }
@@ -604,9 +627,9 @@ impl<'c> Conformance<'c> {
     ) {
         let new =
             || Fault { kind, text: text(), is_in_batch: place.is_in_batch, evidence: Evidence::default() };
-        if let Some(Fault { evidence, .. }) =
-            self.faults.at_or((place.sender, kind.id, severity, detail, place.api), new)
-        {
+        let Place { sender, api, direction, .. } = place;
+        let key = FaultKey { sender, id: kind.id, severity, detail, api, direction };
+        if let Some(Fault { evidence, .. }) = self.faults.at_or(key, new) {
             evidence.add_time(place.time);
             place.message.into_iter().for_each(|number| evidence.cite(number));
         }
@@ -614,12 +637,13 @@ impl<'c> Conformance<'c> {
 
     /// The segments with a fault, besides those that the broker is about to delete or replace.
     fn damaged_segments(&self) -> Vec<&LogFile> {
-        let files = self.faults.iter().filter_map(|((sender, _, severity, ..), fault)| match sender {
-            Sender::File(index) if *fault.kind == DAMAGED && severity == Severity::Error => {
-                self.inputs[index].log_file.as_ref()
-            }
-            _ => None,
-        });
+        let files =
+            self.faults.iter().filter_map(|(FaultKey { sender, severity, .. }, fault)| match sender {
+                Sender::File(index) if *fault.kind == DAMAGED && severity == Severity::Error => {
+                    self.inputs[index].log_file.as_ref()
+                }
+                _ => None,
+            });
         files.filter(|file| file.kind == LogFileKind::Segment && file.fate.is_none()).collect()
     }
 
@@ -631,7 +655,7 @@ impl<'c> Conformance<'c> {
             ));
         }
         let segments = self.damaged_segments();
-        for ((sender, _, severity, detail, api), Fault { kind, text, is_in_batch, evidence }) in
+        for (FaultKey { sender, severity, detail, api, .. }, Fault { kind, text, is_in_batch, evidence }) in
             self.faults.iter()
         {
             let rule = if let Detail::Rule(id) = detail { Some(id) } else { None };
