@@ -1,12 +1,13 @@
 //! A message of a capture, with its time, endpoints and request.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use serde::{Deserialize, Serialize};
 
+use super::rules::partitions::asked_values;
 use super::tcp::PacketRef;
 use super::{Endpoint, Identity, Side, Summary, Time};
-use crate::inspect::matching::repair::Suspect;
+use crate::inspect::matching::repair::{Asked, Suspect, is_flawed};
 use crate::protocol::decode::{Frame, Heading};
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
@@ -20,6 +21,8 @@ pub struct RequestInfo {
     pub summary: Option<Arc<Summary>>,
     /// The topics and partitions that the response must have, if any.
     pub(super) partitions: Box<[u8]>,
+    /// The values in `partitions`, once a search for a mistake in the response has needed them.
+    pub(super) asked: OnceLock<Box<Asked>>,
     /// The memory that it does not share with the previous request, in bytes.
     pub(super) memory: usize,
 }
@@ -126,8 +129,21 @@ impl Message<'_> {
     #[doc(hidden)]
     pub fn suspect(&self) -> Option<Suspect<'_>> {
         let is_guess = matches!(self.identity, Identity::Unmatched(_));
-        (self.missing == 0)
-            .then(|| Suspect { is_guess, ..Suspect::certain(self.frame, self.heading, self.tree) })
+        (self.missing == 0).then(|| Suspect {
+            is_guess,
+            asked: self.asked(),
+            ..Suspect::certain(self.frame, self.heading, self.tree)
+        })
+    }
+
+    /// What the request of a flawed response has asked for. Other responses are not searched, and need not pay for it.
+    pub(crate) fn asked(&self) -> Option<&Asked> {
+        let Identity::Response(request) = self.identity else { return None };
+        if !is_flawed(self.tree) {
+            return None;
+        }
+        let RequestInfo { partitions, asked, .. } = &request.info;
+        Some(asked.get_or_init(|| Box::new(asked_values(request.correlation_id, partitions))))
     }
 
     /// Whether the message is malformed. Always `false` if parts of it were not sent or not kept, or had not

@@ -150,6 +150,16 @@ fn responses_to_administrators_have_the_topics_of_their_requests() {
 }
 
 #[test]
+fn the_search_for_a_mistake_in_a_response_knows_what_was_asked() {
+    let [asked, mut answer] = produce(7, 1, &[2, 5], &[2, 5]);
+    assert_eq!(Wire::open().client(&asked).broker(&answer).read().asked, None);
+    answer.pop();
+    answer[3] -= 1;
+    let found = Wire::open().client(&asked).broker(&answer).read().asked.unwrap();
+    assert_eq!((found.correlation_id, &*found.topics[0], found.partitions), (7, &b"orders"[..], vec![2, 5]));
+}
+
+#[test]
 fn requests_have_offered_versions() {
     let after = |error: i16, key: i16, highest: i16| {
         let offer =

@@ -6,6 +6,7 @@ use kdissect::capture::{
     TopicNames,
 };
 use kdissect::input::json_frame::frame_from_json;
+use kdissect::inspect::matching::repair::Asked;
 use kdissect::protocol::decode::Decoder;
 use serde_json::{Value as Json, json};
 
@@ -155,6 +156,8 @@ pub struct Found {
     pub requests: Vec<Option<u64>>,
     pub packets: Vec<u64>,
     pub summaries: Vec<Summary>,
+    /// What a search for a mistake in the last message knows of its request.
+    pub asked: Option<Asked>,
     /// The real client of the last message.
     pub proxied_client: Option<Endpoint>,
     pub notes: Vec<CaptureNote>,
@@ -171,6 +174,7 @@ impl Found {
 impl Sink for Found {
     fn message(&mut self, message: &mut Message<'_>, _: &TopicNames) -> std::io::Result<()> {
         message.tree.check_tiling(message.frame.bytes.len()).unwrap();
+        self.asked = message.suspect().and_then(|suspect| suspect.asked.cloned());
         self.requests.push(message.response_to);
         self.proxied_client = message.proxied_client;
         self.packets.push(message.last.number);

@@ -450,7 +450,8 @@ impl<'c> Conformance<'c> {
                 direction: None,
                 is_in_batch: false,
             };
-            let frame = Identified::certain(message.frame, message.heading.clone());
+            let asked = message.asked().cloned();
+            let frame = Identified { asked, ..Identified::certain(message.frame, message.heading.clone()) };
             self.sections(place, message.tree, &frame, has_bad_records);
         }
     }

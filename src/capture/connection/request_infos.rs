@@ -3,7 +3,7 @@
 //! The requests of a connection nearly always have the same client id, and often the same summary. They share these,
 //! so that a request usually takes no allocation.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use crate::capture::{Exchange, RequestInfo, Summary};
 
@@ -36,7 +36,13 @@ impl RequestInfos {
         let summary = summary.map(|summary| self.share(summary));
         memory += summary.as_ref().map_or(0, |summary| summary.memory());
         self.memory += memory;
-        RequestInfo { client_id: self.last_client_id.clone(), summary, partitions, memory }
+        RequestInfo {
+            client_id: self.last_client_id.clone(),
+            summary,
+            partitions,
+            asked: OnceLock::new(),
+            memory,
+        }
     }
 
     /// Accounts for a request that is no longer pending.

@@ -4,9 +4,11 @@ use std::collections::BTreeSet;
 
 use nom::Parser;
 use nom::bytes::complete::take;
+use nom::combinator::iterator;
 
 use crate::capture::TopicNames;
 use crate::capture::walk::Walk;
+use crate::inspect::matching::repair::Asked;
 use crate::protocol::api_keys as api;
 use crate::protocol::codec::primitive::{int8, int32, uint16};
 use crate::protocol::codec::text;
@@ -154,10 +156,9 @@ impl Partitions {
         lacks.into_iter().chain(adds).reduce(|lacks, adds| format!("{lacks} and {adds}"))
     }
 
-    fn items<'e>(&self, mut entries: &'e [u8]) -> BTreeSet<Item<'e>> {
+    fn items<'e>(&self, entries: &'e [u8]) -> BTreeSet<Item<'e>> {
         let (mut items, mut topic) = (Vec::new(), (NAME, &[][..]));
-        while let Ok((rest, (kind, bytes))) = (int8, uint16.flat_map(take)).parse(entries) {
-            entries = rest;
+        for (kind, bytes) in each_entry(entries) {
             if kind == PARTITION {
                 items.push((topic, int32(bytes).ok().map(|(_, index)| index)));
             } else if self.repeated == Some(Repeated::Topics) {
@@ -168,6 +169,25 @@ impl Partitions {
         }
         BTreeSet::from_iter(items)
     }
+}
+
+/// The values in the entries that were [kept](Partitions::asked) of a request, each once.
+pub fn asked_values(correlation_id: i32, entries: &[u8]) -> Asked {
+    let mut asked = Asked { correlation_id, ..Asked::default() };
+    let mut seen = BTreeSet::new();
+    for (kind, bytes) in each_entry(entries).filter(|entry| seen.insert(*entry)) {
+        match kind {
+            NAME => asked.topics.push(bytes.into()),
+            ID => asked.topic_ids.extend(<[u8; 16]>::try_from(bytes).ok().filter(|id| *id != [0; 16])),
+            _ => asked.partitions.extend(int32(bytes).ok().map(|(_, index)| index)),
+        }
+    }
+    asked
+}
+
+/// The kind and the bytes of each entry.
+fn each_entry(entries: &[u8]) -> impl Iterator<Item = (i8, &[u8])> {
+    iterator(entries, (int8, uint16.flat_map(take)))
 }
 
 /// Whether a Fetch request continues a session. It and its response then only have what changed.
