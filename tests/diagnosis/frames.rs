@@ -122,3 +122,16 @@ fn a_malformed_request_does_not_hide_the_fault_of_its_response() {
         "{found:#?}"
     );
 }
+
+#[test]
+fn a_message_with_extra_bytes_is_not_called_unreadable() {
+    let why = |frames: &[&[u8]]| report(frames)["findings"][0]["why"].as_str().unwrap().to_owned();
+    let body = json!({"groupId": "billing", "memberId": "m", "groupInstanceId": "first"});
+    let mut newer = request(("Heartbeat", 3), 7, body);
+    let overlong_answer = sized(&[&response(("Heartbeat", 3), 7, json!({}))[4..], &[0]].concat());
+    assert!(why(&[&newer, &overlong_answer]).contains("ignore the extra bytes"));
+    assert!(why(&[&sized(&newer[4..newer.len() - 1])]).contains("cannot read"));
+    newer[7] = 1;
+    assert_finding(&[&newer], &["error malformed-message", "v3"]);
+    assert!(why(&[&newer]).contains("ignore the extra bytes") && !why(&[&newer]).contains("cannot read"));
+}

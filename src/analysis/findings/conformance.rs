@@ -62,6 +62,13 @@ static PADDED: Kind = Kind {
     ..MALFORMED
 };
 
+/// A message with extra bytes that may be a sign of another layout.
+static OVERLONG: Kind = Kind {
+    why: "Kafka and its Java client ignore the extra bytes. If the sender meant another layout, they get wrong values or \
+          miss some. Other receivers may be stricter. Its values are not used for other findings.",
+    ..MALFORMED
+};
+
 /// A sound message with a payload that is not.
 static MALFORMED_PAYLOAD: Kind = Kind {
     why: "The broker passes such bytes on without reading them. Other members, and tools such as \
@@ -574,6 +581,9 @@ impl<'c> Conformance<'c> {
                     if is_request && !self.is_of_other_version(place.sender, frame, *bytes) =>
                 {
                     &PADDED
+                }
+                (Some(_), tree::DiagnosticKind::Trailing { .. }) if tree.only_trailing(&[]).is_some() => {
+                    &OVERLONG
                 }
                 _ => malformed,
             };

@@ -41,7 +41,12 @@ pub fn write(
             let count = origin.frequency(evidence, None);
             text.paragraph(&format!("{subject}: {} ({count}){more}", escape::line(detail)), "    ");
         }
-        text.paragraph(&format!("why: {}", first.kind.why), "  ");
+        // Findings with the same id can matter for different reasons.
+        for (place, Finding { kind, .. }) in shown.iter().enumerate() {
+            if shown[..place].iter().all(|earlier| earlier.kind.why != kind.why) {
+                text.paragraph(&format!("why: {}", kind.why), "  ");
+            }
+        }
         for action in actions(shown) {
             text.paragraph(&format!("action: {}", escape::line(action)), "  ");
         }
