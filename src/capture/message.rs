@@ -10,7 +10,7 @@ use super::{Endpoint, Identity, Side, Summary, Time};
 use crate::inspect::matching::repair::{Asked, Suspect, is_flawed};
 use crate::protocol::decode::{Frame, Heading};
 use crate::protocol::schema::Direction;
-use crate::protocol::tree::Tree;
+use crate::protocol::tree::{Severity, Tree};
 
 /// The data kept about a request until its response arrives.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
@@ -125,11 +125,11 @@ impl Message<'_> {
         }
     }
 
-    /// The message for a search for its mistake. One with missing bytes was valid when it was sent.
+    /// The message for a search for its mistake. One that only has missing bytes was valid when it was sent.
     #[doc(hidden)]
     pub fn suspect(&self) -> Option<Suspect<'_>> {
         let is_guess = matches!(self.identity, Identity::Unmatched(_));
-        (self.missing == 0).then(|| Suspect {
+        self.shows_own_faults().then(|| Suspect {
             is_guess,
             asked: self.asked(),
             ..Suspect::certain(self.frame, self.heading, self.tree)
@@ -146,9 +146,29 @@ impl Message<'_> {
         Some(asked.get_or_init(|| Box::new(asked_values(request.correlation_id, partitions))))
     }
 
-    /// Whether the message is malformed. Always `false` if parts of it were not sent or not kept, or had not
-    /// arrived when the capture ended.
+    /// Whether the message is malformed. If parts of it were not sent, or had not arrived when the capture ended, only
+    /// a fault before them counts. Always `false` if parts were not kept.
     pub fn is_malformed(&self) -> bool {
-        self.not_kept == 0 && self.interrupted_by.is_none() && !self.is_unfinished && !self.tree.is_sound()
+        if self.not_kept > 0 || self.tree.is_sound() {
+            return false;
+        }
+        !self.lacks_end() || self.has_fault_before_cut()
+    }
+
+    /// Whether its faults are those of its sender, and not due to bytes that are missing.
+    pub(crate) fn shows_own_faults(&self) -> bool {
+        self.missing == 0 || self.lacks_end() && self.has_fault_before_cut()
+    }
+
+    /// Whether its connection or the capture ended before it. That is also how a size field that is too large appears.
+    fn lacks_end(&self) -> bool {
+        self.interrupted_by.is_some() || self.is_unfinished
+    }
+
+    /// Whether a message that is known by its header or its request goes wrong before its first missing byte.
+    pub(crate) fn has_fault_before_cut(&self) -> bool {
+        let first = self.tree.diagnostics.iter().find(|found| found.severity() == Severity::Malformed);
+        matches!(self.identity, Identity::Request | Identity::Response(_))
+            && first.is_some_and(|found| found.kind.is_independent_of_cut())
     }
 }

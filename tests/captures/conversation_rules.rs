@@ -188,6 +188,22 @@ fn a_request_inside_an_abandoned_one_is_named() {
 }
 
 #[test]
+fn a_message_without_its_end_is_malformed_only_by_what_has_arrived() {
+    let asked = Wire::open().client(&request(("ApiVersions", 3), 1, json!({})));
+    let right = response(("ApiVersions", 3), 1, json!({"apiKeys": [{"apiKey": 18, "maxVersion": 4}]}));
+    for end in 8..right.len() {
+        let cut = asked.clone().broker(&right[..end]);
+        assert_eq!(cut.read().malformed, [false, false]);
+        assert_eq!(cut.reset(Client).read().malformed, [false, false]);
+    }
+    // The count is an int16, and the size is too large.
+    let mut wrong = [&right[..10], &[0, 1], &right[11..]].concat();
+    wrong[3] += 20;
+    assert_eq!(asked.clone().broker(&wrong).read().malformed, [false, true]);
+    assert_eq!(asked.broker(&wrong).reset(Client).read().malformed, [false, true]);
+}
+
+#[test]
 fn wrong_sizes_are_named_and_lose_no_message() {
     let mistakes = [
         ((|size| size + 4) as fn(u32) -> u32, "must not include itself"),

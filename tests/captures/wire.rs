@@ -158,6 +158,8 @@ pub struct Found {
     pub summaries: Vec<Summary>,
     /// What a search for a mistake in the last message knows of its request.
     pub asked: Option<Asked>,
+    /// Whether each message is malformed.
+    pub malformed: Vec<bool>,
     /// The real client of the last message.
     pub proxied_client: Option<Endpoint>,
     pub notes: Vec<CaptureNote>,
@@ -176,6 +178,7 @@ impl Sink for Found {
         message.tree.check_tiling(message.frame.bytes.len()).unwrap();
         self.asked = message.suspect().and_then(|suspect| suspect.asked.cloned());
         self.requests.push(message.response_to);
+        self.malformed.push(message.is_malformed());
         self.proxied_client = message.proxied_client;
         self.packets.push(message.last.number);
         self.summaries.push(message.summary.clone());

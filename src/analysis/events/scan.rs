@@ -182,7 +182,10 @@ fn decode_again(catalogue: &Catalogue, message: &Message<'_>, receive: &mut dyn 
 /// arbitrary bytes. Those before a gap are right, and so are those around malformed records or payloads.
 #[inline]
 pub(in crate::analysis) fn is_reliable(message: &Message<'_>) -> bool {
-    message.missing > 0 || !message.is_malformed() || are_faults_contained(message)
+    if message.missing > 0 {
+        return !message.has_fault_before_cut();
+    }
+    !message.is_malformed() || are_faults_contained(message)
 }
 
 #[cold]

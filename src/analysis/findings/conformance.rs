@@ -438,8 +438,8 @@ impl<'c> Conformance<'c> {
         self.last = (message.number, client);
 
         // A guess about a response, or a message with gaps, says nothing about its sender.
-        let is_certain =
-            matches!(message.identity, Identity::Request | Identity::Response(_)) && message.missing == 0;
+        let is_certain = matches!(message.identity, Identity::Request | Identity::Response(_))
+            && message.shows_own_faults();
         if !is_certain || !message.is_malformed() && !message.tree.is_sound() {
             return;
         }

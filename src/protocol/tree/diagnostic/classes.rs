@@ -77,6 +77,22 @@ impl DiagnosticKind {
         matches!(self, Short { limit: Limit::Cut { .. }, .. } | Length { limit: Limit::Cut { .. }, .. })
     }
 
+    /// Whether the bytes so far do not fit their layout, whatever may follow them in a truncated frame.
+    pub(crate) fn is_independent_of_cut(&self) -> bool {
+        use DiagnosticKind::*;
+        match self {
+            Short { limit, .. } | Length { limit, .. } | Count { limit, .. } => {
+                matches!(limit, Limit::Frame { .. } | Limit::Tag { .. })
+            }
+            NegativeLength { .. }
+            | NullNotAllowed { .. }
+            | Presence { .. }
+            | TagRest { .. }
+            | Trailing { .. } => true,
+            _ => false,
+        }
+    }
+
     /// The severity.
     pub fn severity(&self) -> Severity {
         use DiagnosticKind::*;
