@@ -205,3 +205,40 @@ fn only_a_bootstrap_server_that_cannot_be_reached_is_skipped() {
     let refused = with(&[answering(|_, _| None), open], login);
     assert!(refused.status == 2 && !refused.errors.contains(&address(open)), "{}", refused.errors);
 }
+
+#[test]
+fn a_failed_question_for_versions_is_named_with_the_way_around_it() {
+    let port =
+        answering(|request, port| (request["apiName"] == "Metadata").then(|| cluster("127.0.0.1", &[port])));
+    let ran = send(port, &["--api", "Metadata"]);
+    assert_eq!(ran.status, 2);
+    assert!(
+        ran.errors.contains("itself sent ApiVersions") && ran.errors.contains("--api-version"),
+        "{}",
+        ran.errors
+    );
+    assert!(send(port, &["--api", "Metadata", "--api-version", "9"]).ok().contains("orchard"));
+}
+
+#[test]
+fn a_response_without_its_size_field_is_named_and_shown() {
+    let answer = |id| frame("response", "Metadata", 9, id, cluster("127.0.0.1", &[9092]));
+    let exchange = |id, answer: Vec<u8>| {
+        let port = broker(move |mut stream, _| {
+            stream.write_all(&answer).unwrap();
+            _ = stream.read_to_end(&mut Vec::new());
+        });
+        send(port, &["--hex", &hex(&request("Metadata", 9, id, json!({"topics": null})))])
+    };
+    let size = answer(1).len() as i64 - 4;
+    for id in [1, size, 900_000_000] {
+        let ran = exchange(id, answer(id)[4..].to_vec());
+        assert!(
+            ran.errors.contains("lacks its size field") && !ran.errors.contains("memory"),
+            "{}",
+            ran.errors
+        );
+        assert!(ran.status == 1 && ran.text().contains("orchard"), "{}", ran.text());
+        assert!(exchange(id, answer(id)).ok().contains("orchard"));
+    }
+}

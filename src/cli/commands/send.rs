@@ -5,7 +5,7 @@ use std::slice;
 use std::time::Duration;
 
 use nom::Parser;
-use nom::combinator::iterator;
+use nom::combinator::{cond, iterator};
 use nom::sequence::preceded;
 
 use crate::cli::args::{ColorArgs, InputArgs, RecordSchemaArgs, SchemaArgs, format};
@@ -256,7 +256,10 @@ fn make(catalogue: &Catalogue, api: &Api, version: i16, body: Option<&str>) -> R
 }
 
 fn common_version(client: &mut Client<'_>, catalogue: &Catalogue, api: &Api) -> Result<i16, Error> {
-    let (versions, name) = (client.versions().map_err(Error)?, &api.name);
+    let name = &api.name;
+    let versions = client.versions().map_err(|reason| {
+        Error(format!("{reason}; kdissect itself sent ApiVersions v0 to choose a version of {name}, which --api-version N avoids"))
+    })?;
     let offered =
         versions.get(&api.key).ok_or_else(|| Error(format!("this listener does not offer {name}")))?;
     let version = offered.high().min(catalogue.newest_stable(api).max(offered.low()));
@@ -328,6 +331,9 @@ fn exchange(
     let (broker, received) = (target.address, bytes.len());
     let complaint = match (end, client::cause_of_silence(request)) {
         (End::Frame, _) => None,
+        (End::Unsized, _) => {
+            Some(format!("the response of {broker} lacks its size field: it begins with the correlation id"))
+        }
         (End::Closed, _) if received > 0 => {
             Some(format!("{broker} closed the connection within its response"))
         }
@@ -352,7 +358,9 @@ fn exchange(
     if bytes.is_empty() {
         return Ok(outcome);
     }
-    let answered = primitive::parsed(preceded(frame::size, frame::response_header).parse(&bytes));
+    let has_size = end != End::Unsized;
+    let answered =
+        primitive::parsed(preceded(cond(has_size, frame::size), frame::response_header).parse(&bytes));
     if let Some((sent, answered)) =
         heading.correlation_id.zip(answered).filter(|(sent, answered)| sent != answered)
     {
@@ -362,6 +370,7 @@ fn exchange(
     let mut main = args.tree.of_main_command(&args.color, &args.schemas, &args.values);
     (main.output.format, main.output.show_secrets) = (args.format, args.show_secrets);
     main.output.output = args.output.clone();
+    main.input.no_size = !has_size;
     let response = Source::Frames(Input { name: "response".to_owned(), bytes: Ok(bytes) });
     let wanted = Wanted::Responses(heading.api_key.zip(heading.api_version));
     Ok(dissect::show(&main, catalogue, vec![response], Given { wanted, ..Given::default() })?.max(outcome))

@@ -30,6 +30,9 @@ use crate::support::escape;
 
 const NAME: &str = "kdissect";
 
+/// The time for the rest of a response without a size field, since nothing says where it ends.
+const UNSIZED_WAIT: Duration = Duration::from_millis(300);
+
 /// A broker, and how to connect to it.
 pub struct Target<'t> {
     /// The definitions for the requests that the client makes itself.
@@ -74,6 +77,8 @@ pub struct Reply {
 pub enum End {
     /// The frame is whole, or its size is invalid.
     Frame,
+    /// The response begins with its correlation id instead of a size field.
+    Unsized,
     /// The broker has closed the connection.
     Closed,
     /// The time is up.
@@ -121,39 +126,62 @@ impl Client<'_> {
         // A broker that refuses the first bytes closes before the last, and can have said why.
         _ = (&self.link).write_all(request);
         let (address, deadline) = (self.target.address, Instant::now() + timeout);
-        let (mut bytes, mut buffer) = (Vec::new(), vec![0; 64 << 10]);
-        let end = loop {
-            let length = 4 + primitive::parsed(frame::size(&bytes)).unwrap_or(0) as u64;
-            match bad_size(&bytes, 0) {
-                Some(Some(protocol)) if protocol.contains("TLS") => {
-                    return Err(format!("{address} has answered with {protocol}; add --tls"));
-                }
-                Some(Some(protocol)) => return Err(format!("{address} has answered with {protocol}")),
-                Some(None) => break End::Frame,
-                None if bytes.len() as u64 == length => break End::Frame,
-                None if length > self.target.max_response as u64 => {
-                    return Err(format!(
-                        "{address} announces a response of {length} bytes (raise --max-memory)"
-                    ));
-                }
-                None => {}
+        let mut bytes = Vec::new();
+        let end = self.fill(&mut bytes, 4, deadline)?;
+        if end != End::Frame {
+            return Ok(Reply { bytes, end });
+        }
+        // A size can equal the correlation id by chance, but the id then follows it.
+        if let Some(id) = correlation_id(request).map(i32::to_be_bytes).filter(|id| bytes == id) {
+            let end = self.fill(&mut bytes, 8, deadline)?;
+            if !id.starts_with(&bytes[4..]) {
+                self.fill(&mut bytes, self.target.max_response, deadline.min(Instant::now() + UNSIZED_WAIT))?;
+                return Ok(Reply { bytes, end: End::Unsized });
             }
-            let left = deadline.saturating_duration_since(Instant::now());
-            if left.is_zero() || self.link.socket.set_read_timeout(Some(left)).is_err() {
-                break if left.is_zero() { End::Silence } else { End::Closed };
+            if end != End::Frame {
+                return Ok(Reply { bytes, end });
             }
-            let wanted = buffer.len().min(length as usize - bytes.len());
-            match (&self.link).read(&mut buffer[..wanted]) {
-                Ok(0) => break End::Closed,
-                Ok(read) => bytes.extend_from_slice(&buffer[..read]),
-                Err(error) => match (tls::explain(&error), error.kind()) {
-                    (Some(reason), _) => return Err(format!("TLS with {address} failed: {reason}")),
-                    (None, ErrorKind::Interrupted | ErrorKind::WouldBlock | ErrorKind::TimedOut) => {}
-                    (None, _) => break End::Closed,
-                },
+        }
+        let length = 4 + primitive::parsed(frame::size(&bytes)).unwrap_or(0) as u64;
+        let end = match bad_size(&bytes, 0) {
+            Some(Some(protocol)) if protocol.contains("TLS") => {
+                return Err(format!("{address} has answered with {protocol}; add --tls"));
             }
+            Some(Some(protocol)) => return Err(format!("{address} has answered with {protocol}")),
+            Some(None) => End::Frame,
+            None if length > self.target.max_response as u64 => {
+                return Err(format!("{address} announces a response of {length} bytes (raise --max-memory)"));
+            }
+            None => self.fill(&mut bytes, length as usize, deadline)?,
         };
         Ok(Reply { bytes, end })
+    }
+
+    /// Reads until there are `length` bytes, for which it returns [`End::Frame`].
+    fn fill(&self, bytes: &mut Vec<u8>, length: usize, deadline: Instant) -> Result<End, String> {
+        let mut buffer = vec![0; length.min(64 << 10)];
+        while bytes.len() < length {
+            let left = deadline.saturating_duration_since(Instant::now());
+            if left.is_zero() {
+                return Ok(End::Silence);
+            }
+            if self.link.socket.set_read_timeout(Some(left)).is_err() {
+                return Ok(End::Closed);
+            }
+            let wanted = buffer.len().min(length - bytes.len());
+            match (&self.link).read(&mut buffer[..wanted]) {
+                Ok(0) => return Ok(End::Closed),
+                Ok(read) => bytes.extend_from_slice(&buffer[..read]),
+                Err(error) => match (tls::explain(&error), error.kind()) {
+                    (Some(reason), _) => {
+                        return Err(format!("TLS with {} failed: {reason}", self.target.address));
+                    }
+                    (None, ErrorKind::Interrupted | ErrorKind::WouldBlock | ErrorKind::TimedOut) => {}
+                    (None, _) => return Ok(End::Closed),
+                },
+            }
+        }
+        Ok(End::Frame)
     }
 
     /// The versions that the broker supports, by API key.
@@ -178,6 +206,7 @@ impl Client<'_> {
         match end {
             End::Frame if tree.is_sound() => Ok(Answer { bytes, tree }),
             End::Frame => Err(format!("the {api} response of {address} is malformed")),
+            End::Unsized => Err(format!("the {api} response of {address} lacks its size field")),
             End::Closed => Err(format!("{address} closed the connection after the {api} request")),
             End::Silence => Err(format!("{address} did not answer the {api} request within {timeout:?}")),
         }
@@ -215,6 +244,11 @@ impl Answer {
             None => Err(name.to_owned()),
         }
     }
+}
+
+fn correlation_id(request: &[u8]) -> Option<i32> {
+    let (_, header) = frame::request_header(request.get(4..)?).ok()?;
+    Some(header.correlation_id)
 }
 
 /// Whether a request has a fault other than bytes after its body, which brokers ignore.
