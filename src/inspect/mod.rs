@@ -4,9 +4,11 @@
 //! - [`query`]: does it match an expression of `--where`?
 //! - [`diff`]: how does it differ from another one ([`Comparison`](diff::Comparison))?
 //! - [`explain`]: how does a value follow from its bytes ([`Explainer`](explain::Explainer))?
+//! - `error_meaning`: is its error code a failure?
 //! - [`scrub`]: what is left without names and contents?
 
 pub mod diff;
+pub(crate) mod error_meaning;
 pub mod explain;
 pub mod matching;
 pub mod query;
