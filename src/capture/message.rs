@@ -155,6 +155,13 @@ impl Message<'_> {
         !self.lacks_end() || self.has_fault_before_cut()
     }
 
+    /// Whether it is well-formed, and has an error code that is no [failure](Summary::has_failure).
+    pub(crate) fn has_routine_error(&self) -> bool {
+        self.summary.error.is_some()
+            && !self.summary.has_failure(self.heading.api_key)
+            && !self.is_malformed()
+    }
+
     /// Whether its faults are those of its sender, and not due to bytes that are missing.
     pub(crate) fn shows_own_faults(&self) -> bool {
         self.missing == 0 || self.lacks_end() && self.has_fault_before_cut()

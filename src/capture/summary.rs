@@ -7,8 +7,10 @@ use super::names::Names;
 use super::topic_names::TopicNames;
 use super::walk::{Found, Places, Walk};
 
+use crate::inspect::error_meaning::Meaning;
 use crate::protocol::codec::record_batch::{MAGIC_OFFSET, entry};
 use crate::protocol::decode::records::messages_in;
+use crate::protocol::error_codes::OPERATION_NOT_ATTEMPTED;
 use crate::protocol::layout::{Kind, Marks, builtin};
 use crate::protocol::tree::{Data, Tree};
 
@@ -45,6 +47,16 @@ pub struct FirstError {
 }
 
 impl Summary {
+    /// Whether its error code is a failure, as opposed to a regular answer or step of its API, such as
+    /// MEMBER_ID_REQUIRED. `false` without an error code.
+    pub fn has_failure(&self, api_key: Option<i16>) -> bool {
+        let Some(error) = &self.error else { return false };
+        let (Some(api), Ok(code)) = (api_key, i16::try_from(error.code)) else { return true };
+        // This code stands for a failure in a later part of the response.
+        code == OPERATION_NOT_ATTEMPTED
+            || matches!(Meaning::of_response(api, code), Meaning::Retriable | Meaning::Final)
+    }
+
     /// The group, if there is one and nothing else.
     #[inline]
     pub(super) fn only_group(&self) -> Option<&str> {

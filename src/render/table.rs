@@ -212,7 +212,7 @@ impl Table {
                 && !remark.text.is_empty()
             {
                 theme.paint(text, Role::Branch, "+-- ");
-                theme.paint(text, Role::Diagnostic, &remark.text);
+                theme.paint(text, Role::Value, &remark.text);
                 text.push(b'\n');
             }
         }

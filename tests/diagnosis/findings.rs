@@ -215,6 +215,23 @@ fn a_rule_explains_itself() {
     assert_eq!(kdissect(["check", "--explain", "sasl"]).run().status, 2);
 }
 
+/// The escape sequence before the first occurrence of a text in the colored output of a command.
+fn style_of(text: &str, arguments: &[&str]) -> String {
+    let output = kdissect(arguments).args(["--color", "always"]).env("COLORFGBG", "15;0").run().ok();
+    let (before, _) = output.split_once(&format!("m{text}")).expect(text);
+    before.rsplit('\x1b').next().unwrap().to_owned()
+}
+
+#[test]
+fn only_errors_and_failures_are_red() {
+    let [error, warning, info] =
+        [("error", "malformed-message"), ("warning", "throttled"), ("info", "acks-one")]
+            .map(|(severity, id)| style_of(severity, &["check", "--explain", id]));
+    assert!(error != warning && warning != info && info != error);
+    assert_eq!(style_of("MESSAGE_TOO_LARGE", &["list", "samples/captures/java_errors.pcap"]), error);
+    assert_eq!(style_of("MEMBER_ID_REQUIRED", &["list", "samples/captures/java_classic_group.pcap"]), "[1");
+}
+
 #[test]
 fn times_are_relative_unless_dates_are_wanted() {
     assert!(run(&[], "java_errors").0.contains("once at 0.870 s, message 32"));

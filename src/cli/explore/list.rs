@@ -53,7 +53,7 @@ pub struct Row {
     pub error: Option<String>,
     /// Topics, groups, records and the first error.
     pub details: String,
-    /// Whether it is malformed or has an error code.
+    /// Whether it is malformed or has an error code that is not routine.
     pub is_bad: bool,
     /// Whether it is a request.
     pub is_request: bool,
@@ -229,7 +229,7 @@ impl List {
             cells,
             error: entry.summary.error.as_ref().and_then(|error| error.name.clone()),
             details,
-            is_bad: entry.is_malformed || entry.summary.error.is_some(),
+            is_bad: entry.is_malformed || entry.summary.has_failure(entry.heading.api_key),
             is_request: entry.direction == kdissect::protocol::schema::Direction::Request,
         }
     }

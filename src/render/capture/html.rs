@@ -33,5 +33,6 @@ pub fn entry(message: &Message<'_>, catalogue: &Catalogue, clock: &mut Clock, hi
         about: String::from_utf8_lossy(&about).into_owned(),
         error_name: message.summary.error.as_ref().and_then(|error| error.name.clone()),
         error: message.summary.error.is_some() || message.is_malformed(),
+        routine: message.has_routine_error(),
     }
 }

@@ -239,7 +239,7 @@ impl List<'_> {
             let details = out.len();
             let errors = write_details(out, message, catalogue, theme);
             if let Some(width) = *narrow {
-                shorten(out, [begin, details, errors], width, theme);
+                shorten(out, [begin, details, errors], width, role_of_error(message), theme);
             }
             trim(out);
         });
@@ -269,7 +269,7 @@ impl List<'_> {
 }
 
 /// Makes the row at `begin` fit: the details are shortened, and errors get a second line.
-fn shorten(out: &mut Text, [begin, details, errors]: [usize; 3], width: usize, theme: &Theme) {
+fn shorten(out: &mut Text, [begin, details, errors]: [usize; 3], width: usize, role: Role, theme: &Theme) {
     if columns(&out[begin..]) <= width {
         return;
     }
@@ -284,7 +284,7 @@ fn shorten(out: &mut Text, [begin, details, errors]: [usize; 3], width: usize, t
         out.extend(INDENT.bytes());
         theme.paint(
             out,
-            Role::Diagnostic,
+            role,
             &beginning(errors.trim_start_matches(", "), width.saturating_sub(INDENT.len())),
         );
     }
@@ -476,19 +476,24 @@ pub fn write_details(
     if message.not_kept > 0 {
         list.text(&format!("last {} not decoded", bytes_counted(message.not_kept)));
     }
-    let mut diagnostic = |text: &str| {
+    let mut add = |role: Role, text: &str| {
         if out.bytes().len() > begin {
             out.bytes().extend_from_slice(b", ");
         }
-        theme.paint(out, Role::Diagnostic, text);
+        theme.paint(out, role, text);
     };
     if let Some(error) = &summary.error {
-        diagnostic(&error_text(error));
+        add(role_of_error(message), &error_text(error));
     }
     if message.is_malformed() {
-        diagnostic("malformed");
+        add(Role::Diagnostic, "malformed");
     }
     errors
+}
+
+/// The role of what went wrong in a message. Healthy traffic has routine error codes, which must not look like a fault.
+fn role_of_error(message: &Message<'_>) -> Role {
+    if message.has_routine_error() { Role::Value } else { Role::Diagnostic }
 }
 
 /// Writes the first names, and the number of further ones.

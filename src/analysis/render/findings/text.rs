@@ -112,7 +112,11 @@ impl Text {
         if !self.out.is_empty() {
             self.out.push(b'\n');
         }
-        let role = if severity == Severity::Info { Role::Note } else { Role::Diagnostic };
+        let role = match severity {
+            Severity::Error => Role::Diagnostic,
+            Severity::Warning => Role::Note,
+            Severity::Info => Role::Doc,
+        };
         theme.paint(&mut self.out, role, severity.name());
         self.out.extend_from_slice(b": ");
         theme.paint(&mut self.out, Role::Heading, kind.title);

@@ -54,6 +54,9 @@ pub struct Entry {
     /// Whether it has an error code other than 0, or is malformed.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub error: bool,
+    /// Whether that is only an error code which healthy traffic has too.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub routine: bool,
 }
 
 impl Entry {
@@ -86,6 +89,7 @@ impl Entry {
             size: view.frame.bytes.len() as u64,
             about: String::from_utf8_lossy(&about_message).into_owned(),
             error: is_malformed || summary.error.is_some(),
+            routine: !is_malformed && summary.error.is_some() && !summary.has_failure(heading.api_key),
             error_name: summary.error.and_then(|error| error.name),
             ..Entry::default()
         }

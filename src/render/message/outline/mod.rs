@@ -16,6 +16,7 @@ pub use selection::Selection;
 use super::tree::Piece;
 use super::tree::parts::{Line, Lines};
 use crate::protocol::layout::{Flags, Kind};
+use crate::protocol::tree::{Diagnostic, Severity};
 use crate::render::fit::columns;
 use crate::render::message::region::Region;
 use crate::render::message::value::split_encoding;
@@ -69,17 +70,17 @@ impl Outline {
         let texts = Texts::new(view, &rows[..rows.len().min(self.max_lines)], options, theme, piece);
         let mut room = self.max_lines;
         for (place, row) in rows.iter().enumerate() {
-            let is_diagnostic = view.tree.nodes[row.node].kind() == Kind::Diagnostic;
+            let severity = view.tree.diagnostic(row.node).map(Diagnostic::severity);
             for line in texts.lines(row) {
                 if room == 0 {
                     let more = format!("  ... {} more (--max-lines)", rows.len() - place);
                     return write(painted(Role::Doc, &more));
                 }
                 room -= 1;
-                if is_diagnostic {
-                    write(painted(Role::Diagnostic, &String::from_utf8_lossy(&line)))?;
-                } else {
-                    write(line)?;
+                match severity {
+                    Some(Severity::Note) => write(painted(Role::Note, &String::from_utf8_lossy(&line)))?,
+                    Some(_) => write(painted(Role::Diagnostic, &String::from_utf8_lossy(&line)))?,
+                    None => write(line)?,
                 }
             }
         }

@@ -199,7 +199,7 @@ class List {
       row.append(element("span.remark", { role: "gridcell" }, entry.remark));
       return row;
     }
-    row.classList.toggle("error", Boolean(entry.error));
+    row.classList.toggle("error", Boolean(entry.error && !entry.routine));
     row.classList.toggle("response", Boolean(entry.response));
     if (this.isSequence) row.append(...this.arrow(entry));
     else {
