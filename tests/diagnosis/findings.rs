@@ -244,7 +244,19 @@ fn the_command_of_a_finding_is_quoted_and_needs_a_file() {
     let path = directory.path().join(name);
     std::fs::copy(common::samples().join("captures/java_errors.pcap"), &path).unwrap();
     let text = kdissect(["check", "--port", "19092", "--", name]).current_dir(&directory).run().ok();
-    assert!(text.contains(r"show: kdissect --message 39 --fields Acks --max-lines 37 --time relative --port 19092 './-it'\''s $HOME.pcap'"), "{text}");
+    assert!(
+        text.contains(r"show: kdissect check --show acks-zero --port 19092 './-it'\''s $HOME.pcap'"),
+        "{text}"
+    );
+    let json = kdissect(["check", "--format", "json", "--port", "19092", "--", name])
+        .current_dir(&directory)
+        .run()
+        .json();
+    let command = r"kdissect --message 39 --fields Acks --max-lines 37 --time relative --port 19092 './-it'\''s $HOME.pcap'";
+    assert!(
+        json["findings"].as_array().unwrap().iter().any(|finding| finding["command"] == command),
+        "{json}"
+    );
     let piped = kdissect(["check", "-"]).stdin(std::fs::File::open(path).unwrap()).run().ok();
     assert!(piped.contains("acks-zero") && !piped.contains("show:"), "{piped}");
 }

@@ -94,6 +94,34 @@ fn the_commands_of_recorded_incidents_are_short_and_have_the_facts() {
     assert!(wrong.is_empty() && seen.len() > 40, "{} ids\n{}", seen.len(), wrong.join("\n"));
 }
 
+#[test]
+fn the_line_to_type_is_short_and_shows_the_same_as_the_command() {
+    let capture = "samples/captures/java_errors.pcap";
+    for options in [
+        &[][..],
+        &["--client-id", "order-service", "--time", "absolute"],
+        &["--ignore", "acks-zero", "--errors"],
+    ] {
+        let check = |format| kdissect(["check", "--format", format, capture]).args(options).run();
+        let (text, report) = (check("text").ok(), check("json").json());
+        let causes =
+            report["findings"].as_array().unwrap().iter().filter(|finding| finding["cause"].is_null());
+        let mut causes = Vec::from_iter(causes);
+        causes.dedup_by_key(|finding| (finding["id"].clone(), finding["severity"].clone()));
+        let lines = Vec::from_iter(text.lines().filter_map(|line| line.strip_prefix("  show: ")));
+        assert!(!lines.is_empty() && lines.len() == causes.len(), "{text}");
+        for (line, finding) in lines.into_iter().zip(causes) {
+            assert!(line.len() <= 60 + capture.len() + options.join(" ").len(), "{line}");
+            assert_eq!(show(&serde_json::json!({"command": line})), show(finding), "{line}");
+        }
+    }
+    let searched = kdissect(["check", "--grep", "ountrie", capture]).run().ok();
+    assert!(searched.contains("show: ") && !searched.contains("--grep"), "{searched}");
+    for absent in ["throttled", "records-too-large:info", "records-too-large:grave", "records-too-big"] {
+        assert_eq!(kdissect(["check", "--show", absent, capture]).run().status, 2, "{absent}");
+    }
+}
+
 fn stuck(arguments: &[&str]) -> String {
     kdissect(arguments).arg(samples().join("walkthroughs/stuck.pcap.zst")).run().ok()
 }

@@ -1,5 +1,6 @@
 //! `kdissect check`: what is wrong in captures, frames and log files, and what could be better.
 
+mod evidence;
 pub mod inputs;
 
 use std::io;
@@ -38,6 +39,7 @@ Examples:
   kdissect check capture.pcap
   kdissect check --fail-on warning --ignore acks-zero capture.pcap
   kdissect check --explain growing-lag
+  kdissect check --show growing-lag capture.pcap
   kdissect check --client-id order-service capture.pcap
   kdissect check --format html -o report.html capture.pcap
   kdissect check --format json capture.pcap | jq -r '.findings[].id'
@@ -62,6 +64,10 @@ pub struct CheckArgs {
     /// Explain a finding instead of checking: when it is reported, why it matters, and what to do; "all" explains every finding
     #[arg(long, value_name = "ID", conflicts_with_all = ["files", "format"])]
     pub explain: Option<String>,
+
+    /// Show the messages or tables that prove the first finding with this id; ID:SEVERITY selects one of that severity
+    #[arg(long, value_name = "ID", value_parser = name, conflicts_with_all = ["explain", "format", "output", "fail_on"])]
+    pub show: Option<String>,
 
     /// Output format: text, JSON (an object with an array of findings), or a report with charts as HTML
     #[arg(long, value_parser = format(REPORT_FORMATS), default_value = "text", help_heading = "Output")]
@@ -112,6 +118,9 @@ pub fn run(args: &CheckArgs) -> Result<Outcome, Error> {
         ));
     }
     let inputs = Inputs::open(&args.capture, &args.extent)?;
+    if let Some(name) = &args.show {
+        return evidence::show(name, inputs, args);
+    }
     let (findings, outcome) = match args.format {
         Form::Html => report::write_of(
             inputs,
@@ -170,6 +179,15 @@ fn explain(wanted: &str, args: &CheckArgs) -> Result<Outcome, Error> {
         write_explanation(out, kinds, settings::width(), &theme)
     })?;
     Ok(Outcome::Fine)
+}
+
+/// Parses the id of a finding, which a severity can follow.
+fn name(text: &str) -> Result<String, String> {
+    let (own, severity) = text.split_once(':').unwrap_or((text, "error"));
+    id(own)?;
+    SeverityArg::from_str(severity, false)
+        .map_err(|_| "expected info, warning or error after the colon".to_owned())?;
+    Ok(text.to_owned())
 }
 
 /// Parses the id of a finding, or of a rule for messages.

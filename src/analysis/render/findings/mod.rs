@@ -31,18 +31,39 @@ pub struct Origin {
     pub log_files: std::collections::HashMap<String, String>,
     /// Whether times are dates instead of seconds since the first message.
     pub has_dates: bool,
+    /// The other options with which `check` gets the same findings again. `None` if they should not be repeated.
+    pub check_options: Option<Vec<String>>,
 }
 
 impl Origin {
-    /// The command for a POSIX shell that shows the evidence of a finding.
-    fn command(&self, finding: &Finding) -> Option<String> {
+    /// The arguments of the command that shows the evidence of a finding. `None` if the inputs cannot be read again.
+    pub fn evidence(&self, finding: &Finding) -> Option<Vec<String>> {
         let log_file =
             if let Subject::File(name) = &finding.subject { self.log_files.get(name) } else { None };
         let inputs = log_file.map_or(&*self.arguments, std::slice::from_ref);
         let proof = proof::arguments(finding, self.has_dates);
-        let words = proof.iter().chain(&self.schemas).chain(inputs).map(|word| escape::shell_word(word));
-        let words: Vec<String> = words.collect::<Option<_>>()?;
-        (!inputs.is_empty()).then(|| format!("kdissect {}", words.join(" ")))
+        (!inputs.is_empty()).then(|| [&proof[..], &self.schemas, inputs].concat())
+    }
+
+    /// The command for a POSIX shell that shows the evidence of a finding.
+    pub fn command(&self, finding: &Finding) -> Option<String> {
+        shell_command(&self.evidence(finding)?)
+    }
+
+    /// The command to type for the evidence of a finding that is the first cause of its kind and severity.
+    fn shortest_command(&self, finding: &Finding, findings: &Findings) -> Option<String> {
+        let direct = self.command(finding)?;
+        let Some(options) = &self.check_options else { return Some(direct) };
+        let id = finding.kind.id;
+        let name = match named(findings, id) {
+            Some(first) if std::ptr::eq(first, finding) => id.to_owned(),
+            _ => format!("{id}:{}", finding.severity.name()),
+        };
+        let start = ["check".to_owned(), "--show".to_owned(), name];
+        match shell_command(&[&start[..], options, &self.schemas, &self.arguments].concat()) {
+            Some(short) if short.len() < direct.len() => Some(short),
+            _ => Some(direct),
+        }
     }
 
     /// The clock of findings whose input began at `start`.
@@ -60,6 +81,20 @@ impl Origin {
             false => format!("{count} from {} to {}", text(first), text(last)),
         }
     }
+}
+
+/// The first finding with a name, which is an id or `ID:SEVERITY`. Causes come before consequences.
+pub fn named<'f>(findings: &'f Findings, name: &str) -> Option<&'f Finding> {
+    let is_named = |finding: &&Finding| match name.split_once(':') {
+        Some(parts) => parts == (finding.kind.id, finding.severity.name()),
+        None => name == finding.kind.id,
+    };
+    findings.list.iter().filter(is_named).min_by_key(|finding| finding.cause.is_some())
+}
+
+fn shell_command(arguments: &[String]) -> Option<String> {
+    let words: Vec<String> = arguments.iter().map(|word| escape::shell_word(word)).collect::<Option<_>>()?;
+    Some(format!("kdissect {}", words.join(" ")))
 }
 
 /// The form of times in findings, and in the charts beside them.

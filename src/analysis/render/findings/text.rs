@@ -52,7 +52,7 @@ pub fn write(
         }
         text.paragraph(&format!("see: {}", first.kind.reference), "  ");
         // A wrapped command could not be pasted.
-        if let Some(command) = origin.command(first) {
+        if let Some(command) = origin.shortest_command(first, findings) {
             writeln!(text.out, "  show: {command}")?;
         }
     }

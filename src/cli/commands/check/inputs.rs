@@ -121,6 +121,7 @@ impl Inputs {
         let mut origin = self.origin(args);
         match self {
             Inputs::Captures(mut source) => {
+                origin.check_options = super::evidence::check_options();
                 source.rules = true;
                 let (outcome, result) = source.read(definitions, false, check);
                 // The reader does not look into records.

@@ -1,0 +1,75 @@
+//! `kdissect check --show`: runs the command that shows the evidence of a finding, which is too long to type.
+
+use std::env;
+
+use clap::parser::ValueSource;
+use clap::{Args as _, CommandFactory, Parser, ValueEnum};
+
+use super::CheckArgs;
+use super::inputs::Inputs;
+use crate::cli::args::Args;
+use crate::cli::exit::{Error, Outcome};
+use crate::cli::filter::{FilterArgs, MessageArgs};
+use crate::cli::source::definitions;
+use crate::cli::{budget, dissect, versions};
+use kdissect::analysis::findings::Check;
+use kdissect::analysis::render::findings::{WORDING, named};
+
+/// Shows the evidence of the finding with a name.
+///
+/// # Errors
+/// If an input cannot be read twice, or there is no such finding.
+pub fn show(name: &str, inputs: Inputs, args: &CheckArgs) -> Result<Outcome, Error> {
+    let (catalogue, filter) = definitions(&args.capture)?;
+    let mut check = Check::new(catalogue, &filter, budget::get(), WORDING, ());
+    check.ignored.clone_from(&args.ignore);
+    let (_, origin) = inputs.read(&args.capture, (catalogue, &filter), &mut check)?;
+    let findings = check.findings();
+    let finding =
+        named(&findings, name).ok_or_else(|| Error(format!("--show: the input has no finding {name}")))?;
+    let mut words = origin
+        .evidence(finding)
+        .ok_or_else(|| Error("--show reads the input twice, so it needs a file".to_owned()))?;
+    let terminal = &args.capture.color;
+    words.extend(terminal.color.to_possible_value().map(|when| format!("--color={}", when.get_name())));
+    if terminal.no_pager {
+        words.push("--no-pager".to_owned());
+    }
+    let command = Args::try_parse_from(["kdissect".to_owned()].into_iter().chain(words))
+        .map_err(|error| Error(format!("--show: {}", error.kind())))?;
+    match &command.command {
+        Some(other) => other.run(),
+        None => dissect::run(&command),
+    }
+}
+
+/// The options of this run that change the findings in a capture, besides those for reading it. `None` if one searches
+/// the messages, since its text may be a secret and must not get into a report.
+pub fn check_options() -> Option<Vec<String>> {
+    let program = Args::command();
+    let arguments = versions::spelled_out(&program, env::args_os().collect());
+    let matches = program.try_get_matches_from(arguments).ok()?;
+    let given = matches.subcommand_matches("check")?;
+    let filters = FilterArgs::augment_args(MessageArgs::augment_args(clap::Command::new("filters")));
+    let mut words = Vec::new();
+    for option in filters.get_arguments() {
+        let id = option.get_id().as_str();
+        if given.value_source(id) != Some(ValueSource::CommandLine) {
+            continue;
+        }
+        let long = option.get_long()?;
+        match long {
+            "where" | "grep" => return None,
+            "port" | "keylog" => {}
+            _ if !option.get_action().takes_values() => words.push(format!("--{long}")),
+            _ => {
+                for value in given.get_raw(id)? {
+                    words.push(format!("--{long}={}", value.to_str()?));
+                }
+            }
+        }
+    }
+    let ignored = given.get_many::<String>("ignore").into_iter().flatten();
+    words.extend(ignored.map(|id| format!("--ignore={id}")));
+    Some(words)
+}
