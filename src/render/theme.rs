@@ -26,6 +26,8 @@ pub enum Role {
     Region(Region),
     /// Bytes of a region in the byte layout.
     Bytes(Region),
+    /// Bytes of every second field of a region, in another shade.
+    AlternateBytes(Region),
     /// Values of fields.
     Value,
     /// The lines of the tree.
@@ -50,13 +52,14 @@ pub enum Role {
 
 impl Role {
     /// The number of roles.
-    pub const COUNT: usize = 24;
+    pub const COUNT: usize = 31;
 
     /// All roles, in the order of [`Role::index`].
     pub fn all() -> impl Iterator<Item = Role> {
         use Role::{Added, Branch, Diagnostic, Doc, Heading, Location, Match, Note, Removed, Value};
         let others = [Value, Branch, Location, Doc, Heading, Diagnostic, Note, Removed, Added, Match];
-        Region::ALL.map(Role::Region).into_iter().chain(Region::ALL.map(Role::Bytes)).chain(others)
+        let of_regions = [Role::Region, Role::Bytes, Role::AlternateBytes].map(|role| Region::ALL.map(role));
+        of_regions.into_iter().flatten().chain(others)
     }
 
     /// Its place among all roles.
@@ -65,16 +68,17 @@ impl Role {
         match self {
             Role::Region(region) => region as usize,
             Role::Bytes(region) => 7 + region as usize,
-            Role::Value => 14,
-            Role::Branch => 15,
-            Role::Location => 16,
-            Role::Doc => 17,
-            Role::Heading => 18,
-            Role::Diagnostic => 19,
-            Role::Note => 20,
-            Role::Removed => 21,
-            Role::Added => 22,
-            Role::Match => 23,
+            Role::AlternateBytes(region) => 14 + region as usize,
+            Role::Value => 21,
+            Role::Branch => 22,
+            Role::Location => 23,
+            Role::Doc => 24,
+            Role::Heading => 25,
+            Role::Diagnostic => 26,
+            Role::Note => 27,
+            Role::Removed => 28,
+            Role::Added => 29,
+            Role::Match => 30,
         }
     }
 }
@@ -102,6 +106,8 @@ pub struct Theme {
     width: Option<usize>,
     /// Whether the parts of values have roles.
     paints_values: bool,
+    /// Whether neighboring fields in the byte layout have different shades.
+    shades_fields: bool,
     /// The texts to mark in values.
     search: Option<Search>,
 }
@@ -109,7 +115,7 @@ pub struct Theme {
 impl Theme {
     /// A theme without colors.
     pub const fn plain() -> Theme {
-        Theme { styles: Vec::new(), width: None, paints_values: false, search: None }
+        Theme { styles: Vec::new(), width: None, paints_values: false, shades_fields: false, search: None }
     }
 
     /// Colors that are legible on every background.
@@ -123,12 +129,12 @@ impl Theme {
         let codes =
             |style: Style| [style.prefix_formatter().to_string(), style.suffix_formatter().to_string()];
         let styles = looks.map(|look| (look, codes(look.into()))).collect();
-        Theme { styles, paints_values: true, ..Theme::plain() }
+        Theme { styles, paints_values: true, shades_fields: true, ..Theme::plain() }
     }
 
-    /// A theme for pictures, whose style sheet has the colors. Values have no role there.
+    /// A theme for pictures, whose style sheet has the colors. Values have no role there, and regions one shade.
     pub(crate) fn for_pictures() -> Theme {
-        Theme { paints_values: false, ..Theme::colored() }
+        Theme { paints_values: false, shades_fields: false, ..Theme::colored() }
     }
 
     /// Sets the number of columns after which lines are broken.
@@ -246,6 +252,11 @@ impl Theme {
     #[inline]
     pub(crate) fn paints_values(&self) -> bool {
         self.paints_values
+    }
+
+    /// Whether neighboring fields in the byte layout have different shades.
+    pub(crate) fn shades_fields(&self) -> bool {
+        self.shades_fields
     }
 
     /// Whether it has colors or a terminal. Otherwise the output may be for a program.

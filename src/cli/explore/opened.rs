@@ -18,9 +18,10 @@ use kdissect::protocol::layout::{Flags, Kind};
 use kdissect::protocol::tree::{Severity, Tree};
 use kdissect::render::View;
 use kdissect::render::log::text::HEADING;
-use kdissect::render::message::region::{Region, region_runs};
+use kdissect::render::message::region::color_runs;
 use kdissect::render::message::tree::Place;
 use kdissect::render::message::tree::parts::{Line, each_line};
+use kdissect::render::theme::Role;
 
 /// The elements of arrays and the records of messages with more nodes are folded at first.
 const MANY_NODES: usize = 150;
@@ -50,8 +51,8 @@ pub struct Opened {
     pub selected: usize,
     /// The ranges of secret bytes, as nodes have them, in ascending order.
     pub secrets: Vec<Range<u32>>,
-    /// The ends of runs of bytes of the same region.
-    pub regions: Vec<(u32, Region)>,
+    /// The ends of runs of bytes of the same color.
+    pub colors: Vec<(u32, Role)>,
 }
 
 /// Decodes messages again.
@@ -82,7 +83,7 @@ impl Opener {
         let secrets = if self.show_secrets { Vec::new() } else { secrets(&tree, &bytes) };
         let mut opened = Opened {
             index,
-            regions: region_runs(&tree, entry.direction),
+            colors: color_runs(&tree, entry.direction, true),
             entry,
             bytes,
             tree,

@@ -1,9 +1,9 @@
-//! The byte layout: sixteen bytes per row, colored by region, with an ASCII column.
+//! The byte layout: sixteen bytes per row, colored by region and shaded by field, with an ASCII column.
 
 use std::io::{self, Write};
 use std::ops::Range;
 
-use super::region::{Region, region_runs};
+use super::region::color_runs;
 use crate::render::text::{count, hex, hex_byte};
 use crate::render::theme::{Role, Sink, Text, Theme};
 use crate::render::{Options, View};
@@ -54,7 +54,7 @@ pub(crate) fn draw_byte_layout(
     theme.end(&mut text, Role::Location);
     text.push(b'\n');
 
-    let runs = region_runs(view.tree, view.heading.direction);
+    let runs = color_runs(view.tree, view.heading.direction, theme.shades_fields());
     let secrets = if view.show_secrets { Vec::new() } else { view.tree.secret_ranges(bytes) };
     let mut painter = RowPainter { theme, runs: &runs, secrets: &secrets, origin, digits };
     let rows = bytes.len().div_ceil(ROW);
@@ -78,8 +78,8 @@ pub(crate) fn draw_byte_layout(
 
 struct RowPainter<'p> {
     theme: &'p Theme,
-    /// The regions that have not ended before the next byte.
-    runs: &'p [(u32, Region)],
+    /// The runs of one color that have not ended before the next byte.
+    runs: &'p [(u32, Role)],
     /// The offset of the first byte.
     origin: u64,
     /// The ranges of hidden bytes that have not ended before the next byte.
@@ -131,16 +131,16 @@ impl RowPainter<'_> {
         let near = &self.secrets[..near];
         let is_secret = |at: usize| near.iter().any(|secret| secret.contains(&at));
         let mut at = offset;
-        for (end, region) in self.runs {
+        for (end, role) in self.runs {
             let stop = (*end as usize).min(offset + chunk.len());
             if at >= stop {
                 break;
             }
-            self.theme.begin(text, Role::Bytes(*region));
+            self.theme.begin(text, *role);
             for place in at..stop {
                 write(text, (!is_secret(place)).then(|| chunk[place - offset]));
             }
-            self.theme.end(text, Role::Bytes(*region));
+            self.theme.end(text, *role);
             at = stop;
         }
     }

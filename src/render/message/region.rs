@@ -3,6 +3,7 @@
 use crate::protocol::layout::{Kind, Node, builtin};
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
+use crate::render::theme::Role;
 
 /// A part of a frame, as the documentation's legend names them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -71,9 +72,10 @@ impl Region {
     }
 }
 
-/// Runs of bytes of one region: where each ends, and which it is.
-pub fn region_runs(tree: &Tree, direction: Direction) -> Vec<(u32, Region)> {
-    let mut runs: Vec<(u32, Region)> = Vec::new();
+/// Runs of bytes of one color: where each ends, and its role. If it `shades_fields`, each field is a run, and the fields
+/// of a region alternate between its two shades.
+pub fn color_runs(tree: &Tree, direction: Direction, shades_fields: bool) -> Vec<(u32, Role)> {
+    let mut runs: Vec<(u32, Role)> = Vec::new();
     // The regions of the ancestors, and the index of the node after their subtrees.
     let mut parents: Vec<(usize, Region)> = Vec::new();
     for (index, node) in tree.nodes.iter().enumerate() {
@@ -89,8 +91,13 @@ pub fn region_runs(tree: &Tree, direction: Direction) -> Vec<(u32, Region)> {
             continue;
         }
         match runs.last_mut() {
-            Some((end, last)) if *last == region => *end = node.stop(),
-            _ => runs.push((node.stop(), region)),
+            // A field without bytes must not take a turn.
+            Some((end, _)) if *end == node.stop() => {}
+            Some((_, last)) if *last == Role::Bytes(region) && shades_fields => {
+                runs.push((node.stop(), Role::AlternateBytes(region)));
+            }
+            Some((end, last)) if *last == Role::Bytes(region) => *end = node.stop(),
+            _ => runs.push((node.stop(), Role::Bytes(region))),
         }
     }
     runs

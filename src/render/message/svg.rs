@@ -128,7 +128,7 @@ fn mark(region: Region, column: f64, columns: usize, y: usize) -> Markup {
 
 fn class_of(role: Role) -> &'static str {
     match role {
-        Role::Region(region) | Role::Bytes(region) => class(region),
+        Role::Region(region) | Role::Bytes(region) | Role::AlternateBytes(region) => class(region),
         Role::Branch | Role::Location => "dim",
         Role::Doc => "doc",
         Role::Heading | Role::Value | Role::Match => "head",

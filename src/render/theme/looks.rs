@@ -23,6 +23,7 @@ const YELLOW: u8 = 220;
 struct Colors {
     names: [u8; 7],
     behind_bytes: [u8; 7],
+    behind_alternate_bytes: [u8; 7],
     bytes: u8,
     gray: u8,
     red: u8,
@@ -33,6 +34,7 @@ struct Colors {
 const DARK: Colors = Colors {
     names: [250, 219, 75, 114, 191, 80, 222],
     behind_bytes: [238, 53, 25, 22, 58, 23, 130],
+    behind_alternate_bytes: [241, 90, 18, 28, 94, 24, 95],
     bytes: WHITE,
     gray: 246,
     red: 210,
@@ -42,6 +44,7 @@ const DARK: Colors = Colors {
 const LIGHT: Colors = Colors {
     names: [239, 90, 26, 23, 22, 24, 94],
     behind_bytes: [253, 219, 153, 115, 193, 159, 222],
+    behind_alternate_bytes: [250, 176, 110, 158, 150, 116, 179],
     bytes: BLACK,
     gray: 242,
     red: 124,
@@ -66,6 +69,9 @@ impl Look {
             Role::Region(region) => text(colors.names[region as usize]),
             Role::Bytes(region) => {
                 Look(false, Some(colors.bytes), Some(colors.behind_bytes[region as usize]))
+            }
+            Role::AlternateBytes(region) => {
+                Look(false, Some(colors.bytes), Some(colors.behind_alternate_bytes[region as usize]))
             }
             Role::Branch | Role::Location | Role::Doc => text(colors.gray),
             Role::Diagnostic if is_known => Look(true, Some(colors.red), None),

@@ -109,7 +109,11 @@ fn values_are_bold_docs_are_gray_and_only_bytes_errors_and_matches_have_a_backgr
         }
         for role in Role::all().filter(|role| *role != Role::Diagnostic) {
             let Look(_, _, behind) = Look::of(role, background);
-            assert_eq!(behind.is_some(), matches!(role, Role::Bytes(_) | Role::Match), "{role:?}");
+            assert_eq!(
+                behind.is_some(),
+                matches!(role, Role::Bytes(_) | Role::AlternateBytes(_) | Role::Match),
+                "{role:?}"
+            );
         }
     }
 }
@@ -132,6 +136,25 @@ fn neighboring_regions_are_told_apart() {
                     assert!(distance(shown(a), shown(*b)) >= 20.0, "{:?} and {b:?}", role(a));
                 }
             }
+        }
+    }
+}
+
+#[test]
+fn the_shades_of_a_region_differ_and_are_not_taken_for_a_neighbor() {
+    for background in BACKGROUNDS {
+        let shades = |region| {
+            [Role::Bytes(region), Role::AlternateBytes(region)]
+                .map(|role| color(Look::of(role, background).2.unwrap()))
+        };
+        for region in Region::ALL {
+            let [first, second] = shades(region);
+            assert!(distance(first, second) >= 10.0, "{region:?} on {background:?}");
+        }
+        // A region begins with its first shade, after either shade of another.
+        for (a, b) in NEIGHBORS.into_iter().flat_map(|(a, b)| [(a, b), (b, a)]) {
+            let found = distance(shades(a)[1], shades(b)[0]);
+            assert!(found >= 19.0, "{a:?} and {b:?} on {background:?}: {found:.0}");
         }
     }
 }

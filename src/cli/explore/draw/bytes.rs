@@ -88,14 +88,14 @@ impl Painter<'_> {
     }
 
     fn style(&self, at: u32) -> Style {
-        let region = match self.space.codec {
-            Some(_) => Region::Record,
+        let role = match self.space.codec {
+            Some(_) => Role::Bytes(Region::Record),
             None => {
-                let run = self.opened.regions.partition_point(|(end, _)| *end <= at);
-                self.opened.regions.get(run).map_or(Region::Frame, |(_, region)| *region)
+                let run = self.opened.colors.partition_point(|(end, _)| *end <= at);
+                self.opened.colors.get(run).map_or(Role::Bytes(Region::Frame), |(_, role)| *role)
             }
         };
-        let style = self.palette.style(Role::Bytes(region));
+        let style = self.palette.style(role);
         match self.byte {
             Some(byte) if byte == at => style.add_modifier(Modifier::REVERSED),
             Some(_) if self.range.contains(&at) => style.add_modifier(Modifier::UNDERLINED),
