@@ -135,3 +135,13 @@ fn a_message_with_extra_bytes_is_not_called_unreadable() {
     assert_finding(&[&newer], &["error malformed-message", "v3"]);
     assert!(why(&[&newer]).contains("ignore the extra bytes") && !why(&[&newer]).contains("cannot read"));
 }
+
+#[test]
+fn a_response_needs_a_size_field_if_its_request_has_one() {
+    let api = ("FindCoordinator", 1);
+    let asked = request(api, 900_000_000, json!({"key": "billing"}));
+    let answer = response(api, 900_000_000, json!({"host": "kafka-1", "port": 9092}));
+    assert_finding(&[&asked, &answer[4..]], &["error wrong-size", "#2 lacks its size field"]);
+    let [asked, answer] = [asked, answer].map(|frame| hex::digits(&frame[4..]));
+    assert!(kdissect(["check", "--hex", &asked, "--hex", &answer]).run().ok().starts_with("no findings"));
+}

@@ -140,7 +140,8 @@ static CONVERSATION: LazyLock<Vec<Kind>> = LazyLock::new(|| {
             }
             ConversationRule::WrongSize => (
                 "Wrong size field",
-                "A size field is little-endian, or larger than a message of which nothing is missing.",
+                "A size field is little-endian, or larger than a message of which nothing is missing. Or a response among \
+                 frames lacks the size field that its request has.",
             ),
         };
         let explains: &[(Link, &[&str])] = match rule {
@@ -199,6 +200,8 @@ pub struct Conformance<'c> {
     /// Whether extra bytes come from another version, by their sender, API key, version and number.
     paddings: HashMap<(Sender, i16, i16, u64), bool>,
     is_malformed: bool,
+    /// Whether the last request outside of a capture had its size field.
+    has_sized_request: bool,
     pub(super) frames: u64,
     pub(super) files: u64,
 }
@@ -321,6 +324,7 @@ impl<'c> Conformance<'c> {
             hints: 0,
             paddings: HashMap::new(),
             is_malformed: false,
+            has_sized_request: false,
             frames: 0,
             files: 0,
         }
@@ -331,6 +335,7 @@ impl<'c> Conformance<'c> {
         self.frames += 1;
         self.error_code(input, frame, tree);
         self.other_partitions(input, frame, tree);
+        self.missing_size(input, frame);
 
         let is_unknown = matches!(frame.reason, Reason::Nothing);
         let has_bad_records = self.has_bad_records(tree, frame.frame, &frame.heading, ClientKey::OTHERS);
@@ -372,6 +377,23 @@ impl<'c> Conformance<'c> {
         let Some(kind) = Kind::find(ConversationRule::PartitionsDiffer.id()) else { return };
         let place = self.place_of_frame(input, frame);
         self.add(place, kind, kind.severity, Detail::None, || text);
+    }
+
+    /// Adds a response that lacks the size field which its request has. Logs often leave out that of both.
+    fn missing_size(&mut self, input: &str, frame: &Identified<'_>) {
+        if frame.heading.direction == Direction::Request {
+            self.has_sized_request = frame.frame.sized;
+        } else if frame.lacks_size
+            && self.has_sized_request
+            && frame.response_to.is_some()
+            && let Some(kind) = Kind::find(ConversationRule::WrongSize.id())
+        {
+            let (place, number) = (self.place_of_frame(input, frame), self.frames);
+            self.is_malformed = true;
+            self.add(place, kind, kind.severity, Detail::None, || {
+                format!("response #{number} lacks its size field, and begins with the correlation id")
+            });
+        }
     }
 
     /// Adds the first error code of a response outside of a capture. Whether the client got past it is not known.
