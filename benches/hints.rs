@@ -50,7 +50,8 @@ fn diagnose(catalogue: &Catalogue, hints: &mut Hints, plan: &Plan, bytes: &[u8])
     let found = hints.diagnose(catalogue, &Suspect::certain(frame, &heading, &tree));
     let result = match found.map(|found| found.repair) {
         None => "no flaw".to_owned(),
-        Some(Ok(_)) => "repaired".to_owned(),
+        Some(Ok(repair)) if repair.is_sure => "repaired".to_owned(),
+        Some(Ok(_)) => "guessed".to_owned(),
         Some(Err(reason)) => format!("{reason:?}"),
     };
     (start.elapsed(), result)

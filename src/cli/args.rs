@@ -228,9 +228,10 @@ pub struct OutputArgs {
     /// Show a faulty message as its sender meant it, with a note at each changed field
     ///
     /// With --format raw or --literal, the result is the corrected bytes. Valid messages are unchanged. If no repair
-    /// is found, or several that give different bytes, the exit status is 1.
-    #[arg(long)]
-    pub repair: bool,
+    /// is clearly ahead of all others, the exit status is 1; --repair=guess then applies the likeliest.
+    #[arg(long, value_enum, value_name = "WHICH", hide_possible_values = true)]
+    #[arg(num_args = 0..=1, require_equals = true, default_missing_value = "sure")]
+    pub repair: Option<RepairArg>,
 
     /// Amount of field documentation to show
     #[arg(long, value_enum, default_value_t = DocsArg::Short)]
@@ -354,6 +355,15 @@ pub enum ViewArg {
     Bytes,
     /// The bytes of each field beside its name and value; can be read back as input
     Annotated,
+}
+
+/// The repairs that are applied.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
+pub enum RepairArg {
+    /// Those that are clearly ahead of all others
+    Sure,
+    /// Also the likeliest of several
+    Guess,
 }
 
 /// Amount of field documentation.

@@ -92,7 +92,7 @@ impl Dissector<'_> {
             read(reader, inputs, &mut trees)
         });
         // With --repair, each message and each note has been judged as it came.
-        if read.is_malformed && !args.output.repair {
+        if read.is_malformed && args.output.repair.is_none() {
             self.set_malformed();
         }
         if read.messages == 0 {
@@ -291,7 +291,7 @@ impl<'scope, 'a: 'scope> Sink for Trees<'_, 'scope, '_, 'a> {
     }
 
     fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
-        if self.dissector.args.output.repair {
+        if self.dissector.args.output.repair.is_some() {
             return self.present_repaired(message, names);
         }
         let has_hints = self.dissector.at.is_none() && self.dissector.printer.form != Form::Raw;
@@ -303,7 +303,7 @@ impl<'scope, 'a: 'scope> Sink for Trees<'_, 'scope, '_, 'a> {
     }
 
     fn note(&mut self, note: &Note) -> io::Result<()> {
-        if note.is_error && self.dissector.args.output.repair {
+        if note.is_error && self.dissector.args.output.repair.is_some() {
             self.dissector.set_malformed();
         }
         let Some(name) = &note.failed_input else { return self.show_note(&note.text) };

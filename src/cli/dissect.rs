@@ -101,7 +101,7 @@ pub fn show(
         return Err(Error("log files can be shown as text, JSON or HTML only".to_owned()));
     }
     let is_raw = args.output.format == Form::Raw;
-    if is_raw && has_logs && args.output.at.is_none() && !args.output.repair {
+    if is_raw && has_logs && args.output.at.is_none() && args.output.repair.is_none() {
         return Err(Error("--format raw: select a field of a log file with --at".to_owned()));
     }
     let file = output_files::named(&args.output.output);
@@ -129,7 +129,7 @@ pub fn show(
     let mut decoder = Decoder::new(catalogue);
     decoder.limits = settings::limits(&args.output);
     // Secrets and mistakes in records are found by decoding them.
-    decoder.limits.records |= is_raw || args.output.repair;
+    decoder.limits.records |= is_raw || args.output.repair.is_some();
     if query.as_ref().is_some_and(Query::selects_records) {
         // The first records may not be those that match.
         decoder.limits.elements = usize::MAX;
@@ -158,7 +158,8 @@ pub fn show(
         // The text of a batch of messages is longer, so it is not copied into the buffer.
         out: BufWriter::with_capacity(1 << 14, out),
         shown: 0,
-        hints: if args.output.repair { Hints::for_all() } else { Hints::default() },
+        hints: if args.output.repair.is_some() { Hints::for_all() } else { Hints::default() },
+        is_stored: false,
         errors_left: usize::MAX,
         transactions: None,
         names: TopicNames::within(super::budget::get()),
@@ -248,6 +249,8 @@ pub(super) struct Dissector<'a> {
     /// The number of frames shown.
     pub(super) shown: usize,
     pub(super) hints: Hints,
+    /// Whether the frames that are being shown are the batches of a broker's file.
+    pub(super) is_stored: bool,
     /// The number of errors in batches that are still to be reported. Those that follow from one mistake are not.
     pub(super) errors_left: usize,
     outcome: Outcome,

@@ -55,7 +55,7 @@ impl Dissector<'_> {
                     &mut file
                 }
             };
-        if is_segment && self.args.output.repair {
+        if is_segment && self.args.output.repair.is_some() {
             return self.repair_batches(input, read);
         }
         // A broker has not written a file with another name, so an error in it may be the mistake of an encoder.

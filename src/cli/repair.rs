@@ -3,6 +3,7 @@
 use std::fmt::Display;
 use std::io::{self, Read};
 
+use super::args::RepairArg;
 use super::dissect::{Dissector, RunError};
 use super::exit::Error;
 use super::inputs::LogInput;
@@ -15,7 +16,7 @@ use kdissect::protocol::decode::Frame;
 use kdissect::protocol::decode::fragment::whole_entries;
 use kdissect::protocol::schema::{Payload, Topic};
 use kdissect::protocol::tree::Tree;
-use kdissect::render::message::repair::Diagnosis;
+use kdissect::render::message::repair::{Diagnosis, Repair};
 use kdissect::render::printer::Form;
 
 /// The maximum size of a file of batches in which a mistake is searched.
@@ -42,9 +43,10 @@ pub(super) struct Examined {
 impl Dissector<'_> {
     /// Searches the mistake in a message, if it has one. A frame that `lacks_size` has at least that one.
     pub(super) fn examine(&mut self, suspect: &Suspect<'_>, lacks_size: bool) -> Examined {
-        let diagnosis = self.hints.diagnose(self.catalogue, suspect);
+        let diagnosis =
+            self.hints.diagnose(self.catalogue, &Suspect { is_stored: self.is_stored, ..*suspect });
         let is_explained = diagnosis.as_ref().is_some_and(Diagnosis::is_explanation);
-        if !self.args.output.repair {
+        if self.args.output.repair.is_none() {
             return Examined {
                 hint: diagnosis.and_then(Diagnosis::advice),
                 is_explained,
@@ -52,10 +54,12 @@ impl Dissector<'_> {
             };
         }
         const NO_SIZE: &str = "the size field is missing";
-        let (hint, repaired) = match diagnosis {
-            None if lacks_size => {
-                (NO_SIZE.to_owned(), Repaired::of_unsized(suspect.frame.bytes, suspect.tree))
-            }
+        let Repair { repaired, description, is_sure } = match diagnosis {
+            None if lacks_size => Repair {
+                repaired: Repaired::of_unsized(suspect.frame.bytes, suspect.tree),
+                description: NO_SIZE.to_owned(),
+                is_sure: true,
+            },
             None => {
                 let refusal = suspect.tree.violations().find(|(_, found)| !found.rule.is_tolerated);
                 let remark = refusal.map(|(_, found)| {
@@ -66,12 +70,21 @@ impl Dissector<'_> {
             Some(Diagnosis { hint, repair: Err(reason) }) => {
                 return Examined { is_explained, ..self.without_repair(hint, &reason) };
             }
-            Some(Diagnosis { hint, repair: Ok(repaired) }) if lacks_size => {
-                (format!("{NO_SIZE}; also, {}", hint.unwrap_or_default()), repaired.with_size())
+            Some(Diagnosis { hint, repair: Ok(repair) })
+                if !repair.is_sure && self.args.output.repair != Some(RepairArg::Guess) =>
+            {
+                let reason = "the correction is a guess; --repair=guess applies it";
+                return Examined { is_explained, ..self.without_repair(hint, &reason) };
             }
-            Some(Diagnosis { hint, repair: Ok(repaired) }) => (hint.unwrap_or_default(), repaired),
+            Some(Diagnosis { repair: Ok(repair), .. }) if lacks_size => Repair {
+                repaired: repair.repaired.with_size(),
+                description: format!("{NO_SIZE}; also, {}", repair.description),
+                ..repair
+            },
+            Some(Diagnosis { repair: Ok(repair), .. }) => repair,
         };
         let defaults = if repaired.has_defaults() { "; what was missing has its default" } else { "" };
+        let hint = if is_sure { description } else { format!("a guess: {description}") };
         let remark = Some(format!("repaired: {hint}{defaults}"));
         Examined { hint: Some(hint), repaired: Some(repaired), remark, ..Examined::default() }
     }
@@ -121,7 +134,10 @@ impl Dissector<'_> {
         }
         let batches = Frames::of(Stated { part: self.as_records(input), ..Stated::default() });
         let conversation = std::mem::replace(&mut self.conversation, batches);
+        // Only a broker names a file after its first offset.
+        self.is_stored = input.file.offset.is_some();
         let result = self.frames(name, FrameStream::new(bytes, io::empty()), false);
+        self.is_stored = false;
         self.conversation = conversation;
         self.decoder.topic = None;
         result

@@ -339,10 +339,9 @@ impl<'s> Scorer<'s> {
     /// Whether the innermost open array has elements in every meaningful message.
     fn is_never_empty(&self) -> bool {
         let array = Node::new(0, 0, 1, self.container);
-        matches!(array.kind(), Kind::Array | Kind::Records) && array.layout() != LayoutId::BUILTIN && {
-            let name = &*self.layout.fields[usize::from(array.field())].name;
-            NEVER_EMPTY.contains(&(&self.layout.name, name))
-        }
+        matches!(array.kind(), Kind::Array | Kind::Records)
+            && array.layout() != LayoutId::BUILTIN
+            && is_never_empty(self.layout, &self.layout.fields[usize::from(array.field())])
     }
 
     fn length(&mut self, length: i64, prefix: i32) {
@@ -351,6 +350,11 @@ impl<'s> Scorer<'s> {
             _ => self.weigh(length_bits(length, prefix)),
         }
     }
+}
+
+/// Whether an array has elements in every meaningful message.
+pub(super) fn is_never_empty(layout: &Layout, array: &Field) -> bool {
+    NEVER_EMPTY.contains(&(&layout.name, &array.name))
 }
 
 /// Returns the weight in bits of an integer of `size` bytes.

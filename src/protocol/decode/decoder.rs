@@ -342,6 +342,18 @@ impl<'c> Decoder<'c> {
         heading
     }
 
+    /// Decodes a response with the layout of a version, even if its error code calls for another.
+    pub(crate) fn response_as_written(&mut self, frame: Frame<'_>, asked: (i16, i16), tree: &mut Tree) {
+        tree.start(&self.limits);
+        tree.read_as = ReadAs::Response { asked, enveloped: None };
+        let mut heading = Heading {
+            api_key: Some(asked.0),
+            api_version: Some(asked.1),
+            ..Heading::new(Direction::Response)
+        };
+        self.message(frame, &mut heading, None, tree);
+    }
+
     fn message(
         &mut self,
         frame: Frame<'_>,

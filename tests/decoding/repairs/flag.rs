@@ -103,16 +103,63 @@ fn bytes_are_never_chosen_in_silence() {
     let mut damaged = plan(Carrier::Produce(7)).frame(None);
     let text = damaged.windows(4).position(|word| word == b"item").unwrap();
     damaged[text] = b'u';
-    for (input, reason) in
-        [(ambiguous, "2 corrections with different bytes"), (damaged, "no correction was found")]
-    {
+    for (input, reason) in [(ambiguous, "the correction is a guess"), (damaged, "no correction was found")] {
         for options in [RAW, "--repair --literal rust"] {
             let ran = run(options, &input);
             assert!(ran.status == 1 && ran.bytes.is_empty(), "{options}: {ran:?}");
             assert!(ran.errors.contains(&format!("not repaired: {reason}")), "{}", ran.errors);
         }
-        assert!(!run("--view tree", &input).errors.contains("--repair"));
+        assert!(!run("--view tree", &input).errors.contains("--repair applies"));
     }
+}
+
+#[test]
+fn a_guess_is_applied_on_request_and_called_one() {
+    let ambiguous = plan(Carrier::Produce(2)).frame(Some(Bug::MessageTimestampMissing));
+    assert!(run("--view tree", &ambiguous).errors.contains("(a guess; --repair=guess applies the first)"));
+    let ran = run("--repair=guess --format raw", &ambiguous);
+    assert!(ran.status == 0 && ran.errors.contains("repaired: a guess: "), "{ran:?}");
+    assert_eq!(run("--view tree", &ran.bytes).status, 0);
+
+    let plan = plan(Carrier::Produce(7));
+    let ran = run("--repair=guess --format raw", &plan.frame(Some(Bug::NoZigzag)));
+    assert!(ran.status == 0 && ran.bytes == plan.frame(None) && !ran.errors.contains("guess"), "{ran:?}");
+}
+
+#[test]
+fn the_layout_of_another_version_is_converted() {
+    const HEARTBEAT: &str = "--response --api Heartbeat --api-version";
+    let [v0, v1, v4] = [
+        "00000006 00000001 001b",
+        "0000000a 00000001 00000000 001b",
+        "0000000c 00000001 00 00000000 001b 00",
+    ]
+    .map(hex);
+    for (written, version, meant) in [(&v0, 4, &v4), (&v4, 0, &v0), (&v4, 1, &v1)] {
+        let ran = run(&format!("{RAW} {HEARTBEAT} {version}"), written);
+        assert_eq!((ran.status, digits(&ran.bytes)), (0, digits(meant)), "{}", ran.errors);
+    }
+    let added = run(&format!("--repair --view tree {HEARTBEAT} 4"), &v0);
+    assert!(added.errors.contains("(missing: ThrottleTimeMs)"), "{added:?}");
+    assert_eq!(added.text().matches("this is the default").count(), 1, "{}", added.text());
+    let dropped = run(&format!("--repair --view tree {HEARTBEAT} 0"), &v4);
+    assert!(
+        dropped.text().contains("dropped ThrottleTimeMs") && !dropped.errors.contains("default"),
+        "{dropped:?}"
+    );
+}
+
+#[test]
+fn the_request_says_what_its_response_should_repeat() {
+    let request = hex("00000015 000c 0000 2a6b9f14 0001 63 0001 67 00000001 0001 6d");
+    // Its response with the id 0, and with the throttle time of v1.
+    let ran =
+        run("--repair=guess --format raw", &[&request[..], &hex("0000000a 00000000 00000000 001b")].concat());
+    assert!(ran.bytes.ends_with(&hex("00000006 2a6b9f14 001b")), "{ran:?}");
+    assert!(
+        ran.errors.contains("correlation_id at 0x0004 is 0, but seems to be meant as 711696148"),
+        "{ran:?}"
+    );
 }
 
 /// Asserts that there is no repair, and so no bytes.

@@ -45,7 +45,9 @@ fn bugs_are_named_and_repaired(of_each_bug: usize, list: &str) {
             let hint = found.hint.clone().unwrap_or_default();
             let has_hint = found.hint.is_some();
             let is_named = known.phrases.iter().all(|phrase| hint.contains(phrase));
-            let is_exact = found.repair.as_ref().is_ok_and(|repaired| repaired.bytes == plan.frame(None));
+            let is_exact =
+                found.repair.as_ref().is_ok_and(|repair| repair.repaired.bytes == plan.frame(None));
+            let is_sure = found.repair.as_ref().is_ok_and(|repair| repair.is_sure);
             let mut miss = |what: &str| {
                 println!("{:?} in {:?}: {what}: {hint}\n{}", known.bug, plan.carrier, digits(&frame));
                 misses.push(format!("{:?}: {what}", known.bug));
@@ -62,14 +64,14 @@ fn bugs_are_named_and_repaired(of_each_bug: usize, list: &str) {
             }
             if known.information == Information::Kept {
                 lossless += 1;
-                exact += usize::from(is_exact);
-                other_bytes += usize::from(found.repair.is_ok() && !is_exact);
-                if is_named && !is_exact {
-                    miss(if found.repair.is_ok() { "repaired with other bytes" } else { "several repairs" });
+                exact += usize::from(is_exact && is_sure);
+                other_bytes += usize::from(is_sure && !is_exact);
+                if is_named && !(is_exact && is_sure) {
+                    miss(if is_sure { "repaired with other bytes" } else { "several repairs" });
                 }
             }
-            if let Ok(repaired) = &found.repair {
-                assert!(diagnosis(&plan, &repaired.bytes).is_none(), "{:?}: {hint}", known.bug);
+            if let Ok(repair) = &found.repair {
+                assert!(diagnosis(&plan, &repair.repaired.bytes).is_none(), "{:?}: {hint}", known.bug);
             }
         }
     }
@@ -124,8 +126,8 @@ fn damage_is_not_sealed_with_a_new_checksum() {
         frame[sound.len() - rng.usize(4..11)] ^= rng.u8(1..);
         let Some(found) = diagnosis(&plan, &frame) else { continue };
         damaged += 1;
-        if let Ok(repaired) = found.repair {
-            assert_eq!(digits(&repaired.bytes), digits(&sound), "{:?}", found.hint);
+        if let Ok(repair) = found.repair {
+            assert_eq!(digits(&repair.repaired.bytes), digits(&sound), "{:?}", found.hint);
             restored += 1;
         }
     }

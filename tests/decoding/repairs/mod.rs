@@ -3,11 +3,14 @@
 #[cfg(unix)]
 mod broker;
 mod bugs;
+mod damage;
 mod flag;
+mod groups;
 mod inside;
 mod mistakes;
 mod sender;
 mod sentences;
+mod writer;
 
 use super::list_name;
 use crate::common;
@@ -16,7 +19,7 @@ use std::collections::BTreeMap;
 
 use common::messages::real_messages;
 use common::misses::{assert_known, assert_known_for_default_seed};
-use kdissect::inspect::matching::repair::{Message, Repair, Repairer, Suspect};
+use kdissect::inspect::matching::repair::{Explanation, Message, Repairer, Suspect, WrongSize};
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::encode::sample::smallest;
 use kdissect::protocol::layout::{Catalogue, Flags, Kind};
@@ -140,9 +143,16 @@ fn wrong_sizes_are_named(corpus: bool) {
             let bytes = [&says.to_be_bytes(), &frame[4..]].concat();
             let found = Repairer::new(decoder.catalogue()).frame(&bytes, Frame::split(&bytes).0, message);
             all += 1;
-            match found[..] {
-                [Repair::Size { says: found, should, .. }] => {
-                    assert_eq!((found, should), (says, size), "{message:?}");
+            match &found.explanations[..] {
+                [
+                    only @ Explanation {
+                        size: Some(WrongSize { says: found_size, should }),
+                        version: None,
+                        ..
+                    },
+                ] => {
+                    assert!(found.is_sure && only.repaired.bytes == frame, "{message:?} {says}: {found:?}");
+                    assert_eq!((*found_size, *should), (says, size), "{message:?}");
                     named += 1;
                 }
                 [] => misses.push(format!("{message:?}")),
@@ -156,6 +166,12 @@ fn wrong_sizes_are_named(corpus: bool) {
     assert_known(&list_name("repairs/wrong_sizes", corpus), &misses);
 }
 test_with_and_without_corpus!(wrong_sizes_are_named);
+
+/// Whether a version is the only mistake of an explanation.
+fn names_version(explanations: &[Explanation<'_>], version: i16) -> bool {
+    let singles = explanations.iter().filter(|found| found.is_single());
+    singles.flat_map(|found| &found.version).any(|other| other.versions.contains(&version))
+}
 
 fn other_versions_are_named(corpus: bool) {
     let catalogue = Catalogue::embedded();
@@ -173,9 +189,8 @@ fn other_versions_are_named(corpus: bool) {
                 continue;
             }
             let found = Repairer::new(decoder.catalogue()).frame(&response.bytes, frame, message);
-            let is_named = |repair: &Repair<'_>| matches!(repair, Repair::Version { versions, .. } if versions.contains(&response.version));
             all += 1;
-            if found.iter().any(is_named) {
+            if names_version(&found.explanations, response.version) {
                 named += 1;
             } else {
                 misses.push(format!("v{} as {message:?}", response.version));
@@ -209,7 +224,7 @@ fn nothing_is_said_of_random_bytes() {
         }
         let found =
             Repairer::new(decoder.catalogue()).frame(&bytes, Frame { bytes: &bytes, sized: true }, message);
-        assert!(found.is_empty(), "{message:?} {bytes:02x?}: {found:?}");
+        assert!(found.explanations.is_empty(), "{message:?} {bytes:02x?}: {found:?}");
     }
 }
 
@@ -234,9 +249,9 @@ fn requests_with_another_version_in_their_header_are_named(corpus: bool) {
             }
             let found =
                 Repairer::new(&catalogue).frame(&frame, Frame { bytes: &frame, sized: true }, message);
-            let is_named = |repair: &Repair<'_>| matches!(repair, Repair::Version { versions, .. } if versions.contains(&version));
             all += 1;
-            if found.len() <= 2 && found.iter().any(is_named) {
+            let places = found.explanations.iter().filter(|found| found.version.is_none()).count();
+            if places <= 1 && names_version(&found.explanations, version) {
                 named += 1;
             } else {
                 misses.push(format!("v{version} as {message:?}"));

@@ -1,4 +1,4 @@
-//! An encoder of batches and payloads in which one bug can be switched on. It shares only the codecs with the program.
+//! An encoder of batches and payloads in which bugs can be switched on. It shares only the codecs with the program.
 
 use std::io::Write;
 
@@ -96,8 +96,14 @@ impl Plan {
         }
     }
 
-    /// Its frame, as a sender with this bug writes it.
-    pub fn frame(&self, bug: Option<Bug>) -> Vec<u8> {
+    /// The batches of its first partition, as a broker stores them.
+    pub fn log(&self) -> Vec<u8> {
+        let is_old = matches!(self.carrier, Carrier::Produce(..3) | Carrier::Fetch(..4));
+        Sender { bugs: Vec::new(), plan: self }.entries(&self.partitions[0], is_old)
+    }
+
+    /// Its frame, as a sender with these bugs writes it.
+    pub fn frame(&self, bugs: impl IntoIterator<Item = Bug>) -> Vec<u8> {
         let (direction, key, version) = self.message();
         let first_flexible = match self.carrier {
             Carrier::Produce(_) => 9,
@@ -114,7 +120,7 @@ impl Plan {
             out.bytes.extend(b"\0\x05depot");
         }
         out.tags();
-        let sender = Sender { bug, plan: self };
+        let sender = Sender { bugs: Vec::from_iter(bugs), plan: self };
         match self.carrier {
             Carrier::Produce(_) => sender.produce(version, &mut out),
             Carrier::Fetch(_) | Carrier::Commits(_) => sender.fetch(version, &mut out),
@@ -168,7 +174,7 @@ fn word(rng: &mut Rng) -> String {
     WORDS[rng.usize(..WORDS.len())].to_owned()
 }
 
-fn int(size: usize, number: i64) -> Vec<u8> {
+pub fn int(size: usize, number: i64) -> Vec<u8> {
     number.to_be_bytes()[8 - size..].to_vec()
 }
 
@@ -227,13 +233,18 @@ impl Fields {
 }
 
 struct Sender<'p> {
-    bug: Option<Bug>,
+    bugs: Vec<Bug>,
     plan: &'p Plan,
 }
 
 impl Sender<'_> {
     fn has(&self, bug: Bug) -> bool {
-        self.bug == Some(bug)
+        self.bugs.contains(&bug)
+    }
+
+    /// The first of its bugs that is among some which exclude each other.
+    fn one_of(&self, rivals: &[Bug]) -> Option<Bug> {
+        self.bugs.iter().copied().find(|bug| rivals.contains(bug))
     }
 
     fn produce(&self, version: i16, out: &mut Fields) {
@@ -321,7 +332,7 @@ impl Sender<'_> {
     }
 
     fn begin_payload(&self, version: i16) -> Fields {
-        let bytes = match self.bug {
+        let bytes = match self.one_of(&[Bug::VersionMissing, Bug::VersionInt32]) {
             Some(Bug::VersionMissing) => Vec::new(),
             Some(Bug::VersionInt32) => int(4, version.into()),
             _ => int(2, version.into()),
@@ -388,7 +399,7 @@ impl Sender<'_> {
             }
             bytes
         };
-        let codec = match self.bug {
+        let codec = match self.one_of(&[Bug::CodecNotInAttributes, Bug::OtherCodecInAttributes]) {
             Some(Bug::CodecNotInAttributes) => 0,
             Some(Bug::OtherCodecInAttributes) => self.plan.codec.unwrap().number() % 4 + 1,
             _ => self.plan.codec.map_or(0, Codec::number),
@@ -407,7 +418,7 @@ impl Sender<'_> {
             covered.extend(fixed(4, sequence));
         }
         let mut plain = Vec::new();
-        match self.bug {
+        match self.one_of(&[Bug::CountVarint, Bug::CountInt16, Bug::CountUnset, Bug::CountCompressed]) {
             Some(Bug::CountVarint) => covered.extend(zigzag(count)),
             Some(Bug::CountInt16) => covered.extend(int(2, count)),
             Some(Bug::CountUnset) => covered.extend(int(4, 0)),
@@ -423,7 +434,13 @@ impl Sender<'_> {
         counted.extend(if self.has(Bug::CrcBeforeMagic) { [crc, vec![2]] } else { [vec![2], crc] }.concat());
         counted.extend(covered);
         let length = counted.len() as i64;
-        let length = match self.bug {
+        let length = match self.one_of(&[
+            Bug::BatchLengthOfWholeBatch,
+            Bug::BatchLengthAfterCrc,
+            Bug::BatchLengthIsCount,
+            Bug::BatchLengthUnset,
+            Bug::BatchLengthInt64,
+        ]) {
             Some(Bug::BatchLengthOfWholeBatch) => int(4, length + 12),
             Some(Bug::BatchLengthAfterCrc) => int(4, length - 9),
             Some(Bug::BatchLengthIsCount) => int(4, count),
@@ -453,17 +470,17 @@ impl Sender<'_> {
 
     fn record(&self, batch: &Batch, index: usize) -> Vec<u8> {
         let record = &batch.records[index];
-        let mut body = match self.bug {
+        let mut body = match self.one_of(&[Bug::RecordAttributesMissing, Bug::RecordAttributesInt16]) {
             Some(Bug::RecordAttributesMissing) => Vec::new(),
             Some(Bug::RecordAttributesInt16) => vec![0, 0],
             _ => vec![0],
         };
-        body.extend(match self.bug {
+        body.extend(match self.one_of(&[Bug::TimestampDeltaInt64, Bug::AbsoluteTimestamp]) {
             Some(Bug::TimestampDeltaInt64) => int(8, record.timestamp_delta),
             Some(Bug::AbsoluteTimestamp) => zigzag(batch.base_timestamp + record.timestamp_delta),
             _ => self.varint(record.timestamp_delta),
         });
-        body.extend(match self.bug {
+        body.extend(match self.one_of(&[Bug::OffsetDeltaInt32, Bug::OffsetDeltaMissing]) {
             Some(Bug::OffsetDeltaInt32) => int(4, index as i64),
             Some(Bug::OffsetDeltaMissing) => Vec::new(),
             _ => self.varint(index as i64),
@@ -477,14 +494,22 @@ impl Sender<'_> {
         }
         let headers_at = body.len();
         let count = record.headers.len() as i64;
-        body.extend(match self.bug {
-            Some(Bug::HeaderCountInt32) => int(4, count),
-            Some(Bug::HeaderCountCompact) => unsigned(count + 1),
-            Some(Bug::HeaderCountMissing) => Vec::new(),
-            Some(Bug::HeaderCountOnlyIfAny) if count == 0 => Vec::new(),
-            Some(Bug::NullForNoHeaders) if count == 0 => zigzag(-1),
-            _ => self.varint(count),
-        });
+        body.extend(
+            match self.one_of(&[
+                Bug::HeaderCountInt32,
+                Bug::HeaderCountCompact,
+                Bug::HeaderCountMissing,
+                Bug::HeaderCountOnlyIfAny,
+                Bug::NullForNoHeaders,
+            ]) {
+                Some(Bug::HeaderCountInt32) => int(4, count),
+                Some(Bug::HeaderCountCompact) => unsigned(count + 1),
+                Some(Bug::HeaderCountMissing) => Vec::new(),
+                Some(Bug::HeaderCountOnlyIfAny) if count == 0 => Vec::new(),
+                Some(Bug::NullForNoHeaders) if count == 0 => zigzag(-1),
+                _ => self.varint(count),
+            },
+        );
         for (key, value) in &record.headers {
             if self.has(Bug::HeaderKeyInt16) {
                 body.extend([&int(2, key.len() as i64), key.as_bytes()].concat());
@@ -494,7 +519,13 @@ impl Sender<'_> {
             body.extend(self.record_bytes(Some(value.as_bytes()), true));
         }
         let length = body.len() as i64;
-        let length = match self.bug {
+        let length = match self.one_of(&[
+            Bug::RecordLengthUnsigned,
+            Bug::RecordLengthInt32,
+            Bug::RecordLengthMissing,
+            Bug::RecordLengthWithItself,
+            Bug::RecordLengthWithoutHeaders,
+        ]) {
             Some(Bug::RecordLengthUnsigned) => unsigned(length),
             Some(Bug::RecordLengthInt32) => int(4, length),
             Some(Bug::RecordLengthMissing) => Vec::new(),
@@ -508,7 +539,13 @@ impl Sender<'_> {
     fn record_bytes(&self, content: Option<&[u8]>, is_of_header: bool) -> Vec<u8> {
         let length = length_of(content);
         let text = content.and_then(|content| str::from_utf8(content).ok());
-        let prefix = match self.bug {
+        let prefix = match self.one_of(&[
+            Bug::LengthsCompact,
+            Bug::LengthsInt32,
+            Bug::KeyAndValueInt32,
+            Bug::NullAsInt32,
+            Bug::LengthsInCharacters,
+        ]) {
             Some(Bug::LengthsCompact) => unsigned(length + 1),
             Some(Bug::LengthsInt32) => int(4, length),
             Some(Bug::KeyAndValueInt32) if !is_of_header => int(4, length),

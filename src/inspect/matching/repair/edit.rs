@@ -14,6 +14,8 @@ pub enum Change<'l> {
     Twice,
     /// It wrote this many other bytes first.
     Stray(usize),
+    /// It first wrote this many bytes that end with a second size field: none else, or the header.
+    FramedTwice(usize),
     /// It wrote a string first, whose length has this encoding.
     StrayText(Encoding),
     /// It wrote a zero for tagged fields at the end of a structure that has none, or has them already.
@@ -38,7 +40,10 @@ pub enum Change<'l> {
     Off(i64),
     /// It left out a length, count or version with this value, or the marker of a nullable structure.
     NoLength(i64),
-    /// It wrote elements up to the end of what is around them, without their count.
+    /// It stated another count, or none. These become `Off` and `NoLength` when the array ends.
+    AnyCount,
+    NoCount,
+    /// It left out a count or length, and the content ends with its structure or with what is around it.
     Uncounted,
     /// It counted the bytes of the elements.
     CountInBytes,
@@ -48,7 +53,7 @@ pub enum Change<'l> {
     Null(&'static [u8]),
     /// It wrote another number than the other bytes call for, such as a length that is not that of its content.
     Miscalculated,
-    /// It stated another version or magic than this one, whose fields it wrote.
+    /// It stated another number than this one: the version or magic whose fields it wrote, or the id of the request.
     Meant(i64),
     /// It did not subtract the base value of the batch from that of a record.
     Absolute,
@@ -81,13 +86,38 @@ impl Change<'_> {
         use Change::*;
         matches!(
             self,
-            Twice | Stray(_) | StrayText(_) | ExtraTags | Foreign(_) | Early(_) | Late(_) | Compressed
+            Twice
+                | Stray(_)
+                | FramedTwice(_)
+                | StrayText(_)
+                | ExtraTags
+                | Foreign(_)
+                | Early(_)
+                | Late(_)
+                | Compressed
         )
     }
 
     /// Whether it is about the encoding of a number.
     pub fn is_encoding(&self) -> bool {
         matches!(self, Change::Encoded(_) | Change::NotCompact | Change::LittleEndian)
+    }
+
+    /// Whether both have the same effect.
+    pub fn is_same(&self, other: &Change<'_>) -> bool {
+        use Change::*;
+        match (self, other) {
+            (Stray(one), Stray(other)) | (BareText(one), BareText(other)) => one == other,
+            (Encoded(one), Encoded(other)) | (Text(one), Text(other)) => one == other,
+            (Off(one), Off(other)) | (Meant(one), Meant(other)) => one == other,
+            (Foreign(one), Foreign(other)) | (Early(one), Early(other)) | (Late(one), Late(other)) => {
+                one.id() == other.id()
+            }
+            (Null(one), Null(other)) => one == other,
+            (Packed(one), Packed(other)) => one == other,
+            (NoLength(_), NoCount) | (NoCount, NoLength(_)) => true,
+            (one, other) => std::mem::discriminant(one) == std::mem::discriminant(other),
+        }
     }
 }
 
@@ -99,8 +129,6 @@ pub enum Reach {
     Once,
     /// The same field of all later elements.
     Field,
-    /// That, and the next fields of its structure up to this one.
-    Through(u16),
     /// The same part of all later structures, but not of the message itself.
     Nested,
     /// All later values of the same type.
@@ -116,20 +144,19 @@ pub enum Reach {
 }
 
 impl Reach {
-    /// The reaches that extend to other fields.
-    pub const WIDE: [Reach; 6] =
-        [Reach::Nested, Reach::Type, Reach::Lengths, Reach::Encoding, Reach::Numbers, Reach::Everything];
+    /// All reaches, the narrowest first.
+    pub const ALL: [Reach; 8] = {
+        use Reach::*;
+        [Once, Field, Nested, Type, Lengths, Encoding, Numbers, Everything]
+    };
 
-    /// Whether a change that begins at `first` extends to a site.
+    /// Whether a change that begins at `first` extends to a later site.
     pub fn covers(self, first: &Site<'_>, site: &Site<'_>) -> bool {
         match self {
-            Reach::Once | Reach::Field => site.id() == first.id(),
+            Reach::Once => false,
+            Reach::Field => site.id() == first.id(),
             Reach::Everything => true,
             _ if site.code != first.code => false,
-            Reach::Through(last) => {
-                let is_sibling = std::ptr::eq(site.layout, first.layout) && site.depth == first.depth;
-                is_sibling && site.step().is_some() && (first.field..=last).contains(&site.field)
-            }
             Reach::Nested => site.field != 0 && is_same_type(first, site),
             Reach::Type => is_same_type(first, site),
             Reach::Lengths => site.has_length(),
@@ -150,43 +177,99 @@ fn is_same_type(one: &Site<'_>, other: &Site<'_>) -> bool {
     }
 }
 
+/// The reaches that an edit can still have, each with its additional cost.
+///
+/// A walk does not have to choose among them until it comes to a site that only some of them cover.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Reaches([Option<i8>; Reach::ALL.len()]);
+
+impl Reaches {
+    pub fn only(reach: Reach) -> Reaches {
+        Reaches::of(|other| (other == reach).then_some(0))
+    }
+
+    pub fn of(cost: impl Fn(Reach) -> Option<i32>) -> Reaches {
+        Reaches(Reach::ALL.map(|reach| cost(reach).and_then(|cost| i8::try_from(cost).ok())))
+    }
+
+    fn cost(self, reach: Reach) -> Option<i32> {
+        self.0[reach as usize].map(i32::from)
+    }
+
+    /// The cheapest with its cost, and of equal ones the narrowest.
+    pub fn cheapest(self) -> Option<(Reach, i32)> {
+        let costs = Reach::ALL.into_iter().filter_map(|reach| Some((reach, self.cost(reach)?)));
+        costs.min_by_key(|(_, cost)| *cost)
+    }
+
+    /// Those for which a condition holds.
+    pub fn with(self, is_kept: impl Fn(Reach) -> bool) -> Reaches {
+        Reaches::of(|reach| self.cost(reach).filter(|_| is_kept(reach)))
+    }
+
+    pub fn any(self, is_wanted: impl Fn(Reach) -> bool) -> bool {
+        Reach::ALL.into_iter().any(|reach| self.cost(reach).is_some() && is_wanted(reach))
+    }
+}
+
+/// The relation of an edit to the earlier ones of its walk.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Kinship {
+    /// It is a mistake of its own.
+    New,
+    /// It is the mistake of the edit with this index, at a place that its reach does not cover.
+    Repeats(usize),
+    /// It leaves out the field after a missing one.
+    WidensGap,
+}
+
 /// A change, and where it applies.
 #[derive(Clone, Copy, Debug)]
 pub struct Edit<'l> {
     pub change: Change<'l>,
+    /// The cheapest of `reaches`.
     pub reach: Reach,
+    pub reaches: Reaches,
     /// The site of the first occurrence.
     pub site: Site<'l>,
     /// The place of the first occurrence.
     pub place: Place,
-    /// The evidence against it, in quarters of a bit.
+    /// The number of sites that its walk has read before that.
+    pub visits: usize,
+    /// The evidence against it and its reach, in quarters of a bit.
     pub cost: i32,
+    pub kinship: Kinship,
 }
 
-impl Edit<'_> {
-    /// Whether the edit applies to a site, after it has been applied `uses` times.
-    pub fn applies_to(&self, site: &Site<'_>, uses: usize) -> bool {
-        if self.reach == Reach::Once && uses > 0 || !self.reach.covers(&self.site, site) {
+impl<'l> Edit<'l> {
+    /// An edit that no walk has chosen, for a value that follows from others.
+    pub fn implied(change: Change<'l>, site: Site<'l>, place: Place) -> Edit<'l> {
+        let reach = Reach::Field;
+        let reaches = Reaches::only(reach);
+        Edit { change, reach, reaches, site, place, visits: 0, cost: 0, kinship: Kinship::New }
+    }
+
+    /// The same with only some of its reaches, unless these are none.
+    pub fn narrowed(&self, reaches: Reaches) -> Option<Edit<'l>> {
+        let (_, before) = self.reaches.cheapest()?;
+        let (reach, after) = reaches.cheapest()?;
+        Some(Edit { reach, reaches, cost: self.cost - before + after, ..*self })
+    }
+
+    /// Whether the edit would change a site if it had some reach. `visits` is the number of sites before that one.
+    pub fn applies_to(&self, site: &Site<'_>, visits: usize, reach: Reach) -> bool {
+        let is_covered =
+            if visits == self.visits { site.id() == self.site.id() } else { reach.covers(&self.site, site) };
+        is_covered && (!self.change.is_encoding() || self.change.encoding(site) != site.encoding())
+    }
+
+    /// Whether a change at a site would be this mistake again.
+    pub fn is_repeated_by(&self, change: &Change<'_>, site: &Site<'_>) -> bool {
+        if !self.change.is_same(change) || self.site.code != site.code {
             return false;
         }
-        !self.change.is_encoding() || self.change.encoding(site) != site.encoding()
-    }
-
-    /// Whether it can be a habit of the sender that shows in further fields as well.
-    pub fn is_habit(&self) -> bool {
-        let is_about_tags = match self.change {
-            Change::Missing => matches!(self.site.kind, SiteKind::TagCount),
-            change => matches!(change, Change::ExtraTags),
-        };
-        self.reach != Reach::Once && (is_about_tags || self.change.is_encoding() && self.site.has_length())
-    }
-
-    /// Whether it is the habit of another edit at a further field. Both are then one mistake.
-    pub fn repeats(&self, other: &Edit<'_>) -> bool {
-        let is_same_change = match (self.change, other.change) {
-            (Change::Encoded(one), Change::Encoded(other)) => one == other,
-            (one, other) => std::mem::discriminant(&one) == std::mem::discriminant(&other),
-        };
-        is_same_change && self.is_habit() && other.is_habit() && self.site.code == other.site.code
+        let are_tags = matches!((self.site.kind, site.kind), (SiteKind::TagCount, SiteKind::TagCount));
+        let are_lengths = change.is_encoding() && self.site.has_length() && site.has_length();
+        self.site.id() == site.id() || are_tags || are_lengths || matches!(change, Change::ExtraTags)
     }
 }

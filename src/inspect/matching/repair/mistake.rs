@@ -1,13 +1,15 @@
 //! What an alignment says about a message, in the terms that a hint needs.
 
-use super::edit::Edit;
+use super::edit::{Edit, Kinship};
 use super::formats::Duty;
-use super::proof::Repaired;
+use super::repaired::Repaired;
 use super::site::Site;
-use super::values::{Value, is_text};
+use super::size::WrongSize;
+use super::values::is_text;
 use super::walk::Visit;
 use crate::protocol::codec::record_batch::LOG_OVERHEAD;
 use crate::protocol::decode::text_has_secret;
+use crate::protocol::encode::convert::Losses;
 use crate::protocol::layout::compiled::Op;
 
 /// A longer text is not shown as the consequence of a mistake.
@@ -16,12 +18,44 @@ const MAX_TEXT: usize = 80;
 /// The mistakes that explain a message.
 #[derive(Clone, Debug)]
 pub struct Explanation<'l> {
-    /// They are in the order of their bytes.
+    /// The size field, if it does not count the bytes that were written.
+    pub size: Option<WrongSize>,
+    /// The version whose layout was written, if it is another one.
+    pub version: Option<OtherVersion>,
+    /// The deviations from that layout, in the order of their bytes.
     pub(crate) mistakes: Vec<Mistake<'l>>,
     /// A value that is read correctly once they are corrected. There is none if it could be a secret.
     pub(crate) consequence: Option<Consequence<'l>>,
     /// The message without them.
     pub repaired: Repaired,
+}
+
+impl Explanation<'_> {
+    /// The number of its mistakes besides the size field. Fields that are missing in a row are one.
+    pub fn count(&self) -> usize {
+        let mistakes = self.mistakes.iter().filter(|mistake| mistake.edit.kinship != Kinship::WidensGap);
+        mistakes.count() + usize::from(self.version.is_some())
+    }
+
+    /// Whether that is at most one.
+    pub fn is_single(&self) -> bool {
+        self.count() <= 1
+    }
+
+    /// Whether another one blames the same places.
+    pub(super) fn has_places_of(&self, other: &Explanation<'_>) -> bool {
+        let place = |mistake: &Mistake<'_>| mistake.edit.place;
+        self.version == other.version && self.mistakes.iter().map(place).eq(other.mistakes.iter().map(place))
+    }
+}
+
+/// The layout of another version than the one that a message should have.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct OtherVersion {
+    /// The versions that have this layout.
+    pub versions: Vec<i16>,
+    /// The fields that the repair adds and drops. There are none if it corrects the version in the header instead.
+    pub(crate) losses: Losses,
 }
 
 /// A change that made a difference.
@@ -31,6 +65,8 @@ pub struct Mistake<'l> {
     pub edit: Edit<'l>,
     /// The number of differences.
     pub places: usize,
+    /// Whether some of them are in another field than the first.
+    pub is_in_other_fields: bool,
     /// The number at the first of them, as the layout reads it, and the right one.
     pub stated: Option<i64>,
     pub meant: Option<i64>,
@@ -108,20 +144,21 @@ pub enum Shown {
 }
 
 impl<'l> Consequence<'l> {
-    /// The value of a visit, if it would show a reader that the bytes make sense.
-    pub(super) fn of(visit: &Visit<'l, '_>) -> Option<Consequence<'l>> {
+    /// The value of a visit, if it would show a reader that the bytes make sense. `meant` is its number in the repaired
+    /// message.
+    pub(super) fn of(visit: &Visit<'l, '_>, meant: Option<i64>) -> Option<Consequence<'l>> {
         let Visit { site, read, .. } = *visit;
         let is_text_field = site.op()? == Op::String || matches!(site.duty, Some(Duty::Key | Duty::Value));
-        let value = match (site.op()?, read.value) {
+        let value = match (site.op()?, meant) {
             _ if is_text_field && (1..=MAX_TEXT).contains(&read.content.len()) && is_text(read.content) => {
                 Shown::Text(
                     str::from_utf8(read.content).ok().filter(|text| !text_has_secret(text))?.to_owned(),
                 )
             }
             _ if site.is_in_entry() => return None,
-            (Op::Bool, _) => return None,
-            (_, Value::Number(number)) => Shown::Number(number),
-            (Op::Array, Value::Length(count)) => Shown::Count(count),
+            (Op::Bool | Op::String | Op::Bytes | Op::Records, _) => return None,
+            (Op::Array, Some(count)) => Shown::Count(count),
+            (_, Some(number)) => Shown::Number(number),
             _ => return None,
         };
         Some(Consequence { site, value })

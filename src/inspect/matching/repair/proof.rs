@@ -1,14 +1,21 @@
 //! The proof of a repair: its bytes exist, and the ordinary decoder finds them sound. rustc tests its suggestions in the
 //! same way, by applying them.
 
-use super::mistake::Explanation;
-use super::rewrite::{Mark, Output, Rewritten};
-use super::walk::{Root, Subject};
-use crate::protocol::decode::{Decoder, Frame, Heading};
-use crate::protocol::layout::{Kind, Node};
+use super::beam::Alignment;
+use super::conversion::{alike_versions, converted};
+use super::mistake::{Explanation, OtherVersion};
+use super::repaired::Repaired;
+use super::rewrite::{Dropped, Rewritten, rewrite};
+use super::size::WrongSize;
+use crate::protocol::codec::record_batch::{LOG_OVERHEAD, entry_start};
+use crate::protocol::decode::Decoder;
+use crate::protocol::encode::convert::Losses;
+use crate::protocol::layout::Node;
 use crate::protocol::schema::conformance::Rule;
-use crate::protocol::schema::{Direction, MessageKind};
-use crate::protocol::tree::{Correction, DiagnosticKind, ReadAs, Tree};
+use crate::protocol::tree::Tree;
+
+/// The work of writing a site, in steps of the search.
+const REWRITE_WORK: usize = 4;
 
 /// Whether a rule is one for batches that a wrong encoding breaks, or a number that follows from the records.
 pub(crate) fn is_of_encoding(rule: &Rule) -> bool {
@@ -35,165 +42,54 @@ pub fn is_flawed(tree: &Tree) -> bool {
     is_unreadable(tree) || tree.violations().any(|(_, found)| is_of_encoding(found.rule))
 }
 
-fn is_unreadable(tree: &Tree) -> bool {
+pub(super) fn is_unreadable(tree: &Tree) -> bool {
     !tree.is_sound() || !tree.payload_misfits().is_empty()
 }
 
-/// A message as its sender meant it.
-#[derive(Clone, Debug)]
-pub struct Repaired {
-    /// Its bytes.
-    pub bytes: Vec<u8>,
-    /// The number of bytes of the input that they replace.
-    pub replaces: usize,
-    /// Whether they begin with a size field.
-    pub is_sized: bool,
-    marks: Vec<Mark>,
-    read_as: ReadAs,
+/// An explanation with a proof.
+pub(super) struct Proven<'l> {
+    pub explanation: Explanation<'l>,
+    /// These three are those of its alignment.
+    pub evidence: i64,
+    pub cost: i32,
+    pub surprise: i64,
+    /// Whether a checksum is valid for the corrected bytes alone.
+    pub is_confirmed: bool,
+    pub dropped: Dropped,
 }
 
-impl Repaired {
-    fn new(subject: Subject<'_, '_>, output: Output) -> Repaired {
-        let read_as = match subject.root {
-            Root::Payload(payload) => ReadAs::Payload(payload.clone()),
-            Root::Message { header, body, .. } => {
-                let asked = (body.api_key.unwrap_or_default(), body.version);
-                match (header, body.kind) {
-                    (Some(_), MessageKind::Request) => ReadAs::Request,
-                    (Some(_), _) => ReadAs::Response { asked, enveloped: None },
-                    (None, MessageKind::Request) => ReadAs::Body(Direction::Request, asked.0, asked.1),
-                    (None, _) => ReadAs::Body(Direction::Response, asked.0, asked.1),
-                }
-            }
-        };
-        let is_sized = subject.size.is_some() && subject.body().is_some();
-        Repaired {
-            bytes: output.bytes,
-            replaces: subject.bytes.len(),
-            is_sized,
-            marks: output.marks,
-            read_as,
-        }
-    }
-
-    /// The repair of a frame that is sound, but lacks its size field.
-    pub fn of_unsized(bytes: &[u8], tree: &Tree) -> Repaired {
-        let read_as = tree.read_as.clone();
-        Repaired { bytes: bytes.to_vec(), replaces: bytes.len(), is_sized: false, marks: Vec::new(), read_as }
-            .with_size()
-    }
-
-    /// The same with a size field.
-    pub fn with_size(self) -> Repaired {
-        let size = (self.bytes.len() as u32).to_be_bytes();
-        let correction = Correction::Replaced { written: Box::default(), meant: size.into() };
-        let mut output =
-            Output { bytes: size.to_vec(), marks: vec![Mark { at: 0, unpacked: None, correction }] };
-        output.append(Output { bytes: self.bytes, marks: self.marks });
-        Repaired { bytes: output.bytes, marks: output.marks, is_sized: true, ..self }
-    }
-
-    /// Its frame.
-    pub fn frame(&self) -> Frame<'_> {
-        Frame { bytes: &self.bytes, sized: self.is_sized }
-    }
-
-    /// Whether a field that was left out has got its default, which the sender may not have meant.
-    pub fn has_defaults(&self) -> bool {
-        self.marks.iter().any(|mark| matches!(mark.correction, Correction::Defaulted { .. }))
-    }
-
-    fn decode(&self, decoder: &mut Decoder<'_>, tree: &mut Tree) -> Heading {
-        decoder.decode_as(self.frame(), &self.read_as, tree)
-    }
-
-    /// Decodes it into `tree`, with a note at each field that was changed. `faulty` is the tree of the bytes as they
-    /// were given. Unless `shows_secrets`, what may be a secret there stays hidden.
-    pub fn show(
-        &self,
-        decoder: &mut Decoder<'_>,
-        faulty: &Tree,
-        shows_secrets: bool,
-        tree: &mut Tree,
-    ) -> Heading {
-        let heading = self.decode(decoder, tree);
-        let first_secret = faulty.nodes.iter().find(|node| node.is_secret());
-        if let Some(secret) = first_secret {
-            // The repair reads the bytes as other fields, and may have moved a part of a secret into any of them.
-            if faulty.root_layout().is_none_or(|layout| layout.is_sensitive) || faulty.sensitive_records > 0 {
-                let first_change = self.marks.iter().map(|mark| mark.at).filter(|at| *at > 0).min();
-                let start = first_change.unwrap_or(usize::MAX).min(secret.start() as usize);
-                let start = if secret.is_in_frame() { start } else { first_change.unwrap_or(0) };
-                tree.conceal_ranges(std::slice::from_ref(&(start..self.bytes.len())));
-            }
-            tree.conceal_named(&self.bytes);
-        }
-        let hides_bytes =
-            !shows_secrets && (first_secret.is_some() || tree.nodes.iter().any(Node::is_secret));
-        let fields = Fields::of(tree);
-        let mut notes = Vec::new();
-        for mark in &self.marks {
-            let correction =
-                if hides_bytes { mark.correction.without_bytes() } else { mark.correction.clone() };
-            if let Some(index) = fields.find(mark) {
-                notes.push(tree.about(index, DiagnosticKind::Repaired(Box::new(correction))));
-            }
-        }
-        tree.insert(notes);
-        heading
-    }
-}
-
-/// The nodes of a tree that have bytes of their own, in the order of their offsets.
-struct Fields<'t> {
-    tree: &'t Tree,
-    leaves: Vec<usize>,
-}
-
-impl<'t> Fields<'t> {
-    fn of(tree: &'t Tree) -> Fields<'t> {
-        // The parts of snappy's framing do not stand for the data.
-        let mut leaves = Vec::new();
-        let mut parts_end = 0;
-        for (index, node) in tree.nodes.iter().enumerate() {
-            let is_part = index < parts_end && node.is_in_frame();
-            if tree.buffer_of(index).is_some() {
-                parts_end = tree.end(index);
-                leaves.push(index);
-            } else if !is_part && node.kind() != Kind::Diagnostic && tree.is_leaf(index) {
-                leaves.push(index);
-            }
-        }
-        leaves.sort_by_key(|index| tree.nodes[*index].start());
-        Fields { tree, leaves }
-    }
-
-    /// The last field that begins at or before an offset.
-    fn at(&self, offset: usize) -> Option<usize> {
-        let next = self.leaves.partition_point(|index| self.tree.nodes[*index].start() as usize <= offset);
-        self.leaves.get(next.checked_sub(1)?).copied()
-    }
-
-    fn find(&self, mark: &Mark) -> Option<usize> {
-        let outer = self.at(mark.at)?;
-        match (mark.unpacked, self.tree.buffer_of(outer)) {
-            (Some(offset), Some(buffer)) => self.at(buffer.start as usize + offset),
-            _ => Some(outer),
-        }
-    }
-}
-
-/// Returns the explanation of rewritten bytes if the decoder finds all of them sound. Adds the number of its nodes to
-/// `work`.
+/// Returns the explanation of an alignment if the decoder finds all of its corrected bytes sound. Adds to `work`.
+///
+/// A message in another version is converted. But if that `is_only_version` in which a request fits, its header gets
+/// this version instead, which loses nothing.
 pub(super) fn prove<'l>(
-    subject: Subject<'l, '_>,
-    rewritten: Rewritten<'l>,
+    alignment: &Alignment<'l, '_>,
+    is_only_version: bool,
     work: &mut usize,
-) -> Option<Explanation<'l>> {
-    let Rewritten { output, mistakes, mut consequence, .. } = rewritten;
-    let repaired = Repaired::new(subject, output);
+) -> Option<Proven<'l>> {
+    let subject = alignment.subject;
+    let (rewritten, sites) = rewrite(alignment);
+    *work += sites * REWRITE_WORK + subject.bytes.len() / 16;
+    let Rewritten { output, mistakes, mut consequence, is_confirmed, dropped } = rewritten.ok()?;
     let mut decoder = Decoder::for_judging(subject.memo.catalogue);
     decoder.topic = subject.memo.topic;
+    let mut repaired = Repaired::new(subject, output);
+    let mut version = None;
+    if subject.is_other_version() {
+        let versions = alike_versions(subject);
+        let mut losses = Losses::default();
+        if !(subject.states_version() && is_only_version && versions.len() == 1 && mistakes.is_empty()) {
+            (repaired, losses) = converted(subject, &repaired, &mut decoder)?;
+        }
+        version = Some(OtherVersion { versions, losses });
+        consequence = None;
+    }
+    let size = WrongSize::of(&subject);
+    if size.is_none() && version.is_none() && mistakes.is_empty()
+        || subject.memo.is_stored && !have_ascending_offsets(&repaired.bytes)
+    {
+        return None;
+    }
     let mut tree = Tree::new();
     repaired.decode(&mut decoder, &mut tree);
     loop {
@@ -206,7 +102,30 @@ pub(super) fn prove<'l>(
             consequence = None;
         }
         if !decoder.next_section(repaired.frame(), &mut tree) {
-            return Some(Explanation { mistakes, consequence, repaired });
+            break;
         }
     }
+    Some(Proven {
+        explanation: Explanation { size, version, mistakes, consequence, repaired },
+        evidence: alignment.evidence,
+        cost: alignment.cost,
+        surprise: alignment.surprise,
+        is_confirmed,
+        dropped,
+    })
+}
+
+/// Whether each entry of a log has a higher offset than the one before. No checksum covers them, so this is all that
+/// shows damage there.
+fn have_ascending_offsets(mut entries: &[u8]) -> bool {
+    let mut last = -1;
+    while let Ok((_, (offset, length))) = entry_start(entries) {
+        if offset <= last {
+            return false;
+        }
+        last = offset;
+        let size = LOG_OVERHEAD.saturating_add(usize::try_from(length).unwrap_or(usize::MAX));
+        entries = entries.get(size..).unwrap_or_default();
+    }
+    true
 }

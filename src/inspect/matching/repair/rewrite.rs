@@ -5,13 +5,14 @@
 
 use std::iter::Peekable;
 
-use super::edit::{Change, Edit, Reach};
+use super::beam::Alignment;
+use super::edit::{Change, Edit, Kinship};
 use super::formats::Duty;
 use super::mistake::{Consequence, Miscount, Mistake};
-use super::search::Alignment;
 use super::site::{Code, Encoding, Site, SiteKind};
 use super::values::{Read, Value};
-use super::walk::{BatchSums, Packed, Seal, Visit, Walk};
+use super::walk::{BatchSums, Packed, Prelude, Progress, Replay, Seal, Visit, Walk};
+use crate::protocol::codec::record_batch::CONTROL_FLAG_MASK;
 use crate::protocol::compression::{Compression, Packing};
 use crate::protocol::decode::records::is_miscalculated;
 use crate::protocol::encode::message::encode_value;
@@ -46,6 +47,15 @@ pub struct Rewritten<'l> {
     pub consequence: Option<Consequence<'l>>,
     /// Whether a checksum is not valid for the bytes as they were written, but for the corrected ones.
     pub is_confirmed: bool,
+    pub dropped: Dropped,
+}
+
+/// The greatest numbers of bytes in a row that belong to no field and are left out.
+#[derive(Clone, Copy, Default)]
+pub struct Dropped {
+    pub zeros: usize,
+    /// Of those that are not all zero.
+    pub others: usize,
 }
 
 /// Data is lost or changed, and no mistake in its encoding explains that. New counts and checksums would hide it.
@@ -57,7 +67,7 @@ pub fn rewrite<'l>(alignment: &Alignment<'l, '_>) -> (Result<Rewritten<'l>, Dama
     let walk = Walk::new(subject);
     let mut content = Output { bytes: subject.bytes[subject.start..walk.at].to_vec(), marks: Vec::new() };
     let mut writer = Writer {
-        visits: Replay { walk, edits: &alignment.edits }.peekable(),
+        visits: Visits(Replay { walk, edits: &alignment.edits }).peekable(),
         edits: &alignment.edits,
         count: 0,
         tallies: Vec::new(),
@@ -65,6 +75,9 @@ pub fn rewrite<'l>(alignment: &Alignment<'l, '_>) -> (Result<Rewritten<'l>, Dama
         since_edit: None,
         is_sensitive: false,
         is_confirmed: false,
+        dropped: Dropped::default(),
+        is_stored: subject.memo.is_stored,
+        is_used: vec![false; alignment.edits.len()],
     };
     let Ok(pieces) = writer.pieces(0) else { return (Err(Damaged), writer.count) };
     content.append(writer.join(pieces));
@@ -78,18 +91,22 @@ pub fn rewrite<'l>(alignment: &Alignment<'l, '_>) -> (Result<Rewritten<'l>, Dama
     }
     output.append(content);
     writer.tallies.sort_by_key(|tally| tally.first);
-    let consequence = writer.nearby.into_iter().min_by_key(Consequence::rank);
+    if writer.is_sensitive || writer.since_edit.is_some_and(|(edit, _)| !writer.is_used[edit]) {
+        writer.nearby.clear();
+    }
+    let consequence = writer.nearby.into_iter().min_by_key(|(number, found)| (found.rank(), *number));
     let rewritten = Rewritten {
         output,
         mistakes: writer.tallies.into_iter().map(|tally| tally.mistake).collect(),
-        consequence: if writer.is_sensitive { None } else { consequence },
+        consequence: consequence.map(|(_, found)| found),
         is_confirmed: writer.is_confirmed,
+        dropped: writer.dropped,
     };
     (Ok(rewritten), writer.count)
 }
 
 impl Output {
-    fn mark(&mut self, at: usize, correction: Correction) {
+    pub fn mark(&mut self, at: usize, correction: Correction) {
         self.marks.push(Mark { at, unpacked: None, correction });
     }
 
@@ -114,30 +131,27 @@ impl Output {
     }
 }
 
-/// The visits of a walk that takes up each edit at its place.
-struct Replay<'a, 'l, 'b> {
-    walk: Walk<'l, 'b>,
-    edits: &'a [Edit<'l>],
-}
+/// The values of a walk, each with what came before it.
+struct Visits<'a, 'l, 'b>(Replay<'a, 'l, 'b>);
 
-impl<'l, 'b> Iterator for Replay<'_, 'l, 'b> {
-    type Item = Visit<'l, 'b>;
+impl<'l, 'b> Iterator for Visits<'_, 'l, 'b> {
+    type Item = (Vec<Prelude<'b>>, Visit<'l, 'b>);
 
-    fn next(&mut self) -> Option<Visit<'l, 'b>> {
-        let site = self.walk.site()?;
-        if let Some(edit) = self.edits.get(self.walk.edit_count())
-            && edit.place == self.walk.place()
-            && edit.site.id() == site.id()
-        {
-            self.walk = self.walk.with(*edit);
+    fn next(&mut self) -> Option<Self::Item> {
+        let mut before = Vec::new();
+        loop {
+            match self.0.next()? {
+                Progress::Prelude(prelude) => before.push(prelude),
+                Progress::Visit(visit) => return Some((before, visit)),
+            }
         }
-        self.walk.step().ok()?
     }
 }
 
 /// A value as it should be.
 struct Piece<'l, 'b> {
     visit: Visit<'l, 'b>,
+    before: Vec<Prelude<'b>>,
     /// The number of visits before it.
     number: usize,
     /// Its own bytes: a number, or what comes before its content.
@@ -197,16 +211,21 @@ struct Tally<'l> {
 }
 
 struct Writer<'a, 'l, 'b> {
-    visits: Peekable<Replay<'a, 'l, 'b>>,
+    visits: Peekable<Visits<'a, 'l, 'b>>,
     edits: &'a [Edit<'l>],
     /// The number of visits so far.
     count: usize,
     tallies: Vec<Tally<'l>>,
-    /// The values after the first use of the latest edit; the index of that edit, and the number of that visit.
-    nearby: Vec<Consequence<'l>>,
+    /// The values after the first use of the latest edit, with their numbers; the index of that edit, and the number of
+    /// that visit.
+    nearby: Vec<(usize, Consequence<'l>)>,
     since_edit: Option<(usize, usize)>,
     is_sensitive: bool,
     is_confirmed: bool,
+    dropped: Dropped,
+    is_stored: bool,
+    /// Whether each edit has made a difference.
+    is_used: Vec<bool>,
 }
 
 /// Whether a batch or a compressed message lacks records that its fields speak of.
@@ -223,12 +242,23 @@ fn lacks_records(fields: &[Piece<'_, '_>], sums: Option<BatchSums>) -> bool {
         && field(Duty::Value).is_some_and(|value| value.body.bytes.is_empty())
 }
 
+/// Whether a batch of data has nothing but the record that ends a transaction. It must then have lost its control flag.
+fn is_marker_as_data(fields: &[Piece<'_, '_>]) -> bool {
+    let field = |duty| fields.iter().find(|field| field.visit.site.duty == Some(duty));
+    let attributes = field(Duty::Attributes).and_then(|attributes| attributes.meant).unwrap_or(0);
+    // The key is a version and a type, and the value a version and the epoch of the coordinator.
+    let is_marker = |records: &Piece<'_, '_>| {
+        matches!(records.body.bytes[..], [32, 0, 0, 0, 8, 0, 0, 0, 0 | 1, 12, 0, 0, _, _, _, _, 0])
+    };
+    attributes as i16 & CONTROL_FLAG_MASK == 0 && field(Duty::Records).is_some_and(is_marker)
+}
+
 impl<'l, 'b> Writer<'_, 'l, 'b> {
     /// Writes the next values at a depth, and puts the fields of each structure among them in order.
     fn pieces(&mut self, depth: u16) -> Result<Vec<Piece<'l, 'b>>, Damaged> {
         let mut pieces = Vec::new();
-        while let Some(visit) = self.visits.next_if(|visit| visit.site.depth == depth) {
-            pieces.push(self.piece(visit)?);
+        while let Some((before, visit)) = self.visits.next_if(|(_, visit)| visit.site.depth == depth) {
+            pieces.push(self.piece(before, visit)?);
         }
         for fields in pieces.split_inclusive_mut(|piece| matches!(piece.visit.site.kind, SiteKind::End)) {
             self.restore_order(fields);
@@ -237,8 +267,8 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
     }
 
     fn restore_order(&self, fields: &mut [Piece<'l, 'b>]) {
-        let moved = fields.iter().filter_map(|piece| {
-            let edit = &self.edits[piece.visit.before?.edit];
+        let moved = fields.iter().flat_map(|piece| &piece.before).filter_map(|before| {
+            let edit = &self.edits[before.edit];
             match edit.change {
                 Change::Early(other) => Some(other.id()),
                 Change::Late(_) => Some(edit.site.id()),
@@ -260,11 +290,11 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
     }
 
     /// Writes a value with all that is within it.
-    fn piece(&mut self, visit: Visit<'l, 'b>) -> Result<Piece<'l, 'b>, Damaged> {
+    fn piece(&mut self, before: Vec<Prelude<'b>>, visit: Visit<'l, 'b>) -> Result<Piece<'l, 'b>, Damaged> {
         let Visit { site, read, .. } = visit;
         let number = self.count;
         self.count += 1;
-        self.look_for_consequence(&visit, number);
+        self.note_edits(&before, &visit, number);
         let mut inner = self.pieces(site.depth + 1)?;
         let elements = inner.len() as i64;
         if site.is_in_entry() && site.op() == Some(Op::Struct) {
@@ -287,6 +317,7 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
         };
         let mut piece = Piece {
             visit,
+            before,
             number,
             head: Vec::new(),
             meant: None,
@@ -299,22 +330,41 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
             Some(meant) => piece.set(meant),
             None => piece.head = head_without_number(&site, read.value),
         }
+        // Another mistake may have a null for an empty value, but alone, that is no reason to revive a deleted key.
+        let begins_edit = visit.edit.is_some_and(|edit| self.edits[edit].visits == number);
+        if site.duty == Some(Duty::Value) && begins_edit && piece.stated() == Some(-1) && meant == Some(0) {
+            return Err(Damaged);
+        }
+        self.look_for_consequence(&piece);
         Ok(piece)
     }
 
-    fn look_for_consequence(&mut self, visit: &Visit<'l, 'b>, number: usize) {
+    fn note_edits(&mut self, before: &[Prelude<'b>], visit: &Visit<'l, 'b>, number: usize) {
         self.is_sensitive |= visit.site.layout.is_sensitive;
-        let edit = visit.edit.max(visit.before.map(|before| before.edit));
-        if let Some(edit) = edit
+        if let Some(edit) = before.iter().map(|before| before.edit).chain(visit.edit).max()
             && self.since_edit.is_none_or(|(latest, _)| latest < edit)
         {
             self.since_edit = Some((edit, number));
             self.nearby.clear();
         }
+    }
+
+    /// Keeps a value as it is in the repaired message, if the latest edit has changed how it is read.
+    fn look_for_consequence(&mut self, piece: &Piece<'l, 'b>) {
         let Some((edit, first)) = self.since_edit else { return };
-        // The values within a structure were right before its length was.
-        if number < first + NEARBY && !matches!(self.edits[edit].change, Change::Miscalculated) {
-            self.nearby.extend(Consequence::of(visit));
+        let edit = &self.edits[edit];
+        let reach = match edit.change {
+            // The values within a structure were right before its length was.
+            Change::Miscalculated => 0,
+            Change::Absolute => 1,
+            Change::Meant(_) if edit.site.duty.is_none() => 1,
+            Change::LittleEndian if edit.site.is_in_entry() && !edit.site.has_length() => 1,
+            _ => NEARBY,
+        };
+        if (first..first + reach).contains(&piece.number)
+            && let Some(found) = Consequence::of(&piece.visit, piece.meant)
+        {
+            self.nearby.push((piece.number, found));
         }
     }
 
@@ -360,6 +410,10 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
         let covered = fields[index + 1..].iter().flat_map(|field| [&field.head, &field.body.bytes]);
         let right = covered.fold(0, |sum, bytes| crc.append(sum, bytes));
         let stored = fields[index].visit.read.number().map(|stored| stored as u32);
+        // A broker stores only sound batches, so any other checksum would seal damage.
+        if stored != Some(right) && (self.is_stored || is_marker_as_data(fields)) {
+            return Err(Damaged);
+        }
         match (stored, seal) {
             (None, _) | (_, Some(Seal { is_valid: true, .. })) => {}
             (Some(stored), _) if stored == right => self.is_confirmed = true,
@@ -383,11 +437,16 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
         let mut output = Output::default();
         for piece in pieces {
             let at = output.bytes.len();
-            if let Some(before) = piece.visit.before {
+            for before in &piece.before {
                 let edit = self.edits[before.edit];
                 let is_end = matches!(piece.visit.site.kind, SiteKind::End);
                 let site = if before.extra.is_empty() { edit.site } else { piece.visit.site };
                 self.tally(Some(before.edit), Edit { site, place: before.place, ..edit }, &piece);
+                if matches!(edit.change, Change::Stray(_)) {
+                    let are_zeros = before.extra.iter().all(|byte| *byte == 0);
+                    let most = if are_zeros { &mut self.dropped.zeros } else { &mut self.dropped.others };
+                    *most = before.extra.len().max(*most);
+                }
                 if !before.extra.is_empty() {
                     let at = if is_end { at.saturating_sub(1) } else { at };
                     output.mark(at, Correction::Removed { extra: before.extra.into(), is_after: is_end });
@@ -429,11 +488,7 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
         // An edit of the encoding does not account for a wrong value.
         let is_explained = edit.is_some() && site.duty != Some(Duty::Checksum);
         if piece.is_miscalculated && !is_explained {
-            self.tally(
-                None,
-                Edit { change: Change::Miscalculated, reach: Reach::Field, site, place, cost: 0 },
-                piece,
-            );
+            self.tally(None, Edit::implied(Change::Miscalculated, site, place), piece);
         }
         Some(match read.value {
             Value::Missing if piece.meant.is_none() => Correction::Defaulted { written, meant },
@@ -447,7 +502,13 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
         })
     }
 
-    fn tally(&mut self, index: Option<usize>, edit: Edit<'l>, piece: &Piece<'l, 'b>) {
+    fn tally(&mut self, mut index: Option<usize>, edit: Edit<'l>, piece: &Piece<'l, 'b>) {
+        if let Some(index) = &mut index {
+            self.is_used[*index] = true;
+            if let Kinship::Repeats(earlier) = edit.kinship {
+                *index = earlier;
+            }
+        }
         let (stated, meant) = (piece.stated(), piece.meant);
         let mut miscount = None;
         if let (Change::Miscalculated | Change::Off(_), Some(stated), Some(meant)) =
@@ -456,7 +517,7 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
         {
             miscount = Miscount::of(&edit.site, piece.written().len(), stated, meant, piece.elements);
         }
-        let mistake = Mistake { edit, places: 1, stated, meant, miscount };
+        let mistake = Mistake { edit, places: 1, is_in_other_fields: false, stated, meant, miscount };
         let is_same = |tally: &&mut Tally<'l>| {
             tally.edit == index && (index.is_some() || tally.mistake.edit.site.duty == edit.site.duty)
         };
@@ -464,6 +525,8 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
             return self.tallies.push(Tally { edit: index, first: piece.number, mistake });
         };
         let places = tally.mistake.places + 1;
+        let is_in_other_fields =
+            tally.mistake.is_in_other_fields || tally.mistake.edit.site.id() != edit.site.id();
         if miscount != tally.mistake.miscount {
             miscount = None;
         }
@@ -473,6 +536,7 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
             tally.mistake = mistake;
         }
         tally.mistake.places = places;
+        tally.mistake.is_in_other_fields = is_in_other_fields;
         tally.mistake.miscount = miscount;
     }
 }
@@ -505,7 +569,7 @@ fn head_without_number(site: &Site<'_>, value: Value<'_>) -> Vec<u8> {
 /// The bytes of the default of a field.
 fn default_of(site: &Site<'_>) -> Vec<u8> {
     let Some(step) = site.step() else { return encoded(site, 0) };
-    let value = default::value(site.layout, &step);
+    let value = default::allowed(site.layout, &step);
     match value {
         value::Value::Int(number) => encoded(site, number),
         value::Value::Null => head_without_number(site, Value::Null),

@@ -87,6 +87,20 @@ impl<'l> Site<'l> {
         matches!(self.code, Code::Batch | Code::Message | Code::Record)
     }
 
+    /// Whether it is the first site of a header, a body, a payload or an entry.
+    pub fn begins_layout(&self) -> bool {
+        let first = self.layout.steps_of(&self.layout.bodies[0]).first();
+        let is_first =
+            matches!(self.kind, SiteKind::Field(_)) && first.is_some_and(|first| first.field == self.field);
+        is_first || self.duty == Some(Duty::Version)
+    }
+
+    /// A number below 256 that few other sites of a message have.
+    pub fn slot(&self) -> usize {
+        let part = if self.is_in_header() { 5 } else { self.code as usize };
+        (usize::from(self.field) * 3 + usize::from(self.id().kind.div_ceil(2)) + (256 - 40 * part)) % 256
+    }
+
     /// Whether a batch or message begins here.
     pub fn is_entry(&self) -> bool {
         matches!((self.code, self.kind), (Code::Batch | Code::Message, SiteKind::Element(_)))
@@ -209,7 +223,7 @@ impl Encoding {
 }
 
 /// The position of a byte: in the input, or in data that was decompressed from it.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Place {
     /// The offset in the input, of the byte itself or of the compressed data.
     pub at: usize,

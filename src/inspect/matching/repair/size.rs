@@ -1,38 +1,47 @@
-//! Detects a size field that does not match the number of bytes after it.
+//! The size field as a witness. Like any other length, it does not bound a walk, but is compared with it at the end.
 
-use super::search::{Alignment, Ending};
-use super::walk::{Memo, Subject};
-use super::{Message, Repair, Repairer, as_it_is, is_significant, subject};
+use super::candidates::cost_of_excess;
+use super::costs::{SIZE_AS_MEANT, WRONG_SIZE, bits};
+use super::edit::Reach;
+use super::walk::{Root, Subject, Walk};
 use crate::protocol::decode::Frame;
 use crate::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
 
-impl<'c> Repairer<'c> {
-    /// Returns the repair of a message's size field if that is wrong but the message matches otherwise.
-    /// `input` starts with the size field and includes all available bytes.
-    pub(super) fn size(&mut self, memo: &Memo<'c>, input: &[u8], message: Message) -> Option<Repair<'c>> {
-        let frame = Frame { bytes: input, sized: true };
-        let says = frame.size()?;
-        let all = subject(memo, frame, message)?;
-        let outcome = as_it_is(all);
-        let is_complete = matches!(outcome.ending, Ending::Fits | Ending::Trailing);
-        let should = i32::try_from(outcome.at.checked_sub(4)?).ok()?;
-        let is_wrong = should != says && is_complete && is_significant(outcome.evidence, outcome.at);
-        if !is_wrong {
-            return None;
-        }
-        let rest = &input[outcome.at..];
-        // The last frame of a sender whose sizes include themselves seems to be cut off.
-        let next_size = Frame { bytes: rest, sized: true }.size().and_then(|size| usize::try_from(size).ok());
-        let is_habit = says == should.saturating_add(4) && next_size == Some(rest.len());
-        if !is_frame(rest) && !is_habit {
-            return None;
-        }
-        let subject = Subject { bytes: &input[..outcome.at], ..all };
-        let found = self.proven(&Alignment::new(subject, Vec::new(), outcome))?.explanation;
-        if found.mistakes.is_empty() {
-            return Some(Repair::Size { says, should, repaired: found.repaired });
-        }
-        Some(Repair::Edits(found))
+/// The maximum cost of the number in a wrong size field, however absurd.
+const ANY_NUMBER: i32 = bits(12);
+
+/// A size field that does not count the bytes of its message.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct WrongSize {
+    /// Its value.
+    pub says: i32,
+    /// The number of bytes that follow it.
+    pub should: i32,
+}
+
+impl WrongSize {
+    pub(super) fn of(subject: &Subject<'_, '_>) -> Option<WrongSize> {
+        let (Root::Message { .. }, Some(_)) = (subject.root, subject.size) else { return None };
+        let says = Frame { bytes: subject.bytes, sized: true }.size()?;
+        let should = i32::try_from(subject.bytes.len() - subject.start).ok()?;
+        (says != should).then_some(WrongSize { says, should })
+    }
+}
+
+/// The evidence from the size field against a walk that has read all of its subject.
+pub(super) fn cost_of_size(walk: &Walk<'_, '_>) -> i32 {
+    let Some(WrongSize { says, should }) = WrongSize::of(&walk.subject) else { return 0 };
+    let is_reversed = says.swap_bytes() == should;
+    let excess = i64::from(says) - i64::from(should);
+    if is_reversed && walk.edits().iter().any(|edit| edit.reach == Reach::Everything) {
+        0
+    } else if excess == walk.growth {
+        SIZE_AS_MEANT
+    } else if is_reversed || matches!(says, 0 | -1) || excess.abs() == 4 {
+        // It was never filled in, includes itself, or leaves out the correlation id.
+        WRONG_SIZE + bits(1)
+    } else {
+        WRONG_SIZE + cost_of_excess(excess).min(ANY_NUMBER)
     }
 }
 

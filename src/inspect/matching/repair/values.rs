@@ -4,8 +4,9 @@
 //! A value weighs what its bytes would cost as random data, less what the value costs. So a number in another
 //! encoding is as plausible as it is in the right one, and all ways to read the same bytes can be compared.
 
+use super::costs::{MEANINGLESS, PER_DOUBLING, bits};
 use super::edit::{Change, TextUnit};
-use super::site::{Encoding, Site, SiteKind};
+use super::site::{Code, Encoding, Site, SiteKind};
 use super::walk::{BatchSums, Packed};
 use crate::inspect::matching::evidence::{
     BIT, COUNTED, bytes_weight, length_bits, number_bits, text_weight, uuid_bits,
@@ -26,6 +27,8 @@ const EMPTY_IN_RECORD: i32 = 4;
 const DISBELIEVED: i32 = 12;
 /// The evidence in bits against a null that is written by other code than the other lengths of its field.
 const USUAL_NULL: i32 = 2;
+/// The evidence in bits against a zero that is just one of the values of its field, and not the usual one.
+const UNUSUAL_ZERO: i32 = 2;
 /// The number of elements beyond the end of the input that an array may have and still be entered.
 pub const MAX_ABSENT: i64 = 256;
 
@@ -106,6 +109,11 @@ impl<'b> Read<'b> {
         }
     }
 
+    /// The amount by which it weighs less than bytes that could not have been different.
+    pub fn cost(&self) -> i64 {
+        predicted(self.size).weight - self.weight
+    }
+
     pub fn number(&self) -> Option<i64> {
         if let Value::Number(number) = self.value { Some(number) } else { None }
     }
@@ -121,22 +129,25 @@ pub fn no_tags() -> Read<'static> {
     Read::new(Value::Length(0), 1, 7)
 }
 
-/// Reads bytes that belong to no field. Zeros and small integers are more likely than others, and the rest of a
-/// text that ends with the byte `before` is less likely.
+/// Reads bytes that belong to no field. Zeros are likely, and -1 is possible. Other bytes were probably meant for some
+/// field, most of all if they continue a text that ends with the byte `before`.
 pub fn stray(before: Option<u8>, bytes: &[u8], size: usize) -> Result<Read<'static>, Stop> {
     let bytes = bytes.get(..size).ok_or(Stop::Misfit)?;
-    let bits = match size {
-        _ if text_run(before.as_slice()) == 1 && text_run(bytes) == size => -SHORTENED / 2,
-        1 | 2 | 4 | 8 => {
-            let (number, _) = Encoding::Fixed(size).read(bytes).ok_or(Stop::Misfit)?;
-            // A number other than zero was probably meant for some field.
-            let bits = number_bits(None, number, size as i32);
-            if number == 0 { bits } else { (bits - 3).max(0) }
-        }
-        _ if bytes.iter().all(|byte| *byte == 0) => number_bits(None, 0, size as i32),
-        _ => 0,
+    let cost_of = |byte: &u8| match byte {
+        0 => bits(2),
+        0xff => bits(4),
+        _ => bits(12),
     };
-    Ok(Read::new(Value::Nothing, size, bits))
+    let cost = if bytes.iter().all(|byte| *byte == 0) {
+        i64::from(size.max(1).ilog2() as i32 * PER_DOUBLING)
+    } else {
+        i64::from(MEANINGLESS) + bytes.iter().map(|byte| i64::from(cost_of(byte))).sum::<i64>()
+    };
+    let mut weight = predicted(size).weight - cost;
+    if text_run(before.as_slice()) == 1 && text_run(bytes) == size {
+        weight -= i64::from(SHORTENED / 2 * BIT);
+    }
+    Ok(Read { size, weight, ..Read::NOTHING })
 }
 
 /// Reads a string that belongs to no field, or to one of another type.
@@ -174,7 +185,9 @@ pub fn scalar<'b>(site: &Site<'_>, bytes: &'b [u8], change: Option<Change<'_>>) 
     }
     let Some(encoding) = change.map_or(site.encoding(), |change| change.encoding(site)) else {
         let bytes = bytes.get(..size).ok_or_else(|| Stop::within(bytes))?;
-        let bits = if op == Op::Uuid { uuid_bits(bytes) } else { 0 };
+        // Tests number their topics, and an edit must not gain by reading the zeros of such an id as something else.
+        let zeros = bytes.iter().filter(|byte| **byte == 0).count() as i32;
+        let bits = if op == Op::Uuid { uuid_bits(bytes).max(6 * zeros - 16) } else { 0 };
         return Ok(Read { is_odd: text_run(bytes) == 16, ..Read::verbatim(bytes, (bits * BIT).into()) });
     };
     let (mut number, written) = site.read(encoding, bytes).ok_or_else(|| Stop::within(bytes))?;
@@ -217,6 +230,13 @@ fn from_text(op: Op, text: Read<'_>) -> Result<Read<'static>, Stop> {
 fn integer_bits(field: &Field, number: i64, size: i32) -> i32 {
     const MIB: i64 = 1 << 20;
     let bits = number_bits(Some(field), number, size);
+    let is_zero_special = match field.default {
+        Some(value::Value::Int(default)) => default != 0,
+        _ => field.map_key && field.meaning.is_some_and(|meaning| meaning.strict),
+    };
+    if number == 0 && is_zero_special {
+        return bits - UNUSUAL_ZERO;
+    }
     if field.meaning.is_some_and(|meaning| meaning.strict) || field.role == Some(Role::ThrottleTime) {
         return bits;
     }
@@ -273,6 +293,7 @@ pub fn length(site: &Site<'_>, bytes: &[u8], change: Option<Change<'_>>) -> Resu
     }
     let bits = match site.kind {
         SiteKind::TagCount if length == 0 => 8 * size as i32 - 1,
+        _ if site.op() == Some(Op::Array) && site.code == Code::Fields => count_bits(length, size),
         _ => length_bits(length, size as i32),
     };
     // Elements whose only field is missing take no bytes, so the input does not bound their number.
@@ -283,6 +304,18 @@ pub fn length(site: &Site<'_>, bytes: &[u8], change: Option<Change<'_>>) -> Resu
         });
     }
     Ok(Read::new(if length == -1 { Value::Null } else { Value::Length(length) }, size, bits))
+}
+
+/// Weighs the count of an array, which has `size` bytes. The ranking favors zero, but most arrays have elements, and an
+/// edit must not gain by explaining these away.
+pub fn count_bits(count: i64, size: usize) -> i32 {
+    let cost = match count {
+        -1 | 0 => 3,
+        1 => 2,
+        2 => 3,
+        _ => -length_bits(count, 0) - 3,
+    };
+    8 * size as i32 - cost
 }
 
 /// Reads the content of a string or of bytes that have no structure. `bytes` begin with its length, the `prefix`.
@@ -300,7 +333,7 @@ pub fn content<'b>(
     let length = match change {
         Some(Change::Characters(unit)) => size_of_text(rest, prefix.length()?, unit),
         // Only a structure shows where the content ends.
-        Some(Change::Miscalculated) => return Err(Stop::Misfit),
+        Some(Change::Miscalculated | Change::Uncounted) => return Err(Stop::Misfit),
         _ => prefix.length()?,
     };
     let is_string = site.op() == Some(Op::String);

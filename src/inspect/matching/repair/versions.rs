@@ -1,16 +1,18 @@
 //! The fields in which a layout differs from its other versions. Senders confuse these more often than others.
 
-use super::site::{Site, SiteId, SiteKind};
-use crate::protocol::layout::Layout;
-use crate::protocol::layout::compiled::{Body, Op, Step};
+use foldhash::HashSet;
 
-/// The differences between layouts and those of adjacent versions.
+use super::site::{Site, SiteId, SiteKind};
+use crate::protocol::layout::compiled::{Body, Op, Step};
+use crate::protocol::layout::{Catalogue, Layout};
+
+/// The differences between layouts and those of other versions.
 #[derive(Default)]
 pub struct Differences<'l> {
     /// The fields that only another version has, each with the id of the site before which it would be.
     foreign: Vec<(SiteId, Site<'l>)>,
     /// The ids of the fields that another version does not have.
-    lacking: Vec<SiteId>,
+    lacking: HashSet<SiteId>,
 }
 
 /// A structure of a layout.
@@ -41,8 +43,18 @@ impl<'l> Structure<'l> {
 }
 
 impl<'l> Differences<'l> {
-    /// Adds the differences between a layout and another version of it.
-    pub fn add(&mut self, layout: &'l Layout, other: &'l Layout) {
+    /// Adds the differences between a layout and its other versions, the nearest first.
+    pub fn add_versions(&mut self, catalogue: &'l Catalogue, layout: &'l Layout) {
+        let mut versions = Vec::from_iter(catalogue.versions(&layout.name).iter());
+        versions.sort_by_key(|version| version.abs_diff(layout.version));
+        for version in versions.into_iter().filter(|version| *version != layout.version) {
+            if let Some(other) = catalogue.layout(&layout.name, version) {
+                self.add(layout, other);
+            }
+        }
+    }
+
+    fn add(&mut self, layout: &'l Layout, other: &'l Layout) {
         let whole = |layout: &'l Layout| Structure { layout, field: 0, body: &layout.bodies[0] };
         self.compare(whole(layout), whole(other));
     }
@@ -64,7 +76,7 @@ impl<'l> Differences<'l> {
         };
         for field in &fields {
             let Some(same) = find(&other_fields, field) else {
-                self.lacking.push(field.id());
+                self.lacking.insert(field.id());
                 continue;
             };
             if let (Some(inner), Some(other_inner)) = (Structure::of(field), Structure::of(&same)) {
@@ -76,8 +88,30 @@ impl<'l> Differences<'l> {
         for field in other_fields.iter().rev() {
             match find(&fields, field) {
                 Some(same) => next = same,
-                None => self.foreign.push((next.id(), *field)),
+                None => self.add_foreign(next.id(), *field),
             }
         }
     }
+
+    /// Adds a field of another version, unless one that was added before has it too.
+    fn add_foreign(&mut self, next: SiteId, field: Site<'l>) {
+        let is_known = |(id, known): &(SiteId, Site<'_>)| {
+            *id == next && known.definition().name == field.definition().name
+        };
+        if !self.foreign.iter().any(is_known) {
+            self.foreign.push((next, field));
+        }
+    }
+}
+
+/// Whether two versions of a definition read the same bytes as the same fields.
+pub fn have_same_fields(one: &Layout, other: &Layout) -> bool {
+    fn shape<'l>(layout: &'l Layout, step: &Step) -> (&'l str, Op, bool, bool) {
+        (&layout.fields[usize::from(step.field)].name, step.op, step.compact, step.nullable)
+    }
+    fn shapes(layout: &Layout) -> impl Iterator<Item = (&str, Op, bool, bool)> {
+        let tagged = layout.tagged.iter().map(|tagged| &tagged.step);
+        layout.steps.iter().chain(tagged).map(|step| shape(layout, step))
+    }
+    one.flexible == other.flexible && shapes(one).eq(shapes(other))
 }

@@ -46,8 +46,12 @@ pub fn answer(request: &[u8], samples: Samples<'_>) -> Result<String, String> {
             let suspect = Suspect::certain(decoded.frame(), &decoded.heading, &decoded.tree);
             let found =
                 Hints::default().diagnose(catalogue(), &suspect).ok_or("The frame has no mistake.")?;
-            let repaired = found.repair.map_err(|reason| format!("There is no repair: {reason}."))?;
-            text(&Edited::of_repair(&decoded, repaired)?)
+            let repair = found.repair.map_err(|reason| format!("There is no repair: {reason}."))?;
+            let mut edited = Edited::of_repair(&decoded, repair.repaired)?;
+            if !repair.is_sure {
+                edited.notes.insert(0, "This repair is a guess.".to_owned());
+            }
+            text(&edited)
         }
         Request::View { draft, before, exercise, secrets } => {
             let exercise =

@@ -38,6 +38,13 @@ pub enum Correction {
         /// The format that it had, if Kafka does not read that.
         was: Option<&'static str>,
     },
+    /// It begins a body that had the layout of another version.
+    Converted {
+        /// That version.
+        from: i16,
+        /// The names of its fields and tags that are left out.
+        dropped: Box<[String]>,
+    },
     /// The bytes are not given, since they may be part of a secret.
     Concealed {
         /// Whether the field has got its default.
@@ -49,7 +56,7 @@ impl Correction {
     /// The same for a message that has a secret.
     pub(crate) fn without_bytes(&self) -> Correction {
         match self {
-            Correction::Moved | Correction::Compressed { .. } => self.clone(),
+            Correction::Moved | Correction::Compressed { .. } | Correction::Converted { .. } => self.clone(),
             _ => Correction::Concealed { is_default: matches!(self, Correction::Defaulted { .. }) },
         }
     }

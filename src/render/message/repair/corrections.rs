@@ -3,6 +3,7 @@
 use crate::protocol::codec::hex;
 use crate::protocol::tree::Correction;
 use crate::render::text::bytes_counted;
+use crate::support::escape;
 
 /// The maximum number of bytes that a note shows of one value.
 const MAX_SHOWN: usize = 40;
@@ -37,6 +38,15 @@ pub(crate) fn correction_text(correction: &Correction) -> String {
         Correction::Compressed { was: Some(format) } => format!("repaired: was {format}"),
         Correction::Compressed { was: None } => {
             "recalculated: the corrected records are compressed again".to_owned()
+        }
+        Correction::Converted { from, dropped } if dropped.is_empty() => {
+            format!("repaired: the message had the layout of v{from}")
+        }
+        Correction::Converted { from, dropped } => {
+            format!(
+                "repaired: the message had the layout of v{from}; dropped {}",
+                escape::line(&dropped.join(", "))
+            )
         }
         Correction::Concealed { is_default: true } => {
             "repaired: the value is unknown, so this is the default".to_owned()

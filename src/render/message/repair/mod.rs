@@ -8,11 +8,12 @@ use thiserror::Error;
 
 use crate::capture::file::is_capture;
 use crate::inspect::matching::instead::instead;
-use crate::inspect::matching::repair::{Repair, Repaired, Repairer, Suspect, is_flawed, size_hint};
+use crate::inspect::matching::repair::{Repaired, Repairer, Suspect, Verdict, is_flawed};
 use crate::protocol::decode::{Frame, Heading};
 use crate::protocol::layout::{Catalogue, Node};
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::{DiagnosticKind, ReadAs, Tree};
+use wording::Setting;
 
 /// The maximum number of flawed messages for which a hint is searched. Each search takes thousands of attempts
 /// to read the message. Later messages are still reported as malformed.
@@ -23,8 +24,19 @@ const MAX_SEARCHES: usize = 20;
 pub struct Diagnosis {
     /// The mistake, or another advice.
     pub hint: Option<String>,
-    /// The message as its sender meant it.
-    pub repair: Result<Repaired, NoRepair>,
+    /// The likeliest message that its sender meant.
+    pub repair: Result<Repair, NoRepair>,
+}
+
+/// The likeliest correction of a message.
+#[derive(Clone, Debug)]
+pub struct Repair {
+    /// The corrected message.
+    pub repaired: Repaired,
+    /// The mistakes that it corrects, without the rivals that a hint names too.
+    pub description: String,
+    /// Whether it is clearly what the sender meant. Otherwise it is a guess.
+    pub is_sure: bool,
 }
 
 /// The reason why it is not known what a sender meant.
@@ -33,15 +45,12 @@ pub enum NoRepair {
     /// No edits make the message sound.
     #[error("no correction was found that makes the whole message sound")]
     NotFound,
-    /// This many different messages are about equally likely.
-    #[error("{0} corrections with different bytes fit about equally well")]
-    Several(usize),
+    /// The bytes are from a broker's file, and no edits restore its checksums.
+    #[error("the file is damaged, and no correction restores its checksums and offsets")]
+    Damaged,
     /// Not all edits were tried.
     #[error("the search for a mistake stopped at its limit")]
     Limit,
-    /// All single edits were tried, but not all pairs.
-    #[error("no single correction fits, and the search for two stopped at its limit")]
-    LimitOfPairs,
 }
 
 impl Diagnosis {
@@ -51,21 +60,28 @@ impl Diagnosis {
 
     /// Whether the hint accounts for all errors of the message.
     pub fn is_explanation(&self) -> bool {
-        matches!(self.repair, Ok(_) | Err(NoRepair::Several(_)))
+        self.repair.is_ok()
     }
 
     /// The hint, or the reason why there may be a mistake without one.
     pub fn words(self) -> Option<String> {
-        match (self.hint, self.repair) {
-            (None, Err(limit @ (NoRepair::Limit | NoRepair::LimitOfPairs))) => Some(limit.to_string()),
-            (hint, _) => hint,
-        }
+        self.ending_with("", " (a guess)")
     }
 
     /// The same for a user of the program, who can ask for the repair.
     pub fn advice(self) -> Option<String> {
-        let flag = if self.repair.is_ok() { " (--repair applies this)" } else { "" };
-        self.words().map(|words| words + flag)
+        let has_rivals =
+            self.repair.as_ref().is_ok_and(|repair| self.hint.as_ref() != Some(&repair.description));
+        let what = if has_rivals { "the first" } else { "this" };
+        self.ending_with(" (--repair applies this)", &format!(" (a guess; --repair=guess applies {what})"))
+    }
+
+    fn ending_with(self, if_sure: &str, if_guess: &str) -> Option<String> {
+        match (self.hint, self.repair) {
+            (None, Err(NoRepair::Limit)) => Some(NoRepair::Limit.to_string()),
+            (Some(hint), Ok(repair)) => Some(hint + if repair.is_sure { if_sure } else { if_guess }),
+            (hint, _) => hint,
+        }
     }
 }
 
@@ -115,34 +131,25 @@ impl Hints {
         }
         let mut repairer = Repairer::new(catalogue);
         repairer.topic = suspect.topic;
+        repairer.asked = suspect.asked;
         repairer.is_guess = suspect.is_guess;
         repairer.is_inside = tree.is_sound();
+        repairer.is_stored = suspect.is_stored;
         repairer.work = self.work;
-        let (hint, repairs) = if is_part {
+        let mut diagnosis = if is_part {
             in_part(&mut repairer, catalogue, frame.bytes, tree)
         } else {
             in_frame(&mut repairer, suspect)
         };
         self.work = repairer.work;
-        Some(Diagnosis { hint, repair: only(repairs, &repairer) })
-    }
-}
-
-/// The message that all repairs agree on.
-fn only(repairs: Vec<Repair<'_>>, repairer: &Repairer<'_>) -> Result<Repaired, NoRepair> {
-    if repairs.is_empty() && repairer.is_limited {
-        return Err(NoRepair::Limit);
-    }
-    if repairs.is_empty() && repairer.has_untried_pairs {
-        return Err(NoRepair::LimitOfPairs);
-    }
-    let mut all = Vec::from_iter(repairs.into_iter().flat_map(Repair::into_repaired));
-    all.sort_by(|one, other| one.bytes.cmp(&other.bytes));
-    all.dedup_by(|one, other| one.bytes == other.bytes);
-    match all.len() {
-        0 => Err(NoRepair::NotFound),
-        1 => Ok(all.remove(0)),
-        count => Err(NoRepair::Several(count)),
+        if let Err(reason) = &mut diagnosis.repair {
+            if repairer.is_limited {
+                *reason = NoRepair::Limit;
+            } else if suspect.is_stored {
+                *reason = NoRepair::Damaged;
+            }
+        }
+        Some(diagnosis)
     }
 }
 
@@ -159,87 +166,76 @@ fn missing_after_id(input: &[u8], frame: Frame<'_>, heading: &Heading) -> Option
     }
 }
 
-/// The hint and the repairs for a flawed frame.
-fn in_frame<'c>(repairer: &mut Repairer<'c>, suspect: &Suspect<'_>) -> (Option<String>, Vec<Repair<'c>>) {
+/// The diagnosis of a flawed frame.
+fn in_frame(repairer: &mut Repairer<'_>, suspect: &Suspect<'_>) -> Diagnosis {
     let Suspect { input, frame, heading, tree, .. } = *suspect;
     const REFUSAL: &str = "a response with UNSUPPORTED_VERSION must have the layout of v0 (KIP-511)";
     let is_refusal =
         tree.diagnostics.iter().any(|found| matches!(found.kind, DiagnosticKind::Downgraded { .. }));
     let message = heading.api_key.zip(heading.api_version);
     let message = message.map(|(key, version)| (heading.direction, key, version));
-    let mut found = message.map(|message| repairer.frame(input, frame, message)).unwrap_or_default();
-    if found.is_empty() {
-        found.extend(repairer.little_endian(frame));
+    let mut verdict = message.map(|message| repairer.frame(input, frame, message)).unwrap_or_default();
+    if verdict.explanations.is_empty() {
+        verdict = repairer.little_endian(frame).unwrap_or_default();
     }
+    // Most senders do not know this rule, so it is a guess that they have tried to follow it.
+    verdict.is_sure &=
+        !is_refusal || verdict.explanations.iter().take(1).all(|best| best.mistakes.is_empty());
     let version = heading.api_version.unwrap_or_default();
-    let other_version = |names: &str| match heading.direction {
-        _ if is_refusal => format!("the message is valid as {names}"),
-        Direction::Request => format!("the message is valid as {names}, but its header says v{version}"),
-        Direction::Response => format!("the message is valid as {names}, but v{version} was requested"),
+    let expected = match heading.direction {
+        _ if is_refusal => format!("but {REFUSAL}"),
+        Direction::Request => format!("but its header says v{version}"),
+        Direction::Response => format!("but v{version} was requested"),
     };
-    let Some(mut text) = describe(&found, tree, &other_version) else {
-        return (is_refusal.then(|| REFUSAL.to_owned()), found);
-    };
-    match (&found[..], frame.size()) {
-        ([Repair::Version { .. }], _) if is_refusal => text += &format!(", but {REFUSAL}"),
-        _ if is_refusal => text += &format!("; {REFUSAL}"),
-        ([.., Repair::Edits(edits)], Some(size))
-            if i64::from(size) + 4 != edits.repaired.replaces as i64 && !tree.hides_size() =>
-        {
-            text +=
-                &format!("; the size field is {size}, but {} bytes follow it", edits.repaired.replaces - 4);
-        }
+    let mut diagnosis = described(verdict, &setting(tree, "message", &expected));
+    match &mut diagnosis.hint {
+        Some(hint) if is_refusal && !hint.contains(REFUSAL) => *hint += &format!("; {REFUSAL}"),
+        None if is_refusal => diagnosis.hint = Some(REFUSAL.to_owned()),
         _ => {}
     }
-    (Some(text), found)
+    diagnosis
 }
 
-/// The hint for a flawed body or payload, which is its mistake or what else it is, and its repairs.
-fn in_part<'c>(
-    repairer: &mut Repairer<'c>,
-    catalogue: &Catalogue,
-    bytes: &[u8],
-    tree: &Tree,
-) -> (Option<String>, Vec<Repair<'c>>) {
-    let other = instead(catalogue, bytes, tree, repairer.is_guess);
-    if other.as_ref().is_some_and(|other| other.is_whole_frame) {
-        return (other.map(|other| other.hint), Vec::new());
-    }
-    let (found, version) = match &tree.read_as {
+/// The diagnosis of a flawed body or payload. Its hint is the mistake, or what else the bytes are.
+fn in_part(repairer: &mut Repairer<'_>, catalogue: &Catalogue, bytes: &[u8], tree: &Tree) -> Diagnosis {
+    let other = match instead(catalogue, bytes, tree, repairer.is_guess) {
+        Some(other) if other.is_whole_frame => return Diagnosis::without_repair(other.hint),
+        other => other.map(|other| other.hint),
+    };
+    let (verdict, version) = match &tree.read_as {
         ReadAs::Body(direction, key, version) => {
             (repairer.body(bytes, (*direction, *key, *version)), *version)
         }
         ReadAs::Payload(payload) => (repairer.payload(bytes, payload, tree), 0),
-        _ => (Vec::new(), 0),
+        _ => (Verdict::default(), 0),
     };
-    let text = describe(&found, tree, &|names| format!("the body is valid as {names}, not as v{version}"));
-    let hint = match (text, other) {
-        // The other reading would be the same one.
-        (text, _) if matches!(found[..], [Repair::Version { .. }, ..]) => text,
-        (Some(text), Some(other)) => Some(format!("{text}; or {}", other.hint)),
-        (text, other) => text.or(other.map(|other| other.hint)),
+    // The other reading would be the same one.
+    let is_other_version = verdict.explanations.iter().any(|found| found.version.is_some());
+    let mut diagnosis = described(verdict, &setting(tree, "body", &format!("not as v{version}")));
+    diagnosis.hint = match (diagnosis.hint, other) {
+        (Some(text), Some(other)) if !is_other_version => Some(format!("{text}; or {other}")),
+        (text, other) => text.or(other),
     };
-    (hint, found)
+    diagnosis
 }
 
-/// Describes repairs as alternatives. `other_version` has the sentence for the names of versions.
-fn describe(found: &[Repair<'_>], tree: &Tree, other_version: &dyn Fn(&str) -> String) -> Option<String> {
-    let mut texts = Vec::new();
-    let mut explanations = Vec::new();
-    for repair in found {
-        match repair {
-            Repair::Size { says, should, .. } => texts.push(size_hint(*says, *should)),
-            Repair::Version { versions, .. } => {
-                let names = Vec::from_iter(versions.iter().map(|version| format!("v{version}")));
-                texts.push(other_version(&names.join(" or ")));
-            }
-            Repair::Edits(explanation) => explanations.push(explanation),
-        }
+fn setting<'s>(tree: &Tree, whole: &'s str, expected: &'s str) -> Setting<'s> {
+    // A repair reads bytes as other fields than the tree does, so any value may be one that it hides.
+    let may_quote = !tree.nodes.iter().any(Node::is_secret);
+    Setting { whole, expected, may_quote, may_quote_size: !tree.hides_size() }
+}
+
+fn described(verdict: Verdict<'_>, setting: &Setting<'_>) -> Diagnosis {
+    let Verdict { explanations, is_sure } = verdict;
+    let Some(best) = explanations.first() else {
+        return Diagnosis { hint: None, repair: Err(NoRepair::NotFound) };
+    };
+    let same =
+        Vec::from_iter(explanations.iter().filter(|found| found.repaired.bytes == best.repaired.bytes));
+    let description = wording::explanations(&same, setting);
+    let hint = wording::explanations(&Vec::from_iter(&explanations), setting);
+    Diagnosis {
+        hint: Some(hint),
+        repair: Ok(Repair { repaired: best.repaired.clone(), description, is_sure }),
     }
-    if !explanations.is_empty() {
-        // A repair reads bytes as other fields than the tree does, so any value may be one that it hides.
-        let has_secrets = tree.nodes.iter().any(Node::is_secret);
-        texts.push(wording::explanations(&explanations, !has_secrets));
-    }
-    if texts.is_empty() { None } else { Some(texts.join("; or ")) }
 }

@@ -1,31 +1,102 @@
 //! The sentences of hints: what was written, where, and what follows if it is corrected.
 
 use crate::inspect::matching::repair::{
-    Change, Code, Consequence, Duty, Encoding, Explanation, Miscount, Mistake, Place, Reach, Shown, Site,
-    SiteKind,
+    Change, Code, Consequence, Duty, Encoding, Explanation, Kinship, Miscount, Mistake, OtherVersion, Place,
+    Reach, Shown, Site, SiteKind, WrongSize, size_hint,
 };
 use crate::protocol::codec::hex;
 use crate::protocol::compression::{Compression, Packing};
 use crate::protocol::layout::compiled::Op;
 use crate::support::escape;
 
-/// Describes explanations that fit equally well. Values other than lengths and counts are only quoted if
-/// `may_quote`.
-pub fn explanations(all: &[&Explanation<'_>], may_quote: bool) -> String {
+/// The number of explanations with several mistakes that a hint has: the best, and its rivals.
+const MAX_COMBINATIONS: usize = 3;
+
+/// What the sentences say about the message itself.
+pub struct Setting<'s> {
+    /// The word for all of the bytes.
+    pub whole: &'s str,
+    /// The clause that says which version they should have.
+    pub expected: &'s str,
+    /// Whether values other than lengths and counts may be quoted, and whether the size field may.
+    pub may_quote: bool,
+    pub may_quote_size: bool,
+}
+
+/// Describes explanations that fit about equally well, in their order.
+pub fn explanations(all: &[&Explanation<'_>], setting: &Setting<'_>) -> String {
+    let Some(best) = all.first() else { return String::new() };
+    if let (None, [], Some(WrongSize { says, should })) = (&best.version, &best.mistakes[..], best.size) {
+        return size_hint(says, should);
+    }
+    let is_version = |found: &Explanation<'_>| found.version.is_some() && found.mistakes.is_empty();
+    let is_one_place = |found: &Explanation<'_>| found.version.is_none() && found.is_single();
     let mut texts = Vec::new();
-    for alike in all.chunk_by(|one, other| one.mistakes.len() == other.mistakes.len()) {
-        let nth = |index: usize| any_of(alike.iter().map(|found| sentence(&found.mistakes[index])));
-        texts.push(Vec::from_iter((0..alike[0].mistakes.len()).map(nth)).join("; also, "));
+    let mut combinations = 0;
+    for (index, found) in all.iter().enumerate() {
+        if is_version(found) {
+            if !all[..index].iter().any(|other| is_version(other)) {
+                let versions = all.iter().filter(|other| is_version(other)).flat_map(|other| &other.version);
+                texts.push(other_version(&Vec::from_iter(versions), "is valid as", setting));
+            }
+        } else if is_one_place(found) {
+            if !all[..index].iter().any(|other| is_one_place(other)) {
+                let alike = all.iter().filter(|other| is_one_place(other));
+                texts.push(any_of(alike.flat_map(|other| sentences(&other.mistakes))));
+            }
+        } else if combinations < MAX_COMBINATIONS {
+            combinations += 1;
+            let version =
+                found.version.iter().map(|version| other_version(&[version], "is written as", setting));
+            let mistakes = sentences(&found.mistakes).map(|sentence| any_of([sentence].into_iter()));
+            texts.push(Vec::from_iter(version.chain(mistakes)).join("; also, "));
+        }
     }
     let mut text = texts.join("; or ");
-    let consequences: Vec<_> = all.iter().map(|found| found.consequence.as_ref().map(consequence)).collect();
-    match consequences.first() {
-        Some(Some(first)) if may_quote && consequences.iter().all(|other| other.as_ref() == Some(first)) => {
+    let consequences = Vec::from_iter(all.iter().map(|found| found.consequence.as_ref().map(consequence)));
+    match &consequences[0] {
+        Some(first)
+            if setting.may_quote && consequences.iter().all(|other| other.as_ref() == Some(first)) =>
+        {
             text += &format!("; then {first}");
         }
+        _ if all.iter().all(|found| found.version.is_some()) => {}
         _ => text += "; then all bytes fit",
     }
+    if let Some(WrongSize { says, should }) = best.size.filter(|_| setting.may_quote_size) {
+        text += &format!("; the size field is {says}, but {should} bytes follow it");
+    }
     text
+}
+
+/// Says in which versions a message fits, and what a conversion from the first of them adds and drops.
+fn other_version(all: &[&OtherVersion], verb: &str, setting: &Setting<'_>) -> String {
+    let mut versions = Vec::from_iter(all.iter().flat_map(|other| &other.versions));
+    versions.sort_unstable();
+    let names = Vec::from_iter(versions.iter().map(|version| format!("v{version}"))).join(" or ");
+    let losses = &all[0].losses;
+    let mut differences = Vec::new();
+    for (names, what) in [(&losses.added, "missing"), (&losses.dropped, "extra"), (&losses.emptied, "null")] {
+        if !names.is_empty() {
+            let names = Vec::from_iter(names.iter().map(|name| escape::line(name)));
+            differences.push(format!("{what}: {}", names.join(", ")));
+        }
+    }
+    let text = format!("the {} {verb} {names}, {}", setting.whole, setting.expected);
+    if differences.is_empty() { text } else { format!("{text} ({})", differences.join("; ")) }
+}
+
+/// A sentence for each mistake. Fields that are missing in a row share one.
+fn sentences(mistakes: &[Mistake<'_>]) -> impl Iterator<Item = Sentence> {
+    mistakes.chunk_by(|_, next| next.edit.kinship == Kinship::WidensGap).map(|gap| {
+        let Some((last, [first, between @ ..])) = gap.split_last() else { return sentence(&gap[0]) };
+        let mut subject = format!("{} at {}", name(&first.edit.site), place(first.edit.place));
+        for mistake in between {
+            subject += &format!(", {}", name(&mistake.edit.site));
+        }
+        subject += &format!(" and {}", name(&last.edit.site));
+        Sentence { subject, predicate: format!("seem to be missing{}", likewise(first)) }
+    })
 }
 
 /// A statement about a place.
@@ -54,11 +125,7 @@ fn sentence(mistake: &Mistake<'_>) -> Sentence {
     let at = format!("at {}", place(edit.place));
     let value = format!("{} {at}", name(site));
     let number = format!("{} {at}", number_name(site));
-    if let (Change::Missing, Reach::Through(last)) = (edit.change, edit.reach) {
-        let subject = format!("the fields from {value} to {}", field_name(site, last));
-        return Sentence { subject, predicate: "seem to be missing".to_owned() };
-    }
-    let (subject, mut predicate) = match edit.change {
+    let (subject, predicate) = match edit.change {
         Change::LittleEndian if matches!(edit.reach, Reach::Numbers | Reach::Everything) => {
             let is_all = edit.reach == Reach::Everything || site.is_in_header();
             let subject =
@@ -73,6 +140,10 @@ fn sentence(mistake: &Mistake<'_>) -> Sentence {
         Change::Stray(1) => (format!("the byte {at} ({})", before(site)), "seems to be extra".to_owned()),
         Change::Stray(size) => {
             (format!("the {size} bytes {at} ({})", before(site)), "seem to be extra".to_owned())
+        }
+        Change::FramedTwice(4) => (format!("the size field {at}"), "seems to be written twice".to_owned()),
+        Change::FramedTwice(_) => {
+            (format!("the size field and the header {at}"), "seem to be written twice".to_owned())
         }
         Change::StrayText(_) => {
             (format!("the string {at} ({})", before(site)), "seems to be extra".to_owned())
@@ -100,13 +171,15 @@ fn sentence(mistake: &Mistake<'_>) -> Sentence {
             let right = if site.op() == Some(Op::Uuid) { "the 16 bytes of a uuid" } else { "an integer" };
             (value, format!("seems to be text instead of {right}"))
         }
-        Change::NoLength(_) | Change::Uncounted | Change::Null([]) => {
+        Change::NoLength(_) | Change::NoCount | Change::Uncounted | Change::Null([]) => {
             (number, "seems to be missing".to_owned())
         }
         Change::Miscalculated if site.duty == Some(Duty::Checksum) => {
             (value, "seems to be miscalculated".to_owned())
         }
-        Change::Off(_) | Change::Miscalculated | Change::Meant(_) => (number, other_number(mistake)),
+        Change::Off(_) | Change::AnyCount | Change::Miscalculated | Change::Meant(_) => {
+            (number, other_number(mistake))
+        }
         Change::CountInBytes => (number, "seems to count bytes instead of elements".to_owned()),
         Change::Characters(_) => (number, "seems to count characters instead of bytes".to_owned()),
         Change::Null(written) if site.is_nullable() => {
@@ -126,7 +199,14 @@ fn sentence(mistake: &Mistake<'_>) -> Sentence {
         Change::Compressed => (value, "seems to be compressed along with the records".to_owned()),
         Change::Encoded(_) | Change::NotCompact | Change::LittleEndian => (number, other_encoding(mistake)),
     };
-    let others = match edit.reach {
+    Sentence { subject, predicate: predicate + &likewise(mistake) }
+}
+
+/// Says how often a mistake recurs.
+fn likewise(mistake: &Mistake<'_>) -> String {
+    let site = &mistake.edit.site;
+    let others = match mistake.edit.reach {
+        _ if mistake.is_in_other_fields && mistake.edit.reach != Reach::Encoding => "place",
         Reach::Once | Reach::Field if site.code == Code::Fields => "element",
         Reach::Once | Reach::Field if matches!(site.kind, SiteKind::Element(_)) && !site.is_in_entry() => {
             "element"
@@ -135,11 +215,10 @@ fn sentence(mistake: &Mistake<'_>) -> Sentence {
         _ => "place",
     };
     match mistake.places {
-        0 | 1 => {}
-        2 => predicate += &format!(" (likewise in 1 more {others})"),
-        places => predicate += &format!(" (likewise in {} more {others}s)", places - 1),
+        0 | 1 => String::new(),
+        2 => format!(" (likewise in 1 more {others})"),
+        places => format!(" (likewise in {} more {others}s)", places - 1),
     }
-    Sentence { subject, predicate }
 }
 
 fn place(place: Place) -> String {

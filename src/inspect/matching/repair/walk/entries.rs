@@ -3,6 +3,8 @@
 //! Several of their values follow from others: the checksum, the offsets and the latest timestamp. One that agrees is
 //! evidence for a walk. One that does not is a doubt, which costs once and needs no edit, since a repair recalculates it.
 
+use std::hash::{Hash, Hasher};
+
 use bitflags::bitflags;
 
 use super::{Open, Walk};
@@ -10,14 +12,14 @@ use crate::inspect::matching::evidence::{BIT, length_bits};
 use crate::inspect::matching::repair::costs::SLIP;
 use crate::inspect::matching::repair::edit::{Change, Reach};
 use crate::inspect::matching::repair::formats::{self, Duty};
-use crate::inspect::matching::repair::site::{Code, Site, SiteKind};
+use crate::inspect::matching::repair::site::{Code, Encoding, Site, SiteKind};
 use crate::inspect::matching::repair::values::{self, MAX_ABSENT, ODD_NUMBER, Read, Stop, Value};
 use crate::protocol::api_keys::{FETCH, PRODUCE};
 use crate::protocol::codec::record_batch::{
     COMPRESSION_CODEC_MASK, DELETE_HORIZON_FLAG_MASK, LOG_OVERHEAD, MAGIC_OFFSET, TIMESTAMP_TYPE_MASK,
     entry_start, has_valid_checksum, is_absolute_timestamp,
 };
-use crate::protocol::compression::{Codec, Compression, Packing, lz4_refusal};
+use crate::protocol::compression::{Codec, Compression, Packing, lz4_refusal, lz4_refusal_in_message};
 use crate::protocol::decode::fragment::{has_key_and_value, whole_entries};
 use crate::protocol::schema::MessageKind;
 use crate::protocol::tree::Crc;
@@ -26,6 +28,8 @@ use crate::protocol::tree::Crc;
 const TORN_BATCH: i32 = 24;
 /// The evidence in bits from a field of a batch that agrees with its records.
 const AGREEMENT: i32 = 4;
+/// The surprise in bits of a record that is later than the latest timestamp of its batch.
+const AFTER_LATEST: i32 = 20;
 /// No time, or one before the year 5000, also in microseconds.
 const POSSIBLE_TIMES: std::ops::Range<i64> = -1..100_000_000_000_000_000;
 
@@ -70,6 +74,13 @@ pub struct Entry<'b> {
     pub key: &'b [u8],
 }
 
+impl Entry<'_> {
+    /// Hashes what decides how the rest of the entry is read.
+    pub(super) fn hash_format(&self, hasher: &mut impl Hasher) {
+        (self.magic, self.checksum, self.packing, self.count, self.last_offset_delta).hash(hasher);
+    }
+}
+
 /// Compressed records.
 #[derive(Clone, Copy, Debug)]
 pub struct Packed<'b> {
@@ -90,7 +101,7 @@ pub struct BatchSums {
 impl<'l, 'b> Walk<'l, 'b> {
     pub(super) fn doubt(&mut self, doubt: Doubts) {
         if !self.doubts.contains(doubt) {
-            self.evidence -= i64::from(SLIP * BIT);
+            self.evidence -= i64::from(SLIP);
         }
         self.doubts |= doubt;
     }
@@ -360,7 +371,13 @@ impl<'l, 'b> Walk<'l, 'b> {
             Some(span) if delta > span => any + AGREEMENT,
             _ => any,
         };
-        Read { value: Value::Number(delta), weight: weight_of(&read, cost), ..read }
+        // Some producers set both timestamps of a batch alike. But a latest one that differs has been calculated.
+        if self.span_of_times().is_some_and(|span| span > 0 && delta > span) {
+            self.surprise = self.surprise.max((AFTER_LATEST * BIT).into());
+        }
+        // Time can run backwards, but it is more likely that the edit is wrong.
+        let is_odd = delta < 0 && matches!(change, Some(Change::Encoded(Encoding::Fixed(1))));
+        Read { value: Value::Number(delta), weight: weight_of(&read, cost), is_odd, ..read }
     }
 
     fn offset_delta(&mut self, read: Read<'b>, change: Option<Change<'l>>) -> Read<'b> {
@@ -472,8 +489,11 @@ impl<'l, 'b> Walk<'l, 'b> {
             return Err(Stop::Cut { weight: 0, missing: 1 });
         }
         let data = self.within_limit();
-        // Old clients wrote such frames in messages, and brokers accept them there.
-        if self.entry.magic == 2 && packing == Packing::Kafka(Codec::Lz4) && lz4_refusal(data).is_some() {
+        let is_refused = || match self.entry.magic {
+            2 => lz4_refusal(data).is_some(),
+            magic => lz4_refusal_in_message(data, magic as _).is_some(),
+        };
+        if packing == Packing::Kafka(Codec::Lz4) && is_refused() {
             return Err(Stop::Misfit);
         }
         let Some(plain) = self.subject.memo.unpack(packing, data, &mut self.work)? else {

@@ -3,6 +3,8 @@
 //! A length does not bound what is read within it, but is compared with it at the end. It can be right in two ways:
 //! a sender counts either the bytes that it has written, mistakes and all, or those that it means to write.
 
+use std::hash::{Hash, Hasher};
+
 use super::entries::Doubts;
 use super::{Open, Walk};
 use crate::inspect::matching::evidence::{BIT, length_bits};
@@ -26,6 +28,14 @@ pub struct Extent {
     /// The growth of the walk at the start.
     growth: i64,
     checksum: Option<Checksum>,
+}
+
+impl Extent {
+    /// Hashes what decides whether a walk that has this `growth` agrees with the extent.
+    pub(super) fn hash_at(&self, growth: i64, hasher: &mut impl Hasher) {
+        let checksum = self.checksum.map(|checksum| (checksum.stored, checksum.start));
+        (self.start, self.stated, self.end, growth - self.growth, checksum).hash(hasher);
+    }
 }
 
 #[derive(Clone, Copy)]
@@ -53,13 +63,13 @@ impl<'b> Walk<'_, 'b> {
         otherwise: impl FnOnce() -> Option<usize>,
     ) -> Result<Extent, Stop> {
         let size = match change {
-            Some(Change::Miscalculated | Change::Missing) => otherwise(),
+            Some(Change::Miscalculated | Change::Missing | Change::Uncounted) => otherwise(),
             _ => Some(length.length()?),
         };
         let stated = match (length.value, change) {
             (Value::Length(meant), Some(Change::Off(by))) if by.abs() <= meant / NEARLY_RIGHT => Some(meant),
             // Such a length was chosen to fit, so it confirms nothing.
-            (_, Some(Change::Off(_) | Change::NoLength(_))) => None,
+            (_, Some(Change::Off(_) | Change::NoLength(_) | Change::Uncounted)) => None,
             (Value::Length(stated), _) => Some(stated),
             _ => None,
         };
@@ -95,6 +105,11 @@ impl<'b> Walk<'_, 'b> {
     /// Whether the next byte is within bytes that a length counts, or that were decompressed.
     pub fn is_enclosed(&self) -> bool {
         self.packed_at.is_some() || self.extents().next().is_some()
+    }
+
+    /// Whether a checksum covers the next byte.
+    pub fn is_under_checksum(&self) -> bool {
+        self.open.iter().any(|open| matches!(open, Open::Extent(Extent { checksum: Some(_), .. })))
     }
 
     pub(super) fn has_overrun(&self) -> bool {

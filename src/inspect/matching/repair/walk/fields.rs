@@ -1,6 +1,6 @@
 //! Reads the fields of definitions, and enters the structures, arrays and payloads that they begin.
 
-use super::{Open, Root, Walk};
+use super::{DoubtedCount, Open, Root, Walk};
 use crate::inspect::matching::evidence::{BIT, length_bits};
 use crate::inspect::matching::repair::edit::Change;
 use crate::inspect::matching::repair::formats::{self, Duty};
@@ -24,6 +24,9 @@ impl<'l, 'b> Walk<'l, 'b> {
         // That nothing was written for no elements shows only where nothing else follows.
         if matches!(change, Some(Change::Null([]))) && !self.is_at_limit() {
             change = None;
+        }
+        if let Some(id) = self.awaited_id(&site) {
+            return self.correlation_id(site, id, change);
         }
         match (site.duty, change) {
             (None | Some(Duty::Key | Duty::Value), Some(Change::Missing)) => {
@@ -80,16 +83,25 @@ impl<'l, 'b> Walk<'l, 'b> {
         step: Step,
         change: Option<Change<'l>>,
     ) -> Result<Read<'b>, Stop> {
+        // Without any of its fields, there is no element.
+        if matches!(site.kind, SiteKind::Element(_)) && self.rest().is_empty() {
+            return Err(Stop::within(&[]));
+        }
         let mut read = Read::NOTHING;
         if step.nullable && !matches!(change, Some(Change::NoLength(_))) {
-            let null = if let Some(Change::Null([null])) = change { *null } else { site.null_marker() };
+            let usual = [site.null_marker()];
+            let null = match change {
+                Some(Change::Null(null)) if self.rest().starts_with(null) => null,
+                _ => &usual,
+            };
+            if self.rest().starts_with(null) {
+                let read = Read { value: Value::Null, ..values::predicted(null.len()) };
+                return Ok(self.consume(&site, read, change));
+            }
             read = values::predicted(1);
             match self.rest().first() {
                 None => return Err(Stop::within(&[])),
                 Some(1) => {}
-                Some(marker) if *marker == null => {
-                    return Ok(self.consume(&site, Read { value: Value::Null, ..read }, change));
-                }
                 Some(_) => return Err(Stop::Misfit),
             }
         }
@@ -101,13 +113,26 @@ impl<'l, 'b> Walk<'l, 'b> {
     fn array(&mut self, site: Site<'l>, step: Step, change: Option<Change<'l>>) -> Result<Read<'b>, Stop> {
         let element = site.layout.arrays[usize::from(step.target)].element;
         let element = site.inner(element.field, SiteKind::Element(element));
+        let mut written = None;
         let count = match change {
-            Some(Change::Uncounted) => Read::new(Value::Length(0), 0, 0),
+            Some(Change::Uncounted | Change::NoCount) => Read::new(Value::Length(1), 0, 0),
+            Some(Change::AnyCount) => {
+                let stated = site.encoding().and_then(|usual| usual.read(self.rest()));
+                let (stated, size) = stated.ok_or(Stop::Misfit)?;
+                // The count is weighed when it is known.
+                written = Some(stated);
+                Read { value: Value::Length(1), ..values::predicted(size) }
+            }
             _ => values::length(&site, self.rest(), change)?,
         };
         self.consume(&site, count, change);
         match change {
             Some(Change::Uncounted) => self.open.push(Open::Rest { site: element, last: None }),
+            Some(Change::AnyCount | Change::NoCount) => {
+                let edit = self.edit_of_value(&site).ok_or(Stop::Misfit)?;
+                let doubted = DoubtedCount { edit, stated: written };
+                self.open.push(Open::Uncounted { site: element, count: 0, last: None, doubted });
+            }
             Some(Change::CountInBytes) => {
                 self.open.push(Open::Extent(self.extent(&count, change, || None)?));
                 self.open.push(Open::Rest { site: element, last: None });
@@ -124,6 +149,9 @@ impl<'l, 'b> Walk<'l, 'b> {
         let prefix = tag_size + size.size;
         let known = site.layout.tagged_of(body).iter().find(|tagged| i64::from(tagged.tag) == tag);
         let Some(tagged) = known else {
+            if site.layout.foreign_of(body).iter().any(|foreign| i64::from(foreign.tag) == tag) {
+                return Err(Stop::Misfit);
+            }
             let Some(content) = rest[prefix..].get(..size.length()?) else {
                 return Err(Stop::Cut { weight: 0, missing: size.length()? - (rest.len() - prefix) });
             };
@@ -144,8 +172,11 @@ impl<'l, 'b> Walk<'l, 'b> {
     /// Reads a string, bytes or records with their length.
     fn content(&mut self, site: Site<'l>, change: Option<Change<'l>>) -> Result<Read<'b>, Stop> {
         let rest = self.rest();
-        let length = values::length(&site, rest, change)?;
-        let is_miscalculated = matches!(change, Some(Change::Miscalculated));
+        let length = match change {
+            Some(Change::Uncounted) => Read::new(Value::Length(0), 0, 0),
+            _ => values::length(&site, rest, change)?,
+        };
+        let is_miscalculated = matches!(change, Some(Change::Miscalculated | Change::Uncounted));
         let after = &rest[length.size..];
         let content = if is_miscalculated { after } else { &after[..length.length()?.min(after.len())] };
         if site.duty == Some(Duty::Key) {

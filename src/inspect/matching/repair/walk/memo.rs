@@ -4,6 +4,7 @@ use std::cell::{Cell, OnceCell, RefCell};
 
 use foldhash::HashMap;
 
+use crate::inspect::matching::repair::Asked;
 use crate::inspect::matching::repair::values::Stop;
 use crate::protocol::compression::{DecompressError, Packing};
 use crate::protocol::decode::records::length_by_checksum;
@@ -32,6 +33,10 @@ pub struct Memo<'l> {
     pub catalogue: &'l Catalogue,
     /// The topic of records whose message does not name one.
     pub topic: Option<Topic>,
+    /// What the request has asked for, if the bytes are its response.
+    pub asked: Option<&'l Asked>,
+    /// Whether the bytes are from a broker's file.
+    pub is_stored: bool,
     sound_entries: RefCell<HashMap<EntryId, Sound>>,
     lengths: RefCell<HashMap<BytesId, Option<usize>>>,
     /// The index in `buffers` of what data decompresses to.
@@ -47,6 +52,8 @@ impl<'l> Memo<'l> {
         Memo {
             catalogue,
             topic,
+            asked: None,
+            is_stored: false,
             sound_entries: RefCell::default(),
             lengths: RefCell::default(),
             unpacked: RefCell::default(),

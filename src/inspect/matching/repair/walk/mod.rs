@@ -8,31 +8,43 @@
 //! | `fields.rs` | What does a field of a definition read, and what does it begin? |
 //! | `extents.rs` | Does a length agree with the structure that it counts? |
 //! | `entries.rs` | What do the fields of batches, messages and records say about each other? |
+//! | `choices.rs` | Which edits apply to a site, and where can a walk go on in two ways? |
+//! | `follow.rs` | How does a walk end if it has no choice? |
+//! | `state.rs` | Are two walks at the same place of the layout, and have they read the same values? |
+//! | `surroundings.rs` | Does a value agree with the request, and with the values before it? |
 //! | `memo.rs` | What is the same for all walks over the same bytes? |
 
+mod choices;
 mod entries;
 mod extents;
 mod fields;
+mod follow;
 mod memo;
+mod state;
+mod surroundings;
+
+use std::rc::Rc;
 
 pub use entries::{BatchSums, Packed};
 pub use extents::Seal;
+pub use follow::{Ending, Outcome, Replay};
 pub use memo::Memo;
 
 use super::edit::{Change, Edit};
 use super::formats;
 use super::site::{Code, Encoding, Place, Site, SiteKind};
-use super::values::{self, Read, Stop};
+use super::values::{self, Read, Stop, Value};
 use crate::inspect::matching::evidence::BIT;
 use crate::protocol::decode::payload::Context;
 use crate::protocol::layout::Layout;
 use crate::protocol::layout::compiled::Body;
-use crate::protocol::schema::Payload;
+use crate::protocol::schema::{MessageKind, Payload};
 use entries::{Doubts, Entry};
 use extents::Extent;
+use surroundings::Earlier;
 
-/// The maximum number of edits that explain a message.
-pub const MAX_EDITS: usize = 2;
+/// The cost of a port, a timeout or another number that is not small.
+const ORDINARY_NUMBER: i64 = 26 * BIT as i64;
 
 /// Bytes, and what they should be.
 #[derive(Clone, Copy)]
@@ -50,7 +62,7 @@ pub struct Subject<'l, 'b> {
 /// What the bytes of a subject should be.
 #[derive(Clone, Copy)]
 pub enum Root<'l, 'b> {
-    /// A request or response, or its body. The header of a request must state the version `stated`.
+    /// A request or response, or its body. It should have the version `stated`, which the header of a request must state.
     Message { header: Option<&'l Layout>, body: &'l Layout, stated: i16 },
     /// A payload that is given alone.
     Payload(&'b Payload),
@@ -60,6 +72,16 @@ impl<'l> Subject<'l, '_> {
     /// The layout of the body, if it is a message.
     pub fn body(&self) -> Option<&'l Layout> {
         if let Root::Message { body, .. } = self.root { Some(body) } else { None }
+    }
+
+    /// Whether it has the header of a request, with a version.
+    pub fn states_version(&self) -> bool {
+        matches!(self.root, Root::Message { header: Some(_), body, .. } if body.kind == MessageKind::Request)
+    }
+
+    /// Whether it is read as another version than the one that it should have.
+    pub fn is_other_version(&self) -> bool {
+        matches!(self.root, Root::Message { body, stated, .. } if body.version != stated)
     }
 }
 
@@ -72,6 +94,8 @@ enum Open<'l, 'b> {
     Single { site: Site<'l>, is_read: bool },
     /// The elements of an array.
     Values { site: Site<'l>, left: usize },
+    /// Elements whose count is not believed. Of these, `count` have been begun, the last one at `last`.
+    Uncounted { site: Site<'l>, count: i64, last: Option<usize>, doubted: DoubtedCount },
     /// Elements up to the end of the extent around them. The last one began at `last`.
     Rest { site: Site<'l>, last: Option<usize> },
     /// Tagged fields.
@@ -104,15 +128,24 @@ impl Move {
     }
 }
 
-/// An edit of a walk.
+/// The count of an array that is not believed.
 #[derive(Clone, Copy)]
-pub struct Applied<'l> {
-    pub edit: Edit<'l>,
-    /// The number of sites to which it was applied.
-    pub uses: usize,
+struct DoubtedCount {
+    /// The index of the edit that says so.
+    edit: usize,
+    /// The number that was written, if any.
+    stated: Option<i64>,
 }
 
-/// What a step has read.
+/// The result of a step.
+#[derive(Clone, Copy)]
+pub enum Progress<'l, 'b> {
+    /// It has followed an edit of what comes before the next value.
+    Prelude(Prelude<'b>),
+    Visit(Visit<'l, 'b>),
+}
+
+/// A value that a step has read.
 #[derive(Clone, Copy)]
 pub struct Visit<'l, 'b> {
     pub site: Site<'l>,
@@ -123,8 +156,6 @@ pub struct Visit<'l, 'b> {
     pub read: Read<'b>,
     /// The index of the edit with which it was read.
     pub edit: Option<usize>,
-    /// The edit of what comes before it.
-    pub before: Option<Prelude<'b>>,
     /// The checksum of the batch or message that ends here.
     pub seal: Option<Seal<'b>>,
 }
@@ -153,14 +184,29 @@ pub struct Walk<'l, 'b> {
     pub evidence: i64,
     /// The weight of the values that are neither zero nor null, less the cost of the edits. Zeros fit any layout.
     pub structure: i64,
+    /// The cost of its least plausible value or extra bytes, beyond what is usual. Further edits could save that much.
+    pub surprise: i64,
     /// The number of steps, including those for values that were skipped.
     pub work: usize,
-    pub edits: [Option<Applied<'l>>; MAX_EDITS],
+    /// The number of sites that have been read.
+    pub visits: usize,
+    /// Most steps add no edit, so the copies of a walk share them.
+    edits: Rc<[Edit<'l>]>,
+    /// The number of edits that have had their turn to precede the next value.
+    preludes: usize,
+    /// Whether a field is missing, and nothing has been read since.
+    is_in_gap: bool,
+    /// A bit for the [slot](Site::slot) of each site that has been read.
+    seen: [u64; 4],
+    /// A checksum of the values that were meant, and the number of elements among them.
+    digest: u64,
+    elements: u64,
     /// The number of bytes by which the values so far would be longer without the edits.
-    growth: i64,
+    pub growth: i64,
     /// The number by which the last miscalculated length was too large.
     excess: Option<i64>,
     doubts: Doubts,
+    earlier: Earlier,
     context: Context<'b>,
     /// The batch or message that was begun last.
     entry: Entry<'b>,
@@ -176,11 +222,19 @@ impl<'l, 'b> Walk<'l, 'b> {
             packed_at: None,
             evidence: 0,
             structure: 0,
+            surprise: 0,
             work: 0,
-            edits: [None; MAX_EDITS],
+            visits: 0,
+            edits: Rc::default(),
+            preludes: 0,
+            is_in_gap: false,
+            seen: [0; 4],
+            digest: 0,
+            elements: 0,
             growth: 0,
             excess: None,
             doubts: Doubts::empty(),
+            earlier: Earlier::default(),
             context: Context::default(),
             entry: Entry::default(),
             open: Vec::new(),
@@ -192,26 +246,9 @@ impl<'l, 'b> Walk<'l, 'b> {
         walk
     }
 
-    /// Returns a copy that follows one more edit.
-    pub fn with(&self, edit: Edit<'l>) -> Walk<'l, 'b> {
-        let mut walk = self.clone();
-        walk.edits[self.edit_count()] = Some(Applied { edit, uses: 0 });
-        walk.evidence -= i64::from(edit.cost);
-        walk.structure -= i64::from(edit.cost);
-        walk
-    }
-
     /// Returns a walk at the same position that has no edits and is within nothing.
     fn detached(&self) -> Walk<'l, 'b> {
-        Walk { evidence: 0, edits: [None; MAX_EDITS], doubts: Doubts::empty(), open: Vec::new(), ..*self }
-    }
-
-    pub fn edit_count(&self) -> usize {
-        self.edits.iter().flatten().count()
-    }
-
-    fn has_edit(&self, is_wanted: impl Fn(&Edit<'l>) -> bool) -> bool {
-        self.edits.iter().flatten().any(|applied| is_wanted(&applied.edit))
+        Walk { evidence: 0, edits: Rc::default(), doubts: Doubts::empty(), open: Vec::new(), ..*self }
     }
 
     /// The bytes that have not been read.
@@ -238,9 +275,32 @@ impl<'l, 'b> Walk<'l, 'b> {
 
     /// Whether the next site is within an element of an array.
     pub fn is_in_array(&self) -> bool {
-        self.open
-            .iter()
-            .any(|open| matches!(open, Open::Values { .. } | Open::Rest { .. } | Open::Tags { .. }))
+        self.open.iter().any(|open| {
+            matches!(
+                open,
+                Open::Values { .. } | Open::Uncounted { .. } | Open::Rest { .. } | Open::Tags { .. }
+            )
+        })
+    }
+
+    /// Whether nothing has been read.
+    pub fn is_at_start(&self) -> bool {
+        self.at == self.subject.start
+            && self.site().is_some_and(|site| site.step().is_some() && !site.is_entry())
+    }
+
+    /// Whether the next site is the end of the layout.
+    pub fn is_at_last_site(&self) -> bool {
+        self.open.len() == 1 && self.site().is_some_and(|site| matches!(site.kind, SiteKind::End))
+    }
+
+    pub fn is_in_gap(&self) -> bool {
+        self.is_in_gap
+    }
+
+    /// Whether a site is read for the first time.
+    pub fn is_new(&self, site: &Site<'_>) -> bool {
+        self.seen[site.slot() / 64] & 1 << (site.slot() % 64) == 0
     }
 
     /// The next site, or `None` at the end of the layout.
@@ -251,6 +311,7 @@ impl<'l, 'b> Walk<'l, 'b> {
             }
             Open::Single { site, .. }
             | Open::Values { site, .. }
+            | Open::Uncounted { site, .. }
             | Open::Rest { site, .. }
             | Open::Tags { site, .. } => Some(site),
             Open::Extent(_) | Open::Unpacked { .. } => None,
@@ -266,42 +327,37 @@ impl<'l, 'b> Walk<'l, 'b> {
         (next + 1..count).map(|index| site_in(end, body, index)).collect()
     }
 
-    /// Reads the next site. Returns `None` at the end of the layout.
-    pub fn step(&mut self) -> Result<Option<Visit<'l, 'b>>, Stop> {
+    /// Reads the next site, or what an edit says to come before it. Returns `None` at the end of the layout.
+    pub fn step(&mut self) -> Result<Option<Progress<'l, 'b>>, Stop> {
         let Some(site) = self.site() else { return Ok(None) };
         self.work += 1;
-        self.visit(site).map(Some).map_err(|stop| self.stop_in_extents(stop))
+        self.progress(site).map(Some).map_err(|stop| self.stop_in_extents(stop))
     }
 
-    fn visit(&mut self, mut site: Site<'l>) -> Result<Visit<'l, 'b>, Stop> {
-        let mut before = None;
-        if let Some((edit, change)) = self.take_change(&site, true) {
-            let place = self.place();
-            before = Some(Prelude { edit, place, extra: self.precede(change, site)? });
-            site = self.site().ok_or(Stop::Misfit)?;
-        }
-        let (edit, change) = self.take_change(&site, false).unzip();
-        let body = self.advance()?;
+    fn progress(&mut self, site: Site<'l>) -> Result<Progress<'l, 'b>, Stop> {
         let place = self.place();
-        let rest = self.rest();
-        let read = self.read(site, body, change)?;
-        let seal = self.close()?;
-        Ok(Visit { site, place, written: &rest[..read.size], read, edit, before, seal })
-    }
-
-    /// Returns the change at a site with the index of its edit, either that before its value or that of the value.
-    fn take_change(&mut self, site: &Site<'l>, precedes: bool) -> Option<(usize, Change<'l>)> {
-        for (index, applied) in self.edits.iter_mut().flatten().enumerate() {
-            // A field that was moved comes up a second time.
-            let is_done = matches!(applied.edit.change, Change::Early(_) | Change::Late(_))
-                && matches!(self.open.last(), Some(Open::Struct { moved: Some(_), .. }));
-            let is_due = applied.edit.change.precedes() == precedes && !is_done;
-            if is_due && applied.edit.applies_to(site, applied.uses) {
-                applied.uses += 1;
-                return Some((index, applied.edit.change));
-            }
+        if let Some(edit) = self.next_prelude(&site) {
+            self.preludes = edit + 1;
+            self.is_in_gap = false;
+            let extra = self.precede(self.edits[edit].change, site)?;
+            return Ok(Progress::Prelude(Prelude { edit, place, extra }));
         }
-        None
+        let edit = self.edit_of_value(&site);
+        let body = self.advance()?;
+        let rest = self.rest();
+        let read = self.read(site, body, edit.map(|edit| self.edits[edit].change))?;
+        self.visits += 1;
+        self.preludes = 0;
+        self.seen[site.slot() / 64] |= 1 << (site.slot() % 64);
+        self.is_in_gap = match (site.kind, read.value) {
+            (SiteKind::Field(_), Value::Missing) => true,
+            (SiteKind::TagCount, Value::Missing) => self.is_in_gap || self.rest().is_empty(),
+            (SiteKind::End, _) => self.is_in_gap,
+            _ => false,
+        };
+        self.add_to_digest(&site, &read);
+        let seal = self.close()?;
+        Ok(Progress::Visit(Visit { site, place, written: &rest[..read.size], read, edit, seal }))
     }
 
     /// Follows a change that comes before the value of a site. Returns the bytes that belong to no field.
@@ -338,12 +394,16 @@ impl<'l, 'b> Walk<'l, 'b> {
             }
             Change::ExtraTags if rest.first() == Some(&0) => values::no_tags(),
             Change::Stray(size) => values::stray(self.bytes[..self.at].last().copied(), rest, size)?,
+            Change::FramedTwice(size) if size <= rest.len() => values::predicted(size),
             Change::StrayText(encoding) => values::stray_text(site.definition(), rest, encoding)?,
             _ => return Err(Stop::Misfit),
         };
         self.at += read.size;
         self.evidence += read.weight;
         self.growth -= read.size as i64;
+        if matches!(change, Change::Stray(_)) {
+            self.surprise = self.surprise.max(read.cost());
+        }
         Ok(&rest[..read.size])
     }
 
@@ -353,7 +413,7 @@ impl<'l, 'b> Walk<'l, 'b> {
         walk.open.push(Open::Single { site, is_read: false });
         let result = loop {
             match walk.step() {
-                Ok(Some(visit)) if !visit.read.is_odd => {}
+                Ok(Some(Progress::Visit(visit))) if !visit.read.is_odd => {}
                 Ok(None) => {
                     break Ok(Read { size: walk.at - self.at, weight: walk.evidence, ..Read::NOTHING });
                 }
@@ -378,7 +438,13 @@ impl<'l, 'b> Walk<'l, 'b> {
             Some(Open::Values { left, .. }) => *left -= 1,
             Some(Open::Single { is_read, .. }) => *is_read = true,
             // Elements without bytes would never reach the end.
-            Some(Open::Rest { last, .. }) if *last == Some(self.at) => return Err(Stop::Misfit),
+            Some(Open::Rest { last, .. } | Open::Uncounted { last, .. }) if *last == Some(self.at) => {
+                return Err(Stop::Misfit);
+            }
+            Some(Open::Uncounted { last, count, .. }) => {
+                *last = Some(self.at);
+                *count += 1;
+            }
             Some(Open::Rest { last, .. }) => *last = Some(self.at),
             Some(Open::Extent(_) | Open::Unpacked { .. }) | None => {}
         }
@@ -387,12 +453,16 @@ impl<'l, 'b> Walk<'l, 'b> {
 
     /// Moves past the bytes of a site. If it was read with a `change`, the right ones can be more or fewer.
     fn consume(&mut self, site: &Site<'l>, read: Read<'b>, change: Option<Change<'l>>) -> Read<'b> {
+        let read = self.in_context(site, read);
+        if read.number().is_some() && read.size <= 4 && !site.is_in_entry() {
+            self.surprise = self.surprise.max(read.cost() - ORDINARY_NUMBER);
+        }
         if self.rest()[..read.size].iter().any(|byte| !matches!(byte, 0 | 0xff)) {
             self.structure += read.weight;
         }
         self.at += read.size;
         self.evidence += read.weight;
-        if change.is_some() && self.limit().is_some() {
+        if change.is_some() {
             let written = read.size - read.content.len();
             self.growth += super::rewrite::size_of_head(site, &read) as i64 - written as i64;
         }

@@ -1,0 +1,389 @@
+//! One pass of the beam search, as in a speech decoder.
+//!
+//! All walks move through the bytes together: those at the lowest offset take their next step first, the best of them
+//! before the others. They have all read the same bytes, so their evidence can be compared. A walk goes on as it is, and
+//! once more with each edit that it can afford, unless better ones have been at the same place of the layout.
+
+use std::cmp::{Ordering, Reverse};
+use std::collections::{BTreeMap, BinaryHeap};
+use std::rc::Rc;
+
+use foldhash::HashMap;
+
+use super::candidates;
+use super::costs::{OTHER_VERSION, bits};
+use super::edit::{Edit, Kinship, Reach};
+use super::focus::Focus;
+use super::site::{Code, Place};
+use super::size::cost_of_size;
+use super::subjects::Start;
+use super::versions::Differences;
+use super::walk::{Progress, Subject, Walk};
+
+/// A walk is given up if another had this much more evidence at its offset. Long texts and zeros weigh very differently
+/// in different fields, so it takes much.
+const HOPELESS: i64 = bits(256) as i64;
+/// A walk gets no further edit with which it would be this far behind the best at its offset.
+const BEAM: i32 = bits(32);
+/// Nor one with which it would have less evidence than this, so that little time is spent on random bytes.
+const FLOOR: i32 = bits(-20);
+/// A walk that is this far behind another at the same place of the layout could not even be its rival.
+const RIVALRY: i64 = bits(9) as i64;
+/// The same under a checksum, which can still confirm it.
+const RIVALRY_UNDER_CHECKSUM: i64 = bits(37) as i64;
+/// The maximum number of walks that go on from one place of the layout and offset.
+const PER_PLACE: usize = 12;
+/// The number of walks that go on from one offset, for each that gets edits.
+const FOLLOWERS: usize = 8;
+/// The work of queuing a walk, of copying one, and of listing the edits at a site, in steps.
+const QUEUE_WORK: usize = 1;
+const COPY_WORK: usize = 3;
+const LIST_WORK: usize = 24;
+
+/// What a pass may try.
+#[derive(Clone, Copy)]
+pub struct Bounds {
+    /// The cost of all edits of a walk. It can always afford the first.
+    pub allowance: i32,
+    /// The number of walks at one offset that get edits.
+    pub width: usize,
+    /// Whether a walk can have only one mistake.
+    pub is_single: bool,
+    /// Whether the fields of the message itself are known to be right.
+    pub is_inside: bool,
+    /// The number of steps.
+    pub work: usize,
+}
+
+/// Edits with which all bytes fit.
+#[derive(Clone)]
+pub struct Alignment<'l, 'b> {
+    pub subject: Subject<'l, 'b>,
+    pub edits: Rc<[Edit<'l>]>,
+    pub evidence: i64,
+    /// The [part](Walk::structure) of the evidence that does not come from zeros.
+    pub structure: i64,
+    /// See [`Walk::surprise`].
+    pub surprise: i64,
+    /// The cost of its edits and of another version, and that of its size field.
+    pub cost: i32,
+    pub cost_of_size: i32,
+    /// Whether a checksum is not that of the bytes as they were written.
+    pub has_wrong_checksum: bool,
+    /// Whether that or another value contradicts those that it follows from.
+    pub has_doubts: bool,
+}
+
+impl<'l, 'b> Alignment<'l, 'b> {
+    /// The alignment of a walk that has read all of its subject.
+    pub fn of(walk: &Walk<'l, 'b>) -> Alignment<'l, 'b> {
+        let cost_of_size = cost_of_size(walk);
+        Alignment {
+            subject: walk.subject,
+            edits: walk.edits().clone(),
+            evidence: walk.evidence - i64::from(cost_of_size),
+            structure: walk.structure,
+            surprise: walk.surprise,
+            cost: spent(walk),
+            cost_of_size,
+            has_wrong_checksum: walk.has_wrong_checksum(),
+            has_doubts: walk.has_doubts(),
+        }
+    }
+
+    /// Whether it has all edits of another alignment of the same subject, and more.
+    pub fn extends(&self, other: &Alignment<'_, '_>) -> bool {
+        let has = |wanted: &Edit<'_>| {
+            self.edits.iter().any(|edit| edit.place == wanted.place && edit.change.is_same(&wanted.change))
+        };
+        let version = |found: &Alignment<'_, '_>| found.subject.body().map(|body| body.version);
+        self.edits.len() > other.edits.len()
+            && (version(self), self.subject.bytes.len()) == (version(other), other.subject.bytes.len())
+            && other.edits.iter().all(has)
+    }
+
+    /// The number of different mistakes, apart from the size field.
+    pub fn mistakes(&self) -> usize {
+        let edits = self.edits.iter().filter(|edit| edit.kinship == Kinship::New).count();
+        edits + usize::from(self.subject.is_other_version())
+    }
+}
+
+/// The cost of the mistakes that a walk assumes.
+fn spent(walk: &Walk<'_, '_>) -> i32 {
+    let version = if walk.subject.is_other_version() { OTHER_VERSION } else { 0 };
+    version + walk.edits().iter().map(|edit| edit.cost).sum::<i32>()
+}
+
+/// The result of a pass.
+pub struct Pass<'l, 'b> {
+    pub found: Vec<Alignment<'l, 'b>>,
+    /// The walk that had the most evidence at any time.
+    pub furthest: Option<Furthest<'l, 'b>>,
+    pub work: usize,
+    /// Whether it has ended before its limit of work.
+    pub is_complete: bool,
+    /// Whether a higher allowance would have let it try more.
+    pub wants_more: bool,
+}
+
+pub struct Furthest<'l, 'b> {
+    pub subject: Subject<'l, 'b>,
+    pub edits: Rc<[Edit<'l>]>,
+    pub evidence: i64,
+}
+
+/// Searches the edits with which any of `starts` fits.
+pub fn pass<'l, 'b>(
+    starts: &[Start<'l, 'b>],
+    others: &Differences<'l>,
+    focus: &Focus,
+    bounds: Bounds,
+) -> Pass<'l, 'b> {
+    let result = Pass { found: Vec::new(), furthest: None, work: 0, is_complete: true, wants_more: false };
+    let mut beam = Beam { others, focus, bounds, queues: BTreeMap::new(), queued: 0, result };
+    for start in starts {
+        let walk = start.walk();
+        let from = Footing::of(&walk);
+        beam.queue(Box::new(walk), from);
+    }
+    while let Some(&place) = beam.queues.keys().next() {
+        beam.empty_queue(place);
+        if beam.result.work >= bounds.work {
+            beam.result.is_complete = false;
+            break;
+        }
+    }
+    beam.result
+}
+
+struct Beam<'a, 'l, 'b> {
+    others: &'a Differences<'l>,
+    focus: &'a Focus,
+    bounds: Bounds,
+    /// The walks by the place of their next byte.
+    queues: BTreeMap<Place, Queue<'l, 'b>>,
+    /// The number of walks that have been queued.
+    queued: usize,
+    result: Pass<'l, 'b>,
+}
+
+/// The walks at one offset.
+struct Queue<'l, 'b> {
+    walks: BinaryHeap<Queued<'l, 'b>>,
+    /// The evidence of the best one, and where that has come from.
+    best: i64,
+    from: Footing,
+}
+
+/// A place, and the evidence that a walk had there.
+#[derive(Clone, Copy)]
+struct Footing {
+    place: Place,
+    evidence: i64,
+}
+
+impl Footing {
+    fn of(walk: &Walk<'_, '_>) -> Footing {
+        Footing { place: walk.place(), evidence: walk.evidence }
+    }
+
+    /// The evidence at a place that a walk has stepped over on its way from here to `end`, as it does in a long text.
+    fn on_way_to(self, end: Footing, place: Place) -> i64 {
+        let offsets = match (self.place.unpacked, place.unpacked, end.place.unpacked) {
+            (None, None, None) => [self.place.at, place.at, end.place.at],
+            (Some((from, _)), Some((at, _)), Some((to, _))) if self.place.at == end.place.at => {
+                [from, at, to]
+            }
+            _ => return self.evidence.min(end.evidence),
+        };
+        let [from, at, to] = offsets.map(|offset| offset as i64);
+        if at >= to {
+            end.evidence
+        } else {
+            self.evidence + (end.evidence - self.evidence) * (at - from) / (to - from)
+        }
+    }
+}
+
+struct Queued<'l, 'b> {
+    /// Its evidence. Of equal walks the earlier is first, so that the result is always the same.
+    rank: (i64, Reverse<usize>),
+    walk: Box<Walk<'l, 'b>>,
+}
+
+impl PartialEq for Queued<'_, '_> {
+    fn eq(&self, other: &Self) -> bool {
+        self.rank == other.rank
+    }
+}
+
+impl Eq for Queued<'_, '_> {}
+
+impl PartialOrd for Queued<'_, '_> {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl Ord for Queued<'_, '_> {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.rank.cmp(&other.rank)
+    }
+}
+
+/// The walks that have gone on from one place of the layout and offset.
+struct Passed<'l> {
+    /// The evidence and the edits of the best.
+    evidence: i64,
+    edits: Rc<[Edit<'l>]>,
+    /// The [digest](Walk::digest) of each.
+    digests: Vec<u64>,
+}
+
+/// What becomes of a walk at a place of the layout and offset.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Standing {
+    /// It can end differently from the better ones.
+    Leads,
+    /// It is only another explanation of the same values, so it gets no further edits.
+    Follows,
+    Beaten,
+}
+
+impl<'l> Passed<'l> {
+    fn admit(&mut self, walk: &Walk<'l, '_>) -> Standing {
+        let behind = self.evidence - walk.evidence;
+        // The best walk could take up a habit of this one later, but would have to pay for it.
+        let is_own_habit = |edit: &&Edit<'l>| {
+            edit.reaches.any(|reach| reach != Reach::Once && (reach != Reach::Field || walk.is_in_array()))
+                && !self.edits.iter().any(|other| {
+                    other.site.id() == edit.site.id()
+                        && other.reaches == edit.reaches
+                        && other.change.is_same(&edit.change)
+                })
+        };
+        let head_start: i64 = walk.edits().iter().filter(is_own_habit).map(|edit| i64::from(edit.cost)).sum();
+        let has_own_values = !self.digests.contains(&walk.digest());
+        let rivalry =
+            if has_own_values && walk.is_under_checksum() { RIVALRY_UNDER_CHECKSUM } else { RIVALRY };
+        if behind >= rivalry.max(head_start) || self.digests.len() >= PER_PLACE {
+            return Standing::Beaten;
+        }
+        self.digests.push(walk.digest());
+        if has_own_values || behind < head_start { Standing::Leads } else { Standing::Follows }
+    }
+}
+
+impl<'l, 'b> Beam<'_, 'l, 'b> {
+    /// Lets all walks at a place go on, including those that come to it by steps without bytes.
+    fn empty_queue(&mut self, place: Place) {
+        let on_way = |(end, queue): (&Place, &Queue<'_, '_>)| {
+            queue.from.on_way_to(Footing { place: *end, evidence: queue.best }, place)
+        };
+        let best = self.queues.iter().map(on_way).max().unwrap_or(0);
+        let mut passed = HashMap::<u64, Passed<'l>>::default();
+        let mut walks = 0;
+        let mut edited = 0;
+        while let Some(Queued { walk, .. }) = self.queues.get_mut(&place).and_then(|queue| queue.walks.pop())
+        {
+            let is_unedited = !walk.has_mistakes();
+            // After the last byte, only fields can be missing, so there are few edits for a walk.
+            let width = if walk.rest().is_empty() { 4 * self.bounds.width } else { self.bounds.width };
+            let is_behind = walks >= FOLLOWERS * width || walk.evidence < best - HOPELESS;
+            if is_behind && !is_unedited || self.result.work >= self.bounds.work {
+                continue;
+            }
+            let position = walk.position();
+            let standing = match passed.get_mut(&position) {
+                Some(passed) => passed.admit(&walk),
+                None => {
+                    let digests = vec![walk.digest()];
+                    passed.insert(
+                        position,
+                        Passed { evidence: walk.evidence, edits: walk.edits().clone(), digests },
+                    );
+                    Standing::Leads
+                }
+            };
+            if standing == Standing::Beaten && !is_unedited {
+                continue;
+            }
+            walks += 1;
+            // Every single mistake is tried.
+            if is_unedited {
+                self.try_edits(&walk, i32::MAX);
+            } else if standing == Standing::Leads && edited < width {
+                let least = (best - i64::from(BEAM)).max(FLOOR.into());
+                let affordable = (walk.evidence - least).clamp(0, i32::MAX.into()) as i32;
+                edited += usize::from(self.try_edits(&walk, affordable));
+            }
+            if let Some(ended) = walk.with_array_ended() {
+                self.queue(Box::new(ended), Footing::of(&walk));
+            }
+            self.advance(walk);
+        }
+        self.queues.remove(&place);
+    }
+
+    /// Lets a walk go on with each edit up to some cost. Returns whether there was any.
+    fn try_edits(&mut self, walk: &Walk<'l, 'b>, affordable: i32) -> bool {
+        let Some(site) = walk.site() else { return false };
+        if self.bounds.is_inside && site.code == Code::Fields || !self.focus.includes(walk, &site) {
+            return false;
+        }
+        let left = if walk.has_mistakes() { self.bounds.allowance - spent(walk) } else { i32::MAX };
+        let least = candidates::least_cost(walk);
+        if least > affordable.min(left) {
+            self.result.wants_more |= least <= affordable;
+            return false;
+        }
+        self.result.work += LIST_WORK;
+        let mut has_tried = false;
+        for edit in candidates::edits(walk, site, self.others, affordable.min(left)) {
+            if !(self.bounds.is_single && edit.kinship == Kinship::New && walk.has_mistakes()) {
+                has_tried = true;
+                self.result.work += COPY_WORK;
+                self.advance(Box::new(walk.with(edit)));
+            }
+        }
+        self.result.wants_more |= left < affordable;
+        has_tried
+    }
+
+    /// Lets a walk take its next step, in each way that its habits allow.
+    fn advance(&mut self, mut walk: Box<Walk<'l, 'b>>) {
+        while let Some(other) = walk.fork() {
+            self.result.work += COPY_WORK;
+            self.advance(Box::new(other));
+        }
+        let from = Footing::of(&walk);
+        let before = walk.work;
+        let step = walk.step();
+        self.result.work += walk.work - before;
+        match step {
+            // What the sender really wrote may be odd, but no edit is believed that leads to something odd.
+            Ok(Some(Progress::Visit(visit))) if visit.read.is_odd && !walk.edits().is_empty() => {}
+            Ok(Some(_)) => self.queue(walk, from),
+            Ok(None) if walk.rest().is_empty() => self.result.found.push(Alignment::of(&walk)),
+            Ok(None) | Err(_) => {}
+        }
+    }
+
+    fn queue(&mut self, walk: Box<Walk<'l, 'b>>, from: Footing) {
+        let evidence = walk.evidence;
+        if self.result.furthest.as_ref().is_none_or(|furthest| evidence > furthest.evidence) {
+            self.result.furthest =
+                Some(Furthest { subject: walk.subject, edits: walk.edits().clone(), evidence });
+        }
+        let new = || Queue { walks: BinaryHeap::new(), best: evidence, from };
+        let queue = self.queues.entry(walk.place()).or_insert_with(new);
+        if evidence > queue.best {
+            queue.best = evidence;
+            queue.from = from;
+        }
+        self.queued += 1;
+        self.result.work += QUEUE_WORK;
+        queue.walks.push(Queued { rank: (evidence, Reverse(self.queued)), walk });
+    }
+}

@@ -1,0 +1,152 @@
+//! The result of a repair, and its tree with a note at each changed field.
+
+use super::rewrite::{Mark, Output};
+use super::walk::{Root, Subject};
+use crate::protocol::decode::{Decoder, Frame, Heading};
+use crate::protocol::layout::{Kind, Node};
+use crate::protocol::schema::{Direction, MessageKind};
+use crate::protocol::tree::{Correction, DiagnosticKind, ReadAs, Tree};
+
+/// A message as its sender meant it.
+#[derive(Clone, Debug)]
+pub struct Repaired {
+    /// Its bytes.
+    pub bytes: Vec<u8>,
+    /// The number of bytes of the input that they replace.
+    pub replaces: usize,
+    /// Whether they begin with a size field.
+    pub is_sized: bool,
+    pub(super) marks: Vec<Mark>,
+    read_as: ReadAs,
+}
+
+impl Repaired {
+    pub(super) fn new(subject: Subject<'_, '_>, output: Output) -> Repaired {
+        let read_as = match subject.root {
+            Root::Payload(payload) => ReadAs::Payload(payload.clone()),
+            Root::Message { header, body, .. } => {
+                let asked = (body.api_key.unwrap_or_default(), body.version);
+                match (header, body.kind) {
+                    (Some(_), MessageKind::Request) => ReadAs::Request,
+                    (Some(_), _) => ReadAs::Response { asked, enveloped: None },
+                    (None, MessageKind::Request) => ReadAs::Body(Direction::Request, asked.0, asked.1),
+                    (None, _) => ReadAs::Body(Direction::Response, asked.0, asked.1),
+                }
+            }
+        };
+        let is_sized = subject.size.is_some() && subject.body().is_some();
+        Repaired {
+            bytes: output.bytes,
+            replaces: subject.bytes.len(),
+            is_sized,
+            marks: output.marks,
+            read_as,
+        }
+    }
+
+    /// The repair of a frame that is sound, but lacks its size field.
+    pub fn of_unsized(bytes: &[u8], tree: &Tree) -> Repaired {
+        let read_as = tree.read_as.clone();
+        Repaired { bytes: bytes.to_vec(), replaces: bytes.len(), is_sized: false, marks: Vec::new(), read_as }
+            .with_size()
+    }
+
+    /// The same with a size field.
+    pub fn with_size(self) -> Repaired {
+        let size = (self.bytes.len() as u32).to_be_bytes();
+        let correction = Correction::Replaced { written: Box::default(), meant: size.into() };
+        let mut output =
+            Output { bytes: size.to_vec(), marks: vec![Mark { at: 0, unpacked: None, correction }] };
+        output.append(Output { bytes: self.bytes, marks: self.marks });
+        Repaired { bytes: output.bytes, marks: output.marks, is_sized: true, ..self }
+    }
+
+    /// Its frame.
+    pub fn frame(&self) -> Frame<'_> {
+        Frame { bytes: &self.bytes, sized: self.is_sized }
+    }
+
+    /// Whether a field that was left out has got its default, which the sender may not have meant.
+    pub fn has_defaults(&self) -> bool {
+        self.marks.iter().any(|mark| matches!(mark.correction, Correction::Defaulted { .. }))
+    }
+
+    pub(super) fn decode(&self, decoder: &mut Decoder<'_>, tree: &mut Tree) -> Heading {
+        decoder.decode_as(self.frame(), &self.read_as, tree)
+    }
+
+    /// Decodes it into `tree`, with a note at each field that was changed. `faulty` is the tree of the bytes as they
+    /// were given. Unless `shows_secrets`, what may be a secret there stays hidden.
+    pub fn show(
+        &self,
+        decoder: &mut Decoder<'_>,
+        faulty: &Tree,
+        shows_secrets: bool,
+        tree: &mut Tree,
+    ) -> Heading {
+        let heading = self.decode(decoder, tree);
+        let first_secret = faulty.nodes.iter().find(|node| node.is_secret());
+        if let Some(secret) = first_secret {
+            // The repair reads the bytes as other fields, and may have moved a part of a secret into any of them.
+            if faulty.root_layout().is_none_or(|layout| layout.is_sensitive) || faulty.sensitive_records > 0 {
+                let first_change = self.marks.iter().map(|mark| mark.at).filter(|at| *at > 0).min();
+                let start = first_change.unwrap_or(usize::MAX).min(secret.start() as usize);
+                let start = if secret.is_in_frame() { start } else { first_change.unwrap_or(0) };
+                tree.conceal_ranges(std::slice::from_ref(&(start..self.bytes.len())));
+            }
+            tree.conceal_named(&self.bytes);
+        }
+        let hides_bytes =
+            !shows_secrets && (first_secret.is_some() || tree.nodes.iter().any(Node::is_secret));
+        let fields = Fields::of(tree);
+        let mut notes = Vec::new();
+        for mark in &self.marks {
+            let correction =
+                if hides_bytes { mark.correction.without_bytes() } else { mark.correction.clone() };
+            if let Some(index) = fields.find(mark) {
+                notes.push(tree.about(index, DiagnosticKind::Repaired(Box::new(correction))));
+            }
+        }
+        tree.insert(notes);
+        heading
+    }
+}
+
+/// The nodes of a tree that have bytes of their own, in the order of their offsets.
+struct Fields<'t> {
+    tree: &'t Tree,
+    leaves: Vec<usize>,
+}
+
+impl<'t> Fields<'t> {
+    fn of(tree: &'t Tree) -> Fields<'t> {
+        // The parts of snappy's framing do not stand for the data.
+        let mut leaves = Vec::new();
+        let mut parts_end = 0;
+        for (index, node) in tree.nodes.iter().enumerate() {
+            let is_part = index < parts_end && node.is_in_frame();
+            if tree.buffer_of(index).is_some() {
+                parts_end = tree.end(index);
+                leaves.push(index);
+            } else if !is_part && node.kind() != Kind::Diagnostic && tree.is_leaf(index) {
+                leaves.push(index);
+            }
+        }
+        leaves.sort_by_key(|index| tree.nodes[*index].start());
+        Fields { tree, leaves }
+    }
+
+    /// The last field that begins at or before an offset.
+    fn at(&self, offset: usize) -> Option<usize> {
+        let next = self.leaves.partition_point(|index| self.tree.nodes[*index].start() as usize <= offset);
+        self.leaves.get(next.checked_sub(1)?).copied()
+    }
+
+    fn find(&self, mark: &Mark) -> Option<usize> {
+        let outer = self.at(mark.at)?;
+        match (mark.unpacked, self.tree.buffer_of(outer)) {
+            (Some(offset), Some(buffer)) => self.at(buffer.start as usize + offset),
+            _ => Some(outer),
+        }
+    }
+}

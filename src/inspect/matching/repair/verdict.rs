@@ -1,0 +1,243 @@
+//! Chooses among alignments: proves the best ones, and says whether one message is clearly ahead of all others.
+
+use std::cmp::Reverse;
+
+use super::beam::Alignment;
+use super::costs::{FAMILIAR, UNNECESSARY, bits};
+use super::edit::Change;
+use super::is_significant;
+use super::mistake::Explanation;
+use super::proof::{Proven, prove};
+use super::site::Code;
+
+/// An explanation is named along with the best one unless it has this much less evidence.
+const MARGIN: i64 = bits(5) as i64;
+/// The lead over all other messages with which a repair is sure, and the further lead for each further mistake.
+const LEAD: i32 = bits(6);
+const LEAD_PER_MISTAKE: i32 = bits(1);
+const MAX_LEAD: i64 = bits(9) as i64;
+/// The evidence from a checksum that is valid for the corrected bytes alone.
+const CONFIRMED: i64 = bits(32) as i64;
+/// The evidence that must remain of values other than zero after several edits. Almost any layout fits a few values among
+/// zeros.
+const MIN_STRUCTURE: i64 = bits(8) as i64;
+/// The limits of a sure repair: the numbers of extra zeros and of other extra bytes, and the surprise of a value.
+const MAX_DROPPED_ZEROS: usize = 8;
+const MAX_DROPPED: usize = 4;
+const MAX_SURPRISE: i64 = bits(16) as i64;
+/// The number of alignments whose edits are compared with each other.
+const MAX_COMPARED: usize = 128;
+/// A hint with more explanations would not help.
+const MAX_EXPLANATIONS: usize = 8;
+/// The maximum work of the proofs for one message, after the first.
+const PROOF_WORK: usize = 1 << 20;
+
+/// What is known about the mistakes in a message.
+#[derive(Clone, Default, Debug)]
+pub struct Verdict<'l> {
+    /// The explanations that are about equally good, the best first. There are none if no mistake was found.
+    pub explanations: Vec<Explanation<'l>>,
+    /// Whether the message of the first is clearly what the sender meant. Otherwise it is a guess.
+    pub is_sure: bool,
+}
+
+/// The evidence that a message has no mistake, but is cut off or followed by other bytes.
+#[derive(Clone, Copy)]
+pub struct OtherExtent {
+    /// An explanation with no more evidence than this is only a guess.
+    pub rival: i64,
+    /// One with no more than this is not named.
+    pub veto: i64,
+}
+
+impl OtherExtent {
+    pub const NONE: OtherExtent = OtherExtent::with(i64::MIN);
+
+    pub const fn with(evidence: i64) -> OtherExtent {
+        OtherExtent { rival: evidence, veto: evidence }
+    }
+}
+
+/// Proves alignments and weighs them against each other, and against another extent. Adds to `work`.
+pub fn judge<'l>(
+    mut found: Vec<Alignment<'l, '_>>,
+    other_extent: OtherExtent,
+    work: &mut usize,
+) -> Verdict<'l> {
+    found.retain(is_credible);
+    found.sort_by_key(|found| Reverse(found.evidence));
+    charge_unnecessary_edits(&mut found);
+    found.sort_by_key(|found| Reverse(found.evidence));
+    let Some(best) = found.first().map(|best| best.evidence).filter(|best| *best > other_extent.veto) else {
+        return Verdict::default();
+    };
+    let (mut proven, is_complete) = best_proven(&found, work);
+    proven.sort_by_key(|found| Reverse(found.evidence));
+    // If the best has no proof, the bytes are damaged in a way that a much worse alignment only hides.
+    let Some(top) = proven.first().map(|top| top.evidence).filter(|top| *top + MARGIN > best) else {
+        return Verdict::default();
+    };
+    let mut messages = by_message(proven, top);
+    let (winner, rivals) = (&messages[0], &messages[1..]);
+    let first = &winner.readings[0];
+    let further = first.explanation.count().saturating_sub(1) as i32;
+    let needed = i64::from(LEAD + LEAD_PER_MISTAKE * further).min(MAX_LEAD);
+    let is_ahead = rivals.iter().all(|rival| rival.evidence + needed <= winner.evidence);
+    let is_sure = is_complete && is_ahead && winner.evidence > other_extent.rival && !is_daring(first);
+    if std::env::var_os("T_DEBUG").is_some() {
+        for message in messages.iter().take(4) {
+            let first = &message.readings[0];
+            let edits = Vec::from_iter(first.explanation.mistakes.iter().map(|m| {
+                format!(
+                    "{}@{}:{}/{}x{}",
+                    format!("{:?}", m.edit.change).chars().take(18).collect::<String>(),
+                    m.edit.place.at,
+                    m.edit.site.definition().name,
+                    m.edit.cost / 4,
+                    m.places
+                )
+            }));
+            eprintln!(
+                "DBG {} {} st {} v{:?} {edits:?} work {work}",
+                message.evidence as f64 / 4.0,
+                first.evidence / 4,
+                first.surprise / 4,
+                first.explanation.version.as_ref().map(|v| &v.versions)
+            );
+        }
+    }
+    let close = rivals.iter().take_while(|rival| rival.evidence + MARGIN > winner.evidence).count();
+    messages.truncate(1 + close.max(usize::from(!is_ahead)));
+    let mut explanations = Vec::from_iter(messages.into_iter().flat_map(Message::explanations));
+    explanations.truncate(MAX_EXPLANATIONS);
+    Verdict { explanations, is_sure }
+}
+
+/// Whether the evidence rules out a match by chance.
+fn is_credible(found: &Alignment<'_, '_>) -> bool {
+    let len = found.subject.bytes.len() - found.subject.start;
+    let evidence = found.evidence + i64::from(found.cost_of_size);
+    if found.edits.is_empty() {
+        let is_other_version = found.subject.is_other_version();
+        return is_significant(
+            evidence + i64::from(found.cost),
+            if is_other_version { len / 2 } else { len },
+        );
+    }
+    let has_structure =
+        found.mistakes() < 2 || found.subject.memo.asked.is_some() || found.structure >= MIN_STRUCTURE;
+    has_structure && !fits_any_payload(found) && is_significant(evidence + i64::from(FAMILIAR), len)
+}
+
+/// Whether a length is chosen to reach the end of a payload, and the fields after that are said to be missing.
+fn fits_any_payload(found: &Alignment<'_, '_>) -> bool {
+    found.edits.windows(2).any(|pair| {
+        let is_chosen = matches!(pair[0].change, Change::Off(_) | Change::NoLength(_) | Change::Uncounted);
+        is_chosen
+            && pair[0].site.has_length()
+            && pair[1].site.code == Code::Payload
+            && matches!(pair[1].change, Change::Missing)
+    })
+}
+
+/// Whether an explanation assumes so much that a mistake of an unknown kind is about as likely.
+fn is_daring(found: &Proven<'_>) -> bool {
+    let Proven { explanation, dropped, surprise, .. } = found;
+    let mistakes = explanation.count();
+    // Bytes that could be several values, or that only make other mistakes fit, were probably meant for some field.
+    let drops_values = dropped.zeros > MAX_DROPPED_ZEROS
+        || dropped.others > MAX_DROPPED
+        || dropped.others > 0 && mistakes > 1;
+    // Among many mistakes, there is little left to say which fields are missing.
+    let invents_values = mistakes > 2 && explanation.repaired.has_defaults();
+    // A field that another one has replaced cannot be carried over by name.
+    let is_loose_conversion = explanation.version.as_ref().is_some_and(|version| {
+        mistakes > 1 || !version.losses.dropped.is_empty() && !version.losses.added.is_empty()
+    });
+    drops_values || invents_values || is_loose_conversion || *surprise > MAX_SURPRISE && dropped.others == 0
+}
+
+/// Lowers the best alignments that have all edits of another one and more. They are ordered by their evidence.
+fn charge_unnecessary_edits(found: &mut [Alignment<'_, '_>]) {
+    let best = found.len().min(MAX_COMPARED);
+    for index in 0..best {
+        let is_enough = |fewer: &Alignment<'_, '_>| !fewer.has_doubts && found[index].extends(fewer);
+        if found[..best].iter().any(is_enough) {
+            found[index].evidence -= i64::from(UNNECESSARY);
+        }
+    }
+}
+
+/// Returns those with a proof that could be rivals of the first, or of the best that a checksum confirms. Also says whether
+/// all of them were tried.
+fn best_proven<'l>(found: &[Alignment<'l, '_>], work: &mut usize) -> (Vec<Proven<'l>>, bool) {
+    let is_close = |other: &&Alignment<'_, '_>| other.evidence + MAX_LEAD > found[0].evidence;
+    let versions = found.iter().take_while(is_close).filter(|other| other.subject.is_other_version());
+    let is_only_version = versions.filter(|other| other.edits.is_empty()).count() == 1;
+    let mut least = found[0].evidence - MAX_LEAD;
+    let mut limit = None;
+    let mut proven = Vec::new();
+    for alignment in found {
+        // A checksum that contradicts the best can still confirm one that is far behind.
+        let bonus = if alignment.has_wrong_checksum { CONFIRMED } else { 0 };
+        if alignment.evidence + bonus <= least {
+            continue;
+        }
+        if limit.is_some_and(|limit| *work > limit) {
+            return (proven, false);
+        }
+        if let Some(mut next) = prove(alignment, is_only_version, work) {
+            next.evidence += if next.is_confirmed { CONFIRMED } else { 0 };
+            least = least.max(next.evidence - MAX_LEAD);
+            proven.push(next);
+        }
+        limit.get_or_insert(*work + PROOF_WORK);
+    }
+    (proven, true)
+}
+
+/// The readings that lead to the same bytes, the best first.
+struct Message<'l> {
+    readings: Vec<Proven<'l>>,
+    /// The evidence for any of them. In a run of zeros, many mistakes come to the same.
+    evidence: i64,
+}
+
+/// Groups readings that are ordered by their evidence, of which `top` is the highest. The likeliest message is first.
+fn by_message(proven: Vec<Proven<'_>>, top: i64) -> Vec<Message<'_>> {
+    let mut messages: Vec<Message<'_>> = Vec::new();
+    for found in proven {
+        let bytes = &found.explanation.repaired.bytes;
+        match messages.iter_mut().find(|known| known.readings[0].explanation.repaired.bytes == *bytes) {
+            Some(known) => known.readings.push(found),
+            None => messages.push(Message { evidence: found.evidence, readings: vec![found] }),
+        }
+    }
+    let bit = f64::from(bits(1));
+    for message in &mut messages {
+        let odds: f64 =
+            message.readings.iter().map(|found| ((found.evidence - top) as f64 / bit).exp2()).sum();
+        message.evidence = message.evidence.max(top.saturating_add((odds.log2() * bit).round() as i64));
+    }
+    messages.sort_by_key(|message| Reverse(message.evidence));
+    messages
+}
+
+impl<'l> Message<'l> {
+    /// The best explanation, and the other single mistakes that come to the same.
+    fn explanations(self) -> Vec<Explanation<'l>> {
+        let mut kept: Vec<Proven<'l>> = Vec::new();
+        for found in self.readings {
+            let is_worth_naming = |best: &Proven<'_>| {
+                // A missing field is not weighed, but its default is as likely as any other value. So only the edits count.
+                let is_as_cheap = found.explanation.repaired.has_defaults() && found.cost <= best.cost;
+                found.explanation.is_single() && (found.evidence + MARGIN > best.evidence || is_as_cheap)
+            };
+            let is_new = kept.iter().all(|other| !other.explanation.has_places_of(&found.explanation));
+            if is_new && kept.first().is_none_or(is_worth_naming) {
+                kept.push(found);
+            }
+        }
+        kept.into_iter().map(|found| found.explanation).collect()
+    }
+}
