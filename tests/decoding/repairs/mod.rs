@@ -20,6 +20,7 @@ use std::collections::BTreeMap;
 use common::messages::real_messages;
 use common::misses::{assert_known, assert_known_for_default_seed};
 use kdissect::inspect::matching::repair::{Explanation, Message, Repairer, Suspect, WrongSize};
+use kdissect::protocol::codec::hex::digits;
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::encode::sample::smallest;
 use kdissect::protocol::layout::{Catalogue, Flags, Kind};
@@ -100,6 +101,7 @@ fn generated_mistakes_are_named(corpus: bool) {
             let verdict = judge(hint.as_deref(), &mistake, shift);
             if verdict == Verdict::Wrong {
                 println!("{slip:?} in {} of {message:?}, {form:?}: {hint:?}", mistake.field);
+                println!("  {}", digits(&spliced(frame, &mistake.splices)));
             }
             if verdict != Verdict::Named {
                 misses.push(format!("{slip:?} in {} of {message:?}, {form:?}: {verdict:?}", mistake.field));
@@ -254,6 +256,7 @@ fn requests_with_another_version_in_their_header_are_named(corpus: bool) {
             if places <= 1 && names_version(&found.explanations, version) {
                 named += 1;
             } else {
+                println!("v{version} as {message:?}: {}", digits(&frame));
                 misses.push(format!("v{version} as {message:?}"));
             }
         }

@@ -45,7 +45,8 @@ fn hints_say_what_was_written_and_what_follows() {
         (
             b"\x04\0shop\0\0\0\x03\0\x05alice\x17\x2a\x63",
             "the length of GroupId at 0x0011 seems to be little-endian instead of big-endian; also, the 3 bytes at \
-             0x0022 (after HeartbeatRequest) seem to be extra; then all bytes fit",
+             0x0022 (after HeartbeatRequest) seem to be extra; then all bytes fit (a guess; --repair=guess \
+             applies this)",
         ),
     ];
     for (body, expected) in cases {

@@ -12,7 +12,7 @@ use foldhash::HashMap;
 
 use super::candidates;
 use super::costs::{OTHER_VERSION, bits};
-use super::edit::{Edit, Kinship, Reach};
+use super::edit::{Change, Edit, Kinship, Reach};
 use super::focus::Focus;
 use super::site::{Code, Place};
 use super::size::cost_of_size;
@@ -33,7 +33,7 @@ const RIVALRY: i64 = bits(9) as i64;
 const RIVALRY_UNDER_CHECKSUM: i64 = bits(37) as i64;
 /// The maximum number of walks that go on from one place of the layout and offset.
 const PER_PLACE: usize = 12;
-/// The number of walks that go on from one offset, for each that gets edits.
+/// The number of walks that go on from one offset, for each that gets edits. Those with a single edit always do.
 const FOLLOWERS: usize = 8;
 /// The work of queuing a walk, of copying one, and of listing the edits at a site, in steps.
 const QUEUE_WORK: usize = 1;
@@ -91,14 +91,13 @@ impl<'l, 'b> Alignment<'l, 'b> {
         }
     }
 
-    /// Whether it has all edits of another alignment of the same subject, and more.
-    pub fn extends(&self, other: &Alignment<'_, '_>) -> bool {
+    /// Whether it has all edits of another alignment of the same subject.
+    pub fn includes(&self, other: &Alignment<'_, '_>) -> bool {
         let has = |wanted: &Edit<'_>| {
             self.edits.iter().any(|edit| edit.place == wanted.place && edit.change.is_same(&wanted.change))
         };
         let version = |found: &Alignment<'_, '_>| found.subject.body().map(|body| body.version);
-        self.edits.len() > other.edits.len()
-            && (version(self), self.subject.bytes.len()) == (version(other), other.subject.bytes.len())
+        (version(self), self.subject.bytes.len()) == (version(other), other.subject.bytes.len())
             && other.edits.iter().all(has)
     }
 
@@ -263,7 +262,10 @@ impl<'l> Passed<'l> {
                         && other.change.is_same(&edit.change)
                 })
         };
-        let head_start: i64 = walk.edits().iter().filter(is_own_habit).map(|edit| i64::from(edit.cost)).sum();
+        // The order of bytes is only offered at the start of a layout, where it may make no difference yet.
+        let price =
+            |edit: &Edit<'l>| i64::from(edit.cost) + i64::from(matches!(edit.change, Change::LittleEndian));
+        let head_start: i64 = walk.edits().iter().filter(is_own_habit).map(price).sum();
         let has_own_values = !self.digests.contains(&walk.digest());
         let rivalry =
             if has_own_values && walk.is_under_checksum() { RIVALRY_UNDER_CHECKSUM } else { RIVALRY };
@@ -290,7 +292,8 @@ impl<'l, 'b> Beam<'_, 'l, 'b> {
             let is_unedited = !walk.has_mistakes();
             // After the last byte, only fields can be missing, so there are few edits for a walk.
             let width = if walk.rest().is_empty() { 4 * self.bounds.width } else { self.bounds.width };
-            let is_behind = walks >= FOLLOWERS * width || walk.evidence < best - HOPELESS;
+            let is_crowded_out = walks >= FOLLOWERS * width && walk.edits().len() > 1;
+            let is_behind = is_crowded_out || walk.evidence < best - HOPELESS;
             if is_behind && !is_unedited || self.result.work >= self.bounds.work {
                 continue;
             }
@@ -333,7 +336,7 @@ impl<'l, 'b> Beam<'_, 'l, 'b> {
             return false;
         }
         let left = if walk.has_mistakes() { self.bounds.allowance - spent(walk) } else { i32::MAX };
-        let least = candidates::least_cost(walk);
+        let least = candidates::least_cost(walk, &site);
         if least > affordable.min(left) {
             self.result.wants_more |= least <= affordable;
             return false;

@@ -44,11 +44,13 @@ pub fn edits<'l>(
     changes.of_duty();
     changes.moves();
     let is_stored = walk.subject.memo.is_stored;
+    // A reach can make a change one bit cheaper.
+    let max_base = max_cost.saturating_add(bits(1)) - surcharge(walk);
     let mut edits = Vec::new();
     for (change, cost) in changes.found {
         let is_discounted = matches!(change, Change::Missing)
             || walk.edits().iter().any(|earlier| earlier.is_repeated_by(&change, &site));
-        if (cost <= max_cost || is_discounted) && (!is_stored || can_undo_damage(walk, &site, &change)) {
+        if (cost <= max_base || is_discounted) && (!is_stored || can_undo_damage(walk, &site, &change)) {
             edits.extend(edit(walk, site, change, cost));
         }
     }
@@ -69,9 +71,28 @@ pub fn edits<'l>(
     edits
 }
 
-/// The least that a further edit of a walk can cost.
-pub fn least_cost(walk: &Walk<'_, '_>) -> i32 {
-    if walk.is_in_gap() { WIDER_GAP_AT_END } else { REPEATED }
+/// The least that an edit at the next site of a walk can cost.
+pub fn least_cost(walk: &Walk<'_, '_>, site: &Site<'_>) -> i32 {
+    if walk.is_in_gap() {
+        WIDER_GAP_AT_END
+    } else if walk.edits().iter().any(|earlier| earlier.is_repeated_by(&earlier.change, site)) {
+        REPEATED
+    } else if site.is_in_entry() || matches!(site.op(), Some(Op::String | Op::Bytes)) {
+        TELLTALE + surcharge(walk)
+    } else {
+        TAGS_MISSING.min(WITHOUT_ONE) + surcharge(walk)
+    }
+}
+
+/// The additional cost of a new mistake after those that a walk has.
+fn surcharge(walk: &Walk<'_, '_>) -> i32 {
+    if walk.subject.is_other_version() {
+        FURTHER_MISTAKE + IN_OTHER_VERSION
+    } else if walk.has_mistakes() {
+        FURTHER_MISTAKE
+    } else {
+        0
+    }
 }
 
 /// The cost of a length that is off by more than one. The further off it is, the more of it is left unexplained.
@@ -126,12 +147,10 @@ fn with_reaches<'l>(
         }
         (_, Some(earlier)) => (Kinship::Repeats(earlier), REPEATED),
         (Change::Missing, _) if walk.is_in_gap() => (Kinship::WidensGap, WIDER_GAP),
-        _ if walk.subject.is_other_version() => (Kinship::New, cost + FURTHER_MISTAKE + IN_OTHER_VERSION),
-        _ if walk.has_mistakes() => (Kinship::New, cost + FURTHER_MISTAKE),
-        _ => (Kinship::New, cost),
+        _ => (Kinship::New, cost + surcharge(walk)),
     };
-    let (place, visits) = (walk.place(), walk.visits);
-    Some(Edit { change, reach, reaches, site, place, visits, cost: cost + cost_of_reach, kinship })
+    let cost = cost + cost_of_reach;
+    Some(Edit { change, reach, reaches, site, place: walk.place(), visits: walk.visits, cost, kinship })
 }
 
 /// The additional cost in bits if a change extends to other fields, unless no sender has such a habit.
@@ -191,7 +210,7 @@ impl<'l> Changes<'_, 'l, '_> {
             }
         }
         if site.step().is_some() && site.duty.is_none() && !site.is_in_entry() {
-            self.add(Change::Twice, RARE);
+            self.add(Change::Twice, SLIP);
         }
         if site.begins_layout() && site.code == Code::Fields && self.walk.subject.size.is_some() {
             self.second_size();
@@ -411,7 +430,7 @@ impl<'l> Changes<'_, 'l, '_> {
             }
         }
         if is_array {
-            self.add(Change::NoCount, COUNT_MISSING);
+            self.add(Change::NoCount, if self.site.code == Code::Fields { COUNT_MISSING } else { RARE });
         }
         let Some((stated, prefix)) = usual.read(self.bytes) else { return };
         if !(-1..ABSURD_LENGTH).contains(&stated) {
@@ -420,7 +439,7 @@ impl<'l> Changes<'_, 'l, '_> {
         if matches!(self.site.kind, SiteKind::TagCount) {
             // Senders that have tagged fields know how many.
             if stated > 0 {
-                self.add(Change::Off(stated), TAGS_MISCOUNTED + cost_of_excess(stated) / 2);
+                self.add(Change::Off(stated), TAGS_MISCOUNTED + cost_of_excess(stated));
             }
             return;
         }
@@ -466,7 +485,7 @@ impl<'l> Changes<'_, 'l, '_> {
         if site.op() == Some(Op::Array) {
             self.add(Change::CountInBytes, SLIP + bits(1));
             if self.walk.is_enclosed() {
-                self.add(Change::Uncounted, SLIP + bits(1));
+                self.add(Change::Uncounted, if site.code == Code::Payload { RARE } else { SLIP + bits(1) });
             }
             if self.walk.is_enclosed() && self.walk.is_at_limit() {
                 self.add(Change::Null(&[]), SLIP + bits(1));

@@ -270,6 +270,7 @@ impl<'l> Edit<'l> {
         }
         let are_tags = matches!((self.site.kind, site.kind), (SiteKind::TagCount, SiteKind::TagCount));
         let are_lengths = change.is_encoding() && self.site.has_length() && site.has_length();
-        self.site.id() == site.id() || are_tags || are_lengths || matches!(change, Change::ExtraTags)
+        let are_ends = matches!((change, site.kind), (Change::ExtraTags, SiteKind::End));
+        self.site.id() == site.id() || are_tags || are_lengths || are_ends
     }
 }

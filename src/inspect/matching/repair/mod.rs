@@ -8,7 +8,18 @@
 //!
 //! # An example
 //!
-//! EXAMPLE
+//! An ApiVersions v3 request has the body `04 6a 61 76 61  03 31 2e 30`, for the software "java" in version "1.0". Its
+//! sender writes n for n+1, and forgets the tagged fields.
+//!
+//! 1. The walk without edits reads the name "jav", takes the `61` for the length of the version, and stops.
+//! 2. At each site on its way, it also goes on with each edit that is possible there. One of these walks reads the `04` as
+//!    n instead of n+1, which costs 7 bits. Another keeps "jav" and takes the `61` for a stray byte. It comes to the same
+//!    field at the same offset as the first, but some 40 bits behind, and is dropped.
+//! 3. At the version, the first walk forks: the mistake was in that one field, or it is a habit for all strings, which
+//!    costs 1 bit more. Only the habit reads all of "1.0".
+//! 4. The bytes end before the tagged fields. That they are missing is a second edit, and with it the walk fits.
+//! 5. The search is repeated with an allowance that covers all likely rivals. The best walks are rewritten, and the decoder
+//!    checks the results. If none with other bytes comes within a few bits of the best, the repair is sure.
 
 mod asked;
 mod beam;
@@ -241,10 +252,14 @@ impl<'c> Repairer<'c> {
             starts.extend(stated.iter().flat_map(Start::other_versions).chain(others));
         }
         let work = MAX_WORK.min(INPUT_WORK.saturating_sub(self.work));
-        let scope = Scope { is_single: self.is_guess, is_inside: self.is_inside, work };
+        let other_extent = other_extent(unedited, lacking);
+        // Plausible values up to a cut that the size field confirms are hardly ever beaten. Nor is a file often damaged twice.
+        let is_plainly_cut = other_extent.veto > unedited.evidence && walk.surprise <= 0;
+        let is_single = self.is_guess || self.is_stored || is_plainly_cut;
+        let scope = Scope { is_single, is_inside: self.is_inside, least: other_extent.veto, work };
         let found = search(&starts, &differences(first.subject), scope);
         self.work += found.work;
-        let mut verdict = judge(found.alignments, other_extent(unedited, lacking), &mut self.work);
+        let mut verdict = judge(found.alignments, other_extent, &mut self.work);
         verdict.is_sure &= !found.is_limited;
         // An input that is cut off has an explanation already, so a search that is given up is not worth a word.
         let is_cut = matches!(unedited.ending, Ending::Cut(_)) && lacking.is_none_or(|bytes| bytes > 0);
@@ -271,7 +286,7 @@ pub(super) fn repaired_evidence(catalogue: &Catalogue, frame: Frame<'_>, message
     if start.walk().follow().ending == Ending::Fits {
         return None;
     }
-    let scope = Scope { is_single: true, is_inside: false, work: BRIEF_WORK };
+    let scope = Scope { is_single: true, is_inside: false, least: i64::MIN, work: BRIEF_WORK };
     let found = search(&[start], &Differences::default(), scope).alignments;
     let singles = found.iter().filter(|found| found.edits.len() == 1);
     let best = singles.map(|found| found.evidence + i64::from(found.cost_of_size)).max()?;

@@ -3,6 +3,8 @@
 //! Most messages have one mistake, so the first pass of the [beam](super::beam) allows only cheap combinations of edits.
 //! The allowance grows until something fits, and then until it covers whatever could be a rival of that.
 
+use std::cmp::Reverse;
+
 use super::beam::{self, Alignment, Bounds};
 use super::costs::bits;
 use super::focus::Focus;
@@ -22,6 +24,8 @@ const MAX_SURPRISE: i32 = bits(32);
 /// The evidence that some walk must have reached for a further pass, so that no time is spent on random bytes.
 const PROMISING: i64 = bits(32) as i64;
 const PROMISING_PER_BYTE: i64 = bits(2) as i64;
+/// From this allowance on, the search ends with a pass that gets no further than the one before.
+const PATIENCE: i32 = bits(75);
 /// The product of the width of the beam and the length of a message, and the range of that width.
 const AREA: usize = 4096;
 const MIN_WIDTH: usize = 8;
@@ -34,12 +38,15 @@ pub struct Scope {
     pub is_single: bool,
     /// Whether they are in payloads and batches.
     pub is_inside: bool,
+    /// The evidence that an alignment must exceed to be of any use.
+    pub least: i64,
     pub work: usize,
 }
 
 /// The result of a search.
 #[derive(Default)]
 pub struct Found<'l, 'b> {
+    /// The best is first.
     pub alignments: Vec<Alignment<'l, 'b>>,
     pub work: usize,
     /// Whether the limit of work has kept it from trying edits that are as cheap as those that were found, if any.
@@ -62,33 +69,53 @@ pub fn search<'l, 'b>(starts: &[Start<'l, 'b>], others: &Differences<'l>, scope:
         work: 0,
     };
     let mut covered = 0;
+    let mut reached = i64::MIN;
     loop {
         bounds.work = scope.work.saturating_sub(found.work);
         let pass = beam::pass(starts, others, &focus, bounds);
         found.work += pass.work;
-        if pass.is_complete || found.alignments.is_empty() {
-            found.alignments = pass.found;
-        }
-        let best = found.alignments.iter().max_by_key(|found| found.evidence);
+        found.add(pass.found);
+        let best = found.alignments.first().filter(|best| best.evidence > scope.least);
         if !pass.is_complete {
             found.is_limited = best.is_none_or(|best| best.cost > covered);
             return found;
         }
         covered = bounds.allowance;
-        bounds.allowance = match (best, pass.furthest) {
-            (Some(best), _) if pass.wants_more && needed_allowance(best) > covered => needed_allowance(best),
-            (None, Some(furthest)) if furthest.evidence >= promising => {
-                let replay = Replay { walk: Walk::new(furthest.subject), edits: &furthest.edits };
-                if !focus.widen(replay, &mut found.work) && !pass.wants_more {
-                    return found;
-                }
-                covered.saturating_add(covered * 2 / 3)
+        let (Some(furthest), false) = (pass.furthest, scope.is_single) else { return found };
+        if let Some(best) = best {
+            bounds.allowance = needed_allowance(best);
+            if bounds.allowance <= covered || !pass.wants_more {
+                return found;
             }
-            _ => return found,
-        };
-        if scope.is_single {
+            continue;
+        }
+        let is_stuck = covered >= PATIENCE && furthest.evidence <= reached;
+        if is_stuck || furthest.evidence < promising {
             return found;
         }
+        reached = furthest.evidence;
+        let replay = Replay { walk: Walk::new(furthest.subject), edits: &furthest.edits };
+        if !focus.widen(replay, &mut found.work) && !pass.wants_more {
+            return found;
+        }
+        bounds.allowance = covered.saturating_add(covered * 2 / 3);
+    }
+}
+
+impl<'l, 'b> Found<'l, 'b> {
+    /// Adds the alignments of a pass. It can lack some of an earlier one, if walks that failed later have crowded them out.
+    fn add(&mut self, mut alignments: Vec<Alignment<'l, 'b>>) {
+        alignments.sort_by_key(|found| Reverse(found.evidence));
+        let is_known = |old: &Alignment<'_, '_>| {
+            let start = alignments.partition_point(|new| new.evidence > old.evidence);
+            alignments[start..]
+                .iter()
+                .take_while(|new| new.evidence == old.evidence)
+                .any(|new| new.includes(old))
+        };
+        self.alignments.retain(|old| !is_known(old));
+        self.alignments.append(&mut alignments);
+        self.alignments.sort_by_key(|found| Reverse(found.evidence));
     }
 }
 

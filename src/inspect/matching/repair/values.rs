@@ -139,7 +139,7 @@ pub fn stray(before: Option<u8>, bytes: &[u8], size: usize) -> Result<Read<'stat
         _ => bits(12),
     };
     let cost = if bytes.iter().all(|byte| *byte == 0) {
-        i64::from(size.max(1).ilog2() as i32 * PER_DOUBLING)
+        i64::from(bits(1) + size.max(1).ilog2() as i32 * PER_DOUBLING)
     } else {
         i64::from(MEANINGLESS) + bytes.iter().map(|byte| i64::from(cost_of(byte))).sum::<i64>()
     };
@@ -232,6 +232,7 @@ fn integer_bits(field: &Field, number: i64, size: i32) -> i32 {
     let bits = number_bits(Some(field), number, size);
     let is_zero_special = match field.default {
         Some(value::Value::Int(default)) => default != 0,
+        _ if field.role == Some(Role::CorrelationId) => true,
         _ => field.map_key && field.meaning.is_some_and(|meaning| meaning.strict),
     };
     if number == 0 && is_zero_special {

@@ -10,7 +10,7 @@ use super::mistake::Explanation;
 use super::proof::{Proven, prove};
 use super::site::Code;
 
-/// An explanation is named along with the best one unless it has this much less evidence.
+/// Another message is named along with the best one unless it has this much less evidence.
 const MARGIN: i64 = bits(5) as i64;
 /// The lead over all other messages with which a repair is sure, and the further lead for each further mistake.
 const LEAD: i32 = bits(6);
@@ -77,12 +77,17 @@ pub fn judge<'l>(
     let Some(top) = proven.first().map(|top| top.evidence).filter(|top| *top + MARGIN > best) else {
         return Verdict::default();
     };
-    let mut messages = by_message(proven, top);
-    let (winner, rivals) = (&messages[0], &messages[1..]);
+    let messages = by_message(proven, top);
+    let [winner, rivals @ ..] = &messages[..] else { return Verdict::default() };
     let first = &winner.readings[0];
     let further = first.explanation.count().saturating_sub(1) as i32;
     let needed = i64::from(LEAD + LEAD_PER_MISTAKE * further).min(MAX_LEAD);
-    let is_ahead = rivals.iter().all(|rival| rival.evidence + needed <= winner.evidence);
+    // Whole versions are confused so often that one which fits is a strong rival.
+    let is_rival = |other: &Message<'_>, margin: i64| {
+        let has_version = other.readings.iter().any(|found| is_version(&found.explanation));
+        other.evidence + if has_version { MAX_LEAD } else { margin } > winner.evidence
+    };
+    let is_ahead = !rivals.iter().any(|rival| is_rival(rival, needed));
     let is_sure = is_complete && is_ahead && winner.evidence > other_extent.rival && !is_daring(first);
     if std::env::var_os("T_DEBUG").is_some() {
         for message in messages.iter().take(4) {
@@ -106,11 +111,27 @@ pub fn judge<'l>(
             );
         }
     }
-    let close = rivals.iter().take_while(|rival| rival.evidence + MARGIN > winner.evidence).count();
-    messages.truncate(1 + close.max(usize::from(!is_ahead)));
-    let mut explanations = Vec::from_iter(messages.into_iter().flat_map(Message::explanations));
+    let is_named = |(index, other): (usize, &Message<'_>)| {
+        index == 0 || !is_ahead && (index == 1 || is_rival(other, MARGIN))
+    };
+    let named = Vec::from_iter(messages.iter().enumerate().map(is_named));
+    let named = messages.into_iter().zip(named).filter(|(_, is_named)| *is_named);
+    let mut explanations = Vec::from_iter(named.flat_map(|(message, _)| message.explanations()));
+    // A list of places would only distract from a version that is about as good as any of them.
+    if explanations.iter().any(is_version) {
+        let mut places = 0;
+        explanations.retain(|found| {
+            places += usize::from(!is_version(found));
+            is_version(found) || places <= 1
+        });
+    }
     explanations.truncate(MAX_EXPLANATIONS);
     Verdict { explanations, is_sure }
+}
+
+/// Whether the only mistake is the layout of another version.
+fn is_version(found: &Explanation<'_>) -> bool {
+    found.version.is_some() && found.is_single()
 }
 
 /// Whether the evidence rules out a match by chance.
@@ -161,10 +182,13 @@ fn is_daring(found: &Proven<'_>) -> bool {
 fn charge_unnecessary_edits(found: &mut [Alignment<'_, '_>]) {
     let best = found.len().min(MAX_COMPARED);
     for index in 0..best {
-        let is_enough = |fewer: &Alignment<'_, '_>| !fewer.has_doubts && found[index].extends(fewer);
-        if found[..best].iter().any(is_enough) {
-            found[index].evidence -= i64::from(UNNECESSARY);
-        }
+        let is_enough = |fewer: &&Alignment<'_, '_>| {
+            !fewer.has_doubts && fewer.edits.len() < found[index].edits.len() && found[index].includes(fewer)
+        };
+        let Some(fewer) = found[..best].iter().find(is_enough) else { continue };
+        // In a long array, a habit can gain a little with each element. That makes it a rival at most.
+        let most = if fewer.surprise <= MAX_SURPRISE { fewer.evidence - 1 } else { i64::MAX };
+        found[index].evidence = most.min(found[index].evidence - i64::from(UNNECESSARY));
     }
 }
 
@@ -231,7 +255,7 @@ impl<'l> Message<'l> {
             let is_worth_naming = |best: &Proven<'_>| {
                 // A missing field is not weighed, but its default is as likely as any other value. So only the edits count.
                 let is_as_cheap = found.explanation.repaired.has_defaults() && found.cost <= best.cost;
-                found.explanation.is_single() && (found.evidence + MARGIN > best.evidence || is_as_cheap)
+                found.explanation.is_single() && (found.evidence + MAX_LEAD > best.evidence || is_as_cheap)
             };
             let is_new = kept.iter().all(|other| !other.explanation.has_places_of(&found.explanation));
             if is_new && kept.first().is_none_or(is_worth_naming) {

@@ -21,6 +21,7 @@ use crate::protocol::codec::record_batch::{
 };
 use crate::protocol::compression::{Codec, Compression, Packing, lz4_refusal, lz4_refusal_in_message};
 use crate::protocol::decode::fragment::{has_key_and_value, whole_entries};
+use crate::protocol::layout::compiled::Op;
 use crate::protocol::schema::MessageKind;
 use crate::protocol::tree::Crc;
 
@@ -173,7 +174,10 @@ impl<'l, 'b> Walk<'l, 'b> {
         let is_short =
             |(_, (_, length)): (_, (i64, i32))| i64::from(length) > (bytes.len() - LOG_OVERHEAD) as i64;
         // Any bytes can be the start of an entry, so an edit that has moved or changed it must not rely on that.
-        let is_edited = self.has_edit(|edit| edit.site.is_in_entry() || edit.reach == Reach::Everything);
+        let is_edited = self.has_edit(|edit| {
+            let is_chosen_end = edit.site.op() == Some(Op::Records) && matches!(edit.change, Change::Off(_));
+            edit.site.is_in_entry() || edit.reach == Reach::Everything || is_chosen_end
+        });
         entry_start(bytes).map_or(true, is_short)
             && !is_edited
             && self.subject.memo.length_by_checksum(bytes, &mut self.work).is_none()

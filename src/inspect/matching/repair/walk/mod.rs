@@ -41,7 +41,7 @@ use crate::protocol::layout::compiled::Body;
 use crate::protocol::schema::{MessageKind, Payload};
 use entries::{Doubts, Entry};
 use extents::Extent;
-use surroundings::Earlier;
+use surroundings::{Earlier, SAME_NUMBER};
 
 /// The cost of a port, a timeout or another number that is not small.
 const ORDINARY_NUMBER: i64 = 26 * BIT as i64;
@@ -387,10 +387,8 @@ impl<'l, 'b> Walk<'l, 'b> {
                     return Err(Stop::Misfit);
                 }
                 // Neighbors can be equal without a mistake, so a copy is only a little more likely than its value.
-                Read {
-                    weight: values::predicted(size).weight.min(value.weight + i64::from(12 * BIT)),
-                    ..value
-                }
+                let at_most = values::predicted(size).weight - i64::from((SAME_NUMBER - 1) * BIT);
+                Read { weight: at_most.min(value.weight + i64::from(12 * BIT)).max(value.weight), ..value }
             }
             Change::ExtraTags if rest.first() == Some(&0) => values::no_tags(),
             Change::Stray(size) => values::stray(self.bytes[..self.at].last().copied(), rest, size)?,

@@ -5,7 +5,7 @@ use super::{Open, Walk};
 use crate::inspect::matching::evidence::{BIT, is_never_empty};
 use crate::inspect::matching::repair::costs::bits;
 use crate::inspect::matching::repair::edit::Change;
-use crate::inspect::matching::repair::site::{Code, Site, SiteId, SiteKind};
+use crate::inspect::matching::repair::site::{Code, Site, SiteId};
 use crate::inspect::matching::repair::values::{self, Read, Stop, Value};
 use crate::protocol::layout::Marks;
 use crate::protocol::layout::compiled::Op;
@@ -16,9 +16,11 @@ const UNASKED: i32 = 6;
 
 /// The evidence in bits against an empty array that has elements in every message without an error.
 const UNUSUALLY_EMPTY: i32 = 13;
-/// The cost in bits of a maximum that is a little above its minimum, and the evidence against one below it.
+/// The cost in bits of a highest version or level that is a little above the lowest, and the evidence against one below it.
 const NEAR_MINIMUM: i32 = 5;
 const BELOW_MINIMUM: i32 = 10;
+/// The cost in bits of a number that equals the one before it, as the offsets of a quiet partition do.
+pub const SAME_NUMBER: i32 = 5;
 /// The cost in bits of a key that follows that of the previous element, and the evidence against the same one again.
 const NEXT_KEY: i32 = 2;
 const SAME_KEY: i32 = 8;
@@ -32,6 +34,8 @@ pub struct Earlier {
     has_error: bool,
     /// The previous value, if it is the lower end of a range.
     minimum: Option<i64>,
+    /// The previous value, if it is a number.
+    number: Option<i64>,
     /// The number that identifies the previous element of an array, and its field.
     key: Option<(SiteId, i64)>,
 }
@@ -39,13 +43,16 @@ pub struct Earlier {
 impl<'l, 'b> Walk<'l, 'b> {
     /// Weighs a value anew with what surrounds it.
     pub(super) fn in_context(&mut self, site: &Site<'l>, mut read: Read<'b>) -> Read<'b> {
+        if matches!(read.value, Value::Missing) && !site.is_in_entry() {
+            read.weight -= i64::from(bits(DEFAULT));
+        }
         if site.step().is_none() || site.is_in_entry() {
             return read;
         }
         let field = site.definition();
         let minimum = self.earlier.minimum.take();
         match (read.value, minimum) {
-            (Value::Number(number), Some(minimum)) if field.name.starts_with("Max") => {
+            (Value::Number(number), Some(minimum)) if field.name.starts_with("Max") && read.size <= 2 => {
                 match number.saturating_sub(minimum) {
                     ..0 => read.weight -= i64::from(bits(BELOW_MINIMUM)),
                     0..32 => {
@@ -60,10 +67,12 @@ impl<'l, 'b> Walk<'l, 'b> {
             (Value::Number(number), _) if field.meaning.is_some_and(Meaning::is_error_code) => {
                 self.earlier.has_error |= number != 0;
             }
-            (Value::Missing, _) if matches!(site.kind, SiteKind::Field(_)) => {
-                read.weight -= i64::from(bits(DEFAULT))
-            }
             _ => {}
+        }
+        if std::mem::replace(&mut self.earlier.number, read.number())
+            .is_some_and(|last| Some(last) == read.number())
+        {
+            read.weight = read.weight.max(values::predicted(read.size).weight - i64::from(bits(SAME_NUMBER)));
         }
         if let Value::Number(number) = read.value
             && (field.map_key || field.role == Some(Role::Partition))
