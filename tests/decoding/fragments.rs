@@ -307,6 +307,25 @@ fn a_response_with_the_id_0_is_no_produce_request() {
 }
 
 #[test]
+fn a_version_is_not_taken_for_an_error_that_the_api_does_not_have() {
+    let name = |bytes: &[u8]| {
+        let shown = show(bytes);
+        shown.ranking.best().and_then(|best| best.part(catalogue())).map(|part| part.name(catalogue()))
+    };
+    // A subscription that ends after its user data has the layout of a FindCoordinator response v0.
+    for version in 1..=3 {
+        for user_data in [[0; 4], [0xff; 4]] {
+            let bytes = [&[0, version][..], b"\0\0\0\x01\0\x08invoices", &user_data].concat();
+            assert_eq!(name(&bytes).as_deref(), Some("subscription"), "{bytes:?}");
+        }
+    }
+    for error in [0, 15] {
+        let bytes = [&[0, error][..], b"\0\0\0\x01\0\x08broker-1\0\0\x23\x84"].concat();
+        assert_eq!(name(&bytes).as_deref(), Some("FindCoordinator"), "{bytes:?}");
+    }
+}
+
+#[test]
 fn names_alone_are_a_weak_guess() {
     let note = |bytes: &[u8]| show(bytes).ranking.text(catalogue(), bytes).unwrap();
     assert!(note(b"\0\x0ecleanup.policy\0\x07compact").starts_with("weak guess: not a frame"));

@@ -131,8 +131,8 @@ fn hints_say_what_a_given_part_is_instead() {
 
 #[test]
 fn the_hint_for_a_guessed_part_names_no_option_to_omit() {
-    // A short request, and four bytes after it. Together they are nearly the body of a response.
-    let bytes = b"\0\0\0\x0a\0\x12\0\0\0\0\0\x07\xff\xff\xff\xff\xff\xff";
+    // A short request, and six bytes after it. Together they are nearly the body of a Fetch request.
+    let bytes = b"\0\0\0\x0a\0\x12\0\0\0\0\0\x07\xff\xff\xff\xff\xff\xff\xff\xff";
     let errors = run("", bytes).errors;
     assert!(
         errors.contains("begin with a whole frame; try --request") && !errors.contains("omit"),

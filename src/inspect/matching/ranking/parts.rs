@@ -4,12 +4,12 @@ use super::reading::{Flaw, LENGTH, Reading, SizeField, Subject};
 use crate::inspect::matching::Part;
 use crate::inspect::matching::evidence::{BIT, End, Fit, Grade, body_fit, tree_fit};
 use crate::inspect::matching::judge::rarity;
-use crate::protocol::decode::Decoder;
 use crate::protocol::decode::fragment::length_prefix;
 use crate::protocol::decode::payload::token_sender;
+use crate::protocol::decode::{Decoder, Frame};
 use crate::protocol::layout::compiled::Op;
 use crate::protocol::layout::{Catalogue, Kind, builtin};
-use crate::protocol::schema::{Api, Direction, Form, payload_names};
+use crate::protocol::schema::{Api, Direction, Exchange, Form, payload_names};
 use crate::protocol::tree::{DiagnosticKind, Limits, Tree};
 
 /// The evidence against a part, since most inputs are frames.
@@ -19,6 +19,8 @@ const PAYLOAD: i32 = 7 * BIT;
 /// The evidence for a payload that lacks its last fields, compared with a message that does. No broker checks it, so
 /// the mistake can go unnoticed.
 const UNCHECKED: i32 = 12 * BIT;
+/// The evidence against a body with an error that is not documented for its API.
+const FOREIGN_ERROR: i32 = 16 * BIT;
 /// Inputs up to this length match too many parts to be shown as one.
 const TINY: usize = 12;
 /// The maximum number of bytes after a body that has no valid checksum.
@@ -27,7 +29,11 @@ const MAX_EXTRA: u64 = 8;
 /// Returns the readings of bytes as a part. If they begin with a size that counts all others, `after_size` has these.
 pub(super) fn readings(catalogue: &Catalogue, bytes: &[u8], after_size: Option<&[u8]>) -> Vec<Reading> {
     let mut found = payloads(catalogue, bytes, after_size.is_some());
-    for (part, fit) in bodies(catalogue, catalogue.apis(), after_size.unwrap_or(bytes)) {
+    let content = after_size.unwrap_or(bytes);
+    for (part, mut fit) in bodies(catalogue, catalogue.apis(), content) {
+        if fit.has_error_code && has_foreign_error(catalogue, &part, content) {
+            fit.evidence = fit.evidence.saturating_sub(FOREIGN_ERROR);
+        }
         let flaw = Flaw::of(fit, SizeField::Absent);
         let mut reading = Reading::new(Subject::Part(part.clone()), SizeField::Missing, flaw, fit);
         // Neither a header nor its end confirms a body that is not whole, and any text is the start of some.
@@ -83,6 +89,22 @@ pub(in crate::inspect::matching) fn bodies<'c>(
         }
     }
     found
+}
+
+/// Whether a body has an error code that its API is not known to answer with. The version that a payload begins with
+/// reads as one of the first codes.
+fn has_foreign_error(catalogue: &Catalogue, body: &Part, bytes: &[u8]) -> bool {
+    let Part::Body(Direction::Response, key, _) = *body else { return false };
+    let Some(exchange) = Exchange::of(&catalogue.api_name(key)) else { return false };
+    let (mut decoder, mut tree) = (Decoder::for_judging(catalogue), Tree::new());
+    decoder.limits.records = false;
+    body.decode(&mut decoder, Frame::unsized_bytes(bytes), &mut tree);
+    tree.nodes.iter().filter(|node| node.kind() == Kind::Int && node.is_in_frame()).any(|node| {
+        let errors = tree.field_of(node).meaning.filter(|meaning| meaning.is_error_code());
+        let code = node.int(bytes);
+        // Any API can fail with UNKNOWN_SERVER_ERROR, which is -1.
+        code > 0 && errors.and_then(|errors| errors.name(code)).is_some_and(|name| !exchange.has_error(name))
+    })
 }
 
 /// Returns the payloads that bytes match, also if their end or the payloads within them are flawed. A number that
