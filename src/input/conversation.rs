@@ -10,15 +10,16 @@ use super::recent_requests::RecentRequests;
 use crate::inspect::matching::guess::{conceal_as_nearest, decode_response, decode_unrecognized};
 pub use crate::inspect::matching::ranking::Wanted;
 use crate::inspect::matching::ranking::{Choices, Clues, Flaw, Ranking, SizeField, Subject, rank};
-use crate::inspect::matching::{Candidate, Grade, names_client};
+use crate::inspect::matching::{Candidate, Grade, names_client, suspected_secrets};
 use crate::protocol::api_keys::PRODUCE;
 use crate::protocol::decode::conceal::{Suspicion, forget_hidden};
 use crate::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
 use crate::protocol::decode::{Decoder, Frame, Heading, payload};
-use crate::protocol::layout::Kind;
+use crate::protocol::layout::{Catalogue, Kind};
 use crate::protocol::schema::{Direction, Rules};
 use crate::protocol::tree::Tree;
 use crate::support::budget::{Budget, Share};
+pub(crate) use answers::begins_with_frame;
 use answers::{is_clear, is_whole};
 
 /// The number of malformed responses without a request in which mistakes are searched at all positions.
@@ -192,6 +193,25 @@ impl Conversation {
             );
         }
         ranking
+    }
+
+    /// Conceals what is secret in any plausible reading of `input`, if its first frame or part was decoded into `tree`
+    /// with any doubt.
+    pub(crate) fn conceal_other_readings(
+        &mut self,
+        catalogue: &Catalogue,
+        frame: Frame<'_>,
+        input: &[u8],
+        heading: &mut Heading,
+        tree: &mut Tree,
+    ) {
+        let ranges = suspected_secrets(catalogue, input);
+        let Some(last) = ranges.last() else { return };
+        if last.end > frame.bytes.len() {
+            self.suspicion = Suspicion::Overrun;
+        }
+        tree.conceal_other_reading(&ranges, frame.bytes.len());
+        forget_hidden(frame, heading, tree);
     }
 
     /// Counts a part of a message, which has a number like a frame.

@@ -9,6 +9,7 @@ mod logs;
 mod messages;
 mod misframed;
 mod needles;
+mod one_byte;
 mod parts;
 mod plant;
 mod views;

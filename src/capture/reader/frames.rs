@@ -4,7 +4,7 @@ mod asked;
 
 use std::io::{self, Read};
 
-use crate::input::conversation::{Conversation, Reason, Wanted};
+use crate::input::conversation::{Conversation, Reason, Wanted, begins_with_frame};
 use crate::input::frame_stream::{FrameStream, Streamed};
 use crate::input::titles::Extent;
 use crate::inspect::matching::guess::conceal_as_body;
@@ -160,13 +160,21 @@ impl Frames {
         if let Some(best) = best
             && let Some(part) = best.part(decoder.catalogue())
         {
-            let found = self.part(&part, place.frame, decoder, tree);
+            let mut found = self.part(&part, place.frame, decoder, tree);
             // The fields of batches are no secrets, and their values are searched when they are decoded.
             let is_entries =
                 matches!(best.subject, Subject::Entries(EntryStart::First | EntryStart::AfterLength(_)));
             if !best.fit.is_verified && !is_entries {
                 decoder.conceal_guessed(place.frame, tree);
                 conceal_as_body(decoder, place.frame.bytes, tree);
+                let (catalogue, heading) = (decoder.catalogue(), &mut found.heading);
+                self.conversation.conceal_other_readings(
+                    catalogue,
+                    place.frame,
+                    place.following,
+                    heading,
+                    tree,
+                );
             }
             return Identified { ranking: ranking.unwrap_or_default(), alternatives: Vec::new(), ..found };
         }
@@ -274,13 +282,16 @@ impl Frames {
     }
 
     fn identified<'f>(
-        &self,
+        &mut self,
         frame: Frame<'f>,
         following: &'f [u8],
-        (heading, reason): (Heading, Reason),
+        (mut heading, reason): (Heading, Reason),
         catalogue: &Catalogue,
-        tree: &Tree,
+        tree: &mut Tree,
     ) -> Identified<'f> {
+        if is_doubtful(frame, following, &reason, tree) {
+            self.conversation.conceal_other_readings(catalogue, frame, following, &mut heading, tree);
+        }
         let unmatched = self.conversation.unanswered(&reason).zip(heading.correlation_id).map(|(request, id)| {
             let api = catalogue.api_name(request.api_key);
             format!(
@@ -303,6 +314,16 @@ impl Frames {
         decoder.request(request, &mut tree);
         Some(Asked::of_request(correlation_id, request, &tree))
     }
+}
+
+/// Whether the frame that `following` begins with may be something else than what it was decoded as.
+fn is_doubtful(frame: Frame<'_>, following: &[u8], reason: &Reason, tree: &Tree) -> bool {
+    if !tree.is_sound() || tree.is_doubted() {
+        return true;
+    }
+    let Some(guess) = reason.candidates().first() else { return false };
+    let is_delimited = frame.sized && begins_with_frame(&following[frame.bytes.len()..]);
+    !is_delimited || guess.fit.is_weak(frame.content().len())
 }
 
 /// Whether the best reading of some bytes does not begin with the size field of a frame.

@@ -152,7 +152,7 @@ pub(super) fn is_whole(frame: Frame<'_>) -> bool {
 }
 
 /// Whether bytes are empty, or begin with what can be a frame.
-fn begins_with_frame(bytes: &[u8]) -> bool {
+pub(crate) fn begins_with_frame(bytes: &[u8]) -> bool {
     let is_long = || bytes.len() >= LONG_FRAME && bad_size(bytes, MIN_RESPONSE_SIZE).is_none();
     bytes.is_empty() || is_whole(Frame::split(bytes).0) || is_long()
 }

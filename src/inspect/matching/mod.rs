@@ -13,6 +13,7 @@ pub mod names;
 mod part;
 pub mod ranking;
 pub mod repair;
+mod secrets;
 mod stream;
 
 pub(crate) use evidence::Fit;
@@ -20,4 +21,5 @@ pub use evidence::Grade;
 pub(crate) use judge::{Candidate, names_client};
 pub use judge::{identify, request, response, responses};
 pub use part::Part;
+pub use secrets::suspected_secrets;
 pub use stream::begins_with_messages;

@@ -47,7 +47,7 @@ pub struct Tree {
     /// The position of the message's first byte in a larger input. Offsets of nodes are relative to it;
     /// offsets shown to the user are relative to the start of the input.
     pub origin: u64,
-    /// The number of times that data which can carry secrets was decoded in records.
+    /// The number of times that data which can carry secrets was decoded in records, or suspected in another reading.
     pub(crate) sensitive_records: u32,
     /// Memory of unused buffers, kept for reuse.
     pub(crate) spare: Vec<Vec<u8>>,

@@ -227,6 +227,17 @@ impl Tree {
         }
     }
 
+    /// Conceals ranges, in ascending order, that are secret in another reading of the input. They may extend beyond the
+    /// frame, which has `len` bytes.
+    pub(crate) fn conceal_other_reading(&mut self, ranges: &[Range<usize>], len: usize) {
+        self.conceal_ranges(ranges);
+        // A repair can take in the following bytes. It hides them only if it finds a secret in this tree.
+        if ranges.first().is_some_and(|first| first.start >= len) {
+            self.conceal_ranges(std::slice::from_ref(&(len.saturating_sub(1)..len)));
+        }
+        self.sensitive_records += 1;
+    }
+
     /// Conceals all nodes.
     pub(crate) fn conceal_all(&mut self) {
         self.conceal_nodes(0);
@@ -252,6 +263,7 @@ impl Tree {
     /// Conceals all leaves that overlap one of the given ranges of the frame. The ranges must be in ascending
     /// order.
     pub fn conceal_ranges(&mut self, ranges: &[Range<usize>]) {
+        let mut starts = Vec::new();
         for index in 0..self.nodes.len() {
             let node = self.nodes[index];
             let (start, stop) = (node.start() as usize, node.stop() as usize);
@@ -259,6 +271,16 @@ impl Tree {
             let is_hit = ranges.get(next).is_some_and(|range| range.start < stop);
             if is_hit && node.is_in_frame() && (!node.kind().covers_bytes() || self.is_leaf(index)) {
                 self.nodes[index] = node.hidden();
+                starts.push(node.start());
+            }
+        }
+        // The rules were checked while these values were visible.
+        starts.sort_unstable();
+        for diagnostic in &mut self.diagnostics[..] {
+            if let DiagnosticKind::Violation(violation) = &mut diagnostic.kind
+                && starts.binary_search(&diagnostic.offset).is_ok()
+            {
+                violation.found = "a hidden value".into();
             }
         }
         // The length prefix of an array gives only the number of elements.

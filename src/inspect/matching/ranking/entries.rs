@@ -4,6 +4,7 @@ use std::borrow::Cow;
 
 use super::reading::{EntryStart, Flaw, LENGTH, Reading, SizeField, Subject};
 use crate::inspect::matching::evidence::{BIT, Fit, entries_fit};
+use crate::inspect::matching::suspected_secrets;
 use crate::protocol::codec::primitive::int32;
 use crate::protocol::codec::record_batch::{
     ATTRIBUTES_OFFSET, LOG_OVERHEAD, MAGIC_OFFSET, SIZE_OFFSET, SMALLEST_SIZES, entry_start,
@@ -94,6 +95,11 @@ pub(super) fn readings(catalogue: &Catalogue, input: &[u8], starts: &[EntryStart
         if !matches!(start, EntryStart::Among(_)) || !found.iter().any(|reading| reading.is_credible) {
             found.extend(reading(catalogue, input, *start));
         }
+    }
+    // Entries are shown as a log segment, in which nothing is known of the secrets of a message.
+    let is_doubtful = |reading: &Reading| reading.is_credible && !reading.fit.is_verified;
+    if found.iter().any(is_doubtful) && !suspected_secrets(catalogue, input).is_empty() {
+        found.retain(|reading| reading.fit.is_verified);
     }
     found
 }

@@ -1,0 +1,230 @@
+//! No edit of one byte makes a secret show, whatever the frame is then taken for, unless the edit changes the name or
+//! the mark by which the secret is known.
+
+use std::io;
+use std::ops::Range;
+
+use kdissect::capture::reader::Frames;
+use kdissect::input::conversation::Wanted;
+use kdissect::input::frame_stream::FrameStream;
+use kdissect::input::log::content::is_segment;
+use kdissect::inspect::matching::ranking::as_segment;
+use kdissect::inspect::matching::suspected_secrets;
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::encode::realistic;
+use kdissect::protocol::layout::Kind;
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::Tree;
+use kdissect::render::message::diagnostics::malformed_texts;
+
+use super::messages::{Leaks, Planted, oldest_and_newest, planted};
+use super::needles::Needles;
+use crate::common::misses::assert_known_for_default_seed;
+use crate::common::program::{Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
+use crate::common::{self, catalogue};
+
+const SASL_AUTHENTICATE: i16 = 36;
+/// The number of bytes at the start of a frame that decide what it is taken for.
+const HEAD: usize = 20;
+
+/// A frame with one edit.
+struct Edited {
+    name: String,
+    /// The offset of the edit.
+    at: usize,
+    bytes: Vec<u8>,
+}
+
+fn edits(frame: &[u8], random: &mut fastrand::Rng) -> Vec<Edited> {
+    let mut all = Vec::new();
+    for (at, byte) in frame.iter().copied().enumerate() {
+        let mut add = |name: String, written: &[u8], replaced: usize| {
+            let mut bytes = [&frame[..at], written, &frame[at + replaced..]].concat();
+            all.push(Edited { name: format!("{name} at {at}"), at, bytes: bytes.clone() });
+            // A sender counts the bytes that it has written.
+            if bytes.len() != frame.len() && at >= 4 {
+                let size = bytes.len() as u32 - 4;
+                bytes[..4].copy_from_slice(&size.to_be_bytes());
+                all.push(Edited { name: format!("{name} at {at}, counted"), at, bytes });
+            }
+        };
+        for other in [0, 0xff, byte.wrapping_add(1), byte.wrapping_sub(1), random.u8(..64), random.u8(..)] {
+            if other != byte {
+                add(format!("{other:#04x} for {byte:#04x}"), &[other], 1);
+            }
+        }
+        for extra in [0, random.u8(..)] {
+            add(format!("{extra:#04x} inserted"), &[extra], 0);
+        }
+        add("deleted".to_owned(), &[], 1);
+    }
+    all
+}
+
+/// The messages whose layouts say where their secrets are, with tokens of all kinds.
+fn messages(decoder: &mut Decoder<'_>) -> Vec<Planted> {
+    let mut all = oldest_and_newest(planted(decoder, false));
+    // These are opaque bytes that may contain a secret, and have no values by which to recognize them.
+    all.retain(|planted| !planted.name.starts_with("Envelope") && !planted.name.starts_with("FetchSnapshot"));
+    for (_, token, secret) in super::tokens().into_iter().filter(|(by_client, ..)| *by_client) {
+        let header = b"\0\x24\0\x02\0\0\0\x05\0\x03app\0";
+        let content = [header, &[token.len() as u8 + 1][..], &token, &[0]].concat();
+        all.push(Planted {
+            name: format!("SaslAuthenticateRequest with {}", token[..4].escape_ascii()),
+            message: (Direction::Request, SASL_AUTHENTICATE, 2),
+            before: Vec::new(),
+            frame: [&(content.len() as u32).to_be_bytes()[..], &content].concat(),
+            secrets: vec![secret],
+            shown: Vec::new(),
+        });
+    }
+    all
+}
+
+/// The bytes by which a config value is known to be secret: its name, the shape of its text, or its flag.
+fn marks(planted: &Planted, tree: &Tree, secret: &str) -> Vec<Range<usize>> {
+    let frame = &planted.frame[..];
+    let mut marks = Vec::new();
+    for (index, node) in tree.nodes.iter().enumerate().filter(|(_, node)| node.kind() == Kind::String) {
+        let value = String::from_utf8_lossy(&frame[node.content(frame)]);
+        if !value.contains(secret) {
+            continue;
+        }
+        let name =
+            tree.nodes[..index].iter().rfind(|node| node.kind() == Kind::String).unwrap().content(frame);
+        if &frame[name.clone()] == b"unsuspicious" {
+            let flag = tree.nodes[index..].iter().find(|node| &*tree.field_of(node).name == "IsSensitive");
+            marks.extend(flag.map(|flag| flag.start() as usize..flag.stop() as usize));
+        } else if value.contains("password=") || value.contains("://") {
+            marks.push(node.content(frame));
+        } else {
+            marks.push(name);
+        }
+    }
+    marks
+}
+
+/// Calls `look` with a sample of the edited messages, alone and after their requests, and with the secrets that must
+/// stay hidden. With `KDISSECT_ONE_FAULT_IN=1`, the sample has all edits.
+fn each_edit(sweep: &Sweep, one_in: u32, mut look: impl FnMut(&str, &[u8], &Needles)) {
+    let one_in = std::env::var("KDISSECT_ONE_FAULT_IN").map_or(one_in, |number| number.parse().unwrap());
+    let (mut decoder, mut tree, mut other) = (Decoder::new(catalogue()), Tree::new(), Tree::new());
+    let mut random = fastrand::Rng::with_seed(common::seed());
+    for planted in messages(&mut decoder) {
+        common::decode(&mut decoder, planted.message, &planted.frame, &mut tree);
+        let mut all = edits(&planted.frame, &mut random);
+        // The body gets no more attempts than the head.
+        let bodies = (planted.frame.len() / HEAD).max(1) as u32;
+        all.retain(|edit| random.u32(..if edit.at < HEAD { one_in } else { 1 + (one_in - 1) * bodies }) == 0);
+        for Edited { name, at, bytes } in sweep.of(all) {
+            // The API key marks the secrets of a sound request.
+            let heading = decoder.request(Frame::split(&bytes).0, &mut other);
+            let is_other_api = heading.api_key != Some(planted.message.1) && heading.header_version.is_some();
+            if planted.before.is_empty() && is_other_api && other.is_sound() {
+                continue;
+            }
+            let is_known =
+                |secret: &&String| !marks(&planted, &tree, secret).iter().any(|mark| mark.contains(&at));
+            let needles = Needles::new(planted.secrets.iter().filter(is_known).map(String::as_bytes));
+            look(&format!("{}, {name}, alone", planted.name), &bytes, &needles);
+            if !planted.before.is_empty() {
+                let input = [&planted.before[..], &bytes].concat();
+                look(&format!("{}, {name}, after its request", planted.name), &input, &needles);
+            }
+        }
+    }
+}
+
+/// The bytes of an input that are not marked as secret, with the diagnostics.
+fn visible(input: &[u8]) -> Vec<u8> {
+    // A log segment hides nothing.
+    if is_segment(input) || as_segment(input, catalogue).is_some_and(|segment| !segment.is_field) {
+        return input.to_vec();
+    }
+    let (mut decoder, mut tree, mut out) = (Decoder::new(catalogue()), Tree::new(), Vec::new());
+    let mut stream = FrameStream::new(input.to_vec(), io::empty());
+    let mut frames = Frames::new(Wanted::Any).with_parts();
+    while let Some((found, _)) = frames.read(&mut stream, &mut decoder, &mut tree).unwrap() {
+        let mut bytes = found.frame.bytes.to_vec();
+        tree.secret_ranges(found.frame.bytes).into_iter().for_each(|range| bytes[range].fill(b'*'));
+        out.extend(bytes);
+        out.extend(malformed_texts(&tree).concat().bytes());
+    }
+    out
+}
+
+fn secrets_stay_marked(sweep: &Sweep) {
+    let mut leaks = Leaks::default();
+    each_edit(sweep, 32, |name, input, needles| leaks.look(needles, &visible(input), || name.to_owned()));
+    leaks.none();
+}
+sweep_tests!(secrets_stay_marked);
+
+fn the_program_shows_no_secret(sweep: &Sweep) {
+    const OPTIONS: [&[&str]; 4] = [
+        &["--repair", "--view", "page"],
+        &["--view", "bytes"],
+        &["--repair", "--format", "json"],
+        &["--repair", "--format", "raw"],
+    ];
+    let mut options = OPTIONS.iter().cycle();
+    let mut leaks = Leaks::default();
+    each_edit(sweep, 150, |name, input, needles| {
+        let options = options.next().unwrap();
+        let ran = kdissect(*options).arg("-").run_with(input);
+        let output = [ran.bytes, ran.errors.into_bytes()].concat();
+        leaks.look(needles, &output, || format!("{name}, {options:?}"));
+    });
+    leaks.none();
+}
+sweep_tests!(the_program_shows_no_secret);
+
+#[test]
+fn a_token_after_a_stray_byte_is_no_batch() {
+    let request =
+        b"\0\0\0\x35\0\x24\0\0\x02\0\0\0\x05\0\x03app\0\x25n,,\x01auth=Bearer Hn4tRw8ZpcKd2Vx6Qs\x01\x01\0";
+    assert_eq!(Needles::new([&b"Hn4tRw8ZpcKd2Vx6Qs"[..]]).find(&visible(request)), None);
+}
+
+/// Returns the frames of the messages with records, and of other frequent ones.
+fn ordinary() -> Vec<Vec<u8>> {
+    let mut all = Vec::new();
+    for (key, version) in
+        [(0, 3), (0, 9), (1, 4), (1, 12), (2, 4), (3, 1), (3, 12), (8, 8), (9, 5), (11, 5), (18, 3)]
+    {
+        for direction in [Direction::Request, Direction::Response] {
+            all.push(realistic::frame(catalogue(), direction, key, version, 0).unwrap().unwrap());
+        }
+    }
+    all
+}
+
+fn ordinary_messages_are_not_suspected(sweep: &Sweep) {
+    let mut random = fastrand::Rng::with_seed(common::seed());
+    let mut suspected = Vec::new();
+    for frame in ordinary() {
+        let mut all = edits(&frame, &mut random);
+        random.shuffle(&mut all);
+        all.truncate(300);
+        for Edited { name, bytes, .. } in sweep.of(all) {
+            if !suspected_secrets(catalogue(), &bytes).is_empty() {
+                suspected.push(format!("{:02x?}, {name}", &frame[..12]));
+            }
+        }
+    }
+    assert_known_for_default_seed(&sweep.own_name("secrets/suspected").to_lowercase(), &suspected);
+    assert!(suspected.len() <= 12, "{suspected:#?}");
+}
+sweep_tests!(ordinary_messages_are_not_suspected);
+
+#[test]
+fn a_batch_with_a_wrong_checksum_shows_its_records() {
+    let mut segment = std::fs::read(common::samples().join("orders-0/00000000000000000000.log")).unwrap();
+    let end = 12 + u32::from_be_bytes(segment[8..12].try_into().unwrap()) as usize;
+    segment[18] ^= 1;
+    for start in [0, 8, 12] {
+        let ran = kdissect(["--view", "tree", "-"]).run_with(&segment[start..end]);
+        assert!(ran.text().contains("customer-") && !ran.text().contains("hidden"), "{start}: {ran:?}");
+    }
+}
