@@ -4,7 +4,9 @@
 //! input, and if the values of that message rule out chance. All [`Walk`]s through a layout advance together, field by
 //! field. The one that has needed no edit so far branches at each field, and the others end at their next misfit.
 
+use std::cell::{Cell, RefCell};
 use std::cmp::Reverse;
+use std::iter::successors;
 use std::ops::Range;
 
 use super::evidence::{BIT, COUNTED, length_bits, number_bits, text_weight};
@@ -20,6 +22,9 @@ use crate::protocol::schema::{Bindings, Direction, MeaningKind, Role, Secrecy, S
 const MAX_LEN: usize = 64 << 10;
 /// The longest value whose length may be the edit. Longer secrets are tokens and keys, which have a shape.
 const MAX_UNCOUNTED: usize = 512;
+/// The limit of work for one layout. Walks end quickly in real messages, but any number of them fits a run of zeros.
+const MIN_STEPS: usize = 30_000;
+const STEPS_PER_BYTE: usize = 32;
 /// The evidence without zeros that makes a reading plausible, after the cost of its edit.
 const MIN_EVIDENCE: i64 = 24 * BIT as i64;
 /// The most that a number other than a time counts for, in bits. Any message has small numbers in many places.
@@ -71,11 +76,18 @@ fn secrets_as(
         walks = walks.iter().flat_map(|walk| after_name(walk, input, &name)).collect();
         steps = steps.get(2..).unwrap_or_default();
     }
-    let walks = Walker { layout: header, input }.fields(steps, header.bodies[0].flexible, walks);
-    let walks = Walker { layout: body, input }.structure(&body.bodies[0], walks);
-    let plausible = walks.iter().filter(|walk| walk.evidence >= MIN_EVIDENCE && walk.ends_message(input));
-    let values = plausible.flat_map(|walk| &walk.values);
-    values.filter(|value| value.is_secret(body, input)).map(|value| value.range.clone()).collect()
+    let steps_left = Cell::new(MIN_STEPS + STEPS_PER_BYTE * stated_end(input).min(input.len()));
+    let values = RefCell::default();
+    let walker = Walker { layout: header, input, steps_left: &steps_left, values: &values };
+    let walks = walker.fields(steps, header.bodies[0].flexible, walks);
+    let walks = Walker { layout: body, ..walker }.structure(&body.bodies[0], walks);
+    let values = values.into_inner();
+    let mut ranges = Vec::new();
+    for walk in walks.iter().filter(|walk| walk.evidence >= MIN_EVIDENCE && walk.ends_message(input)) {
+        let own = successors(walk.last_value, |index| values[*index].previous).map(|index| &values[index]);
+        ranges.extend(own.filter(|value| value.is_secret(body, input)).map(|value| value.range.clone()));
+    }
+    ranges
 }
 
 /// The ways past the API key and version of a request, whose bytes are `name`.
@@ -112,15 +124,18 @@ struct Walk {
     evidence: i64,
     /// The name of the current config.
     config: Range<usize>,
-    values: Vec<Value>,
+    /// The index of its last value in [`Walker::values`], and the number of its values.
+    last_value: Option<usize>,
+    value_count: usize,
 }
 
 /// The value of a field that can be secret.
-#[derive(Clone)]
 struct Value {
     range: Range<usize>,
     /// The name of its config, if that decides.
     config: Option<Range<usize>>,
+    /// The index of the value before it in the same walk.
+    previous: Option<usize>,
 }
 
 impl Value {
@@ -166,6 +181,9 @@ impl Walk {
 struct Walker<'w> {
     layout: &'w Layout,
     input: &'w [u8],
+    steps_left: &'w Cell<usize>,
+    /// The values of all walks, which share those before they branched.
+    values: &'w RefCell<Vec<Value>>,
 }
 
 impl Walker<'_> {
@@ -209,9 +227,13 @@ impl Walker<'_> {
 
     /// Keeps one walk for each offset, since all go on alike from there. Those with an edited size can end elsewhere.
     fn distinct(&self, mut walks: Vec<Walk>) -> Vec<Walk> {
+        self.steps_left.set(self.steps_left.get().saturating_sub(walks.len()));
+        if self.steps_left.get() == 0 {
+            return Vec::new();
+        }
         walks.retain(|walk| walk.at <= self.input.len());
         walks.sort_by_key(|walk| {
-            (walk.at, walk.has_edited_size, walk.is_edited, Reverse((walk.values.len(), walk.evidence)))
+            (walk.at, walk.has_edited_size, walk.is_edited, Reverse((walk.value_count, walk.evidence)))
         });
         walks.dedup_by_key(|walk| (walk.at, walk.has_edited_size));
         walks
@@ -351,7 +373,10 @@ impl Walker<'_> {
             walk.config = range;
         } else if field.secrecy != Secrecy::None && len > 0 {
             let config = (field.secrecy == Secrecy::IfConfigIs).then(|| walk.config.clone());
-            walk.values.push(Value { range, config });
+            let mut values = self.values.borrow_mut();
+            values.push(Value { range, config, previous: walk.last_value });
+            walk.last_value = Some(values.len() - 1);
+            walk.value_count += 1;
         }
         Some(walk)
     }

@@ -187,6 +187,25 @@ fn a_token_after_a_stray_byte_is_no_batch() {
     assert_eq!(Needles::new([&b"Hn4tRw8ZpcKd2Vx6Qs"[..]]).find(&visible(request)), None);
 }
 
+#[test]
+fn the_limit_of_work_suffices_for_all_configs_of_a_broker() {
+    let string = |text: &str| [&[0, text.len() as u8], text.as_bytes()].concat();
+    let config = |name: &str, value: &str| [string(name), string(value), vec![0; 3]].concat();
+    let mut content = b"\0\0\0\x07\0\0\0\0\0\0\0\x01\0\0\xff\xff\x04\0\x011\0\0\x01\x2d".to_vec();
+    for number in 0..300 {
+        content.extend(config(&format!("log.cleaner.setting.number.{number}"), "604800000"));
+    }
+    content.extend(config("ssl.key.password", "Hn4tRw8ZpcKd2Vx6"));
+    // The last flag is lost.
+    content.pop();
+    let frame = [&(content.len() as u32 + 1).to_be_bytes()[..], &content].concat();
+    let at = frame.len() - 10;
+    assert!(suspected_secrets(catalogue(), &frame).iter().any(|range| range.contains(&at)));
+
+    let zeros = [&b"\0\0\x20\x0c\0\0\0\x07\0\0\0\0\0\0\x02\0"[..], &[0; 0x2000]].concat();
+    assert!(suspected_secrets(catalogue(), &zeros).is_empty());
+}
+
 /// Returns the frames of the messages with records, and of other frequent ones.
 fn ordinary() -> Vec<Vec<u8>> {
     let mut all = Vec::new();
