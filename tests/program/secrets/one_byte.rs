@@ -163,9 +163,9 @@ sweep_tests!(secrets_stay_marked);
 
 fn the_program_shows_no_secret(sweep: &Sweep) {
     const OPTIONS: [&[&str]; 4] = [
-        &["--repair", "--view", "page"],
+        &["--repair=guess", "--view", "page"],
         &["--view", "bytes"],
-        &["--repair", "--format", "json"],
+        &["--repair=guess", "--format", "json"],
         &["--repair", "--format", "raw"],
     ];
     let mut options = OPTIONS.iter().cycle();
