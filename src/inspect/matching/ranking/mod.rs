@@ -358,7 +358,17 @@ impl Ranking {
         let extent = extents.iter().find(|extent| extent.size == response.size)?;
         let is_settled = self.best().is_some_and(|best| {
             let is_good = best.flaw.keeps_layout() && !best.fit.is_weak(extent.frame.content().len());
-            is_good || best.subject == Subject::Answer || names_client(extent.frame) && !is_response(&best)
+            // A sound request stays a request. Only the header of Produce says too little for that.
+            let is_request = best.flaw == Flaw::None
+                && best.size.delimits()
+                && matches!(
+                    best.subject,
+                    Subject::Message { direction: Direction::Request, api_key: 1.., .. }
+                );
+            is_good
+                || is_request
+                || best.subject == Subject::Answer
+                || names_client(extent.frame) && !is_response(&best)
         });
         let is_whole =
             extent.size.delimits() || extent.size == SizeField::Missing && response.fit.is_significant();

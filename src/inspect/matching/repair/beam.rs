@@ -65,6 +65,8 @@ pub struct Alignment<'l, 'b> {
     pub structure: i64,
     /// See [`Walk::surprise`].
     pub surprise: i64,
+    /// See [`Walk::mistakes`].
+    pub mistakes: usize,
     /// The cost of its edits and of another version, and that of its size field.
     pub cost: i32,
     pub cost_of_size: i32,
@@ -84,6 +86,7 @@ impl<'l, 'b> Alignment<'l, 'b> {
             evidence: walk.evidence - i64::from(cost_of_size),
             structure: walk.structure,
             surprise: walk.surprise,
+            mistakes: walk.mistakes(),
             cost: spent(walk),
             cost_of_size,
             has_wrong_checksum: walk.has_wrong_checksum(),
@@ -99,12 +102,6 @@ impl<'l, 'b> Alignment<'l, 'b> {
         let version = |found: &Alignment<'_, '_>| found.subject.body().map(|body| body.version);
         (version(self), self.subject.bytes.len()) == (version(other), other.subject.bytes.len())
             && other.edits.iter().all(has)
-    }
-
-    /// The number of different mistakes, apart from the size field.
-    pub fn mistakes(&self) -> usize {
-        let edits = self.edits.iter().filter(|edit| edit.kinship == Kinship::New).count();
-        edits + usize::from(self.subject.is_other_version())
     }
 }
 
@@ -332,7 +329,10 @@ impl<'l, 'b> Beam<'_, 'l, 'b> {
     /// Lets a walk go on with each edit up to some cost. Returns whether there was any.
     fn try_edits(&mut self, walk: &Walk<'l, 'b>, affordable: i32) -> bool {
         let Some(site) = walk.site() else { return false };
-        if self.bounds.is_inside && site.code == Code::Fields || !self.focus.includes(walk, &site) {
+        if self.bounds.is_inside && site.code == Code::Fields
+            || !self.focus.includes(walk, &site)
+            || !walk.is_open_to_edits()
+        {
             return false;
         }
         let left = if walk.has_mistakes() { self.bounds.allowance - spent(walk) } else { i32::MAX };

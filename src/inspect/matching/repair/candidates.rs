@@ -198,7 +198,9 @@ impl<'l> Changes<'_, 'l, '_> {
             return;
         }
         for foreign in others.before(&site) {
-            self.add(Change::Foreign(foreign), FOREIGN_FIELD);
+            // Nearby versions are confused more often.
+            let distance = foreign.layout.version.abs_diff(site.layout.version).clamp(1, 5);
+            self.add(Change::Foreign(foreign), FOREIGN_FIELD + bits(i32::from(distance) - 1));
         }
         if matches!(site.kind, SiteKind::End) && self.bytes[0] == 0 {
             self.add(Change::ExtraTags, if site.is_in_header() { TAGS_EXTRA } else { SLIP });

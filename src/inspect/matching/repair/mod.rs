@@ -279,7 +279,7 @@ pub(crate) fn is_of_other_version(catalogue: &Catalogue, frame: Frame<'_>, messa
 }
 
 /// Returns the evidence for a message after the best single edit, if any makes it match. A familiar mistake does
-/// not lower it.
+/// not lower it, and what is surprising about it counts twice, since all layouts are tried.
 pub(super) fn repaired_evidence(catalogue: &Catalogue, frame: Frame<'_>, message: Message) -> Option<i32> {
     let memo = Memo::new(catalogue, None, frame.bytes.len());
     let start = Start::of(subject(&memo, frame, message)?);
@@ -289,7 +289,7 @@ pub(super) fn repaired_evidence(catalogue: &Catalogue, frame: Frame<'_>, message
     let scope = Scope { is_single: true, is_inside: false, least: i64::MIN, work: BRIEF_WORK };
     let found = search(&[start], &Differences::default(), scope).alignments;
     let singles = found.iter().filter(|found| found.edits.len() == 1);
-    let best = singles.map(|found| found.evidence + i64::from(found.cost_of_size)).max()?;
+    let best = singles.map(|found| found.evidence + i64::from(found.cost_of_size) - found.surprise).max()?;
     i32::try_from(best + i64::from(FAMILIAR)).ok()
 }
 
@@ -321,10 +321,15 @@ fn other_extent(unedited: Outcome, lacking: Option<i64>) -> OtherExtent {
         (Ending::Cut(_), None) => OtherExtent::with(evidence - OTHER_EXTENT),
         (Ending::Cut(_), Some(_)) => {
             let rival = evidence - OTHER_EXTENT_DESPITE_SIZE;
-            OtherExtent { rival, veto: rival - OTHER_EXTENT_DESPITE_SIZE }
+            OtherExtent {
+                rival,
+                veto: rival - OTHER_EXTENT_DESPITE_SIZE,
+                garbage: evidence - UNEXPLAINED_TAIL,
+            }
         }
         // The search finds short tails as stray bytes, whose values it weighs.
         (Ending::Trailing, _) => OtherExtent::with(evidence - UNEXPLAINED_TAIL),
-        (Ending::Fits | Ending::Misfit, _) => OtherExtent::NONE,
+        (Ending::Misfit, _) => OtherExtent { garbage: evidence - UNEXPLAINED_TAIL, ..OtherExtent::NONE },
+        (Ending::Fits, _) => OtherExtent::NONE,
     }
 }

@@ -41,20 +41,22 @@ pub struct Verdict<'l> {
     pub is_sure: bool,
 }
 
-/// The evidence that a message has no mistake, but is cut off or followed by other bytes.
+/// The evidence that a message has no mistake, but is cut off or ends in other bytes.
 #[derive(Clone, Copy)]
 pub struct OtherExtent {
     /// An explanation with no more evidence than this is only a guess.
     pub rival: i64,
     /// One with no more than this is not named.
     pub veto: i64,
+    /// Nor is one with several mistakes and no more than this. The bytes after the error are more likely garbage.
+    pub garbage: i64,
 }
 
 impl OtherExtent {
     pub const NONE: OtherExtent = OtherExtent::with(i64::MIN);
 
     pub const fn with(evidence: i64) -> OtherExtent {
-        OtherExtent { rival: evidence, veto: evidence }
+        OtherExtent { rival: evidence, veto: evidence, garbage: evidence }
     }
 }
 
@@ -64,7 +66,7 @@ pub fn judge<'l>(
     other_extent: OtherExtent,
     work: &mut usize,
 ) -> Verdict<'l> {
-    found.retain(is_credible);
+    found.retain(|found| is_credible(found) && (found.mistakes < 2 || found.evidence > other_extent.garbage));
     found.sort_by_key(|found| Reverse(found.evidence));
     charge_unnecessary_edits(&mut found);
     found.sort_by_key(|found| Reverse(found.evidence));
@@ -146,7 +148,7 @@ fn is_credible(found: &Alignment<'_, '_>) -> bool {
         );
     }
     let has_structure =
-        found.mistakes() < 2 || found.subject.memo.asked.is_some() || found.structure >= MIN_STRUCTURE;
+        found.mistakes < 2 || found.subject.memo.asked.is_some() || found.structure >= MIN_STRUCTURE;
     has_structure && !fits_any_payload(found) && is_significant(evidence + i64::from(FAMILIAR), len)
 }
 

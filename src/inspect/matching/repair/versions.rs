@@ -83,6 +83,13 @@ impl<'l> Differences<'l> {
                 self.compare(inner, other_inner);
             }
         }
+        let own_tags = structure.layout.tagged_of(structure.body);
+        for tagged in other.layout.tagged_of(other.body) {
+            if own_tags.iter().all(|own| own.tag != tagged.tag) {
+                let field = Site::of(other.layout, tagged.step.field, SiteKind::Field(tagged.step));
+                self.add_foreign(Site::of(structure.layout, structure.field, SiteKind::Tag).id(), field);
+            }
+        }
         let kind = if structure.body.flexible { SiteKind::TagCount } else { SiteKind::End };
         let mut next = Site::of(structure.layout, structure.field, kind);
         for field in other_fields.iter().rev() {

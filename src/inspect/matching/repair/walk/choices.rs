@@ -7,9 +7,13 @@ use std::rc::Rc;
 
 use super::{Open, Walk};
 use crate::inspect::matching::repair::candidates::cost_of_excess;
-use crate::inspect::matching::repair::edit::{Change, Edit, Reach};
+use crate::inspect::matching::repair::edit::{Change, Edit, Kinship, Reach};
 use crate::inspect::matching::repair::site::{Code, Site};
-use crate::inspect::matching::repair::values::{Read, Value, count_bits};
+use crate::inspect::matching::repair::values::{Read, Stop, Value, count_bits};
+
+/// The maximum number of mistakes of a walk that drops bytes other than zeros, and the distance that they must keep.
+const MAX_WITH_JUNK: usize = 2;
+const NEAR_JUNK: usize = 2;
 
 impl<'l, 'b> Walk<'l, 'b> {
     /// The edits in the order of their first sites.
@@ -24,6 +28,33 @@ impl<'l, 'b> Walk<'l, 'b> {
 
     pub(super) fn has_edit(&self, is_wanted: impl Fn(&Edit<'l>) -> bool) -> bool {
         self.edits.iter().any(is_wanted)
+    }
+
+    /// Notes that the next `size` bytes mean nothing. Nearly any bytes fit once such pieces are taken out of them, or
+    /// replaced. So they explain only a message with at most one other mistake, and that in another place.
+    pub(super) fn note_junk(&mut self, size: usize) -> Result<(), Stop> {
+        let own = self.preludes - 1;
+        let is_near =
+            |edit: &Edit<'l>| edit.place.unpacked.map_or(edit.place.at, |(at, _)| at) + NEAR_JUNK >= self.at;
+        let is_first = self.edits[own].visits == self.visits;
+        if self.mistakes() > MAX_WITH_JUNK
+            || is_first && (self.junk_end.is_some() || self.edits[..own].iter().any(is_near))
+        {
+            return Err(Stop::Misfit);
+        }
+        self.junk_end = Some(self.at + size);
+        Ok(())
+    }
+
+    /// Whether it can have a further mistake here; see [`Walk::note_junk`].
+    pub fn is_open_to_edits(&self) -> bool {
+        self.junk_end.is_none_or(|end| self.mistakes() < MAX_WITH_JUNK && self.at.abs_diff(end) > NEAR_JUNK)
+    }
+
+    /// The number of its different mistakes, apart from the size field.
+    pub fn mistakes(&self) -> usize {
+        let edits = self.edits.iter().filter(|edit| edit.kinship == Kinship::New).count();
+        edits + usize::from(self.subject.is_other_version())
     }
 
     /// Returns a copy that follows one more edit.

@@ -7,7 +7,7 @@ use crate::inspect::matching::repair::formats::{self, Duty};
 use crate::inspect::matching::repair::site::{Code, Encoding, Site, SiteKind};
 use crate::inspect::matching::repair::values::{self, Read, Stop, Value};
 use crate::protocol::decode::payload::{Embedded, Source, embedded};
-use crate::protocol::layout::compiled::{Body, Op, Step};
+use crate::protocol::layout::compiled::{Body, Op, Step, Tagged};
 use crate::protocol::schema::{Form, Payload, Role, Rules};
 
 /// The depth of sites from which on payloads are taken as they are. Envelopes can be nested without end.
@@ -167,6 +167,25 @@ impl<'l, 'b> Walk<'l, 'b> {
         let value = site.inner(tagged.step.field, SiteKind::Field(tagged.step));
         self.open.push(Open::Single { site: value, is_read: false });
         Ok(read)
+    }
+
+    /// Reads a tagged field that only another version has, in place of the next one.
+    pub(super) fn foreign_tag(&mut self, field: Site<'l>) -> Result<Read<'b>, Stop> {
+        let rest = self.rest();
+        let (tag, tag_size) = Encoding::Uvarint.read(rest).ok_or(Stop::Misfit)?;
+        let (size, size_size) = Encoding::Uvarint.read(&rest[tag_size..]).ok_or(Stop::Misfit)?;
+        let prefix = tag_size + size_size;
+        self.at += prefix;
+        let value = self.whole_value(field);
+        self.at -= prefix;
+        let value = value?;
+        let is_its_tag = |known: &Tagged| known.step.field == field.field && i64::from(known.tag) == tag;
+        if !field.layout.tagged.iter().any(is_its_tag) || value.size as i64 != size {
+            return Err(Stop::Misfit);
+        }
+        self.advance()?;
+        let weight = values::predicted(prefix).weight - i64::from(4 * BIT) + value.weight;
+        Ok(Read { size: prefix + value.size, weight, ..value })
     }
 
     /// Reads a string, bytes or records with their length.

@@ -196,6 +196,8 @@ pub struct Walk<'l, 'b> {
     preludes: usize,
     /// Whether a field is missing, and nothing has been read since.
     is_in_gap: bool,
+    /// The offset after the last extra bytes other than zeros.
+    junk_end: Option<usize>,
     /// A bit for the [slot](Site::slot) of each site that has been read.
     seen: [u64; 4],
     /// A checksum of the values that were meant, and the number of elements among them.
@@ -228,6 +230,7 @@ impl<'l, 'b> Walk<'l, 'b> {
             edits: Rc::default(),
             preludes: 0,
             is_in_gap: false,
+            junk_end: None,
             seen: [0; 4],
             digest: 0,
             elements: 0,
@@ -379,6 +382,7 @@ impl<'l, 'b> Walk<'l, 'b> {
                 return Ok(&[]);
             }
             Change::Compressed => return self.unpack_batch().map(|()| &[][..]),
+            Change::Foreign(other) if matches!(site.kind, SiteKind::Tag) => self.foreign_tag(other)?,
             Change::Foreign(other) => self.whole_value(other)?,
             Change::Twice => {
                 let value = self.whole_value(site)?;
@@ -396,13 +400,23 @@ impl<'l, 'b> Walk<'l, 'b> {
             Change::StrayText(encoding) => values::stray_text(site.definition(), rest, encoding)?,
             _ => return Err(Stop::Misfit),
         };
+        let extra = &rest[..read.size];
+        let is_junk =
+            matches!(change, Change::Stray(_) | Change::StrayText(_)) && extra.iter().any(|byte| *byte != 0);
+        if is_junk {
+            self.note_junk(read.size)?;
+        }
         self.at += read.size;
         self.evidence += read.weight;
         self.growth -= read.size as i64;
         if matches!(change, Change::Stray(_)) {
             self.surprise = self.surprise.max(read.cost());
         }
-        Ok(&rest[..read.size])
+        if matches!(site.kind, SiteKind::Tag) {
+            // That may have been the last tagged field.
+            self.close()?;
+        }
+        Ok(extra)
     }
 
     /// Reads a field or element with everything in it, without edits and without advancing.

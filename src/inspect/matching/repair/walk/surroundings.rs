@@ -24,6 +24,8 @@ pub const SAME_NUMBER: i32 = 5;
 /// The cost in bits of a key that follows that of the previous element, and the evidence against the same one again.
 const NEXT_KEY: i32 = 2;
 const SAME_KEY: i32 = 8;
+/// No partition, or one that a topic can have.
+const POSSIBLE_PARTITIONS: std::ops::Range<i64> = -1..1 << 20;
 /// The cost in bits of the default of a missing field. If it were free, a habit would gain with each element.
 const DEFAULT: i32 = 1;
 
@@ -78,6 +80,11 @@ impl<'l, 'b> Walk<'l, 'b> {
             && (field.map_key || field.role == Some(Role::Partition))
         {
             read = self.as_key(site, number, read);
+        }
+        // An int32 takes any four bytes, so without this, edits could make garbage pass for partitions.
+        let marks = site.layout.marks.get(usize::from(site.field)).copied().unwrap_or_default();
+        if marks == Marks::PARTITION || marks == Marks::LISTED_PARTITION {
+            read.is_odd |= read.number().is_some_and(|index| !POSSIBLE_PARTITIONS.contains(&index));
         }
         let is_empty = matches!(read.value, Value::Missing | Value::Null | Value::Length(0));
         if is_empty && !self.earlier.has_error && is_never_empty(site.layout, field) {
