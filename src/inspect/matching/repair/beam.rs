@@ -11,7 +11,7 @@ use std::rc::Rc;
 use foldhash::HashMap;
 
 use super::candidates;
-use super::costs::{OTHER_VERSION, bits};
+use super::costs::{OTHER_VERSION, WIDER_GAP, bits};
 use super::edit::{Change, Edit, Kinship, Reach};
 use super::focus::Focus;
 use super::site::{Code, Place};
@@ -33,8 +33,10 @@ const RIVALRY: i64 = bits(9) as i64;
 const RIVALRY_UNDER_CHECKSUM: i64 = bits(37) as i64;
 /// The maximum number of walks that go on from one place of the layout and offset.
 const PER_PLACE: usize = 12;
-/// The number of walks that go on from one offset, for each that gets edits. Those with a single edit always do.
+/// The number of walks that go on from one offset, for each that gets edits. Those with one plain mistake always do.
 const FOLLOWERS: usize = 8;
+/// Features were added to the formats in groups of up to this many fields.
+const MAX_PLAIN_GAP: usize = 3;
 /// The work of queuing a walk, of copying one, and of listing the edits at a site, in steps.
 const QUEUE_WORK: usize = 1;
 const COPY_WORK: usize = 3;
@@ -109,6 +111,12 @@ impl<'l, 'b> Alignment<'l, 'b> {
 fn spent(walk: &Walk<'_, '_>) -> i32 {
     let version = if walk.subject.is_other_version() { OTHER_VERSION } else { 0 };
     version + walk.edits().iter().map(|edit| edit.cost).sum::<i32>()
+}
+
+/// Whether a walk has one edit, or a few fields that are missing in a row.
+fn is_plain(walk: &Walk<'_, '_>) -> bool {
+    let edits = walk.edits();
+    edits.len() <= MAX_PLAIN_GAP && edits.iter().skip(1).all(|edit| edit.kinship == Kinship::WidensGap)
 }
 
 /// The result of a pass.
@@ -289,7 +297,7 @@ impl<'l, 'b> Beam<'_, 'l, 'b> {
             let is_unedited = !walk.has_mistakes();
             // After the last byte, only fields can be missing, so there are few edits for a walk.
             let width = if walk.rest().is_empty() { 4 * self.bounds.width } else { self.bounds.width };
-            let is_crowded_out = walks >= FOLLOWERS * width && walk.edits().len() > 1;
+            let is_crowded_out = walks >= FOLLOWERS * width && !is_plain(&walk);
             let is_behind = is_crowded_out || walk.evidence < best - HOPELESS;
             if is_behind && !is_unedited || self.result.work >= self.bounds.work {
                 continue;
@@ -315,8 +323,11 @@ impl<'l, 'b> Beam<'_, 'l, 'b> {
                 self.try_edits(&walk, i32::MAX);
             } else if standing == Standing::Leads && edited < width {
                 let least = (best - i64::from(BEAM)).max(FLOOR.into());
-                let affordable = (walk.evidence - least).clamp(0, i32::MAX.into()) as i32;
+                let at_least = if walk.is_in_gap() && is_plain(&walk) { WIDER_GAP } else { 0 };
+                let affordable = (walk.evidence - least).clamp(at_least.into(), i32::MAX.into()) as i32;
                 edited += usize::from(self.try_edits(&walk, affordable));
+            } else if walk.is_in_gap() && is_plain(&walk) {
+                self.try_edits(&walk, WIDER_GAP);
             }
             if let Some(ended) = walk.with_array_ended() {
                 self.queue(Box::new(ended), Footing::of(&walk));

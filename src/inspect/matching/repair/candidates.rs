@@ -63,7 +63,12 @@ pub fn edits<'l>(
             Reaches::only(Reach::Everything),
         ));
     }
-    if site.begins_layout() && site.code != Code::Record && walk.is_new(&site) && !is_stored {
+    // Before a batch is entered, its reversed length can pass for that of one which the broker has cut off.
+    if (site.begins_layout() || site.is_entry())
+        && site.code != Code::Record
+        && walk.is_new(&site)
+        && !is_stored
+    {
         let reaches = Reaches::only(Reach::Numbers);
         edits.extend(with_reaches(walk, site, Change::LittleEndian, FAMILIAR + bits(1), reaches));
     }
@@ -119,13 +124,15 @@ fn edit<'l>(walk: &Walk<'l, '_>, site: Site<'l>, change: Change<'l>, cost: i32) 
     // Strings without a length differ in it.
     let is_repeatable = !(site.has_length() && matches!(change, Change::NoLength(2..)));
     let is_new = is_conditional || walk.is_new(&site);
+    let is_exception = !is_conditional && site.step().is_some() && walk.has_right_one_like(&site);
+    let exception = if is_exception { NOT_EVERYWHERE } else { 0 };
     let reaches = Reaches::of(|reach| match reach {
         Reach::Once if !is_in_array => Some(0),
         Reach::Once if is_conditional => None,
         Reach::Once => Some(ONE_ELEMENT),
         Reach::Field if !is_in_array || !is_repeatable => None,
         Reach::Field => Some(if is_new { 0 } else { ONE_ELEMENT }),
-        _ if is_new => cost_of_reach(change, &site, reach).map(bits),
+        _ if is_new => cost_of_reach(change, &site, reach).map(|cost| bits(cost) + exception),
         _ => None,
     });
     with_reaches(walk, site, change, cost, reaches)
@@ -465,7 +472,7 @@ impl<'l> Changes<'_, 'l, '_> {
                 -1 | 1 => OFF_BY_ONE,
                 _ => OTHER_LENGTH + cost_of_excess(by),
             };
-            self.add(Change::Off(by), if is_invented && length == 0 { cost + bits(6) } else { cost });
+            self.add(Change::Off(by), if is_invented && length == 0 { cost + bits(8) } else { cost });
         }
     }
 
@@ -495,7 +502,7 @@ impl<'l> Changes<'_, 'l, '_> {
             return;
         }
         if site.op() == Some(Op::Bytes) && site.definition().format.is_some() {
-            self.add(Change::Uncounted, COUNT_MISSING);
+            self.add(Change::Uncounted, SLIP + bits(1));
         }
         // The hint would quote the number.
         let may_be_secret = site.layout.is_sensitive

@@ -77,6 +77,8 @@ pub const RARE: i32 = bits(14);
 
 /// The additional cost if other elements of the array do not have the mistake.
 pub const ONE_ELEMENT: i32 = bits(2);
+/// The additional cost of a habit for all values of a type, if an earlier one is right.
+pub const NOT_EVERYWHERE: i32 = bits(3);
 /// The additional cost of each mistake after the first. There are so many combinations that one of them often improves a
 /// value by chance.
 pub const FURTHER_MISTAKE: i32 = bits(2);

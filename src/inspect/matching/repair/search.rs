@@ -19,7 +19,9 @@ pub const BRIEF_WORK: usize = 1 << 16;
 const FIRST_ALLOWANCE: i32 = bits(18);
 /// Edits that cost this much more than the best ones are not expected to make up for it by more plausible values.
 const SLACK: i32 = bits(10);
-/// They are if the best have led to something implausible, up to this cost.
+/// A sender with several mistakes is likely to have yet another.
+const SLACK_PER_MISTAKE: i32 = bits(5);
+/// Further edits can also do away with something implausible, and are allowed up to this much for that.
 const MAX_SURPRISE: i32 = bits(32);
 /// The evidence that some walk must have reached for a further pass, so that no time is spent on random bytes.
 const PROMISING: i64 = bits(32) as i64;
@@ -121,5 +123,6 @@ impl<'l, 'b> Found<'l, 'b> {
 
 /// The allowance with which all rivals of an alignment are found.
 fn needed_allowance(best: &Alignment<'_, '_>) -> i32 {
-    best.cost + SLACK + best.surprise.min(MAX_SURPRISE.into()) as i32
+    let further = (best.mistakes + usize::from(best.cost_of_size > 0)).saturating_sub(1).min(3) as i32;
+    best.cost + SLACK + further * SLACK_PER_MISTAKE + best.surprise.min(MAX_SURPRISE.into()) as i32
 }

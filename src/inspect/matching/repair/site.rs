@@ -97,8 +97,23 @@ impl<'l> Site<'l> {
 
     /// A number below 256 that few other sites of a message have.
     pub fn slot(&self) -> usize {
-        let part = if self.is_in_header() { 5 } else { self.code as usize };
-        (usize::from(self.field) * 3 + usize::from(self.id().kind.div_ceil(2)) + (256 - 40 * part)) % 256
+        (usize::from(self.field) * 3 + usize::from(self.id().kind.div_ceil(2)) + (256 - 40 * self.part()))
+            % 256
+    }
+
+    /// A number below 128 for its type, in the part of the sender's code that writes it.
+    pub fn kind_slot(&self) -> usize {
+        let kind = match (self.op(), self.kind) {
+            (Some(op), _) => op as usize,
+            (None, SiteKind::TagCount) => 14,
+            (None, _) => 15,
+        };
+        16 * self.part() + kind
+    }
+
+    /// A number for its code. Headers and bodies are usually written by different code.
+    fn part(&self) -> usize {
+        if self.is_in_header() { 5 } else { self.code as usize }
     }
 
     /// Whether a batch or message begins here.

@@ -126,7 +126,8 @@ pub fn ends<'l, 'b>(all: Subject<'l, 'b>) -> Vec<Start<'l, 'b>> {
     if matches!(unedited.ending, Ending::Fits | Ending::Trailing)
         && is_significant(unedited.evidence, unedited.at)
         && is_boundary(unedited.at)
-        && !ends.contains(&unedited.at)
+        // Where a mistake lets the layout end early, the rest can look like a frame.
+        && ends.iter().all(|stated| unedited.at > *stated)
     {
         ends.push(unedited.at);
     }

@@ -20,7 +20,7 @@ use crate::protocol::schema::{Role, default};
 pub const ODD_NUMBER: i32 = -25;
 /// The evidence in bits against a name that ends within a word.
 const SHORTENED: i32 = 8;
-/// The number of bytes of a key or value that count as evidence, and the evidence in bits against one without any.
+/// The number of bytes of a key or value that are looked at, and the evidence in bits against one without any.
 pub const COUNTED_IN_RECORD: usize = 512;
 const EMPTY_IN_RECORD: i32 = 4;
 /// The evidence in bits against a miscalculated length, however absurd. No right one has that much against it.
@@ -29,6 +29,13 @@ const DISBELIEVED: i32 = 12;
 const USUAL_NULL: i32 = 2;
 /// The evidence in bits against a zero that is just one of the values of its field, and not the usual one.
 const UNUSUAL_ZERO: i32 = 2;
+/// The costs in bits of a port or a timeout, and of a large offset.
+const ORDINARY_INT32: i32 = 26;
+const ORDINARY_INT64: i32 = 40;
+/// The surprise in bits of an [odd](Read::is_odd) value.
+const ODD_VALUE: i32 = 30;
+/// The surprise in bits of opaque bytes whose length has an edit. Anything fits in them.
+const CHOSEN_BYTES: i32 = 20;
 /// The number of elements beyond the end of the input that an array may have and still be entered.
 pub const MAX_ABSENT: i64 = 256;
 
@@ -119,6 +126,19 @@ impl<'b> Read<'b> {
     }
 }
 
+/// The cost of a value beyond what is usual, if it was read with a `change`. It may then be other bytes, misread.
+pub fn surprise(site: &Site<'_>, read: &Read<'_>, change: Option<Change<'_>>) -> i64 {
+    match read.value {
+        _ if read.is_odd => bits(ODD_VALUE).into(),
+        Value::Number(_) if read.size <= 4 => read.cost() - i64::from(bits(ORDINARY_INT32)),
+        Value::Number(_) => read.cost() - i64::from(bits(ORDINARY_INT64)),
+        _ if site.op() == Some(Op::Bytes) && change.is_some() && !read.content.is_empty() => {
+            bits(CHOSEN_BYTES).into()
+        }
+        _ => 0,
+    }
+}
+
 /// Bytes that could not have been different.
 pub fn predicted(size: usize) -> Read<'static> {
     Read { size, weight: size as i64 * i64::from(8 * BIT), ..Read::NOTHING }
@@ -136,7 +156,7 @@ pub fn stray(before: Option<u8>, bytes: &[u8], size: usize) -> Result<Read<'stat
     let cost_of = |byte: &u8| match byte {
         0 => bits(2),
         0xff => bits(4),
-        _ => bits(12),
+        _ => bits(9),
     };
     let cost = if bytes.iter().all(|byte| *byte == 0) {
         i64::from(bits(1) + size.max(1).ilog2() as i32 * PER_DOUBLING)
@@ -374,7 +394,9 @@ fn record_weight(field: &Field, content: &[u8]) -> i64 {
         && is_text(whole_letters.as_bytes())
         && !whole_letters.is_empty()
     {
-        text_weight(field, whole_letters.as_bytes(), COUNTED_IN_RECORD).max(bytes_weight(field, content))
+        // The rest is assumed to be like the start.
+        let weight = text_weight(field, whole_letters.as_bytes(), COUNTED_IN_RECORD);
+        (weight * content.len() as i64 / start.len() as i64).max(bytes_weight(field, content))
     } else {
         bytes_weight(field, content)
     }

@@ -14,7 +14,7 @@ use super::site::Code;
 const MARGIN: i64 = bits(5) as i64;
 /// The lead over all other messages with which a repair is sure, and the further lead for each further mistake.
 const LEAD: i32 = bits(6);
-const LEAD_PER_MISTAKE: i32 = bits(1);
+const LEAD_PER_MISTAKE: i32 = bits(3) / 2;
 const MAX_LEAD: i64 = bits(9) as i64;
 /// The evidence from a checksum that is valid for the corrected bytes alone.
 const CONFIRMED: i64 = bits(32) as i64;
@@ -24,7 +24,12 @@ const MIN_STRUCTURE: i64 = bits(8) as i64;
 /// The limits of a sure repair: the numbers of extra zeros and of other extra bytes, and the surprise of a value.
 const MAX_DROPPED_ZEROS: usize = 8;
 const MAX_DROPPED: usize = 4;
-const MAX_SURPRISE: i64 = bits(16) as i64;
+const MAX_SURPRISE: i64 = bits(27) as i64;
+/// The same for the number of mistakes, and for the surprise if there are several.
+const MAX_MISTAKES: usize = 3;
+const MAX_SURPRISE_OF_SEVERAL: i64 = bits(9) as i64;
+/// The evidence against garbage that each mistake after the second needs. Each allows for many more combinations.
+const FURTHER_THAN_GARBAGE: i64 = bits(12) as i64;
 /// The number of alignments whose edits are compared with each other.
 const MAX_COMPARED: usize = 128;
 /// A hint with more explanations would not help.
@@ -48,7 +53,7 @@ pub struct OtherExtent {
     pub rival: i64,
     /// One with no more than this is not named.
     pub veto: i64,
-    /// Nor is one with several mistakes and no more than this. The bytes after the error are more likely garbage.
+    /// Nor is one with two mistakes and no more than this. The bytes after the error are more likely garbage.
     pub garbage: i64,
 }
 
@@ -66,7 +71,11 @@ pub fn judge<'l>(
     other_extent: OtherExtent,
     work: &mut usize,
 ) -> Verdict<'l> {
-    found.retain(|found| is_credible(found) && (found.mistakes < 2 || found.evidence > other_extent.garbage));
+    let beats_garbage = |found: &Alignment<'_, '_>| match found.mistakes.checked_sub(2) {
+        Some(further) => found.evidence - further as i64 * FURTHER_THAN_GARBAGE > other_extent.garbage,
+        None => true,
+    };
+    found.retain(|found| is_credible(found) && beats_garbage(found));
     found.sort_by_key(|found| Reverse(found.evidence));
     charge_unnecessary_edits(&mut found);
     found.sort_by_key(|found| Reverse(found.evidence));
@@ -82,7 +91,8 @@ pub fn judge<'l>(
     let messages = by_message(proven, top);
     let [winner, rivals @ ..] = &messages[..] else { return Verdict::default() };
     let first = &winner.readings[0];
-    let further = first.explanation.count().saturating_sub(1) as i32;
+    let further =
+        (first.explanation.count() + usize::from(first.explanation.size.is_some())).saturating_sub(1) as i32;
     let needed = i64::from(LEAD + LEAD_PER_MISTAKE * further).min(MAX_LEAD);
     // Whole versions are confused so often that one which fits is a strong rival.
     let is_rival = |other: &Message<'_>, margin: i64| {
@@ -177,7 +187,9 @@ fn is_daring(found: &Proven<'_>) -> bool {
     let is_loose_conversion = explanation.version.as_ref().is_some_and(|version| {
         mistakes > 1 || !version.losses.dropped.is_empty() && !version.losses.added.is_empty()
     });
-    drops_values || invents_values || is_loose_conversion || *surprise > MAX_SURPRISE && dropped.others == 0
+    let max_surprise = if mistakes > 1 { MAX_SURPRISE_OF_SEVERAL } else { MAX_SURPRISE };
+    let has_unlikely_value = *surprise > max_surprise && dropped.others == 0;
+    mistakes > MAX_MISTAKES || drops_values || invents_values || is_loose_conversion || has_unlikely_value
 }
 
 /// Lowers the best alignments that have all edits of another one and more. They are ordered by their evidence.
@@ -189,7 +201,7 @@ fn charge_unnecessary_edits(found: &mut [Alignment<'_, '_>]) {
         };
         let Some(fewer) = found[..best].iter().find(is_enough) else { continue };
         // In a long array, a habit can gain a little with each element. That makes it a rival at most.
-        let most = if fewer.surprise <= MAX_SURPRISE { fewer.evidence - 1 } else { i64::MAX };
+        let most = if fewer.surprise <= MAX_SURPRISE_OF_SEVERAL { fewer.evidence - 1 } else { i64::MAX };
         found[index].evidence = most.min(found[index].evidence - i64::from(UNNECESSARY));
     }
 }

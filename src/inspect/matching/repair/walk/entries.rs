@@ -30,7 +30,7 @@ const TORN_BATCH: i32 = 24;
 /// The evidence in bits from a field of a batch that agrees with its records.
 const AGREEMENT: i32 = 4;
 /// The surprise in bits of a record that is later than the latest timestamp of its batch.
-const AFTER_LATEST: i32 = 20;
+const AFTER_LATEST: i32 = 30;
 /// No time, or one before the year 5000, also in microseconds.
 const POSSIBLE_TIMES: std::ops::Range<i64> = -1..100_000_000_000_000_000;
 

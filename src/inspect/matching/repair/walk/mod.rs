@@ -43,9 +43,6 @@ use entries::{Doubts, Entry};
 use extents::Extent;
 use surroundings::{Earlier, SAME_NUMBER};
 
-/// The cost of a port, a timeout or another number that is not small.
-const ORDINARY_NUMBER: i64 = 26 * BIT as i64;
-
 /// Bytes, and what they should be.
 #[derive(Clone, Copy)]
 pub struct Subject<'l, 'b> {
@@ -200,6 +197,8 @@ pub struct Walk<'l, 'b> {
     junk_end: Option<usize>,
     /// A bit for the [slot](Site::slot) of each site that has been read.
     seen: [u64; 4],
+    /// A bit for the [kind](Site::kind_slot) of each site that has been read without an edit.
+    right_kinds: u128,
     /// A checksum of the values that were meant, and the number of elements among them.
     digest: u64,
     elements: u64,
@@ -232,6 +231,7 @@ impl<'l, 'b> Walk<'l, 'b> {
             is_in_gap: false,
             junk_end: None,
             seen: [0; 4],
+            right_kinds: 0,
             digest: 0,
             elements: 0,
             growth: 0,
@@ -301,6 +301,11 @@ impl<'l, 'b> Walk<'l, 'b> {
         self.is_in_gap
     }
 
+    /// Whether the sender has written a site of the same kind as it should be.
+    pub fn has_right_one_like(&self, site: &Site<'_>) -> bool {
+        self.right_kinds & 1 << site.kind_slot() != 0
+    }
+
     /// Whether a site is read for the first time.
     pub fn is_new(&self, site: &Site<'_>) -> bool {
         self.seen[site.slot() / 64] & 1 << (site.slot() % 64) == 0
@@ -352,6 +357,7 @@ impl<'l, 'b> Walk<'l, 'b> {
         self.visits += 1;
         self.preludes = 0;
         self.seen[site.slot() / 64] |= 1 << (site.slot() % 64);
+        self.right_kinds |= u128::from(edit.is_none()) << site.kind_slot();
         self.is_in_gap = match (site.kind, read.value) {
             (SiteKind::Field(_), Value::Missing) => true,
             (SiteKind::TagCount, Value::Missing) => self.is_in_gap || self.rest().is_empty(),
@@ -466,8 +472,8 @@ impl<'l, 'b> Walk<'l, 'b> {
     /// Moves past the bytes of a site. If it was read with a `change`, the right ones can be more or fewer.
     fn consume(&mut self, site: &Site<'l>, read: Read<'b>, change: Option<Change<'l>>) -> Read<'b> {
         let read = self.in_context(site, read);
-        if read.number().is_some() && read.size <= 4 && !site.is_in_entry() {
-            self.surprise = self.surprise.max(read.cost() - ORDINARY_NUMBER);
+        if !site.is_in_entry() {
+            self.surprise = self.surprise.max(values::surprise(site, &read, change));
         }
         if self.rest()[..read.size].iter().any(|byte| !matches!(byte, 0 | 0xff)) {
             self.structure += read.weight;
