@@ -205,6 +205,15 @@ impl Conversation {
         heading: &mut Heading,
         tree: &mut Tree,
     ) {
+        // The search takes long, and a response that has its request's id is nothing else.
+        let is_sensitive = |key: i16| catalogue.is_sensitive_api(Some(key));
+        if self.answered.is_some_and(|request| {
+            heading.correlation_id == Some(request.correlation_id) && !is_sensitive(request.api_key)
+        }) && !names_client(frame)
+            && !self.pending.apis().any(|(key, _)| is_sensitive(key))
+        {
+            return;
+        }
         let ranges = suspected_secrets(catalogue, input);
         let Some(last) = ranges.last() else { return };
         if last.end > frame.bytes.len() {

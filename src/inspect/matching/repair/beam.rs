@@ -33,6 +33,9 @@ const RIVALRY: i64 = bits(9) as i64;
 const RIVALRY_UNDER_CHECKSUM: i64 = bits(37) as i64;
 /// The maximum number of walks that go on from one place of the layout and offset.
 const PER_PLACE: usize = 12;
+/// That number after this many sites, since each of them would have to read all the rest of a long message.
+const PER_PLACE_ON_LONG_WAY: usize = 3;
+const LONG_WAY: usize = 1024;
 /// The number of walks that go on from one offset, for each that gets edits. Those with one plain mistake always do.
 const FOLLOWERS: usize = 8;
 /// Features were added to the formats in groups of up to this many fields.
@@ -76,6 +79,8 @@ pub struct Alignment<'l, 'b> {
     pub has_wrong_checksum: bool,
     /// Whether that or another value contradicts those that it follows from.
     pub has_doubts: bool,
+    /// Whether an error code is not zero.
+    pub has_error: bool,
 }
 
 impl<'l, 'b> Alignment<'l, 'b> {
@@ -93,6 +98,7 @@ impl<'l, 'b> Alignment<'l, 'b> {
             cost_of_size,
             has_wrong_checksum: walk.has_wrong_checksum(),
             has_doubts: walk.has_doubts(),
+            has_error: walk.has_error(),
         }
     }
 
@@ -274,7 +280,8 @@ impl<'l> Passed<'l> {
         let has_own_values = !self.digests.contains(&walk.digest());
         let rivalry =
             if has_own_values && walk.is_under_checksum() { RIVALRY_UNDER_CHECKSUM } else { RIVALRY };
-        if behind >= rivalry.max(head_start) || self.digests.len() >= PER_PLACE {
+        let room = if walk.visits > LONG_WAY { PER_PLACE_ON_LONG_WAY } else { PER_PLACE };
+        if behind >= rivalry.max(head_start) || self.digests.len() >= room {
             return Standing::Beaten;
         }
         self.digests.push(walk.digest());

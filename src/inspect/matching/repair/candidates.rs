@@ -152,6 +152,7 @@ fn with_reaches<'l>(
         (Change::Missing, _) if walk.is_in_gap() && walk.is_at_limit() => {
             (Kinship::WidensGap, WIDER_GAP_AT_END)
         }
+        (_, Some(earlier)) if walk.edits()[earlier].visits == walk.visits => return None,
         (_, Some(earlier)) => (Kinship::Repeats(earlier), REPEATED),
         (Change::Missing, _) if walk.is_in_gap() => (Kinship::WidensGap, WIDER_GAP),
         _ => (Kinship::New, cost + surcharge(walk)),
@@ -393,6 +394,13 @@ impl<'l> Changes<'_, 'l, '_> {
             Encoding::Compact => {
                 self.add(Change::Encoded(Encoding::Uvarint), WITHOUT_ONE);
                 self.add(Change::NotCompact, NOT_COMPACT);
+                // The sender has added the one, but knows no varints. One byte is enough for those below 128.
+                if let Some(Encoding::Fixed(size)) = not_compact {
+                    self.add(Change::Encoded(Encoding::PlusOne(size)), LENGTH_WIDTH);
+                }
+                if self.bytes.first().is_some_and(|byte| *byte >= 0x80) {
+                    self.add(Change::Encoded(Encoding::PlusOne(1)), FAMILIAR);
+                }
                 self.add(Change::Encoded(Encoding::CompactZigzag), SLIP);
             }
             Encoding::Uvarint => self.add(Change::Encoded(Encoding::Compact), SLIP),
@@ -439,7 +447,12 @@ impl<'l> Changes<'_, 'l, '_> {
             }
         }
         if is_array {
-            self.add(Change::NoCount, if self.site.code == Code::Fields { COUNT_MISSING } else { RARE });
+            let cost = match self.site.code {
+                Code::Fields if self.walk.has_right_one_like(&self.site) => COUNT_MISSING + NOT_EVERYWHERE,
+                Code::Fields => COUNT_MISSING,
+                _ => RARE,
+            };
+            self.add(Change::NoCount, cost);
         }
         let Some((stated, prefix)) = usual.read(self.bytes) else { return };
         if !(-1..ABSURD_LENGTH).contains(&stated) {

@@ -55,6 +55,7 @@ pub use size::WrongSize;
 pub(crate) use size::size_hint;
 pub use verdict::Verdict;
 
+use super::suspected_secrets;
 use crate::protocol::codec::frame::request_header;
 use crate::protocol::decode::{Frame, Heading};
 use crate::protocol::layout::{Catalogue, Flags, Kind};
@@ -122,7 +123,7 @@ const UNEXPLAINED_TAIL: i64 = bits(36) as i64;
 /// The additional evidence that an edit needs if the size field says that the input is cut off, and it can be.
 const DESPITE_CUT: i64 = bits(8) as i64;
 /// The maximum work for all messages of an input.
-const INPUT_WORK: usize = 10 * MAX_WORK;
+const INPUT_WORK: usize = 20 * MAX_WORK;
 
 /// Finds the repairs of the messages of an input, within one limit of work for all of them.
 pub struct Repairer<'c> {
@@ -261,6 +262,15 @@ impl<'c> Repairer<'c> {
         self.work += found.work;
         let mut verdict = judge(found.alignments, other_extent, &mut self.work);
         verdict.is_sure &= !found.is_limited;
+        // The edits read the bytes as other fields, and so may any other message that they resemble.
+        if !verdict.explanations.is_empty()
+            && let Some(secret) = suspected_secrets(self.catalogue, first.subject.bytes).first()
+        {
+            for found in &mut verdict.explanations {
+                found.consequence = None;
+                found.repaired.suspected_from = Some(secret.start);
+            }
+        }
         // An input that is cut off has an explanation already, so a search that is given up is not worth a word.
         let is_cut = matches!(unedited.ending, Ending::Cut(_)) && lacking.is_none_or(|bytes| bytes > 0);
         self.is_limited |= found.is_limited && !is_cut || first.subject.memo.is_limited();

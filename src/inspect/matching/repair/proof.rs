@@ -7,10 +7,12 @@ use super::mistake::{Explanation, OtherVersion};
 use super::repaired::Repaired;
 use super::rewrite::{Dropped, Rewritten, rewrite};
 use super::size::WrongSize;
+use super::walk::Root;
 use crate::protocol::codec::record_batch::{LOG_OVERHEAD, entry_start};
 use crate::protocol::decode::Decoder;
 use crate::protocol::encode::convert::Losses;
 use crate::protocol::layout::Node;
+use crate::protocol::schema::Form;
 use crate::protocol::schema::conformance::Rule;
 use crate::protocol::tree::Tree;
 
@@ -56,6 +58,8 @@ pub(super) struct Proven<'l> {
     /// Whether a checksum is valid for the corrected bytes alone.
     pub is_confirmed: bool,
     pub dropped: Dropped,
+    /// Whether the corrected message hides something: an error code that is dropped, or offsets that go back.
+    pub is_misleading: bool,
 }
 
 /// Returns the explanation of an alignment if the decoder finds all of its corrected bytes sound. Adds to `work`.
@@ -85,8 +89,10 @@ pub(super) fn prove<'l>(
         consequence = None;
     }
     let size = WrongSize::of(&subject);
+    let is_log = matches!(subject.root, Root::Payload(payload) if payload.form == Form::Records)
+        && subject.size.is_none();
     if size.is_none() && version.is_none() && mistakes.is_empty()
-        || subject.memo.is_stored && !have_ascending_offsets(&repaired.bytes)
+        || subject.memo.is_stored && !offsets(&repaired.bytes).is_sorted_by(|one, next| one < next)
     {
         return None;
     }
@@ -105,7 +111,14 @@ pub(super) fn prove<'l>(
             break;
         }
     }
+    let drops_error = alignment.has_error
+        && version
+            .as_ref()
+            .is_some_and(|version| version.losses.dropped.iter().any(|name| name == "ErrorCode"));
+    // The batches of a producer all have the offset 0.
+    let is_misleading = drops_error || is_log && !offsets(&repaired.bytes).is_sorted();
     Some(Proven {
+        is_misleading,
         explanation: Explanation { size, version, mistakes, consequence, repaired },
         evidence: alignment.evidence,
         cost: alignment.cost,
@@ -115,17 +128,13 @@ pub(super) fn prove<'l>(
     })
 }
 
-/// Whether each entry of a log has a higher offset than the one before. No checksum covers them, so this is all that
-/// shows damage there.
-fn have_ascending_offsets(mut entries: &[u8]) -> bool {
-    let mut last = -1;
+/// The offset of each entry of a log. No checksum covers them, so only their order shows damage there.
+fn offsets(mut entries: &[u8]) -> Vec<i64> {
+    let mut offsets = Vec::new();
     while let Ok((_, (offset, length))) = entry_start(entries) {
-        if offset <= last {
-            return false;
-        }
-        last = offset;
+        offsets.push(offset);
         let size = LOG_OVERHEAD.saturating_add(usize::try_from(length).unwrap_or(usize::MAX));
         entries = entries.get(size..).unwrap_or_default();
     }
-    true
+    offsets
 }

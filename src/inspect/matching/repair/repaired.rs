@@ -18,6 +18,8 @@ pub struct Repaired {
     pub is_sized: bool,
     pub(super) marks: Vec<Mark>,
     read_as: ReadAs,
+    /// The offset of the first faulty byte that is secret in a similar message.
+    pub(super) suspected_from: Option<usize>,
 }
 
 impl Repaired {
@@ -41,14 +43,22 @@ impl Repaired {
             is_sized,
             marks: output.marks,
             read_as,
+            suspected_from: None,
         }
     }
 
     /// The repair of a frame that is sound, but lacks its size field.
     pub fn of_unsized(bytes: &[u8], tree: &Tree) -> Repaired {
         let read_as = tree.read_as.clone();
-        Repaired { bytes: bytes.to_vec(), replaces: bytes.len(), is_sized: false, marks: Vec::new(), read_as }
-            .with_size()
+        Repaired {
+            bytes: bytes.to_vec(),
+            replaces: bytes.len(),
+            is_sized: false,
+            marks: Vec::new(),
+            read_as,
+            suspected_from: None,
+        }
+        .with_size()
     }
 
     /// The same with a size field.
@@ -95,6 +105,12 @@ impl Repaired {
                 tree.conceal_ranges(std::slice::from_ref(&(start..self.bytes.len())));
             }
             tree.conceal_named(&self.bytes);
+        }
+        if let Some(suspected) = self.suspected_from {
+            let changes = self.marks.iter().map(|mark| mark.at).filter(|at| *at > 0);
+            tree.conceal_ranges(std::slice::from_ref(
+                &(changes.fold(suspected, usize::min)..self.bytes.len()),
+            ));
         }
         let hides_bytes =
             !shows_secrets && (first_secret.is_some() || tree.nodes.iter().any(Node::is_secret));

@@ -13,7 +13,7 @@ use super::versions::Differences;
 use super::walk::{Replay, Walk};
 
 /// The maximum numbers of steps of a search and of a brief one. `cargo bench --bench hints` measures their time.
-pub const MAX_WORK: usize = 1 << 22;
+pub const MAX_WORK: usize = 1 << 21;
 pub const BRIEF_WORK: usize = 1 << 16;
 /// The allowance of the first pass.
 const FIRST_ALLOWANCE: i32 = bits(18);

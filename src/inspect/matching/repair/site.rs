@@ -191,6 +191,8 @@ pub enum Encoding {
     Fixed(usize),
     /// A little-endian integer with this number of bytes.
     Little(usize),
+    /// A big-endian integer of n+1 with this number of bytes, without a sign.
+    PlusOne(usize),
     Uvarint,
     /// A uvarint of n+1.
     Compact,
@@ -211,6 +213,10 @@ impl Encoding {
                 let (number, _) = Encoding::Fixed(size).read(bytes)?;
                 return Some((number.swap_bytes() >> (64 - 8 * size), size));
             }
+            Encoding::PlusOne(size) => {
+                let number = bytes.get(..size)?.iter().fold(0, |number, byte| number << 8 | i64::from(*byte));
+                return Some((number - 1, size));
+            }
             Encoding::Uvarint => primitive::uvarlong(bytes).map(|(rest, bits)| (rest, bits.cast_signed())),
             Encoding::Compact => primitive::uvarint(bytes).map(|(rest, bits)| (rest, i64::from(bits) - 1)),
             Encoding::Zigzag => primitive::uvarlong(bytes).map(|(rest, bits)| (rest, zigzag(bits))),
@@ -228,6 +234,7 @@ impl Encoding {
         match self {
             Encoding::Fixed(size) => bytes.extend(&number.to_be_bytes()[8 - size..]),
             Encoding::Little(size) => bytes.extend(&number.to_le_bytes()[..size]),
+            Encoding::PlusOne(size) => return Encoding::Fixed(size).bytes(number.wrapping_add(1)),
             Encoding::Uvarint => primitive::write_uvarint(number as u32, &mut bytes),
             Encoding::Compact => primitive::write_uvarint(number.wrapping_add(1) as u32, &mut bytes),
             Encoding::Zigzag => varlong(number, &mut bytes),

@@ -8,6 +8,7 @@ use super::values::stray;
 use super::versions::have_same_fields;
 use super::walk::{Ending, Memo, Root, Subject, Walk};
 use super::{Message, is_significant};
+use crate::inspect::matching::{Candidate, Grade, names_client, request};
 use crate::protocol::decode::Frame;
 use crate::protocol::decode::frame::MIN_RESPONSE_SIZE;
 use crate::protocol::schema::Direction;
@@ -17,6 +18,8 @@ const JUNK: i32 = bits(22);
 const WEIGHED_JUNK: usize = 256;
 /// The distance from the stated end of a frame within which the next one is looked for.
 const NEAR: usize = 8;
+/// The number of bytes in which the next request is looked for.
+const MAX_SCANNED: usize = 1 << 16;
 
 /// A subject, and what speaks for it before anything is read.
 #[derive(Clone, Copy)]
@@ -110,6 +113,7 @@ pub fn subject<'l, 'b>(memo: &'b Memo<'l>, frame: Frame<'b>, message: Message) -
 /// Returns a subject for each offset at which its message may end, the likeliest first. `all` begins with a size field,
 /// and has the rest of the input too. An end is certain only if the input ends there, or another frame begins.
 pub fn ends<'l, 'b>(all: Subject<'l, 'b>) -> Vec<Start<'l, 'b>> {
+    let all = Subject { bytes: before_next_request(all), ..all };
     let input = all.bytes;
     let up_to = |end: usize| Start::of(Subject { bytes: &input[..end], ..all });
     let says = Frame { bytes: input, sized: true }.size();
@@ -151,4 +155,22 @@ pub fn ends<'l, 'b>(all: Subject<'l, 'b>) -> Vec<Start<'l, 'b>> {
         starts.insert(usize::from(junk.len() <= WEIGHED_JUNK), start);
     }
     starts
+}
+
+/// The bytes of a subject up to the next sound request, unless its size field is confirmed. A wrong size must not let a
+/// walk take the following frames for elements.
+fn before_next_request<'b>(all: Subject<'_, 'b>) -> &'b [u8] {
+    let (first, rest) = Frame::split(all.bytes);
+    if is_frame(first.bytes) && is_frame(rest) {
+        return all.bytes;
+    }
+    let is_request = |at: &usize| {
+        let frame = Frame::split(&all.bytes[*at..]).0;
+        let is_sound = |found: Candidate| found.fit.grade == Grade::Sound && found.fit.is_significant();
+        is_frame(frame.bytes)
+            && names_client(frame)
+            && request(all.memo.catalogue, frame).is_some_and(is_sound)
+    };
+    let end = (2 * all.start..all.bytes.len().min(MAX_SCANNED)).find(is_request);
+    &all.bytes[..end.unwrap_or(all.bytes.len())]
 }

@@ -29,11 +29,13 @@ const DISBELIEVED: i32 = 12;
 const USUAL_NULL: i32 = 2;
 /// The evidence in bits against a zero that is just one of the values of its field, and not the usual one.
 const UNUSUAL_ZERO: i32 = 2;
+/// The evidence in bits against a throttle time other than zero, besides its magnitude.
+const THROTTLED: i32 = 2;
 /// The costs in bits of a port or a timeout, and of a large offset.
 const ORDINARY_INT32: i32 = 26;
 const ORDINARY_INT64: i32 = 40;
-/// The surprise in bits of an [odd](Read::is_odd) value.
-const ODD_VALUE: i32 = 30;
+/// The surprise in bits of an [odd](Read::is_odd) value, or of one that contradicts another.
+pub const ODD_VALUE: i32 = 30;
 /// The surprise in bits of opaque bytes whose length has an edit. Anything fits in them.
 const CHOSEN_BYTES: i32 = 20;
 /// The number of elements beyond the end of the input that an array may have and still be entered.
@@ -258,7 +260,10 @@ fn integer_bits(field: &Field, number: i64, size: i32) -> i32 {
     if number == 0 && is_zero_special {
         return bits - UNUSUAL_ZERO;
     }
-    if field.meaning.is_some_and(|meaning| meaning.strict) || field.role == Some(Role::ThrottleTime) {
+    if field.role == Some(Role::ThrottleTime) {
+        return if number == 0 || bits <= ODD_NUMBER + THROTTLED { bits } else { bits - THROTTLED };
+    }
+    if field.meaning.is_some_and(|meaning| meaning.strict) {
         return bits;
     }
     let highest = i64::MAX >> (64 - 8 * size);

@@ -187,6 +187,18 @@ fn is_daring(found: &Proven<'_>) -> bool {
     let is_loose_conversion = explanation.version.as_ref().is_some_and(|version| {
         mistakes > 1 || !version.losses.dropped.is_empty() && !version.losses.added.is_empty()
     });
+    // A length that is chosen freely makes anything fit. One that is shortened can hide that the message breaks off.
+    let edits = || explanation.mistakes.iter().map(|mistake| &mistake.edit);
+    let chosen =
+        edits().filter(|edit| matches!(edit.change, Change::Off(..-1 | 2..) | Change::NoLength(_))).count();
+    let hides_cut = edits().any(|edit| matches!(edit.change, Change::Off(1..)) && edit.site.has_length())
+        && edits().any(|edit| {
+            matches!(edit.change, Change::Missing) && edit.place.at == explanation.repaired.replaces
+        });
+    if chosen > 1 || hides_cut || found.is_misleading {
+        return true;
+    }
+    // Extra bytes are a surprise too, but have their own limit.
     let max_surprise = if mistakes > 1 { MAX_SURPRISE_OF_SEVERAL } else { MAX_SURPRISE };
     let has_unlikely_value = *surprise > max_surprise && dropped.others == 0;
     mistakes > MAX_MISTAKES || drops_values || invents_values || is_loose_conversion || has_unlikely_value

@@ -292,6 +292,7 @@ fn other_encoding(mistake: &Mistake<'_>) -> String {
 fn encoding(encoding: Encoding) -> String {
     match encoding {
         Encoding::Fixed(size) | Encoding::Little(size) => format!("an int{}", size * 8),
+        Encoding::PlusOne(size) => format!("an int{} of n+1", size * 8),
         Encoding::Uvarint => "an unsigned varint".to_owned(),
         Encoding::Compact => "compact (n+1)".to_owned(),
         Encoding::Zigzag => "a zigzag varint".to_owned(),

@@ -37,7 +37,7 @@ use super::values::{self, Read, Stop, Value};
 use crate::inspect::matching::evidence::BIT;
 use crate::protocol::decode::payload::Context;
 use crate::protocol::layout::Layout;
-use crate::protocol::layout::compiled::Body;
+use crate::protocol::layout::compiled::{Body, Op};
 use crate::protocol::schema::{MessageKind, Payload};
 use entries::{Doubts, Entry};
 use extents::Extent;
@@ -401,6 +401,10 @@ impl<'l, 'b> Walk<'l, 'b> {
                 Read { weight: at_most.min(value.weight + i64::from(12 * BIT)).max(value.weight), ..value }
             }
             Change::ExtraTags if rest.first() == Some(&0) => values::no_tags(),
+            // A uuid looks like compact bytes to some.
+            Change::Stray(1) if site.op() == Some(Op::Uuid) && matches!(rest, [16 | 17, ..]) => {
+                Read::new(Value::Nothing, 1, 7)
+            }
             Change::Stray(size) => values::stray(self.bytes[..self.at].last().copied(), rest, size)?,
             Change::FramedTwice(size) if size <= rest.len() => values::predicted(size),
             Change::StrayText(encoding) => values::stray_text(site.definition(), rest, encoding)?,
@@ -409,6 +413,13 @@ impl<'l, 'b> Walk<'l, 'b> {
         let extra = &rest[..read.size];
         let is_junk =
             matches!(change, Change::Stray(_) | Change::StrayText(_)) && extra.iter().any(|byte| *byte != 0);
+        // Without its error code, a failure would pass for a success.
+        if let Change::Foreign(other) = change
+            && other.definition().meaning.is_some_and(|meaning| meaning.is_error_code())
+            && extra.iter().any(|byte| *byte != 0)
+        {
+            self.surprise = self.surprise.max((values::ODD_VALUE * BIT).into());
+        }
         if is_junk {
             self.note_junk(read.size)?;
         }

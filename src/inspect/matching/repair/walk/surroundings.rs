@@ -56,7 +56,7 @@ impl<'l, 'b> Walk<'l, 'b> {
         match (read.value, minimum) {
             (Value::Number(number), Some(minimum)) if field.name.starts_with("Max") && read.size <= 2 => {
                 match number.saturating_sub(minimum) {
-                    ..0 => read.weight -= i64::from(bits(BELOW_MINIMUM)),
+                    ..0 => self.contradict(&mut read, BELOW_MINIMUM),
                     0..32 => {
                         read.weight = values::predicted(read.size).weight - i64::from(bits(NEAR_MINIMUM))
                     }
@@ -93,6 +93,16 @@ impl<'l, 'b> Walk<'l, 'b> {
         self.compared_with_request(site, read)
     }
 
+    fn contradict(&mut self, read: &mut Read<'b>, cost: i32) {
+        read.weight -= i64::from(bits(cost));
+        self.surprise = self.surprise.max(bits(values::ODD_VALUE).into());
+    }
+
+    /// Whether an error code was not zero.
+    pub fn has_error(&self) -> bool {
+        self.earlier.has_error
+    }
+
     /// Weighs the number that identifies an element. Those of an array differ, and mostly count up.
     fn as_key(&mut self, site: &Site<'l>, number: i64, mut read: Read<'b>) -> Read<'b> {
         let array =
@@ -102,7 +112,7 @@ impl<'l, 'b> Walk<'l, 'b> {
         // Types of resources and the like are only a part of a key.
         let is_whole_key = read.size > 1;
         match previous {
-            Some((_, key)) if key == number && is_whole_key => read.weight -= i64::from(bits(SAME_KEY)),
+            Some((_, key)) if key == number && is_whole_key => self.contradict(&mut read, SAME_KEY),
             Some((_, key)) if key.checked_add(1) == Some(number) => {
                 read.weight =
                     read.weight.max(values::predicted(read.size).weight - i64::from(bits(NEXT_KEY)));
