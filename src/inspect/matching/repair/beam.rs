@@ -33,9 +33,11 @@ const RIVALRY: i64 = bits(9) as i64;
 const RIVALRY_UNDER_CHECKSUM: i64 = bits(37) as i64;
 /// The maximum number of walks that go on from one place of the layout and offset.
 const PER_PLACE: usize = 12;
-/// That number after this many sites, since each of them would have to read all the rest of a long message.
+/// A walk that has read this many sites since its last edit will probably read all the rest of a long message, which takes
+/// time. So fewer of these go on, from one place and from one offset.
+const LONG_WAY: usize = 512;
 const PER_PLACE_ON_LONG_WAY: usize = 3;
-const LONG_WAY: usize = 1024;
+const PER_OFFSET_ON_LONG_WAY: usize = 12;
 /// The number of walks that go on from one offset, for each that gets edits. Those with one plain mistake always do.
 const FOLLOWERS: usize = 8;
 /// Features were added to the formats in groups of up to this many fields.
@@ -123,6 +125,10 @@ fn spent(walk: &Walk<'_, '_>) -> i32 {
 fn is_plain(walk: &Walk<'_, '_>) -> bool {
     let edits = walk.edits();
     edits.len() <= MAX_PLAIN_GAP && edits.iter().skip(1).all(|edit| edit.kinship == Kinship::WidensGap)
+}
+
+fn is_on_long_way(walk: &Walk<'_, '_>) -> bool {
+    walk.edits().last().is_some_and(|last| walk.visits - last.visits > LONG_WAY)
 }
 
 /// The result of a pass.
@@ -280,7 +286,7 @@ impl<'l> Passed<'l> {
         let has_own_values = !self.digests.contains(&walk.digest());
         let rivalry =
             if has_own_values && walk.is_under_checksum() { RIVALRY_UNDER_CHECKSUM } else { RIVALRY };
-        let room = if walk.visits > LONG_WAY { PER_PLACE_ON_LONG_WAY } else { PER_PLACE };
+        let room = if is_on_long_way(walk) { PER_PLACE_ON_LONG_WAY } else { PER_PLACE };
         if behind >= rivalry.max(head_start) || self.digests.len() >= room {
             return Standing::Beaten;
         }
@@ -298,13 +304,18 @@ impl<'l, 'b> Beam<'_, 'l, 'b> {
         let best = self.queues.iter().map(on_way).max().unwrap_or(0);
         let mut passed = HashMap::<u64, Passed<'l>>::default();
         let mut walks = 0;
+        let mut far_walks = 0;
         let mut edited = 0;
         while let Some(Queued { walk, .. }) = self.queues.get_mut(&place).and_then(|queue| queue.walks.pop())
         {
             let is_unedited = !walk.has_mistakes();
             // After the last byte, only fields can be missing, so there are few edits for a walk.
             let width = if walk.rest().is_empty() { 4 * self.bounds.width } else { self.bounds.width };
-            let is_crowded_out = walks >= FOLLOWERS * width && !is_plain(&walk);
+            let is_crowded_out = if is_on_long_way(&walk) {
+                far_walks >= PER_OFFSET_ON_LONG_WAY
+            } else {
+                walks >= FOLLOWERS * width && !is_plain(&walk)
+            };
             let is_behind = is_crowded_out || walk.evidence < best - HOPELESS;
             if is_behind && !is_unedited || self.result.work >= self.bounds.work {
                 continue;
@@ -325,6 +336,7 @@ impl<'l, 'b> Beam<'_, 'l, 'b> {
                 continue;
             }
             walks += 1;
+            far_walks += usize::from(is_on_long_way(&walk));
             // Every single mistake is tried.
             if is_unedited {
                 self.try_edits(&walk, i32::MAX);

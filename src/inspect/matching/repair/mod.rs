@@ -186,7 +186,8 @@ impl<'c> Repairer<'c> {
         if message.0 == Direction::Request {
             others.extend(stated.iter().flat_map(|start| start.other_requests(message)));
         }
-        self.explain(stated, others)
+        let is_followed = has_size && stated[0].subject.bytes.len() < input.len();
+        self.explain(stated, others, is_followed)
     }
 
     /// Finds the mistakes in a body that is given alone.
@@ -196,7 +197,7 @@ impl<'c> Repairer<'c> {
         };
         let root = Root::Message { header: None, body, stated: version };
         let subject = Subject { bytes, start: 0, size: None, root, memo: &self.memo(bytes) };
-        self.explain(vec![Start::of(subject)], Vec::new())
+        self.explain(vec![Start::of(subject)], Vec::new(), false)
     }
 
     /// Finds the mistakes in a payload that is given alone, and was decoded into `tree`.
@@ -209,7 +210,7 @@ impl<'c> Repairer<'c> {
         });
         let start = length.map_or(0, |length| length.stop() as usize);
         let subject = Subject { bytes, start, size, root: Root::Payload(payload), memo: &self.memo(bytes) };
-        self.explain(vec![Start::of(subject)], Vec::new())
+        self.explain(vec![Start::of(subject)], Vec::new(), false)
     }
 
     /// Checks whether a frame is a request whose integers are all little-endian, its API key and version too.
@@ -229,8 +230,14 @@ impl<'c> Repairer<'c> {
             .filter(|verdict| !verdict.explanations.is_empty())
     }
 
-    /// Searches the edits of a message. It is `stated` with each end that it may have, and may be one of `others`.
-    fn explain<'b>(&mut self, stated: Vec<Start<'c, 'b>>, others: Vec<Start<'c, 'b>>) -> Verdict<'c> {
+    /// Searches the edits of a message. It is `stated` with each end that it may have, and may be one of `others`. If
+    /// it `is_followed` by other bytes, it is not cut off.
+    fn explain<'b>(
+        &mut self,
+        stated: Vec<Start<'c, 'b>>,
+        others: Vec<Start<'c, 'b>>,
+        is_followed: bool,
+    ) -> Verdict<'c> {
         let first = stated[0];
         let mut walk = first.walk();
         let unedited = walk.follow();
@@ -242,6 +249,11 @@ impl<'c> Repairer<'c> {
             return judge(vec![Alignment::of(&walk)], OtherExtent::NONE, &mut self.work);
         }
         let lacking = match WrongSize::of(&first.subject) {
+            _ if is_followed => Some(0),
+            // A size that includes itself is more likely than a response that lacks just as many bytes.
+            Some(WrongSize { says, should }) if says == should.saturating_add(4) && self.asked.is_some() => {
+                Some(0)
+            }
             Some(WrongSize { says, should }) => Some(i64::from(says) - i64::from(should)),
             None if first.subject.size.is_some() && first.subject.body().is_some() => Some(0),
             // What follows a request is all of its response.
@@ -261,7 +273,10 @@ impl<'c> Repairer<'c> {
         let found = search(&starts, &differences(first.subject), scope);
         self.work += found.work;
         let mut verdict = judge(found.alignments, other_extent, &mut self.work);
-        verdict.is_sure &= !found.is_limited;
+        // A size that seems to include itself may still be right.
+        let is_short = WrongSize::of(&first.subject).is_some_and(|size| size.says > size.should);
+        let may_be_cut = is_short && !is_followed && matches!(unedited.ending, Ending::Cut(..=4));
+        verdict.is_sure &= !found.is_limited && !(may_be_cut && lacking == Some(0));
         // The edits read the bytes as other fields, and so may any other message that they resemble.
         if !verdict.explanations.is_empty()
             && let Some(secret) = suspected_secrets(self.catalogue, first.subject.bytes).first()

@@ -10,7 +10,7 @@ use super::costs::bits;
 use super::focus::Focus;
 use super::subjects::Start;
 use super::versions::Differences;
-use super::walk::{Replay, Walk};
+use super::walk::{Ending, Replay, Walk};
 
 /// The maximum numbers of steps of a search and of a brief one. `cargo bench --bench hints` measures their time.
 pub const MAX_WORK: usize = 1 << 21;
@@ -63,6 +63,11 @@ pub fn search<'l, 'b>(starts: &[Start<'l, 'b>], others: &Differences<'l>, scope:
     let promising = PROMISING.min(PROMISING_PER_BYTE * len as i64);
     let mut focus = Focus::default();
     focus.widen(Replay { walk: first.walk(), edits: &[] }, &mut found.work);
+    // If only a checksum is wrong, that must not be lost to the limit of work.
+    let mut unedited = first.walk();
+    if unedited.follow().ending == Ending::Fits {
+        found.alignments.push(Alignment::of(&unedited));
+    }
     let mut bounds = Bounds {
         allowance: FIRST_ALLOWANCE,
         width: (AREA / len.max(1)).clamp(MIN_WIDTH, MAX_WIDTH),
