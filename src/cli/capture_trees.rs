@@ -17,10 +17,13 @@ use kdissect::capture::{CaptureNote, Filter, Message, TopicNames};
 use kdissect::protocol::decode::{Frame, Heading};
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
+use kdissect::render::View;
 use kdissect::render::capture::about::About;
 use kdissect::render::capture::clock::{Clock, TimeForm};
 use kdissect::render::capture::heading::heading_line;
 use kdissect::render::capture::html::entry;
+use kdissect::render::message::marks::ByteMarks;
+use kdissect::render::message::repair::Diagnosis;
 use kdissect::render::message::tree::Place;
 use kdissect::render::printer::{AboutFrame, Form, Printer};
 use kdissect::{Note, Sink};
@@ -135,13 +138,14 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
         message: &mut Message<'_>,
         names: &TopicNames,
         hint: Option<String>,
+        flaw: Option<Flaw>,
     ) -> io::Result<()> {
         let printer = self.dissector.printer;
         if printer.form == Form::Html {
             // Names and docs are written once for all messages, so that these cannot be written by threads.
             let view = printer.view(message.tree, message.frame, message.heading).with_names(names);
             let entry = entry(message, printer.catalogue, &mut self.clock, hint);
-            return printer.entry(&mut self.dissector.out, entry, view, None);
+            return printer.entry(&mut self.dissector.out, entry, Flaw::add(flaw.as_ref(), view), None);
         }
         let is_first = self.dissector.is_first();
         let about = About::of(message, printer, &mut self.clock, is_first, hint);
@@ -151,7 +155,7 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
         if is_section || is_large || message.frame.bytes.len() > LARGE_FRAME {
             self.finish()?;
             let view = printer.view(message.tree, message.frame, message.heading).with_names(names);
-            let view = view.with_number(message.number);
+            let view = Flaw::add(flaw.as_ref(), view.with_number(message.number));
             about.write(&mut self.dissector.out, printer)?;
             if let About::Facts(facts) = about {
                 return facts.write_line(&mut self.dissector.out, view, &mut self.clock);
@@ -167,7 +171,7 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
             About::Facts(_) => TopicNames::default(),
             _ => names.of_message(message.tree, message.tree.data(message.frame.bytes)),
         };
-        let taken = self.spare.take(message, names);
+        let taken = self.spare.take(message, names, flaw);
         let piece = if printer.has_pieces() { BATCH_NODES } else { nodes };
         let (mut from, mut about) = (Place::first(), about);
         loop {
@@ -189,6 +193,7 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
         message: &mut Message<'_>,
         names: &TopicNames,
         hint: Option<String>,
+        flaw: Option<Flaw>,
     ) -> io::Result<()> {
         let printer = self.dissector.printer;
         if printer.form == Form::Raw {
@@ -216,16 +221,16 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
         let number = message.number;
         match hint {
             Some(hint) if self.dissector.printer.is_text() => {
-                self.show(message, names, None)?;
+                self.show(message, names, None, flaw)?;
                 self.show_note(&format!("#{number}: hint: {hint}"))
             }
-            hint => self.show(message, names, hint),
+            hint => self.show(message, names, hint, flaw),
         }
     }
 
     /// Shows a message as its sender meant it.
     fn present_repaired(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
-        let Examined { hint, repaired, remark, is_withheld, .. } = match message.suspect() {
+        let Examined { hint, diagnosis, repaired, remark, is_withheld } = match message.suspect() {
             Some(suspect) => self.dissector.examine(&suspect, false),
             None => self.dissector.without_repair(None, &"a part of the message is missing"),
         };
@@ -233,14 +238,16 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
             let Dissector { decoder, printer, .. } = self.dissector;
             let mut tree = Tree::new();
             let heading = repaired.show(decoder, message.tree, printer.show_secrets, &mut tree);
+            let flaw = Flaw::Repaired(ByteMarks::of_repaired(repaired, &tree));
             let (frame, size) = (repaired.frame(), repaired.bytes.len() as u64);
             self.present(
                 &mut Message { frame, size, heading: &heading, tree: &mut tree, ..*message },
                 names,
                 None,
+                Some(flaw),
             )?;
         } else if !is_withheld {
-            self.present(message, names, hint.clone())?;
+            self.present(message, names, hint.clone(), diagnosis.map(Flaw::Diagnosed))?;
         }
         let Some(remark) = remark else { return Ok(()) };
         self.finish()?;
@@ -295,11 +302,12 @@ impl<'scope, 'a: 'scope> Sink for Trees<'_, 'scope, '_, 'a> {
             return self.present_repaired(message, names);
         }
         let has_hints = self.dissector.at.is_none() && self.dissector.printer.form != Form::Raw;
-        let hint = match message.suspect() {
-            Some(suspect) if has_hints => self.dissector.hints.of(self.dissector.catalogue, &suspect),
+        let diagnosis = match message.suspect() {
+            Some(suspect) if has_hints => self.dissector.hints.diagnose(self.dissector.catalogue, &suspect),
             _ => None,
         };
-        self.present(message, names, hint)
+        let Examined { hint, diagnosis, .. } = Examined::of(diagnosis);
+        self.present(message, names, hint, diagnosis.map(Flaw::Diagnosed))
     }
 
     fn note(&mut self, note: &Note) -> io::Result<()> {
@@ -370,7 +378,7 @@ impl Work for Batch<'_> {
             if let Some(Piece { message: taken, from, end }) = &part.piece {
                 let frame = Frame { bytes: &taken.frame, sized: taken.sized };
                 let view = self.printer.view(&taken.tree, frame, &taken.heading).with_names(&taken.names);
-                let view = view.with_number(taken.number);
+                let view = Flaw::add(taken.flaw.as_ref(), view.with_number(taken.number));
                 part.about.append_message(text, self.printer, view, from, *end, &mut clock)?;
             }
         }
@@ -399,6 +407,22 @@ struct Piece {
     end: usize,
 }
 
+/// What the view of a message has besides its tree if its sender has made a mistake.
+enum Flaw {
+    Diagnosed(Box<Diagnosis>),
+    Repaired(ByteMarks),
+}
+
+impl Flaw {
+    fn add<'v>(flaw: Option<&'v Flaw>, view: View<'v>) -> View<'v> {
+        match flaw {
+            Some(Flaw::Diagnosed(diagnosis)) => view.with_diagnosis(Some(diagnosis)),
+            Some(Flaw::Repaired(changes)) => view.with_marks(changes),
+            None => view,
+        }
+    }
+}
+
 /// A message that was taken out of the capture.
 struct Taken {
     tree: Tree,
@@ -409,6 +433,7 @@ struct Taken {
     names: TopicNames,
     /// The number of the message in the capture.
     number: u64,
+    flaw: Option<Flaw>,
 }
 
 impl Taken {
@@ -441,11 +466,19 @@ impl Spare {
     }
 
     /// Takes a message out of the capture, and leaves it another tree.
-    fn take(&mut self, message: &mut Message<'_>, names: TopicNames) -> Arc<Taken> {
+    fn take(&mut self, message: &mut Message<'_>, names: TopicNames, flaw: Option<Flaw>) -> Arc<Taken> {
         let mut shared =
             self.kept.pop().inspect(|taken| self.memory -= taken.memory()).unwrap_or_else(|| {
                 let (tree, frame, sized, names, number) = Default::default();
-                Arc::new(Taken { tree, frame, sized, heading: message.heading.clone(), names, number })
+                Arc::new(Taken {
+                    tree,
+                    frame,
+                    sized,
+                    heading: message.heading.clone(),
+                    names,
+                    number,
+                    flaw: None,
+                })
             });
         let taken = Arc::get_mut(&mut shared).expect("only messages without another owner are kept");
         std::mem::swap(&mut taken.tree, message.tree);
@@ -453,6 +486,7 @@ impl Spare {
         (taken.sized, taken.number) = (message.frame.sized, message.number);
         taken.heading.clone_from(message.heading);
         taken.names = names;
+        taken.flaw = flaw;
         shared
     }
 }

@@ -393,9 +393,9 @@ impl Dissector<'_> {
         let advice = found.advice().filter(|_| self.frames == 1).map(str::to_owned);
         let others = found.about_parts(self.catalogue);
         let suspect = Suspect { topic: self.decoder.topic, ..found.suspect(&tree) };
-        let Examined { hint, is_explained, repaired, remark, is_withheld } =
-            self.examine(&suspect, found.lacks_size);
-        let hint = hint.or(advice);
+        let examined = self.examine(&suspect, found.lacks_size);
+        let Examined { hint, diagnosis, repaired, remark, is_withheld } = &examined;
+        let hint = hint.clone().or(advice);
         let Identified {
             mut frame, mut heading, reason, unmatched, lacks_size, alternatives: payloads, ..
         } = found;
@@ -425,7 +425,8 @@ impl Dissector<'_> {
         };
         let hints = hint.iter().chain(&unmatched).chain(&others).cloned().collect();
         let mut about = AboutFrame { is_first: false, title: None, notes, alternatives, hints };
-        if is_withheld {
+        let changes = examined.changes(&tree);
+        if *is_withheld {
             // Faulty bytes must not pass for corrected ones.
         } else if self.at.is_some() {
             if !self.explain((frame, &heading, self.frames), None, &mut tree, about)? {
@@ -435,6 +436,7 @@ impl Dissector<'_> {
         } else {
             about.is_first = self.is_first();
             let view = self.printer.view(&tree, frame, &heading).with_number(self.frames);
+            let view = view.with_marks(&changes).with_diagnosis(diagnosis.as_deref());
             if self.is_undivided {
                 tree.report_sections(super::budget::get());
             }
@@ -447,12 +449,12 @@ impl Dissector<'_> {
         if lacks_size && repaired.is_none() {
             self.complain(place, NO_SIZE)?;
         }
-        self.report(place, diagnostics, is_explained)?;
+        self.report(place, diagnostics, examined.is_explained())?;
         if let (Some(hint), None) = (&hint, &repaired) {
             self.remark(place, &format!("hint: {hint}"))?;
         }
         if let Some(remark) = remark {
-            self.remark(place, &remark)?;
+            self.remark(place, remark)?;
         }
         self.tree = tree;
         Ok(Shown { is_shown: true, repaired_len })

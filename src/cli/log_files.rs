@@ -67,7 +67,7 @@ impl Dissector<'_> {
         let taken = read.take(MAX_FOR_HINT as u64 + 1).read_to_end(&mut start);
         let is_whole = taken.map_err(|error| unreadable(&input.name, &error))? <= MAX_FOR_HINT;
         let found = if is_whole { self.examine_batches(input, &start) } else { Examined::default() };
-        self.errors_left = if found.is_explained { 1 } else { usize::MAX };
+        self.errors_left = if found.is_explained() { 1 } else { usize::MAX };
         self.show_log(input, &mut start.chain(read))?;
         self.errors_left = usize::MAX;
         if let Some(hint) = found.hint {

@@ -16,6 +16,7 @@ use kdissect::protocol::decode::Frame;
 use kdissect::protocol::decode::fragment::whole_entries;
 use kdissect::protocol::schema::{Payload, Topic};
 use kdissect::protocol::tree::Tree;
+use kdissect::render::message::marks::ByteMarks;
 use kdissect::render::message::repair::{Diagnosis, Repair};
 use kdissect::render::printer::Form;
 
@@ -30,8 +31,8 @@ const MIN_PREALLOCATED: usize = 64;
 #[derive(Default)]
 pub(super) struct Examined {
     pub hint: Option<String>,
-    /// Whether the hint accounts for all errors of the message.
-    pub is_explained: bool,
+    /// The diagnosis of a flawed message that is shown as it is.
+    pub diagnosis: Option<Box<Diagnosis>>,
     /// The message to show instead.
     pub repaired: Option<Repaired>,
     /// What `--repair` has done, or why it has not.
@@ -40,48 +41,45 @@ pub(super) struct Examined {
     pub is_withheld: bool,
 }
 
+impl Examined {
+    /// For a message that is not to be repaired.
+    pub fn of(diagnosis: Option<Diagnosis>) -> Examined {
+        let hint = diagnosis.as_ref().and_then(Diagnosis::advice);
+        Examined { hint, diagnosis: diagnosis.map(Box::new), ..Examined::default() }
+    }
+
+    /// Whether the hint accounts for all errors of the message.
+    pub fn is_explained(&self) -> bool {
+        self.diagnosis.as_ref().is_some_and(|diagnosis| diagnosis.is_explanation())
+    }
+
+    /// The bytes to mark in the tree of the repaired message, if there is one.
+    pub fn changes(&self, tree: &Tree) -> ByteMarks {
+        self.repaired.as_ref().map(|repaired| ByteMarks::of_repaired(repaired, tree)).unwrap_or_default()
+    }
+}
+
 impl Dissector<'_> {
     /// Searches the mistake in a message, if it has one. A frame that `lacks_size` has at least that one.
     pub(super) fn examine(&mut self, suspect: &Suspect<'_>, lacks_size: bool) -> Examined {
-        let diagnosis =
-            self.hints.diagnose(self.catalogue, &Suspect { is_stored: self.is_stored, ..*suspect });
-        let is_explained = diagnosis.as_ref().is_some_and(Diagnosis::is_explanation);
-        if self.args.output.repair.is_none() {
-            return Examined {
-                hint: diagnosis.and_then(Diagnosis::advice),
-                is_explained,
-                ..Examined::default()
-            };
-        }
-        const NO_SIZE: &str = "the size field is missing";
-        let Repair { repaired, description, is_sure } = match diagnosis {
-            None if lacks_size => Repair {
-                repaired: Repaired::of_unsized(suspect.frame.bytes, suspect.tree),
-                description: NO_SIZE.to_owned(),
-                is_sure: true,
-            },
-            None => {
-                let refusal = suspect.tree.violations().find(|(_, found)| !found.rule.is_tolerated);
-                let remark = refusal.map(|(_, found)| {
-                    format!("unchanged: the encoding is sound, but {}", found.rule.requires)
-                });
-                return Examined { remark, ..Examined::default() };
+        let suspect = &Suspect { is_stored: self.is_stored, ..*suspect };
+        let diagnosis = self.hints.diagnose_frame(self.catalogue, suspect, lacks_size);
+        let Some(wanted) = self.args.output.repair else { return Examined::of(diagnosis) };
+        let Some(diagnosis) = diagnosis else {
+            let refusal = suspect.tree.violations().find(|(_, found)| !found.rule.is_tolerated);
+            let remark = refusal
+                .map(|(_, found)| format!("unchanged: the encoding is sound, but {}", found.rule.requires));
+            return Examined { remark, ..Examined::default() };
+        };
+        let Repair { repaired, description, is_sure, .. } = match diagnosis.repair {
+            Ok(repair) if repair.is_sure || wanted == RepairArg::Guess => repair,
+            Ok(_) => {
+                return self.without_repair(
+                    Some(diagnosis),
+                    &"the correction is a guess; --repair=guess applies it",
+                );
             }
-            Some(Diagnosis { hint, repair: Err(reason) }) => {
-                return Examined { is_explained, ..self.without_repair(hint, &reason) };
-            }
-            Some(Diagnosis { hint, repair: Ok(repair) })
-                if !repair.is_sure && self.args.output.repair != Some(RepairArg::Guess) =>
-            {
-                let reason = "the correction is a guess; --repair=guess applies it";
-                return Examined { is_explained, ..self.without_repair(hint, &reason) };
-            }
-            Some(Diagnosis { repair: Ok(repair), .. }) if lacks_size => Repair {
-                repaired: repair.repaired.with_size(),
-                description: format!("{NO_SIZE}; also, {}", repair.description),
-                ..repair
-            },
-            Some(Diagnosis { repair: Ok(repair), .. }) => repair,
+            Err(reason) => return self.without_repair(Some(diagnosis), &reason),
         };
         let defaults = if repaired.has_defaults() { "; what was missing has its default" } else { "" };
         let hint = if is_sure { description } else { format!("a guess: {description}") };
@@ -90,10 +88,16 @@ impl Dissector<'_> {
     }
 
     /// Gives up the repair of a message.
-    pub(super) fn without_repair(&mut self, hint: Option<String>, reason: &dyn Display) -> Examined {
+    pub(super) fn without_repair(&mut self, diagnosis: Option<Diagnosis>, reason: &dyn Display) -> Examined {
         self.set_malformed();
         let is_withheld = self.gives_bytes();
-        Examined { hint, remark: Some(format!("not repaired: {reason}")), is_withheld, ..Examined::default() }
+        let hint = diagnosis.as_ref().and_then(|diagnosis| diagnosis.hint.clone());
+        Examined {
+            hint,
+            remark: Some(format!("not repaired: {reason}")),
+            is_withheld,
+            ..Examined::of(diagnosis)
+        }
     }
 
     fn gives_bytes(&self) -> bool {

@@ -89,8 +89,9 @@ impl Page<'_> {
         let (mut frames, mut tree) = (Frames::new(Wanted::Any), Tree::new());
         let mut hints = Hints::default();
         while let Some(found) = frames.split(&mut rest, &mut decoder, &mut tree) {
-            let hint =
-                hints.diagnose(self.printer.catalogue, &found.suspect(&tree)).and_then(Diagnosis::words);
+            let diagnosis =
+                hints.diagnose_frame(self.printer.catalogue, &found.suspect(&tree), found.lacks_size);
+            let hint = diagnosis.as_ref().and_then(Diagnosis::words);
             self.report_limits(&tree);
             let others = found.reason.candidates().get(1..).unwrap_or_default();
             let alternatives = alternatives(self.printer.catalogue, others);
@@ -102,7 +103,7 @@ impl Page<'_> {
             };
             self.printer.frame(
                 &mut self.out,
-                self.printer.view(&tree, found.frame, &found.heading),
+                self.printer.view(&tree, found.frame, &found.heading).with_diagnosis(diagnosis.as_ref()),
                 &about,
             )?;
         }
@@ -151,9 +152,10 @@ impl Sink for Messages<'_> {
     fn message(&mut self, message: &mut capture::Message<'_>, names: &TopicNames) -> io::Result<()> {
         self.clock.see(message.first.time);
         let view = self.printer.view(message.tree, message.frame, message.heading).with_names(names);
-        let hint = message
-            .suspect()
-            .and_then(|suspect| self.hints.diagnose(self.printer.catalogue, &suspect)?.words());
+        let diagnosis =
+            message.suspect().and_then(|suspect| self.hints.diagnose(self.printer.catalogue, &suspect));
+        let view = view.with_diagnosis(diagnosis.as_ref());
+        let hint = diagnosis.as_ref().and_then(Diagnosis::words);
         let entry = entry(message, self.printer.catalogue, &mut self.clock, hint);
         self.printer.entry(self.out, entry, view, None)
     }

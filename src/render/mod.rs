@@ -27,6 +27,8 @@ pub use crate::wire::aliases::tree_text;
 pub use table::shortened;
 pub use theme::Theme;
 
+use self::message::marks::ByteMarks;
+use self::message::repair::Diagnosis;
 use crate::capture::TopicNames;
 use crate::inspect::explain::Explainer;
 use crate::protocol::decode::{Frame, Heading};
@@ -52,6 +54,10 @@ pub struct View<'v> {
     pub number: u64,
     /// Whether lines that repeat in every record or tag have docs too, as on reference pages.
     pub has_all_docs: bool,
+    /// The bytes that are wrong, misread or repaired.
+    pub marks: &'v ByteMarks,
+    /// What is known about the cause, if the message is flawed.
+    pub diagnosis: Option<&'v Diagnosis>,
 }
 
 impl<'v> View<'v> {
@@ -66,6 +72,8 @@ impl<'v> View<'v> {
             names: None,
             number: 1,
             has_all_docs: false,
+            marks: ByteMarks::NONE,
+            diagnosis: None,
         }
     }
 
@@ -82,6 +90,16 @@ impl<'v> View<'v> {
     /// Sets the number of the message in the input.
     pub fn with_number(self, number: u64) -> View<'v> {
         View { number, ..self }
+    }
+
+    /// Sets the bytes to mark.
+    pub fn with_marks(self, marks: &'v ByteMarks) -> View<'v> {
+        View { marks, ..self }
+    }
+
+    /// Sets the diagnosis of the message, if it has one, and the marks that go with it.
+    pub fn with_diagnosis(self, diagnosis: Option<&'v Diagnosis>) -> View<'v> {
+        View { diagnosis, marks: diagnosis.map_or(self.marks, |diagnosis| &diagnosis.marks), ..self }
     }
 
     /// Creates an explainer for its nodes, with the same secrets.

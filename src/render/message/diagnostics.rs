@@ -51,6 +51,12 @@ impl<'t> DiagnosticTexts<'t> {
 
     /// The path, offset and text of the diagnostic at `node`. `None` if that node is not a diagnostic.
     pub fn of(&mut self, node: usize) -> Option<String> {
+        let (place, text) = self.place_and_text(node)?;
+        Some(format!("{place}: {text}"))
+    }
+
+    /// The same in two parts: the path with the offset, and the text.
+    pub fn place_and_text(&mut self, node: usize) -> Option<(String, String)> {
         let diagnostic = self.tree.diagnostic(node)?;
         if node < self.place.node() {
             self.place = Place::first();
@@ -60,7 +66,7 @@ impl<'t> DiagnosticTexts<'t> {
         let mut at = Vec::new();
         offset(&mut at, self.tree, diagnostic.offset);
         let at = String::from_utf8_lossy(&at);
-        Some(format!("{path} at {at}: {}", text_of(self.tree, diagnostic)))
+        Some((format!("{path} at {at}"), text_of(self.tree, diagnostic)))
     }
 
     /// The path of the field that a diagnostic at the current place is about: message name and version, then

@@ -10,6 +10,7 @@ pub mod html;
 pub mod json;
 mod json_form;
 pub mod markdown;
+pub mod marks;
 pub mod nodes;
 pub mod outline;
 pub mod page;

@@ -26,6 +26,7 @@ mod beam;
 mod candidates;
 mod conversion;
 mod costs;
+mod difference;
 mod edit;
 mod focus;
 mod formats;
@@ -43,6 +44,7 @@ mod versions;
 mod walk;
 
 pub use asked::Asked;
+pub use difference::{Cause, Difference, Extent, Shifts, Unpacked, replacements};
 pub(crate) use edit::{Change, Kinship, Reach};
 pub(crate) use formats::Duty;
 pub(crate) use mistake::{Consequence, Miscount, Mistake, Shown};

@@ -1,5 +1,6 @@
 //! The result of a repair, and its tree with a note at each changed field.
 
+use super::difference::{Cause, Difference, Unpacked};
 use super::rewrite::{Mark, Output};
 use super::walk::{Root, Subject};
 use crate::protocol::decode::{Decoder, Frame, Heading};
@@ -16,6 +17,10 @@ pub struct Repaired {
     pub replaces: usize,
     /// Whether they begin with a size field.
     pub is_sized: bool,
+    /// The places at which they differ from those.
+    pub differences: Vec<Difference>,
+    /// The compressed records that have changed.
+    pub unpacked: Vec<Unpacked>,
     pub(super) marks: Vec<Mark>,
     read_as: ReadAs,
     /// The offset of the first faulty byte that is secret in a similar message.
@@ -41,6 +46,8 @@ impl Repaired {
             bytes: output.bytes,
             replaces: subject.bytes.len(),
             is_sized,
+            differences: output.differences,
+            unpacked: output.unpacked,
             marks: output.marks,
             read_as,
             suspected_from: None,
@@ -49,26 +56,30 @@ impl Repaired {
 
     /// The repair of a frame that is sound, but lacks its size field.
     pub fn of_unsized(bytes: &[u8], tree: &Tree) -> Repaired {
-        let read_as = tree.read_as.clone();
-        Repaired {
+        let unchanged = Repaired {
             bytes: bytes.to_vec(),
             replaces: bytes.len(),
             is_sized: false,
+            differences: Vec::new(),
+            unpacked: Vec::new(),
             marks: Vec::new(),
-            read_as,
+            read_as: tree.read_as.clone(),
             suspected_from: None,
-        }
-        .with_size()
+        };
+        unchanged.with_size()
     }
 
     /// The same with a size field.
     pub fn with_size(self) -> Repaired {
         let size = (self.bytes.len() as u32).to_be_bytes();
         let correction = Correction::Replaced { written: Box::default(), meant: size.into() };
-        let mut output =
-            Output { bytes: size.to_vec(), marks: vec![Mark { at: 0, unpacked: None, correction }] };
-        output.append(Output { bytes: self.bytes, marks: self.marks });
-        Repaired { bytes: output.bytes, marks: output.marks, is_sized: true, ..self }
+        let mut output = Output::of(&size);
+        output.mark(0, correction);
+        output.differences.push(Difference::on_wire(0..0, 0..size.len(), Cause::Size));
+        let Repaired { bytes, marks, differences, unpacked, .. } = self;
+        output.append(Output { bytes, marks, differences, unpacked });
+        let Output { bytes, marks, differences, unpacked } = output;
+        Repaired { bytes, is_sized: true, differences, unpacked, marks, ..self }
     }
 
     /// Its frame.

@@ -4,14 +4,17 @@
 //! the values within a structure are written before its own.
 
 use std::iter::Peekable;
+use std::ops::Range;
 
 use super::beam::Alignment;
+use super::difference::{Cause, Difference, Extent, Unpacked};
 use super::edit::{Change, Edit, Kinship};
 use super::formats::Duty;
 use super::mistake::{Consequence, Miscount, Mistake};
 use super::site::{Code, Encoding, Site, SiteKind};
+use super::size::WrongSize;
 use super::values::{Read, Value};
-use super::walk::{BatchSums, Packed, Prelude, Progress, Replay, Seal, Visit, Walk};
+use super::walk::{BatchSums, Packed, Prelude, Progress, Replay, Seal, Subject, Visit, Walk};
 use crate::protocol::codec::record_batch::CONTROL_FLAG_MASK;
 use crate::protocol::compression::{Compression, Packing};
 use crate::protocol::decode::records::is_miscalculated;
@@ -28,6 +31,8 @@ const NEARBY: usize = 12;
 pub struct Output {
     pub bytes: Vec<u8>,
     pub marks: Vec<Mark>,
+    pub differences: Vec<Difference>,
+    pub unpacked: Vec<Unpacked>,
 }
 
 /// A correction, and the place of its field.
@@ -65,7 +70,7 @@ pub struct Damaged;
 pub fn rewrite<'l>(alignment: &Alignment<'l, '_>) -> (Result<Rewritten<'l>, Damaged>, usize) {
     let subject = alignment.subject;
     let walk = Walk::new(subject);
-    let mut content = Output { bytes: subject.bytes[subject.start..walk.at].to_vec(), marks: Vec::new() };
+    let mut content = Output::of(&subject.bytes[subject.start..walk.at]);
     let mut writer = Writer {
         visits: Visits(Replay { walk, edits: &alignment.edits }).peekable(),
         edits: &alignment.edits,
@@ -81,16 +86,9 @@ pub fn rewrite<'l>(alignment: &Alignment<'l, '_>) -> (Result<Rewritten<'l>, Dama
     };
     let Ok(pieces) = writer.pieces(0) else { return (Err(Damaged), writer.count) };
     content.append(writer.join(pieces));
-    let mut output = Output::default();
-    if let Some(encoding) = subject.size {
-        output.bytes = encoding.bytes(content.bytes.len() as i64);
-        if output.bytes != subject.bytes[..subject.start] {
-            let written = subject.bytes[..subject.start].into();
-            output.mark(0, Correction::Recalculated { written, meant: output.bytes.as_slice().into() });
-        }
-    }
+    let mut output = Output::size_of(subject, content.bytes.len());
     output.append(content);
-    writer.tallies.sort_by_key(|tally| tally.first);
+    writer.sort_tallies(&mut output.differences);
     if writer.is_sensitive || writer.since_edit.is_some_and(|(edit, _)| !writer.is_used[edit]) {
         writer.nearby.clear();
     }
@@ -106,6 +104,28 @@ pub fn rewrite<'l>(alignment: &Alignment<'l, '_>) -> (Result<Rewritten<'l>, Dama
 }
 
 impl Output {
+    /// Bytes that are right as they are.
+    pub fn of(bytes: &[u8]) -> Output {
+        Output { bytes: bytes.to_vec(), ..Output::default() }
+    }
+
+    /// The size field of a subject, if it has one, for content of `len` bytes.
+    pub fn size_of(subject: Subject<'_, '_>, len: usize) -> Output {
+        let Some(encoding) = subject.size else { return Output::default() };
+        let (written, meant) = (&subject.bytes[..subject.start], encoding.bytes(len as i64));
+        let mut output = Output::of(&meant);
+        if meant != written {
+            let cause = if WrongSize::of(&subject).is_some() { Cause::Size } else { Cause::Recalculated };
+            output.differences.push(Difference::on_wire(0..written.len(), 0..meant.len(), cause));
+            output.mark(0, Correction::Recalculated { written: written.into(), meant: meant.into() });
+        }
+        output
+    }
+
+    fn differ(&mut self, written: Extent, meant: Range<usize>, cause: Cause) {
+        self.differences.push(Difference { written, meant: Extent::on_wire(meant), cause });
+    }
+
     pub fn mark(&mut self, at: usize, correction: Correction) {
         self.marks.push(Mark { at, unpacked: None, correction });
     }
@@ -113,19 +133,28 @@ impl Output {
     pub fn append(&mut self, other: Output) {
         let start = self.bytes.len();
         self.marks.extend(other.marks.into_iter().map(|mark| Mark { at: start + mark.at, ..mark }));
+        let shifted = |next: Difference| Difference { meant: next.meant.shifted(start), ..next };
+        self.differences.extend(other.differences.into_iter().map(shifted));
+        self.unpacked.extend(other.unpacked);
         self.bytes.extend(other.bytes);
     }
 
-    /// Compresses the records that were read from `packed`. Data whose records are right stays as it is.
-    fn packed(self, packed: Packed<'_>) -> Output {
+    /// Compresses the records that were read from `packed` at an offset. Data whose records are right stays as it is.
+    fn packed(mut self, packed: Packed<'_>, written_at: usize) -> Output {
         let codec = packed.packing.codec();
         let is_foreign = packed.packing != Packing::Kafka(codec);
         if !is_foreign && self.bytes == packed.plain {
-            return Output { bytes: packed.data.to_vec(), marks: Vec::new() };
+            return Output::of(packed.data);
         }
         let marks =
             self.marks.into_iter().map(|mark| Mark { at: 0, unpacked: Some(mark.at), ..mark }).collect();
-        let mut output = Output { bytes: codec.compress(&self.bytes), marks };
+        for difference in &mut self.differences {
+            difference.meant.packed_at = Some(0);
+        }
+        let bytes = codec.compress(&self.bytes);
+        let unpacked =
+            Unpacked { codec: codec.name(), written_at, written: packed.plain.to_vec(), meant: self.bytes };
+        let mut output = Output { bytes, marks, differences: self.differences, unpacked: vec![unpacked] };
         output.mark(0, Correction::Compressed { was: is_foreign.then(|| packed.packing.name()) });
         output
     }
@@ -164,6 +193,13 @@ struct Piece<'l, 'b> {
     /// Whether it is wrong by itself although it was read without an edit.
     is_miscalculated: bool,
     is_moved: bool,
+    /// The bytes of the fields in a row that change their places, if it is one of them.
+    reordered: Option<Extent>,
+}
+
+/// The offset of the compressed data that a visit has read.
+fn packed_at(visit: &Visit<'_, '_>) -> usize {
+    if visit.place.unpacked.is_some() { visit.place.at } else { visit.place.at + visit.written.len() }
 }
 
 impl<'b> Piece<'_, 'b> {
@@ -282,11 +318,23 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
         for piece in fields.iter_mut() {
             piece.is_moved = moved.contains(&piece.visit.site.id());
         }
+        let written =
+            Vec::from_iter(fields.iter().map(|piece| (piece.number, Extent::at(piece.visit.place, 0))));
         fields.sort_by_key(|piece| match piece.visit.site.kind {
             SiteKind::End => u32::MAX,
             SiteKind::TagCount => u32::MAX - 1,
             _ => piece.visit.site.field.into(),
         });
+        let is_displaced = |index: &usize| fields[*index].number != written[*index].0;
+        if let Some(first) = (0..fields.len()).find(is_displaced)
+            && let Some(last) = (0..fields.len()).rfind(is_displaced)
+            && let Some((_, next)) = written.get(last + 1)
+            && next.packed_at == written[first].1.packed_at
+        {
+            for piece in &mut fields[first..=last] {
+                piece.reordered = Some(Extent { end: next.start, ..written[first].1 });
+            }
+        }
     }
 
     /// Writes a value with all that is within it.
@@ -300,10 +348,10 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
         if site.is_in_entry() && site.op() == Some(Op::Struct) {
             self.calculate(&mut inner)?;
         }
-        let mut body = Output { bytes: read.content.to_vec(), marks: Vec::new() };
+        let mut body = Output::of(read.content);
         body.append(self.join(inner));
         if let Value::Packed(packed) = read.value {
-            body = body.packed(packed);
+            body = body.packed(packed, packed_at(&visit));
         }
         let is_count = site.op() == Some(Op::Array) || matches!(site.kind, SiteKind::TagCount);
         let meant = match read.value {
@@ -325,6 +373,7 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
             elements: (site.op() == Some(Op::Records)).then_some(elements),
             is_miscalculated: matches!(site.duty, Some(Duty::OffsetDelta | Duty::LastOffsetDelta)),
             is_moved: false,
+            reordered: None,
         };
         match meant {
             Some(meant) => piece.set(meant),
@@ -435,13 +484,27 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
     /// Puts values together, and notes those that differ from what was written.
     fn join(&mut self, pieces: Vec<Piece<'l, 'b>>) -> Output {
         let mut output = Output::default();
+        let mut reordering: Option<Difference> = None;
+        let mut cause_of_packing = Cause::Compressed;
         for piece in pieces {
             let at = output.bytes.len();
+            output.differences.extend(reordering.take_if(|_| piece.reordered.is_none()));
+            if let Some(written) = piece.reordered {
+                let first =
+                    Difference { written, meant: Extent::on_wire(at..at), cause: Cause::Recalculated };
+                reordering.get_or_insert(first).meant.end = at + piece.size();
+            }
             for before in &piece.before {
                 let edit = self.edits[before.edit];
                 let is_end = matches!(piece.visit.site.kind, SiteKind::End);
                 let site = if before.extra.is_empty() { edit.site } else { piece.visit.site };
-                self.tally(Some(before.edit), Edit { site, place: before.place, ..edit }, &piece);
+                let cause = self.tally(Some(before.edit), Edit { site, place: before.place, ..edit }, &piece);
+                let extra = Extent::at(before.place, before.extra.len());
+                match (edit.change, &mut reordering) {
+                    (Change::Early(_) | Change::Late(_), Some(reordering)) => reordering.cause = cause,
+                    (Change::Compressed, _) => output.differ(extra, at..at + piece.head.len(), cause),
+                    _ => output.differ(extra, at..at, cause),
+                }
                 if matches!(edit.change, Change::Stray(_)) {
                     let are_zeros = before.extra.iter().all(|byte| *byte == 0);
                     let most = if are_zeros { &mut self.dropped.zeros } else { &mut self.dropped.others };
@@ -458,39 +521,53 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
             if piece.is_moved {
                 output.mark(at, Correction::Moved);
             }
-            if let Some(correction) = self.correction(&piece) {
-                output.mark(at, correction);
-            }
             output.bytes.extend(&piece.head);
+            let end = output.bytes.len();
+            if piece.head != piece.written() {
+                let (correction, cause) = self.correction(&piece);
+                output.mark(at, correction);
+                output.differ(Extent::at(piece.visit.place, piece.written().len()), at..end, cause);
+            } else if let Some(cause) = self.foreign_packing(&piece) {
+                cause_of_packing = cause;
+            }
+            if let Value::Packed(packed) = piece.visit.read.value
+                && piece.body.bytes != packed.data
+            {
+                let start = packed_at(&piece.visit);
+                let written = Extent::on_wire(start..start + packed.data.len());
+                output.differ(written, end..end + piece.body.bytes.len(), cause_of_packing);
+            }
             output.append(piece.body);
         }
         output
     }
 
-    /// Compares the head of a value with what was written, and counts the mistake if it is one.
-    fn correction(&mut self, piece: &Piece<'l, 'b>) -> Option<Correction> {
+    /// Counts the mistake of attributes that name the right codec, for data in a form that Kafka does not read.
+    fn foreign_packing(&mut self, piece: &Piece<'l, 'b>) -> Option<Cause> {
+        let Visit { site, place, edit: index, .. } = piece.visit;
+        let edit = Edit { site, place, ..self.edits[index?] };
+        let Change::Packed(Some(packing)) = edit.change else { return None };
+        (packing != Packing::Kafka(packing.codec())).then(|| self.tally(index, edit, piece))
+    }
+
+    /// Says why the head of a value differs from what was written, and counts the mistake if it is one.
+    fn correction(&mut self, piece: &Piece<'l, 'b>) -> (Correction, Cause) {
         let Visit { site, place, read, .. } = piece.visit;
         let edit = piece.visit.edit.map(|index| Edit { site, place, ..self.edits[index] });
-        if piece.head == piece.written() {
-            // The attributes can name the right codec for data in a form that Kafka does not read.
-            if let Some(edit @ Edit { change: Change::Packed(Some(packing)), .. }) = edit
-                && packing != Packing::Kafka(packing.codec())
-            {
-                self.tally(piece.visit.edit, edit, piece);
-            }
-            return None;
-        }
         let written = piece.written().into();
         let meant = piece.head.as_slice().into();
-        if let Some(edit) = edit {
-            self.tally(piece.visit.edit, edit, piece);
-        }
+        let mut cause = match edit {
+            Some(edit) => self.tally(piece.visit.edit, edit, piece),
+            // Nothing else in a header changes without an edit.
+            None if site.is_in_header() && !site.has_length() => Cause::Version,
+            None => Cause::Recalculated,
+        };
         // An edit of the encoding does not account for a wrong value.
         let is_explained = edit.is_some() && site.duty != Some(Duty::Checksum);
         if piece.is_miscalculated && !is_explained {
-            self.tally(None, Edit::implied(Change::Miscalculated, site, place), piece);
+            cause = self.tally(None, Edit::implied(Change::Miscalculated, site, place), piece);
         }
-        Some(match read.value {
+        let correction = match read.value {
             Value::Missing if piece.meant.is_none() => Correction::Defaulted { written, meant },
             _ if edit.is_some()
                 || piece.is_miscalculated
@@ -499,10 +576,24 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
                 Correction::Replaced { written, meant }
             }
             _ => Correction::Recalculated { written, meant },
-        })
+        };
+        (correction, cause)
     }
 
-    fn tally(&mut self, mut index: Option<usize>, edit: Edit<'l>, piece: &Piece<'l, 'b>) {
+    /// Puts the mistakes in the order of their bytes, and renumbers them in `differences`.
+    fn sort_tallies(&mut self, differences: &mut [Difference]) {
+        let mut order = Vec::from_iter(0..self.tallies.len());
+        order.sort_by_key(|index| self.tallies[*index].first);
+        for difference in differences {
+            if let Cause::Mistake(index) = &mut difference.cause {
+                *index = order.iter().position(|old| old == index).unwrap_or_default();
+            }
+        }
+        self.tallies.sort_by_key(|tally| tally.first);
+    }
+
+    /// Counts an occurrence of a mistake.
+    fn tally(&mut self, mut index: Option<usize>, edit: Edit<'l>, piece: &Piece<'l, 'b>) -> Cause {
         if let Some(index) = &mut index {
             self.is_used[*index] = true;
             if let Kinship::Repeats(earlier) = edit.kinship {
@@ -518,12 +609,14 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
             miscount = Miscount::of(&edit.site, piece.written().len(), stated, meant, piece.elements);
         }
         let mistake = Mistake { edit, places: 1, is_in_other_fields: false, stated, meant, miscount };
-        let is_same = |tally: &&mut Tally<'l>| {
+        let is_same = |tally: &Tally<'l>| {
             tally.edit == index && (index.is_some() || tally.mistake.edit.site.duty == edit.site.duty)
         };
-        let Some(tally) = self.tallies.iter_mut().find(is_same) else {
-            return self.tallies.push(Tally { edit: index, first: piece.number, mistake });
+        let Some(position) = self.tallies.iter().position(is_same) else {
+            self.tallies.push(Tally { edit: index, first: piece.number, mistake });
+            return Cause::Mistake(self.tallies.len() - 1);
         };
+        let tally = &mut self.tallies[position];
         let places = tally.mistake.places + 1;
         let is_in_other_fields =
             tally.mistake.is_in_other_fields || tally.mistake.edit.site.id() != edit.site.id();
@@ -538,6 +631,7 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
         tally.mistake.places = places;
         tally.mistake.is_in_other_fields = is_in_other_fields;
         tally.mistake.miscount = miscount;
+        Cause::Mistake(position)
     }
 }
 

@@ -128,7 +128,7 @@ fn view(
         "words": format!("[{}]", String::from_utf8_lossy(&words.take_new())),
         "changed": before.map(Draft::decode).transpose()?.map_or_else(Vec::new, |before| decoded.changed_since(&before)),
         "problems": malformed_texts(tree),
-        "hint": diagnosis.and_then(Diagnosis::words),
+        "hint": diagnosis.as_ref().and_then(Diagnosis::words),
         "hasRepair": has_repair,
         "hasSecrets": has_secrets,
         "version": decoded.heading.api_version,

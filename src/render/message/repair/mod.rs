@@ -1,23 +1,32 @@
 //! Hints for flawed messages: the mistake without which all bytes would be valid.
 
 mod corrections;
+mod suggestion;
 mod wording;
 
+use std::ops::Range;
+
 pub(crate) use corrections::correction_text;
+pub use suggestion::{Fault, Repair, WireEdit};
 use thiserror::Error;
 
+use super::diagnostics::DiagnosticTexts;
+use super::marks::ByteMarks;
 use crate::capture::file::is_capture;
 use crate::inspect::matching::instead::instead;
-use crate::inspect::matching::repair::{Repaired, Repairer, Suspect, Verdict, is_flawed};
+use crate::inspect::matching::repair::{Explanation, Repairer, Suspect, Verdict, is_flawed, is_of_encoding};
 use crate::protocol::decode::{Frame, Heading};
-use crate::protocol::layout::{Catalogue, Node};
+use crate::protocol::layout::{Catalogue, Kind, Node};
 use crate::protocol::schema::Direction;
-use crate::protocol::tree::{DiagnosticKind, ReadAs, Tree};
+use crate::protocol::tree::{DiagnosticKind, ReadAs, Severity, Tree, Violation};
+use suggestion::Patient;
 use wording::Setting;
 
 /// The maximum number of flawed messages for which a hint is searched. Each search takes thousands of attempts
 /// to read the message. Later messages are still reported as malformed.
 const MAX_SEARCHES: usize = 20;
+/// The maximum number of corrections besides the likeliest.
+const MAX_RIVALS: usize = 2;
 
 /// What is known about the cause of a flaw.
 #[derive(Clone, Debug)]
@@ -26,17 +35,47 @@ pub struct Diagnosis {
     pub hint: Option<String>,
     /// The likeliest message that its sender meant.
     pub repair: Result<Repair, NoRepair>,
+    /// Other messages that it may have meant, the likeliest first.
+    pub rivals: Vec<Repair>,
+    /// What the decoder makes of the bytes as they are.
+    pub symptom: Option<Symptom>,
+    /// The bytes that views of the faulty message mark.
+    pub marks: ByteMarks,
 }
 
-/// The likeliest correction of a message.
+/// The first thing that the decoder objects to in a message.
 #[derive(Clone, Debug)]
-pub struct Repair {
-    /// The corrected message.
-    pub repaired: Repaired,
-    /// The mistakes that it corrects, without the rivals that a hint names too.
-    pub description: String,
-    /// Whether it is clearly what the sender meant. Otherwise it is a guess.
-    pub is_sure: bool,
+pub struct Symptom {
+    /// The path of its field, and its offset.
+    pub place: String,
+    /// The objection.
+    pub text: String,
+    /// The bytes at which decoding stopped, with offsets as in the nodes of the tree.
+    pub offsets: Range<u32>,
+}
+
+impl Symptom {
+    fn of(tree: &Tree) -> Option<Symptom> {
+        let is_about_encoding = |(_, found): &(usize, &Violation)| is_of_encoding(found.rule);
+        let malformed = tree.diagnostics.iter().find(|found| found.severity() == Severity::Malformed);
+        let first = malformed
+            .or_else(|| tree.payload_misfits().first().copied())
+            .or_else(|| tree.diagnostic(tree.violations().find(is_about_encoding)?.0))?;
+        let (place, text) = DiagnosticTexts::new(tree).place_and_text(first.node as usize)?;
+        let at = first.offset;
+        let has_it = |index: &usize| {
+            let node = &tree.nodes[*index];
+            node.kind() != Kind::Diagnostic
+                && (node.start()..node.stop()).contains(&at)
+                && tree.is_leaf(*index)
+        };
+        let end = match (0..tree.nodes.len()).rfind(has_it).map(|index| &tree.nodes[index]) {
+            Some(node) if node.kind() != Kind::Raw && node.start() == at => node.stop(),
+            Some(_) => at + 1,
+            None => at,
+        };
+        Some(Symptom { place, text, offsets: at..end })
+    }
 }
 
 /// The reason why it is not known what a sender meant.
@@ -54,8 +93,14 @@ pub enum NoRepair {
 }
 
 impl Diagnosis {
-    fn without_repair(hint: String) -> Diagnosis {
-        Diagnosis { hint: Some(hint), repair: Err(NoRepair::NotFound) }
+    fn without_repair(hint: Option<String>) -> Diagnosis {
+        let repair = Err(NoRepair::NotFound);
+        Diagnosis { hint, repair, rivals: Vec::new(), symptom: None, marks: ByteMarks::default() }
+    }
+
+    /// All corrections, the likeliest first.
+    pub fn suggestions(&self) -> impl Iterator<Item = &Repair> {
+        self.repair.iter().chain(&self.rivals)
     }
 
     /// Whether the hint accounts for all errors of the message.
@@ -64,20 +109,21 @@ impl Diagnosis {
     }
 
     /// The hint, or the reason why there may be a mistake without one.
-    pub fn words(self) -> Option<String> {
+    pub fn words(&self) -> Option<String> {
         self.ending_with("", " (a guess)")
     }
 
     /// The same for a user of the program, who can ask for the repair.
-    pub fn advice(self) -> Option<String> {
-        let has_rivals =
-            self.repair.as_ref().is_ok_and(|repair| self.hint.as_ref() != Some(&repair.description));
+    pub fn advice(&self) -> Option<String> {
+        let is_all_of_hint =
+            |repair: &Repair| self.hint.as_ref().is_some_and(|hint| repair.description.ends_with(hint));
+        let has_rivals = self.repair.as_ref().is_ok_and(|repair| !is_all_of_hint(repair));
         let what = if has_rivals { "the first" } else { "this" };
         self.ending_with(" (--repair applies this)", &format!(" (a guess; --repair=guess applies {what})"))
     }
 
-    fn ending_with(self, if_sure: &str, if_guess: &str) -> Option<String> {
-        match (self.hint, self.repair) {
+    fn ending_with(&self, if_sure: &str, if_guess: &str) -> Option<String> {
+        match (self.hint.clone(), &self.repair) {
             (None, Err(NoRepair::Limit)) => Some(NoRepair::Limit.to_string()),
             (Some(hint), Ok(repair)) => Some(hint + if repair.is_sure { if_sure } else { if_guess }),
             (hint, _) => hint,
@@ -107,17 +153,39 @@ impl Hints {
 
     /// Searches the mistake in a message. Returns `None` if it is not [flawed](is_flawed).
     pub fn diagnose(&mut self, catalogue: &Catalogue, suspect: &Suspect<'_>) -> Option<Diagnosis> {
-        let Suspect { input, frame, heading, tree, .. } = *suspect;
-        if !is_flawed(tree) {
-            return None;
+        self.diagnose_frame(catalogue, suspect, false)
+    }
+
+    /// The same for a frame that may lack its size field, which is a flaw too. No hint mentions it.
+    pub fn diagnose_frame(
+        &mut self,
+        catalogue: &Catalogue,
+        suspect: &Suspect<'_>,
+        lacks_size: bool,
+    ) -> Option<Diagnosis> {
+        let patient = Patient { catalogue, suspect, lacks_size };
+        if !is_flawed(suspect.tree) {
+            let (repair, marks) = lacks_size.then(|| patient.with_size_alone())?;
+            return Some(Diagnosis { repair: Ok(repair), marks, ..Diagnosis::without_repair(None) });
         }
+        let mut diagnosis = self.search(&patient);
+        diagnosis.symptom = Symptom::of(suspect.tree);
+        if diagnosis.marks.wrong.is_empty() {
+            diagnosis.marks.wrong.extend(diagnosis.symptom.iter().map(|symptom| symptom.offsets.clone()));
+        }
+        Some(diagnosis)
+    }
+
+    fn search(&mut self, patient: &Patient<'_>) -> Diagnosis {
+        let Patient { catalogue, suspect, .. } = *patient;
+        let Suspect { input, frame, heading, tree, .. } = *suspect;
         if is_capture(frame.bytes) {
             let hint = "this is a packet capture; pass it as a file or on standard input, without --input and --no-size";
-            return Some(Diagnosis::without_repair(hint.to_owned()));
+            return Diagnosis::without_repair(Some(hint.to_owned()));
         }
         let is_part = tree.is_body() || tree.payload().is_some();
         if !is_part && let Some(missing) = missing_after_id(input, frame, heading) {
-            return Some(Diagnosis::without_repair(format!(
+            return Diagnosis::without_repair(Some(format!(
                 "the frame is cut off after its correlation id; {missing}"
             )));
         }
@@ -127,7 +195,7 @@ impl Hints {
             let hint = format!(
                 "mistakes were searched for in {MAX_SEARCHES} messages, but not in this and later ones"
             );
-            return Some(Diagnosis { hint: is_first.then_some(hint), repair: Err(NoRepair::NotFound) });
+            return Diagnosis::without_repair(is_first.then_some(hint));
         }
         let mut repairer = Repairer::new(catalogue);
         repairer.topic = suspect.topic;
@@ -136,11 +204,8 @@ impl Hints {
         repairer.is_inside = tree.is_sound();
         repairer.is_stored = suspect.is_stored;
         repairer.work = self.work;
-        let mut diagnosis = if is_part {
-            in_part(&mut repairer, catalogue, frame.bytes, tree)
-        } else {
-            in_frame(&mut repairer, suspect)
-        };
+        let mut diagnosis =
+            if is_part { in_part(&mut repairer, patient) } else { in_frame(&mut repairer, patient) };
         self.work = repairer.work;
         if let Err(reason) = &mut diagnosis.repair {
             if repairer.is_limited {
@@ -149,7 +214,7 @@ impl Hints {
                 *reason = NoRepair::Damaged;
             }
         }
-        Some(diagnosis)
+        diagnosis
     }
 }
 
@@ -167,8 +232,8 @@ fn missing_after_id(input: &[u8], frame: Frame<'_>, heading: &Heading) -> Option
 }
 
 /// The diagnosis of a flawed frame.
-fn in_frame(repairer: &mut Repairer<'_>, suspect: &Suspect<'_>) -> Diagnosis {
-    let Suspect { input, frame, heading, tree, .. } = *suspect;
+fn in_frame(repairer: &mut Repairer<'_>, patient: &Patient<'_>) -> Diagnosis {
+    let Suspect { input, frame, heading, tree, .. } = *patient.suspect;
     const REFUSAL: &str = "a response with UNSUPPORTED_VERSION must have the layout of v0 (KIP-511)";
     let is_refusal =
         tree.diagnostics.iter().any(|found| matches!(found.kind, DiagnosticKind::Downgraded { .. }));
@@ -187,7 +252,7 @@ fn in_frame(repairer: &mut Repairer<'_>, suspect: &Suspect<'_>) -> Diagnosis {
         Direction::Request => format!("but its header says v{version}"),
         Direction::Response => format!("but v{version} was requested"),
     };
-    let mut diagnosis = described(verdict, &setting(tree, "message", &expected));
+    let mut diagnosis = described(verdict, patient, &setting(tree, "message", &expected));
     match &mut diagnosis.hint {
         Some(hint) if is_refusal && !hint.contains(REFUSAL) => *hint += &format!("; {REFUSAL}"),
         None if is_refusal => diagnosis.hint = Some(REFUSAL.to_owned()),
@@ -197,9 +262,10 @@ fn in_frame(repairer: &mut Repairer<'_>, suspect: &Suspect<'_>) -> Diagnosis {
 }
 
 /// The diagnosis of a flawed body or payload. Its hint is the mistake, or what else the bytes are.
-fn in_part(repairer: &mut Repairer<'_>, catalogue: &Catalogue, bytes: &[u8], tree: &Tree) -> Diagnosis {
-    let other = match instead(catalogue, bytes, tree, repairer.is_guess) {
-        Some(other) if other.is_whole_frame => return Diagnosis::without_repair(other.hint),
+fn in_part(repairer: &mut Repairer<'_>, patient: &Patient<'_>) -> Diagnosis {
+    let Suspect { frame: Frame { bytes, .. }, tree, .. } = *patient.suspect;
+    let other = match instead(patient.catalogue, bytes, tree, repairer.is_guess) {
+        Some(other) if other.is_whole_frame => return Diagnosis::without_repair(Some(other.hint)),
         other => other.map(|other| other.hint),
     };
     let (verdict, version) = match &tree.read_as {
@@ -211,7 +277,7 @@ fn in_part(repairer: &mut Repairer<'_>, catalogue: &Catalogue, bytes: &[u8], tre
     };
     // The other reading would be the same one.
     let is_other_version = verdict.explanations.iter().any(|found| found.version.is_some());
-    let mut diagnosis = described(verdict, &setting(tree, "body", &format!("not as v{version}")));
+    let mut diagnosis = described(verdict, patient, &setting(tree, "body", &format!("not as v{version}")));
     diagnosis.hint = match (diagnosis.hint, other) {
         (Some(text), Some(other)) if !is_other_version => Some(format!("{text}; or {other}")),
         (text, other) => text.or(other),
@@ -225,17 +291,22 @@ fn setting<'s>(tree: &Tree, whole: &'s str, expected: &'s str) -> Setting<'s> {
     Setting { whole, expected, may_quote, may_quote_size: !tree.hides_size() }
 }
 
-fn described(verdict: Verdict<'_>, setting: &Setting<'_>) -> Diagnosis {
+fn described(verdict: Verdict<'_>, patient: &Patient<'_>, setting: &Setting<'_>) -> Diagnosis {
     let Verdict { explanations, is_sure } = verdict;
-    let Some(best) = explanations.first() else {
-        return Diagnosis { hint: None, repair: Err(NoRepair::NotFound) };
-    };
-    let same =
-        Vec::from_iter(explanations.iter().filter(|found| found.repaired.bytes == best.repaired.bytes));
-    let description = wording::explanations(&same, setting);
-    let hint = wording::explanations(&Vec::from_iter(&explanations), setting);
+    let mut groups: Vec<Vec<&Explanation<'_>>> = Vec::new();
+    for found in &explanations {
+        match groups.iter_mut().find(|same| same[0].repaired.bytes == found.repaired.bytes) {
+            Some(same) => same.push(found),
+            None => groups.push(vec![found]),
+        }
+    }
+    let Some((best, others)) = groups.split_first() else { return Diagnosis::without_repair(None) };
+    let (repair, marks) = patient.repair(best, is_sure, setting);
     Diagnosis {
-        hint: Some(hint),
-        repair: Ok(Repair { repaired: best.repaired.clone(), description, is_sure }),
+        hint: Some(wording::explanations(&Vec::from_iter(&explanations), setting)),
+        repair: Ok(repair),
+        rivals: others.iter().take(MAX_RIVALS).map(|same| patient.repair(same, false, setting).0).collect(),
+        symptom: None,
+        marks,
     }
 }

@@ -1,8 +1,9 @@
 //! The sentences of hints: what was written, where, and what follows if it is corrected.
 
+use super::suggestion::Fault;
 use crate::inspect::matching::repair::{
-    Change, Code, Consequence, Duty, Encoding, Explanation, Kinship, Miscount, Mistake, OtherVersion, Place,
-    Reach, Shown, Site, SiteKind, WrongSize, size_hint,
+    Cause, Change, Code, Consequence, Duty, Encoding, Explanation, Kinship, Miscount, Mistake, OtherVersion,
+    Place, Reach, Shown, Site, SiteKind, WrongSize, size_hint,
 };
 use crate::protocol::codec::hex;
 use crate::protocol::compression::{Compression, Packing};
@@ -11,6 +12,8 @@ use crate::support::escape;
 
 /// The number of explanations with several mistakes that a hint has: the best, and its rivals.
 const MAX_COMBINATIONS: usize = 3;
+
+pub const NO_SIZE: &str = "the size field is missing";
 
 /// What the sentences say about the message itself.
 pub struct Setting<'s> {
@@ -69,6 +72,115 @@ pub fn explanations(all: &[&Explanation<'_>], setting: &Setting<'_>) -> String {
     text
 }
 
+/// The mistakes of an explanation one by one, each with the causes of its differences.
+pub fn faults(found: &Explanation<'_>, is_sure: bool, setting: &Setting<'_>) -> Vec<(Vec<Cause>, Fault)> {
+    let mut faults = Vec::new();
+    if let Some(WrongSize { says, should }) = found.size {
+        let size = if setting.may_quote_size {
+            let sentence = format!("the {}", size_hint(says, should));
+            fault(sentence, &says.to_string(), "count the bytes that follow the size field")
+        } else {
+            fault("the size field is wrong".to_owned(), "", "count the bytes that follow the size field")
+        };
+        faults.push((vec![Cause::Size], size));
+    }
+    if let Some(version) = &found.version {
+        let sentence =
+            other_version(&[version], if is_sure { "is written as" } else { "may be written as" }, setting);
+        let help = "write the fields of the version that is called for";
+        faults.push((vec![Cause::Version], fault(sentence, "", help)));
+    }
+    let mut first = 0;
+    for (gap, Sentence { subject, predicate }) in gaps(&found.mistakes).zip(sentences(&found.mistakes)) {
+        let (label, help) = advice(&gap[0]);
+        let sentence = format!("{subject} {}", with_certainty(&predicate, is_sure));
+        faults
+            .push(((first..first + gap.len()).map(Cause::Mistake).collect(), fault(sentence, &label, &help)));
+        first += gap.len();
+    }
+    faults
+}
+
+/// The mistake of a frame without its size field.
+pub fn no_size() -> Fault {
+    fault(NO_SIZE.to_owned(), "missing", "begin with the number of bytes that follow, as an int32")
+}
+
+fn fault(sentence: String, label: &str, help: &str) -> Fault {
+    Fault { sentence, label: label.to_owned(), help: help.to_owned(), occurrences: Vec::new() }
+}
+
+/// A predicate of a hint as a fact, or as a possibility.
+fn with_certainty(predicate: &str, is_sure: bool) -> String {
+    const VERBS: [(&str, &str, &str); 5] = [
+        ("seems to be meant as", "should be", "may be meant as"),
+        ("seems to be", "is", "may be"),
+        ("seem to be", "are", "may be"),
+        ("seems to have", "has", "may have"),
+        ("seems to count", "counts", "may count"),
+    ];
+    match VERBS.iter().find(|(verb, ..)| predicate.contains(verb)) {
+        Some((verb, fact, possibility)) => {
+            predicate.replacen(verb, if is_sure { fact } else { possibility }, 1)
+        }
+        None => predicate.to_owned(),
+    }
+}
+
+/// A label for the bytes of a mistake, and what to do about it.
+fn advice(mistake: &Mistake<'_>) -> (String, String) {
+    let Mistake { edit, .. } = mistake;
+    let site = &edit.site;
+    let (label, help) = match edit.change {
+        Change::Missing | Change::NoLength(_) | Change::NoCount | Change::Uncounted | Change::Null([]) => {
+            ("missing", "add what is missing")
+        }
+        Change::Twice | Change::FramedTwice(_) => ("written twice", "write it once"),
+        Change::Stray(_) | Change::StrayText(_) | Change::ExtraTags | Change::Foreign(_) => {
+            ("extra", "remove what is extra")
+        }
+        Change::Early(_) | Change::Late(_) => {
+            ("out of order", "write the fields in the order of their definition")
+        }
+        Change::Text(_) | Change::BareText(_) => ("text", "write the value in binary"),
+        Change::Miscalculated if site.duty == Some(Duty::Checksum) && site.code == Code::Batch => {
+            ("wrong checksum", "take the CRC-32C of the rest of the batch")
+        }
+        Change::Miscalculated if site.duty == Some(Duty::Checksum) => {
+            ("wrong checksum", "take the CRC-32 of the rest of the message")
+        }
+        Change::Off(_) | Change::AnyCount | Change::Miscalculated | Change::Meant(_) => {
+            return (number(site, mistake.stated), format!("write {}", number(site, mistake.meant)));
+        }
+        Change::CountInBytes => ("counts bytes", "count the elements"),
+        Change::Characters(_) => ("counts characters", "count the bytes of the text in UTF-8"),
+        Change::Null(_) if site.is_nullable() => ("meant as null", "write null as this type encodes it"),
+        Change::Null(_) => ("null", "write an empty value"),
+        Change::Absolute => ("absolute", "subtract the base value of the batch"),
+        Change::Packed(_) => {
+            ("", "compress the records as the attributes say, in the format that Kafka reads")
+        }
+        Change::Compressed => ("missing here", "compress only the records"),
+        Change::Encoded(_) | Change::NotCompact | Change::LittleEndian => {
+            return match (edit.change.encoding(site), site.encoding()) {
+                (Some(Encoding::Little(_)), _) => {
+                    ("little-endian".to_owned(), "write the most significant byte first".to_owned())
+                }
+                (Some(written), Some(right)) => {
+                    (encoding(written), format!("write it as {}", encoding(right)))
+                }
+                _ => (String::new(), "encode it as its type says".to_owned()),
+            };
+        }
+    };
+    (label.to_owned(), help.to_owned())
+}
+
+/// The mistakes, with those of fields that are missing in a row taken together.
+fn gaps<'m, 'l>(mistakes: &'m [Mistake<'l>]) -> impl Iterator<Item = &'m [Mistake<'l>]> {
+    mistakes.chunk_by(|_, next| next.edit.kinship == Kinship::WidensGap)
+}
+
 /// Says in which versions a message fits, and what a conversion from the first of them adds and drops.
 fn other_version(all: &[&OtherVersion], verb: &str, setting: &Setting<'_>) -> String {
     let mut versions = Vec::from_iter(all.iter().flat_map(|other| &other.versions));
@@ -88,7 +200,7 @@ fn other_version(all: &[&OtherVersion], verb: &str, setting: &Setting<'_>) -> St
 
 /// A sentence for each mistake. Fields that are missing in a row share one.
 fn sentences(mistakes: &[Mistake<'_>]) -> impl Iterator<Item = Sentence> {
-    mistakes.chunk_by(|_, next| next.edit.kinship == Kinship::WidensGap).map(|gap| {
+    gaps(mistakes).map(|gap| {
         let Some((last, [first, between @ ..])) = gap.split_last() else { return sentence(&gap[0]) };
         let mut subject = format!("{} at {}", name(&first.edit.site), place(first.edit.place));
         for mistake in between {
@@ -228,16 +340,24 @@ fn place(place: Place) -> String {
     }
 }
 
+/// A number as it is read at a site.
+fn number(site: &Site<'_>, value: Option<i64>) -> String {
+    let can_be_null =
+        site.has_length() && site.duty.is_none_or(|duty| matches!(duty, Duty::Key | Duty::Value));
+    match value.unwrap_or(-1) {
+        -1 if can_be_null => "null".to_owned(),
+        value => value.to_string(),
+    }
+}
+
 /// Says which number was written and which is right, and how they came to differ.
 fn other_number(mistake: &Mistake<'_>) -> String {
     let site = &mistake.edit.site;
-    let can_be_null =
-        site.has_length() && site.duty.is_none_or(|duty| matches!(duty, Duty::Key | Duty::Value));
-    let shown = |number: Option<i64>| match number.unwrap_or(-1) {
-        -1 if can_be_null => "null".to_owned(),
-        number => number.to_string(),
-    };
-    let text = format!("is {}, but seems to be meant as {}", shown(mistake.stated), shown(mistake.meant));
+    let text = format!(
+        "is {}, but seems to be meant as {}",
+        number(site, mistake.stated),
+        number(site, mistake.meant)
+    );
     let reason = match mistake.miscount {
         None => return text,
         Some(Miscount::Unset) => "perhaps it was never filled in".to_owned(),
@@ -300,7 +420,7 @@ fn encoding(encoding: Encoding) -> String {
     }
 }
 
-fn consequence(Consequence { site, value }: &Consequence<'_>) -> String {
+pub fn consequence(Consequence { site, value }: &Consequence<'_>) -> String {
     match value {
         Shown::Number(number) => format!("{} is {number}", name(site)),
         Shown::Count(1) => format!("{} has 1 element", name(site)),

@@ -1,0 +1,234 @@
+//! A correction of a message with all that is shown of it: its mistakes at their bytes, and its edits.
+
+use std::ops::Range;
+
+use foldhash::HashSet;
+
+use super::wording::{self, NO_SIZE, Setting};
+use crate::inspect::matching::repair::{
+    Cause, Difference, Explanation, Extent, Repaired, Shifts, Suspect, replacements,
+};
+use crate::protocol::decode::Decoder;
+use crate::protocol::layout::{Catalogue, Kind};
+use crate::protocol::tree::Tree;
+use crate::render::message::marks::{ByteMarks, in_order};
+
+/// A correction of a message.
+#[derive(Clone, Debug)]
+pub struct Repair {
+    /// The corrected message.
+    pub repaired: Repaired,
+    /// The bytes of the input that it replaces. They end elsewhere than the frame if its size field is wrong.
+    pub written: Vec<u8>,
+    /// The mistakes that it corrects, without the rivals that a hint names too.
+    pub description: String,
+    /// Whether it is clearly what the sender meant. Otherwise it is a guess.
+    pub is_sure: bool,
+    /// Those mistakes one by one, in the order of their bytes.
+    pub faults: Vec<Fault>,
+    /// A value that is read correctly without them, such as `Name is "orders"`.
+    pub consequence: Option<String>,
+    /// The changes that turn `written` into the corrected message, in order and without overlaps.
+    pub edits: Vec<WireEdit>,
+    /// The offsets from which the bytes may be secret: in `written`, and in the corrected message.
+    secret_from: Option<(usize, usize)>,
+}
+
+/// A mistake with its bytes.
+#[derive(Clone, Debug)]
+pub struct Fault {
+    /// What the sender did, as certain as its repair is.
+    pub sentence: String,
+    /// A few words for the wrong bytes.
+    pub label: String,
+    /// What to do about it.
+    pub help: String,
+    /// Each place at which it was made.
+    pub occurrences: Vec<Difference>,
+}
+
+/// A change of the bytes on the wire.
+#[derive(Clone, Debug)]
+pub struct WireEdit {
+    /// The bytes to replace, counted from the start of the faulty message.
+    pub written: Range<usize>,
+    /// Their replacement in the corrected message.
+    pub meant: Range<usize>,
+    /// The reason.
+    pub sentence: String,
+}
+
+/// The message that repairs are made for.
+pub(super) struct Patient<'p> {
+    pub catalogue: &'p Catalogue,
+    pub suspect: &'p Suspect<'p>,
+    /// Whether it is a frame that should have a size field, and has none.
+    pub lacks_size: bool,
+}
+
+impl Patient<'_> {
+    /// The repair of a frame that lacks nothing but its size field.
+    pub fn with_size_alone(&self) -> (Repair, ByteMarks) {
+        let repaired = Repaired::of_unsized(self.suspect.frame.bytes, self.suspect.tree);
+        self.completed(repaired, NO_SIZE.to_owned(), true, vec![(vec![Cause::Size], wording::no_size())])
+    }
+
+    /// The repair of explanations that have the same bytes, and the marks that it gives to the faulty message.
+    pub fn repair(
+        &self,
+        same: &[&Explanation<'_>],
+        is_sure: bool,
+        setting: &Setting<'_>,
+    ) -> (Repair, ByteMarks) {
+        let mut repaired = same[0].repaired.clone();
+        let mut description = wording::explanations(same, setting);
+        let mut faults = wording::faults(same[0], is_sure, setting);
+        if self.lacks_size {
+            repaired = repaired.with_size();
+            description = format!("{NO_SIZE}; also, {description}");
+            faults.insert(0, (vec![Cause::Size], wording::no_size()));
+        }
+        let (mut repair, marks) = self.completed(repaired, description, is_sure, faults);
+        if setting.may_quote {
+            repair.consequence = same[0].consequence.as_ref().map(wording::consequence);
+        }
+        (repair, marks)
+    }
+
+    /// Finds the bytes of faults, which are given with their causes.
+    fn completed(
+        &self,
+        repaired: Repaired,
+        description: String,
+        is_sure: bool,
+        mut faults: Vec<(Vec<Cause>, Fault)>,
+    ) -> (Repair, ByteMarks) {
+        let Suspect { input, frame, .. } = *self.suspect;
+        let written = input.get(..repaired.replaces).unwrap_or(frame.bytes).to_vec();
+        for (causes, fault) in &mut faults {
+            fault.occurrences = occurrences(&repaired.differences, causes);
+        }
+        // A size field that counts the bytes that were meant is no mistake of its own.
+        faults.retain(|(causes, fault)| causes[..] != [Cause::Size] || !fault.occurrences.is_empty());
+        let sentence_of = |cause: Cause| match faults.iter().find(|(causes, _)| causes.contains(&cause)) {
+            Some((_, fault)) => fault.sentence.clone(),
+            None => "a length, count or checksum changes along with what it covers".to_owned(),
+        };
+        let edit = |difference: Difference| {
+            let Difference { written, meant, cause } = difference;
+            let mut sentence = sentence_of(cause);
+            if cause == Cause::Compressed {
+                let is_within = |other: &Difference| other.written.packed_at == Some(written.start);
+                let within = faults.iter().filter(|(_, fault)| fault.occurrences.iter().any(is_within));
+                let mut sentences = Vec::from_iter(within.map(|(_, fault)| fault.sentence.as_str()));
+                sentences.push("the corrected records are compressed again");
+                sentence = sentences.join("; ");
+            }
+            WireEdit { written: written.range(), meant: meant.range(), sentence }
+        };
+        let mut causes = faults.iter().flat_map(|(causes, _)| causes.iter().copied());
+        let rest = causes.find(|cause| *cause != Cause::Size).unwrap_or(Cause::Size);
+        let edits = replacements(&repaired.differences, &written, &repaired.bytes, rest);
+        let edits = edits.into_iter().map(edit).collect();
+        let faults = Vec::from_iter(faults.into_iter().map(|(_, fault)| fault));
+        let (secret_from, tree) = self.secrets(&repaired);
+        let consequence = None;
+        let repair =
+            Repair { repaired, written, description, is_sure, faults, consequence, edits, secret_from };
+        let marks = repair.marks(self.suspect.tree, &tree);
+        (repair, marks)
+    }
+
+    /// Finds the first byte that is secret in the faulty or in the repaired message, and returns its offset in each,
+    /// with the first section of the repaired tree. Both read the same bytes in different ways, so all that follows
+    /// may be secret too.
+    fn secrets(&self, repaired: &Repaired) -> (Option<(usize, usize)>, Tree) {
+        let Suspect { frame, tree: faulty, topic, .. } = *self.suspect;
+        let first = |tree: &Tree, bytes: &[u8]| tree.secret_ranges(bytes).first().map(|range| range.start);
+        let mut decoder = Decoder::for_judging(self.catalogue);
+        decoder.topic = topic;
+        let mut tree = Tree::new();
+        repaired.show(&mut decoder, faulty, true, &mut tree);
+        let mut meant = first(&tree, &repaired.bytes);
+        if meant.is_none() && tree.has_next_section() {
+            let mut later = Tree::new();
+            repaired.show(&mut decoder, faulty, true, &mut later);
+            while meant.is_none() && decoder.next_section(repaired.frame(), &mut later) {
+                meant = first(&later, &repaired.bytes);
+            }
+        }
+        let forward = Shifts::forward(&repaired.differences);
+        let backward = Shifts::backward(&repaired.differences);
+        let in_both = [
+            first(faulty, frame.bytes).map(|at| (at, forward.floor(at))),
+            meant.map(|at| (backward.floor(at), at)),
+        ];
+        (in_both.into_iter().flatten().reduce(|one, other| (one.0.min(other.0), one.1.min(other.1))), tree)
+    }
+}
+
+/// The differences with some causes, in the order of their bytes. Those that follow each other directly are one.
+fn occurrences(differences: &[Difference], causes: &[Cause]) -> Vec<Difference> {
+    let mut found = Vec::from_iter(differences.iter().copied().filter(|next| causes.contains(&next.cause)));
+    found
+        .sort_by_key(|next| (next.written.packed_at.unwrap_or(next.written.start), next.written, next.meant));
+    found.dedup_by(|next, last| {
+        let follows = |next: Extent, last: Extent| next.packed_at == last.packed_at && next.start == last.end;
+        let is_one = next.cause != last.cause
+            && follows(next.written, last.written)
+            && follows(next.meant, last.meant);
+        if is_one {
+            last.written.end = next.written.end;
+            last.meant.end = next.meant.end;
+        }
+        is_one
+    });
+    found
+}
+
+impl Repair {
+    /// The offsets from which bytes are hidden, in `written` and in the corrected message.
+    pub fn hidden_from(&self, shows_secrets: bool) -> (usize, usize) {
+        match self.secret_from {
+            Some(offsets) if !shows_secrets => offsets,
+            _ => (usize::MAX, usize::MAX),
+        }
+    }
+
+    /// The bytes that an edit puts in. `None` if they may be secret.
+    pub fn replacement(&self, edit: &WireEdit, shows_secrets: bool) -> Option<&[u8]> {
+        let (written, meant) = self.hidden_from(shows_secrets);
+        if !edit.meant.is_empty() && (edit.written.end > written || edit.meant.end > meant) {
+            return None;
+        }
+        self.repaired.bytes.get(edit.meant.clone())
+    }
+
+    /// The marks of the faulty message. A value is misread if the repaired tree does not have its field at its bytes.
+    fn marks(&self, faulty: &Tree, repaired: &Tree) -> ByteMarks {
+        let occurrences = self.faults.iter().flat_map(|fault| &fault.occurrences);
+        let wrong = in_order(occurrences.filter_map(|found| found.written.offsets(faulty)));
+        if repaired.has_next_section() {
+            return ByteMarks { wrong, ..ByteMarks::default() };
+        }
+        let start = |extent: Extent| (extent.packed_at, extent.start);
+        let right = HashSet::from_iter(
+            values(repaired).map(|(name, offsets)| (name, start(Extent::in_tree(repaired, offsets)))),
+        );
+        let shifts = Shifts::forward(&self.repaired.differences);
+        let misread = values(faulty).filter(|(name, offsets)| {
+            !right.contains(&(*name, start(shifts.apply(Extent::in_tree(faulty, offsets.clone())))))
+        });
+        ByteMarks { wrong, misread: in_order(misread.map(|(_, offsets)| offsets)), changed: Vec::new() }
+    }
+}
+
+/// The name and the offsets of each leaf that has been read as a field.
+fn values(tree: &Tree) -> impl Iterator<Item = (&str, Range<u32>)> {
+    let leaves = tree.nodes.iter().enumerate().filter(|(index, node)| {
+        !matches!(node.kind(), Kind::Diagnostic | Kind::Raw)
+            && node.start() < node.stop()
+            && tree.is_leaf(*index)
+    });
+    leaves.map(|(_, node)| (&*tree.field_of(node).name, node.start()..node.stop()))
+}
