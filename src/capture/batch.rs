@@ -85,6 +85,8 @@ struct Recorded {
 struct Details {
     first: PacketRef,
     sized: bool,
+    /// The input, if it is longer than the frame.
+    input: Option<Box<[u8]>>,
     size: u64,
     missing: u64,
     not_kept: u64,
@@ -102,6 +104,7 @@ impl Details {
         Details {
             first: message.first,
             sized: message.frame.sized,
+            input: (message.input.len() > message.frame.bytes.len()).then(|| message.input.into()),
             size: message.size,
             missing: message.missing,
             not_kept: message.not_kept,
@@ -142,6 +145,7 @@ impl Details {
         Details {
             first: last,
             sized: true,
+            input: None,
             size: frame as u64,
             missing: 0,
             not_kept: 0,
@@ -449,6 +453,7 @@ impl Replay {
             first: details.first,
             last: message.last,
             frame,
+            input: details.input.as_deref().unwrap_or(frame.bytes),
             size: details.size,
             missing: details.missing,
             not_kept: details.not_kept,

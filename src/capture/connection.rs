@@ -61,6 +61,8 @@ impl Side {
 pub struct FrameExtent {
     /// The size on the wire, in bytes.
     pub size: u64,
+    /// Whether it begins with a size field, as it should.
+    pub has_size: bool,
     /// The number of bytes that were not captured.
     pub missing: u64,
     /// The number of bytes that were captured but not kept.

@@ -74,6 +74,9 @@ pub struct Message<'m> {
     /// The bytes up to the first gap.
     #[doc(hidden)]
     pub frame: Frame<'m>,
+    /// The frame, and the bytes after it that a size field which is too small leaves out.
+    #[doc(hidden)]
+    pub input: &'m [u8],
     /// The size on the wire including the size field, in bytes.
     pub size: u64,
     /// The number of bytes that were not captured.
@@ -130,6 +133,7 @@ impl Message<'_> {
     pub fn suspect(&self) -> Option<Suspect<'_>> {
         let is_guess = matches!(self.identity, Identity::Unmatched(_));
         self.shows_own_faults().then(|| Suspect {
+            input: self.input,
             is_guess,
             asked: self.asked(),
             ..Suspect::certain(self.frame, self.heading, self.tree)

@@ -231,7 +231,7 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
     /// Shows a message as its sender meant it.
     fn present_repaired(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
         let Examined { hint, diagnosis, repaired, remark, is_withheld } = match message.suspect() {
-            Some(suspect) => self.dissector.examine(&suspect, false),
+            Some(suspect) => self.dissector.examine(&suspect, !message.frame.sized),
             None => self.dissector.without_repair(None, &"a part of the message is missing"),
         };
         if let Some(repaired) = &repaired {

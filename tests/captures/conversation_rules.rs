@@ -249,6 +249,48 @@ fn a_size_that_is_too_large_is_a_mistake_if_nothing_is_missing() {
 }
 
 #[test]
+fn a_size_that_is_too_small_zero_or_missing_is_named_and_loses_no_message() {
+    fn resized(frame: &[u8], size: i32) -> Vec<u8> {
+        [&size.to_be_bytes(), &frame[4..]].concat()
+    }
+    let mistakes = [
+        ((|frame| resized(frame, frame.len() as i32 - 5)) as fn(&[u8]) -> Vec<u8>, "expected"),
+        (|frame| resized(frame, frame.len() as i32 - 16), "expected"),
+        (|frame| resized(frame, frame.len() as i32 + 5), "expected"),
+        (|frame| resized(frame, 0), "size field is 0, expected"),
+        (|frame| resized(frame, -1), "size field is -1, expected"),
+        (|frame| frame[4..].to_vec(), "size field is missing"),
+    ];
+    for (mistake, text) in mistakes {
+        // Many senders write the size field by itself.
+        for first in [0, 4] {
+            let [asked, answer] = produce(1, 1, &[0], &[0]);
+            let wrong = mistake(&answer);
+            let begun = Wire::open().client(&asked).pieces(Broker, &wrong[..first], 4);
+            let wire = begun.broker(&wrong[first..]).exchange(heartbeat(2));
+            check(&wire, &[("wrong-size", Broker, text)]);
+            assert_eq!(Vec::from_iter(wire.read().requests.into_iter().flatten()).len(), 2);
+        }
+        let wire = Wire::open().client(&mistake(&produce(1, 1, &[0], &[0])[0])).exchange(heartbeat(2));
+        check(&wire, &[("wrong-size", Client, text)]);
+        assert_eq!(wire.read().requests, [None, None, Some(2)]);
+    }
+}
+
+#[test]
+fn a_right_size_is_believed_wherever_packets_end() {
+    let [[first, answer], [second, next]] = [1, 2].map(|id| produce(id, 1, &[0], &[0]));
+    // A size can equal an awaited correlation id.
+    let [third, last] = heartbeat(answer.len() as i32 - 4);
+    let asked = Wire::open().client(&first).client(&second).client(&third);
+    let answers = [answer, next, last].concat();
+    for length in 1..answers.len() {
+        let found = asked.clone().pieces(Broker, &answers, length).read();
+        assert_eq!((found.text(), &found.requests[3..]), (String::new(), &[Some(1), Some(2), Some(3)][..]));
+    }
+}
+
+#[test]
 fn frames_that_never_end_are_no_evidence_of_kafka() {
     let mut random = fastrand::Rng::with_seed(common::seed());
     for _ in 0..40 {

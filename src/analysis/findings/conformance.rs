@@ -140,8 +140,8 @@ static CONVERSATION: LazyLock<Vec<Kind>> = LazyLock::new(|| {
             }
             ConversationRule::WrongSize => (
                 "Wrong size field",
-                "A size field is little-endian, or larger than a message of which nothing is missing. Or a response among \
-                 frames lacks the size field that its request has.",
+                "A size field is missing, little-endian, smaller than its message, or larger than a message of which \
+                 nothing is missing. Among frames, a missing one counts only for a response whose request has one.",
             ),
         };
         let explains: &[(Link, &[&str])] = match rule {
@@ -480,7 +480,11 @@ impl<'c> Conformance<'c> {
                 is_in_batch: false,
             };
             let asked = message.asked().cloned();
-            let frame = Identified { asked, ..Identified::certain(message.frame, message.heading.clone()) };
+            let frame = Identified {
+                asked,
+                following: message.input,
+                ..Identified::certain(message.frame, message.heading.clone())
+            };
             self.sections(place, message.tree, &frame, has_bad_records);
         }
     }

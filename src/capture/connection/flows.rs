@@ -89,6 +89,12 @@ impl FlowState {
         self.framer.as_ref().is_some_and(|framer| framer.is_searching())
     }
 
+    /// Whether its current frame lasts until the other side sends.
+    #[inline]
+    pub fn is_open_ended(&self) -> bool {
+        self.framer.as_ref().is_some_and(|framer| framer.is_open_ended())
+    }
+
     /// Whether it has buffered bytes during such a search.
     pub fn is_holding(&self) -> bool {
         self.framer.as_ref().is_some_and(|framer| framer.is_holding())

@@ -19,16 +19,26 @@ const MAX_NEWER_VERSIONS: i16 = 4;
 /// Assesses the beginning of a request, starting with the size field. `known` is the client id of an earlier
 /// request of the connection, if there was one: clients do not change it.
 pub fn request(catalogue: &Catalogue, known: Option<&[u8]>, beginning: &[u8]) -> Plausibility {
-    judge_request(catalogue, known, beginning).unwrap_or(Plausibility::Undecided)
+    let Ok((content, size)) = primitive::uint32(beginning) else { return Plausibility::Undecided };
+    judge_request(catalogue, known, size, content).unwrap_or(Plausibility::Undecided)
+}
+
+/// Like [`request`], for bytes that begin with the header.
+pub fn request_header(catalogue: &Catalogue, known: Option<&[u8]>, content: &[u8]) -> Plausibility {
+    judge_request(catalogue, known, i32::MAX as u32, content).unwrap_or(Plausibility::Undecided)
 }
 
 /// Returns `None` if more bytes are needed.
-fn judge_request(catalogue: &Catalogue, known: Option<&[u8]>, beginning: &[u8]) -> Option<Plausibility> {
-    let (rest, size) = primitive::uint32(beginning).ok()?;
+fn judge_request(
+    catalogue: &Catalogue,
+    known: Option<&[u8]>,
+    size: u32,
+    content: &[u8],
+) -> Option<Plausibility> {
     if !(MIN_REQUEST_SIZE..=i32::MAX as u32).contains(&size) {
         return Some(Plausibility::No);
     }
-    let (rest, key) = primitive::int16(rest).ok()?;
+    let (rest, key) = primitive::int16(content).ok()?;
     let api = catalogue.api(key);
     if api.is_none() && !(0..=MAX_API_KEY).contains(&key) {
         return Some(Plausibility::No);

@@ -1,5 +1,8 @@
 //! Splitting one direction of a connection into frames.
 
+mod wrong_size;
+
+use self::wrong_size::{HEAD, OpenEnd};
 use super::frame_buffer::FrameBuffer;
 use super::receiver::{
     CapturedFrame, Completeness, Expected, Foreign, FrameReceiver, Plausibility, SkipReason, Skipped,
@@ -58,6 +61,7 @@ enum State {
 enum Begin {
     Wait,
     Frame(u64),
+    Open(OpenEnd),
     Invalid,
 }
 
@@ -73,6 +77,8 @@ pub struct Framer {
     position: u64,
     /// The length of the current frame with its size field, once it is known.
     whole: Option<u64>,
+    /// Set if the current frame has no usable size field. `whole` is then only a limit.
+    open_end: Option<OpenEnd>,
     /// The number of frames left to verify before size fields are trusted.
     unverified: u8,
     /// Whether the stream was joined midway, so that it can begin within a frame.
@@ -96,6 +102,7 @@ impl Framer {
             position: 0,
             buffer: FrameBuffer::default(),
             whole: None,
+            open_end: None,
             unverified: 0,
             is_midway: beginning == Beginning::Midway,
             has_frames: false,
@@ -212,6 +219,7 @@ impl Framer {
 
     /// Processes the next bytes of the stream.
     pub fn data<R: FrameReceiver>(&mut self, mut bytes: &[u8], packet: PacketRef, receiver: &mut R) {
+        self.end_before(bytes, receiver);
         while !bytes.is_empty() {
             match &mut self.state {
                 State::Framing => bytes = self.framing(bytes, packet, receiver),
@@ -250,6 +258,7 @@ impl Framer {
         if length == 0 {
             return;
         }
+        self.end_turn(receiver);
         if matches!(self.state, State::Searching(_)) {
             self.search(true, receiver);
         }
@@ -269,6 +278,7 @@ impl Framer {
 
     /// Processes the end of the stream.
     pub fn end<R: FrameReceiver>(&mut self, receiver: &mut R) {
+        self.end_turn(receiver);
         if matches!(self.state, State::Searching(_)) {
             self.search(true, receiver);
         }
@@ -281,13 +291,12 @@ impl Framer {
             },
             State::Foreign => self.report_foreign(receiver),
             State::Framing if !self.buffer.is_empty() => {
-                let is_size = |size: u32| size as usize <= self.limits.gathered;
+                let is_size = |size: u32| self.is_size(size);
                 if self.whole.is_none() && !size_field(&self.buffer.bytes).is_none_or(is_size) {
                     self.report_partial_header(receiver);
-                } else if self.holds_whole_message(receiver) {
+                } else if self.is_complete(receiver) {
                     // The size field is too large, and the other side has waited for the rest in vain.
-                    self.whole = Some(self.buffer.at);
-                    self.emit(Completeness::Whole, receiver);
+                    self.end_here(receiver);
                 } else {
                     self.emit(Completeness::Truncated, receiver);
                 }
@@ -309,25 +318,37 @@ impl Framer {
         self.buffer.push(mine, packet, self.kept(whole));
         self.position += mine.len() as u64;
         if self.buffer.at == whole {
+            if self.has_all_bytes()
+                && let surplus @ 1.. = self.surplus(&self.buffer.bytes, rest, bytes.len(), receiver)
+            {
+                self.buffer.push(&rest[..surplus], packet, u64::MAX);
+                self.position += surplus as u64;
+                self.end_here(receiver);
+                return &rest[surplus..];
+            }
             let holed = self.buffer.has_gap();
             self.emit(if holed { Completeness::WithGaps } else { Completeness::Whole }, receiver);
         } else if self.ends_early(whole, receiver) {
-            self.whole = Some(self.buffer.at);
-            self.emit(Completeness::Whole, receiver);
+            self.end_here(receiver);
         }
         rest
     }
 
-    /// Whether the message is already complete, since its size field counts itself or is little-endian.
+    /// Whether the message is already complete, since its size field counts itself, is little-endian or unusable.
     fn ends_early<R: FrameReceiver>(&self, whole: u64, receiver: &R) -> bool {
         let (size, at) = ((whole - 4) as u32, self.buffer.at);
-        (at == u64::from(size) || at == 4 + u64::from(size.swap_bytes()))
+        (self.is_open_ended() || at == u64::from(size) || at == 4 + u64::from(size.swap_bytes()))
             && self.holds_whole_message(receiver)
     }
 
     /// Whether the frame so far lacks no byte and is exactly one message, whatever its size field says.
     fn holds_whole_message<R: FrameReceiver>(&self, receiver: &R) -> bool {
-        self.buffer.bytes.len() as u64 == self.buffer.at && receiver.is_whole_message(&self.buffer.bytes)
+        self.has_all_bytes() && receiver.is_whole_message(self.buffered())
+    }
+
+    /// Whether a size field whose header cannot be assessed is believed.
+    fn is_size(&self, size: u32) -> bool {
+        size >= Expected::Messages.min_size() && size as usize <= self.limits.gathered
     }
 
     fn beginning<'b, R: FrameReceiver>(
@@ -340,7 +361,8 @@ impl Framer {
         let mut rest = bytes;
         if !in_place {
             // Only as much as is needed, since the next frame can follow.
-            let want = size_field(&self.buffer.bytes).map_or(4, |size| 4 + u64::from(size));
+            let want =
+                size_field(&self.buffer.bytes).map_or(4, |size| (4 + u64::from(size)).max(HEAD as u64));
             let little = size_field(&self.buffer.bytes).and_then(little_endian_length);
             let want = little.filter(|little| *little > self.buffer.at).unwrap_or(want);
             let more = (bytes.len() as u64).min(want - self.buffer.at) as usize;
@@ -348,16 +370,20 @@ impl Framer {
             self.position += more as u64;
             rest = &bytes[more..];
         }
-        let begin = self.begin(if in_place { bytes } else { &self.buffer.bytes }, receiver);
-        match begin {
+        let first = if in_place { bytes } else { &self.buffer.bytes };
+        match self.reconsider(self.begin(first, receiver), first, receiver) {
             Begin::Frame(whole) => {
                 self.unverified = self.unverified.saturating_sub(1);
                 if in_place && bytes.len() as u64 >= whole && whole <= self.kept(whole) {
-                    let (mine, rest) = bytes.split_at(whole as usize);
+                    let (stated, rest) = bytes.split_at(whole as usize);
+                    let (mine, rest) =
+                        bytes.split_at(stated.len() + self.surplus(stated, rest, bytes.len(), receiver));
+                    let whole = mine.len() as u64;
                     self.has_frames = true;
                     receiver.frame(&CapturedFrame {
                         offset: self.position,
                         size: Some((whole - 4) as u32),
+                        has_size: true,
                         known: mine,
                         pieces: &[],
                         not_kept: 0,
@@ -370,6 +396,11 @@ impl Framer {
                 }
                 self.whole = Some(whole);
                 // Also called without bytes, if the frame is already complete.
+                self.framing(rest, packet, receiver)
+            }
+            Begin::Open(open_end) => {
+                self.open_end = Some(open_end);
+                self.whole = Some(self.buffer.at + self.limits.gathered as u64);
                 self.framing(rest, packet, receiver)
             }
             Begin::Wait if in_place => {
@@ -442,7 +473,7 @@ impl Framer {
 
     fn gap_in_frame<R: FrameReceiver>(&mut self, length: u64, receiver: &mut R) {
         // The header can no longer be assessed, so the size field is trusted.
-        let size = size_field(&self.buffer.bytes).filter(|size| *size as usize <= self.limits.gathered);
+        let size = size_field(&self.buffer.bytes).filter(|size| self.is_size(*size));
         let whole = self.whole.or(size.map(|size| 4 + u64::from(size)));
         let Some(whole) = whole else {
             if !self.buffer.is_empty() {
@@ -553,6 +584,7 @@ impl Framer {
             receiver.frame(&CapturedFrame {
                 offset: self.position - self.buffer.at,
                 size: self.whole.map(|whole| (whole - 4) as u32).or_else(|| size_field(&self.buffer.bytes)),
+                has_size: self.buffered().sized,
                 known: &self.buffer.bytes,
                 pieces: &self.buffer.pieces,
                 not_kept: self.buffer.not_kept,
@@ -563,6 +595,7 @@ impl Framer {
         }
         self.buffer.clear(self.limits.reused);
         self.whole = None;
+        self.open_end = None;
     }
 
     fn kept(&self, whole: u64) -> u64 {

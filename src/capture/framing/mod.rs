@@ -6,8 +6,8 @@
 //!   field or beyond the end of a frame, the next frame is searched for by content, and the number of skipped
 //!   bytes is reported.
 //! - The receiver assesses whether bytes are a message. `boundary` does so with the catalogue.
-//! - The frames do not depend on how the stream is divided. The only exception is a search, where more bytes
-//!   at once can rule out a position.
+//! - The frames do not depend on how the stream is divided. The exceptions are a search, where more bytes
+//!   at once can rule out a position, and a wrong size field, for which the end of a packet is evidence.
 
 pub(crate) mod boundary;
 mod frame_buffer;

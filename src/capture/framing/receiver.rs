@@ -21,8 +21,10 @@ pub enum Completeness {
 pub struct CapturedFrame<'f> {
     /// The offset of the size field in the stream.
     pub offset: u64,
-    /// The value of the size field, if it is complete. For one that counts itself or is little-endian, the right value.
+    /// The value of the size field, if it is complete. For a wrong or missing one, the length of the frame less four.
     pub size: Option<u32>,
+    /// Whether the frame begins with a size field, as it should.
+    pub has_size: bool,
     /// The captured bytes, without gaps between them.
     pub(super) known: &'f [u8],
     /// The position of the captured bytes in the frame. Empty if there are no gaps.
@@ -45,7 +47,7 @@ impl<'f> CapturedFrame<'f> {
 
     /// The same bytes, ready for decoding.
     pub fn frame(&self) -> Frame<'f> {
-        Frame { bytes: self.bytes(), sized: true }
+        Frame { bytes: self.bytes(), sized: self.has_size }
     }
 
     /// All captured bytes, as offsets in the frame and slices.
@@ -167,9 +169,28 @@ pub trait FrameReceiver {
     }
 
     /// Whether the bytes after the size field are exactly one well-formed message, whatever the size field says.
-    fn is_whole_message(&self, frame: &[u8]) -> bool {
+    fn is_whole_message(&self, frame: Frame<'_>) -> bool {
         _ = frame;
         false
+    }
+
+    /// Whether a complete frame has a known layout, and cannot be decoded to the end of that.
+    fn is_broken(&self, frame: Frame<'_>) -> bool {
+        _ = frame;
+        false
+    }
+
+    /// Whether a frame that is shorter than its size says is more likely one with mistakes than one that is cut off.
+    fn has_mistake(&self, frame: Frame<'_>) -> bool {
+        _ = frame;
+        false
+    }
+
+    /// Assesses bytes that begin with a header instead of a size field. They are [`Plausibility::Likely`] if they
+    /// show without a size that they are a message.
+    fn judge_header(&self, content: &[u8]) -> Plausibility {
+        _ = content;
+        Plausibility::No
     }
 
     /// Assesses the beginning of a possible frame as if its size field were little-endian.

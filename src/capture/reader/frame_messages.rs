@@ -110,6 +110,7 @@ impl FrameMessages {
             first: packet,
             last: packet,
             frame: *frame,
+            input: frame.bytes,
             size: frame.bytes.len() as u64,
             missing: 0,
             not_kept: 0,

@@ -145,7 +145,14 @@ impl Recognition {
         self.held.is_empty()
             && (is_first || asks_broker())
             && (boundary::request(decoder.catalogue(), None, bytes) == Plausibility::Certain
-                || is_little_endian_request(decoder.catalogue(), bytes))
+                || is_little_endian_request(decoder.catalogue(), bytes)
+                || self.has_only_wrong_size(flow, bytes, decoder.catalogue()))
+    }
+
+    /// Whether data for a likely broker has the header of a request, after any size field or without one.
+    fn has_only_wrong_size(&self, flow: Flow, bytes: &[u8], catalogue: &Catalogue) -> bool {
+        let is_header = |content| boundary::request_header(catalogue, None, content) == Plausibility::Certain;
+        self.prior[flow.index()] > 0 && (is_header(bytes) || bytes.get(4..).is_some_and(is_header))
     }
 
     /// Whether data does not need buffering, since it consists of frames from a known broker.

@@ -25,6 +25,8 @@ pub(super) struct DecodedFrame<'f> {
     pub number: u64,
     /// The bytes up to the first gap.
     pub frame: Frame<'f>,
+    /// See [`Message::input`](crate::capture::Message::input).
+    pub input: &'f [u8],
     pub extent: &'f FrameExtent,
     pub flow: Flow,
     /// The sender.
@@ -65,13 +67,13 @@ impl<'c> MessageDecoder<'c> {
         flow: Flow,
     ) -> DecodedFrame<'f> {
         self.count += 1;
-        let frame = Frame { bytes, sized: true };
+        let frame = if extent.has_size { Frame::split(bytes).0 } else { Frame::unsized_bytes(bytes) };
         let side = conn.side(flow);
         let (heading, identity) = match side {
             Side::Client => conn.exchange.request(&mut self.decoder, frame, &mut self.tree),
             Side::Broker => conn.exchange.response(&mut self.decoder, frame, &mut self.tree),
         };
-        DecodedFrame { number: self.count, frame, extent, flow, side, heading, identity }
+        DecodedFrame { number: self.count, frame, input: bytes, extent, flow, side, heading, identity }
     }
 
     /// Collects the topic names, the summary and the partitions of the message.

@@ -9,12 +9,18 @@ use crate::capture::framing::{
 };
 use crate::capture::note::CaptureNote;
 use crate::capture::recognition::is_little_endian_request;
+use crate::capture::rules::partitions::asked_values;
 use crate::capture::tcp::{ConnectionId, Flow};
-use crate::capture::{GapKind, Stretch};
+use crate::capture::{GapKind, PendingRequest, RequestInfo, Stretch};
 use crate::input::conversation::response_id;
+use crate::inspect::matching::repair::Repairer;
 use crate::protocol::codec::frame::{self, request_header};
-use crate::protocol::decode::Frame;
+use crate::protocol::decode::{Frame, Heading};
 use crate::protocol::schema::Rules;
+
+/// The maximum number of incomplete frames of a capture in which a mistake is searched, and their maximum length.
+const MAX_SEARCHES: usize = 20;
+const MAX_SEARCHED_LEN: usize = 16 << 10;
 
 /// Receives the frames of a direction.
 pub(super) struct FrameHandler<'f, 'c> {
@@ -60,24 +66,55 @@ impl FrameReceiver for FrameHandler<'_, '_> {
         if !self.conn.judging.spend(frame.bytes.len()) {
             return None;
         }
-        let Judge { decoder, tree } = &mut *self.state.judge.borrow_mut();
+        let Judge { decoder, tree, .. } = &mut *self.state.judge.borrow_mut();
         request.response(decoder, frame, tree);
         Some(tree.is_sound())
     }
 
-    fn is_whole_message(&self, frame: &[u8]) -> bool {
-        let frame = Frame::unsized_bytes(Frame { bytes: frame, sized: true }.content());
-        let Judge { decoder, tree } = &mut *self.state.judge.borrow_mut();
-        let request = response_id(frame).and_then(|id| self.conn.exchange.pending_request(id));
-        let heading = match (self.conn.side(self.flow), request) {
-            (Side::Client, _) => decoder.request(frame, tree),
-            (Side::Broker, Some(request)) => request.response(decoder, frame, tree),
-            (Side::Broker, None) => return false,
-        };
+    fn is_whole_message(&self, frame: Frame<'_>) -> bool {
+        let judge = &mut *self.state.judge.borrow_mut();
+        let Some(heading) = self.decode(Frame::unsized_bytes(frame.content()), judge) else { return false };
         let is_unpadded = |(key, version)| Rules::get().padding(heading.direction, key, version).is_none();
-        heading.header_version.is_some()
-            && tree.is_sound()
-            && heading.api_key.zip(heading.api_version).is_some_and(is_unpadded)
+        judge.tree.is_sound() && heading.api_key.zip(heading.api_version).is_some_and(is_unpadded)
+    }
+
+    fn is_broken(&self, frame: Frame<'_>) -> bool {
+        let judge = &mut *self.state.judge.borrow_mut();
+        self.decode(frame, judge).is_some() && judge.tree.only_trailing(&[]).is_none()
+    }
+
+    fn has_mistake(&self, frame: Frame<'_>) -> bool {
+        let judge = &mut *self.state.judge.borrow_mut();
+        if judge.searches >= MAX_SEARCHES || frame.bytes.len() > MAX_SEARCHED_LEN {
+            return false;
+        }
+        let Some(Heading { direction, api_key: Some(key), api_version: Some(version), .. }) =
+            self.decode(frame, judge)
+        else {
+            return false;
+        };
+        judge.searches += 1;
+        let asked = self
+            .request_of(frame)
+            .map(|request| asked_values(request.correlation_id, &request.info.partitions));
+        let mut repairer = Repairer::new(self.state.catalogue);
+        repairer.asked = asked.as_ref();
+        !repairer.frame(frame.bytes, frame, (direction, key, version)).explanations.is_empty()
+    }
+
+    fn judge_header(&self, content: &[u8]) -> Plausibility {
+        if self.conn.side(self.flow) == Side::Client {
+            let known = self.conn.client_id.as_deref().map(str::as_bytes);
+            return boundary::request_header(self.state.catalogue, known, content).min(Plausibility::Likely);
+        }
+        if self.conn.may_be_mispaired() || self.conn.client_id.is_none() {
+            return Plausibility::Possible;
+        }
+        match response_id(Frame::unsized_bytes(content)) {
+            Some(id) if self.conn.exchange.expects(id) => Plausibility::Likely,
+            None if self.conn.exchange.waiting() > 0 => Plausibility::Undecided,
+            _ => Plausibility::No,
+        }
     }
 
     fn judge_little_endian(&self, beginning: &[u8]) -> Plausibility {
@@ -146,6 +183,26 @@ impl FrameReceiver for FrameHandler<'_, '_> {
 }
 
 impl FrameHandler<'_, '_> {
+    /// Decodes a frame into the tree of `judge`. Returns `None` if its layout is unknown, or too much has been judged.
+    fn decode(&self, frame: Frame<'_>, judge: &mut Judge<'_>) -> Option<Heading> {
+        if !self.conn.judging.spend(frame.bytes.len()) {
+            return None;
+        }
+        let heading = match self.conn.side(self.flow) {
+            Side::Client => judge.decoder.request(frame, &mut judge.tree),
+            Side::Broker => self.request_of(frame)?.response(&mut judge.decoder, frame, &mut judge.tree),
+        };
+        heading.header_version.is_some().then_some(heading)
+    }
+
+    /// The request that a frame answers, if it is one of the broker.
+    fn request_of(&self, frame: Frame<'_>) -> Option<&PendingRequest<RequestInfo>> {
+        match self.conn.side(self.flow) {
+            Side::Client => None,
+            Side::Broker => self.conn.exchange.pending_request(response_id(frame)?),
+        }
+    }
+
     /// Says what preceded the first frame of the connection.
     fn report_beginning(&mut self, first: &CapturedFrame<'_>) {
         if let Some(note) = self.conn.preamble_note() {
@@ -231,6 +288,7 @@ fn extent_of(captured: &CapturedFrame<'_>) -> FrameExtent {
     let size = captured.length().unwrap_or(contiguous as u64);
     FrameExtent {
         size,
+        has_size: captured.has_size,
         missing: size.saturating_sub(captured.known() as u64 + captured.not_kept),
         not_kept: captured.not_kept,
         is_cut: captured.completeness == Completeness::Truncated && captured.known() == contiguous,

@@ -135,6 +135,7 @@ impl SessionState<'_> {
             first: extent.first,
             last: extent.last,
             frame: message.frame,
+            input: message.input,
             size: extent.size,
             missing: extent.missing,
             not_kept: extent.not_kept,

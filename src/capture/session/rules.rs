@@ -56,7 +56,9 @@ impl SessionState<'_> {
     /// Collects the violations of the current message.
     #[inline]
     pub(super) fn check_rules(&mut self, message: &DecodedFrame<'_>, conn: &mut SessionConnection) {
-        if !self.current.tree.is_sound() {
+        if !message.frame.sized {
+            self.lacks_size(message);
+        } else if !self.current.tree.is_sound() {
             self.check_malformed(message, conn);
         }
         match &message.identity {
@@ -159,31 +161,45 @@ impl SessionState<'_> {
     }
 
     #[cold]
+    fn lacks_size(&mut self, message: &DecodedFrame<'_>) {
+        let text = format!(
+            "in the {}'s message #{}, the size field is missing",
+            message.side.word(),
+            message.number
+        );
+        self.rules.violations.push((ConversationRule::WrongSize, text));
+    }
+
+    #[cold]
     fn check_malformed(&mut self, message: &DecodedFrame<'_>, conn: &mut SessionConnection) {
         let DecodedFrame { number, frame, extent, side, ref identity, .. } = *message;
         let should = extent.size.saturating_sub(4) as i32;
-        if let Some(says) = frame.size().filter(|says| *says != should) {
-            // The framer has found the real end of the message.
-            let text = format!("in the {}'s message #{number}, the {}", side.word(), size_hint(says, should));
-            self.rules.violations.push((ConversationRule::WrongSize, text));
-        } else if matches!(identity, Identity::Request)
+        let says = frame.size().unwrap_or(should);
+        // The rest of a request that begins inside this one looks like bytes that the size leaves out.
+        let has_surplus = message.input.len() > frame.bytes.len();
+        if matches!(identity, Identity::Request)
+            && (says == should || has_surplus)
             && !conn.may_be_mispaired()
             && let Some((at, inner)) = abandoned::next_request(self.catalogue, frame)
         {
             conn.doubts.is_garbled = true;
             if abandoned::is_whole_request(self.catalogue, &frame.bytes[..at]) {
-                let text =
-                    format!("in the client's message #{number}, the {}", size_hint(should, at as i32 - 4));
+                let hint = size_hint(says, at as i32 - 4);
+                let text = format!("in the client's message #{number}, the {hint}");
                 return self.rules.violations.push((ConversationRule::WrongSize, text));
             }
             let api = self.api(inner.api_key);
             let id = inner.correlation_id;
-            let size = extent.size;
+            let size = i64::from(says) + 4;
             let text = format!(
                 "the client stopped after {at} of the {size} bytes of request #{number}, and the next request \
                  ({api}, correlation id {id}) begins inside it"
             );
             self.rules.violations.push((ConversationRule::RequestAbandoned, text));
+        } else if says != should {
+            // The framer has found the real end of the message.
+            let text = format!("in the {}'s message #{number}, the {}", side.word(), size_hint(says, should));
+            self.rules.violations.push((ConversationRule::WrongSize, text));
         }
     }
 

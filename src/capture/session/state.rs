@@ -112,12 +112,14 @@ pub(super) struct MemoryUse {
 pub(super) struct Judge<'c> {
     pub decoder: Decoder<'c>,
     pub tree: Tree,
+    /// The number of frames in which a mistake was searched.
+    pub searches: usize,
 }
 
 impl<'c> SessionState<'c> {
     pub fn new(catalogue: &'c Catalogue, settings: Settings) -> SessionState<'c> {
         let budget = &settings.budget;
-        let mut judge = Judge { decoder: Decoder::for_judging(catalogue), tree: Tree::new() };
+        let mut judge = Judge { decoder: Decoder::for_judging(catalogue), tree: Tree::new(), searches: 0 };
         judge.decoder.limits = Limits { records: false, ..settings.limits };
         SessionState {
             catalogue,

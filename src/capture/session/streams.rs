@@ -210,6 +210,9 @@ impl StreamHandler<'_, '_> {
     pub(super) fn feed(&mut self, conn: &mut SessionConnection, flow: Flow, bytes: &[u8], packet: PacketRef) {
         conn.judging.receive(bytes.len());
         self.state.progress.framed_at = packet.time;
+        if conn.flows[flow.other()].is_open_ended() {
+            self.with_framer(conn, flow.other(), |framer, frames| framer.end_turn(frames));
+        }
         // After a gap, a segment that is a plausible message says more than the size fields before it.
         if conn.flows.any_has_gap()
             && conn.flows[flow].is_unsure()

@@ -41,8 +41,15 @@ impl SessionState<'_> {
         output: &mut dyn SessionSink,
     ) {
         let size = bytes.len() as u64;
-        let extent =
-            FrameExtent { size, missing: 0, not_kept: 0, is_cut: false, first: packet, last: packet };
+        let extent = FrameExtent {
+            size,
+            has_size: true,
+            missing: 0,
+            not_kept: 0,
+            is_cut: false,
+            first: packet,
+            last: packet,
+        };
         // Of the connection's memory, only that for pending requests changes.
         let before = conn.request_memory();
         self.frame(bytes, &extent, conn, position.flow, output);
@@ -60,7 +67,10 @@ impl SessionConnection {
         let side = self.side(flow);
         let is_next = self.is_undisturbed()
             && match side {
-                Side::Client => !self.exchange.expects_tokens() && !self.flows[flow.other()].is_searching(),
+                Side::Client => {
+                    let responses = &self.flows[flow.other()];
+                    !self.exchange.expects_tokens() && !responses.is_searching() && !responses.is_open_ended()
+                }
                 Side::Broker => {
                     !self.exchange.expects_token_responses() && !self.must_wait(Frame { bytes, sized: true })
                 }

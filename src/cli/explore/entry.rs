@@ -270,6 +270,7 @@ fn with_tree<T>(
         first: entry.packets[0],
         last: entry.packets[1],
         frame,
+        input: frame.bytes,
         size: entry.size,
         missing: entry.lost[0],
         not_kept: entry.lost[1],
