@@ -21,7 +21,7 @@ use kdissect::input::frame_stream::{FrameStream, Streamed};
 use kdissect::input::log::Transactions;
 use kdissect::inspect::matching::Part;
 use kdissect::inspect::matching::names::alternatives;
-use kdissect::inspect::matching::repair::Suspect;
+use kdissect::inspect::matching::repair::{Asked, Suspect};
 use kdissect::inspect::query::{Known, Query};
 use kdissect::protocol::decode::{Decoder, Frame, Heading};
 use kdissect::protocol::layout::Catalogue;
@@ -49,7 +49,7 @@ pub fn run(args: &Args) -> Result<Outcome, Error> {
         }
         false => settings::wanted(&args.input, catalogue)?,
     };
-    show(args, catalogue, inputs, Given { part, wanted, live: None })
+    show(args, catalogue, inputs, Given { part, wanted, ..Given::default() })
 }
 
 /// What is known about the inputs.
@@ -61,6 +61,8 @@ pub struct Given {
     pub wanted: Wanted,
     /// The filter for live traffic, which a signal ends. It replaces that of the options.
     pub live: Option<Filter>,
+    /// What the request has asked for, if the input is only its response.
+    pub asked: Option<Asked>,
 }
 
 /// Shows inputs that are open.
@@ -73,7 +75,7 @@ pub fn show(
     inputs: Vec<Source>,
     given: Given,
 ) -> Result<Outcome, Error> {
-    let Given { part, wanted, live } = given;
+    let Given { part, wanted, live, asked } = given;
     let filter = FrameFilter::new(args, &inputs, catalogue)?;
     let query = args.filter.query(catalogue)?;
     let has_logs = inputs.iter().any(|input| matches!(input, Source::Log(_)));
@@ -148,6 +150,7 @@ pub fn show(
         query,
         filter,
         live,
+        asked,
         printer: &printer,
         is_undivided,
         at: At::new(&args.output)?,
@@ -231,6 +234,8 @@ pub(super) struct Dissector<'a> {
     filter: Option<FrameFilter>,
     /// See [`Given::live`].
     pub(super) live: Option<Filter>,
+    /// See [`Given::asked`].
+    asked: Option<Asked>,
     pub(super) printer: &'a Printer<'a>,
     /// Whether the format shows only the first section of a message.
     pub(super) is_undivided: bool,
@@ -379,8 +384,9 @@ impl Dissector<'_> {
     }
 
     /// Shows the frame that was decoded last. `place` identifies it if it is not the only one.
-    fn frame(&mut self, name: &str, found: Identified<'_>, place: Option<String>) -> io::Result<Shown> {
+    fn frame(&mut self, name: &str, mut found: Identified<'_>, place: Option<String>) -> io::Result<Shown> {
         self.frames += 1;
+        found.asked = found.asked.or(self.asked.take());
         let mut tree = std::mem::take(&mut self.tree);
         let doubts = found.notes(self.catalogue);
         let is_match =

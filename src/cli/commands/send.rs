@@ -22,7 +22,7 @@ use kdissect::network::Address;
 use kdissect::network::client::properties::Properties;
 use kdissect::network::client::{self, Client, ConnectError, End, Mechanism, Reply, Target};
 use kdissect::protocol::codec::{frame, primitive};
-use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::decode::{Decoder, Frame, Heading};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::Api;
 use kdissect::protocol::tree::Tree;
@@ -325,7 +325,10 @@ fn exchange(
 ) -> Result<Outcome, Error> {
     let heading = Decoder::new(catalogue).request(Frame::split(request).0, &mut Tree::new());
     let timeout = if heading.answered { target.timeout } else { target.timeout.min(REFUSAL) };
-    let Reply { bytes, end } = client.exchange(request, timeout).map_err(Error)?;
+    let Reply { mut bytes, end } = client.exchange(request, timeout).map_err(Error)?;
+    if end == End::Frame && is_malformed(catalogue, &heading, &bytes) {
+        client.read_rest(&mut bytes).map_err(Error)?;
+    }
     drop(client);
     let because = |cause: Option<String>| cause.map(|cause| format!(": {cause}")).unwrap_or_default();
     let (broker, received) = (target.address, bytes.len());
@@ -373,5 +376,15 @@ fn exchange(
     main.input.no_size = !has_size;
     let response = Source::Frames(Input { name: "response".to_owned(), bytes: Ok(bytes) });
     let wanted = Wanted::Responses(heading.api_key.zip(heading.api_version));
-    Ok(dissect::show(&main, catalogue, vec![response], Given { wanted, ..Given::default() })?.max(outcome))
+    let given = Given { wanted, asked: client::asked(catalogue, request), ..Given::default() };
+    Ok(dissect::show(&main, catalogue, vec![response], given)?.max(outcome))
+}
+
+/// Whether a frame is a malformed response to a request.
+fn is_malformed(catalogue: &Catalogue, request: &Heading, bytes: &[u8]) -> bool {
+    let Some((key, version)) = request.api_key.zip(request.api_version) else { return false };
+    let (mut decoder, mut tree) = (Decoder::new(catalogue), Tree::new());
+    decoder.limits.records = false;
+    decoder.response(Frame { bytes, sized: true }, key, version, &mut tree);
+    !tree.is_sound()
 }

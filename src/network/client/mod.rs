@@ -16,6 +16,7 @@ pub use login::{Login, Mechanism};
 
 use super::link::Link;
 use super::{Address, Tls, tls};
+use crate::inspect::matching::repair::Asked;
 use crate::protocol::api_keys::API_VERSIONS;
 use crate::protocol::codec::{frame, primitive};
 use crate::protocol::decode::frame::bad_size;
@@ -30,8 +31,11 @@ use crate::support::escape;
 
 const NAME: &str = "kdissect";
 
-/// The time for the rest of a response without a size field, since nothing says where it ends.
+/// The time for the rest of a response whose size field is wrong or missing, since nothing says where it ends.
 const UNSIZED_WAIT: Duration = Duration::from_millis(300);
+
+/// The maximum length of a response whose enormous size is taken for a mistake.
+const MAX_MISSIZED: usize = 64 << 10;
 
 /// A broker, and how to connect to it.
 pub struct Target<'t> {
@@ -135,7 +139,7 @@ impl Client<'_> {
         if let Some(id) = correlation_id(request).map(i32::to_be_bytes).filter(|id| bytes == id) {
             let end = self.fill(&mut bytes, 8, deadline)?;
             if !id.starts_with(&bytes[4..]) {
-                self.fill(&mut bytes, self.target.max_response, deadline.min(Instant::now() + UNSIZED_WAIT))?;
+                self.read_rest(&mut bytes)?;
                 return Ok(Reply { bytes, end: End::Unsized });
             }
             if end != End::Frame {
@@ -150,11 +154,26 @@ impl Client<'_> {
             Some(Some(protocol)) => return Err(format!("{address} has answered with {protocol}")),
             Some(None) => End::Frame,
             None if length > self.target.max_response as u64 => {
-                return Err(format!("{address} announces a response of {length} bytes (raise --max-memory)"));
+                // A response that is so large would still be arriving.
+                let end = self.fill(&mut bytes, MAX_MISSIZED, Instant::now() + UNSIZED_WAIT)?;
+                if end == End::Frame || bytes.len() < 8 {
+                    return Err(format!(
+                        "{address} announces a response of {length} bytes (raise --max-memory)"
+                    ));
+                }
+                End::Frame
             }
             None => self.fill(&mut bytes, length as usize, deadline)?,
         };
         Ok(Reply { bytes, end })
+    }
+
+    /// Adds the bytes that arrive shortly, which a wrong size field may leave out.
+    ///
+    /// # Errors
+    /// If TLS fails.
+    pub fn read_rest(&self, bytes: &mut Vec<u8>) -> Result<(), String> {
+        self.fill(bytes, self.target.max_response, Instant::now() + UNSIZED_WAIT).map(|_| ())
     }
 
     /// Reads until there are `length` bytes, for which it returns [`End::Frame`].
@@ -244,6 +263,13 @@ impl Answer {
             None => Err(name.to_owned()),
         }
     }
+}
+
+/// What a request says about its response.
+pub fn asked(catalogue: &Catalogue, request: &[u8]) -> Option<Asked> {
+    let (frame, mut tree) = (Frame::split(request).0, Tree::new());
+    let heading = Decoder::new(catalogue).request(frame, &mut tree);
+    Some(Asked::of_request(heading.correlation_id?, frame, &tree))
 }
 
 fn correlation_id(request: &[u8]) -> Option<i32> {
