@@ -11,13 +11,14 @@ use crate::cli::parts::ExtentArgs;
 use crate::cli::report::ReportArgs;
 use crate::cli::rows::{RecordListArgs, RowSource};
 use crate::cli::source::{Product, definitions};
-use crate::cli::streams::{Output, written};
+use crate::cli::streams::{Output, say, written};
 use kdissect::capture::SessionSink;
 use kdissect::capture::{Filter, Message, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::render::capture::about::write_row;
 use kdissect::render::capture::clock::Clock;
 use kdissect::render::capture::list::{Column, List};
+use kdissect::render::message::repair::{Diagnosis, Hints};
 use kdissect::render::printer::{FORMATS, Form};
 use kdissect::support::escape;
 use kdissect::{Note, Sink};
@@ -100,10 +101,10 @@ impl ColumnArg {
 pub fn run(args: &ListArgs) -> Result<Outcome, Error> {
     let (catalogue, filter) = definitions(&args.capture)?;
     let source = RowSource::open_as(&args.capture, &args.extent, (catalogue, &filter))?;
-    show(source, &args.capture, (catalogue, &filter), &args.lines, &args.report)
+    show(source, &args.capture, (catalogue, &filter), &args.lines, &args.report, None)
 }
 
-/// Lists the messages or records of inputs that are open.
+/// Lists the messages or records of inputs that are open. With `hints`, a malformed message is followed by its cause.
 ///
 /// # Errors
 /// If the output cannot be written.
@@ -113,6 +114,7 @@ pub fn show(
     (catalogue, filter): (&Catalogue, &Filter),
     args: &LineArgs,
     report: &ReportArgs,
+    hints: Option<Hints>,
 ) -> Result<Outcome, Error> {
     let mut source = match source {
         RowSource::Captures(source) if !args.records.is_wanted() => source,
@@ -128,6 +130,7 @@ pub fn show(
     let list = List::new(catalogue, clock.clone(), report.theme(capture)).with_columns(&columns);
     let list = list.with_matches(filter.query.clone());
     let mut lines = Lines {
+        hints: hints.map(|hints| (catalogue, hints)),
         json: (args.format == Form::Json).then_some((catalogue, clock)),
         list: if source.has_packets() { list } else { list.without_packets() },
         out: match report.file() {
@@ -156,11 +159,27 @@ struct Lines<'l> {
     list: List<'l>,
     /// The names of APIs and the clock, if the lines are JSON.
     json: Option<(&'l Catalogue, Clock)>,
+    /// The search for mistakes, with its definitions, if they are shown.
+    hints: Option<(&'l Catalogue, Hints)>,
     /// The lines that have not been written.
     text: Vec<u8>,
 }
 
 impl Lines<'_> {
+    /// Adds the cause of a message's flaw, if it is wanted and known.
+    fn hint(&mut self, message: &Message<'_>) -> io::Result<()> {
+        let Some((catalogue, hints)) = &mut self.hints else { return Ok(()) };
+        let diagnosis = message.suspect().and_then(|suspect| hints.diagnose(catalogue, &suspect));
+        let Some(hint) = diagnosis.as_ref().and_then(Diagnosis::words) else { return Ok(()) };
+        if self.json.is_some() {
+            self.flush()?;
+            say(format!("message {}: hint: {hint}", message.number));
+        } else {
+            self.list.hint(&mut self.text, &hint);
+        }
+        Ok(())
+    }
+
     /// Writes the text if there is enough of it.
     fn write(&mut self) -> io::Result<()> {
         if self.text.len() < FLUSH_AT {
@@ -182,6 +201,7 @@ impl Sink for Lines<'_> {
             Some((catalogue, clock)) => write_row(&mut self.text, message, catalogue, clock)?,
             None => self.list.message(&mut self.text, message),
         }
+        self.hint(message)?;
         self.write()
     }
 

@@ -21,6 +21,7 @@ use kdissect::capture::Filter;
 use kdissect::network::proxy::{Proxy, Settings};
 use kdissect::network::{Address, TlsSettings};
 use kdissect::protocol::layout::Catalogue;
+use kdissect::render::message::repair::Hints;
 use kdissect::support::escape;
 
 const EXAMPLES: &str = "\
@@ -220,7 +221,9 @@ fn show(
 ) -> Result<Outcome, Error> {
     if args.tree.view.is_none() {
         let source = RowSource::Captures(Box::new(Source::of(capture, vec![traffic])?));
-        return list::show(source, capture, (catalogue, filter), &args.lines, &ReportArgs { output: None });
+        // Unlike a file, live traffic cannot be opened again for the cause.
+        let (report, hints) = (ReportArgs { output: None }, Some(Hints::default()));
+        return list::show(source, capture, (catalogue, filter), &args.lines, &report, hints);
     }
     let mut main = args.tree.of_main_command(&capture.color, &args.schemas, &args.values);
     (main.output.format, main.output.show_secrets) = (args.lines.format, args.lines.records.show_secrets);

@@ -261,6 +261,16 @@ impl List<'_> {
         out.push(b'\n');
     }
 
+    /// Writes the cause of the last message's flaw.
+    pub fn hint(&self, out: &mut Vec<u8>, hint: &str) {
+        self.theme.append(out, |out| {
+            out.extend(INDENT.bytes());
+            self.theme.paint(out, Role::Diagnostic, "hint:");
+            out.extend(format!(" {}", escape::line(hint)).bytes());
+        });
+        out.push(b'\n');
+    }
+
     /// Writes a note about the capture.
     pub fn note(&self, out: &mut Vec<u8>, note: &str) {
         self.theme.append(out, |out| self.theme.paint(out, Role::Note, &format!("note: {note}")));
