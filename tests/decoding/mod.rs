@@ -42,7 +42,7 @@ mod readings_in_commands;
 mod real_clients;
 mod realistic;
 mod records;
-mod repairs;
+pub mod repairs;
 mod repeated_shapes;
 mod reports;
 mod round_trip;

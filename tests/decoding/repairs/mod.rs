@@ -5,7 +5,7 @@ mod broker;
 mod bugs;
 mod damage;
 mod flag;
-mod groups;
+pub mod groups;
 mod inside;
 mod mistakes;
 mod sender;
