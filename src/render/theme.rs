@@ -48,18 +48,28 @@ pub enum Role {
     Added,
     /// The text that was searched for.
     Match,
+    /// Bytes with a mistake.
+    WrongBytes,
+    /// Bytes that a repair has changed.
+    ChangedBytes,
+    /// Bytes and fields that were read from the wrong place.
+    Misread,
 }
 
 impl Role {
     /// The number of roles.
-    pub const COUNT: usize = 31;
+    pub const COUNT: usize = 34;
 
     /// All roles, in the order of [`Role::index`].
     pub fn all() -> impl Iterator<Item = Role> {
         use Role::{Added, Branch, Diagnostic, Doc, Heading, Location, Match, Note, Removed, Value};
         let others = [Value, Branch, Location, Doc, Heading, Diagnostic, Note, Removed, Added, Match];
         let of_regions = [Role::Region, Role::Bytes, Role::AlternateBytes].map(|role| Region::ALL.map(role));
-        of_regions.into_iter().flatten().chain(others)
+        of_regions.into_iter().flatten().chain(others).chain([
+            Role::WrongBytes,
+            Role::ChangedBytes,
+            Role::Misread,
+        ])
     }
 
     /// Its place among all roles.
@@ -79,6 +89,9 @@ impl Role {
             Role::Removed => 28,
             Role::Added => 29,
             Role::Match => 30,
+            Role::WrongBytes => 31,
+            Role::ChangedBytes => 32,
+            Role::Misread => 33,
         }
     }
 }
@@ -209,6 +222,8 @@ impl Theme {
     pub(crate) fn paint_value(&self, out: &mut Text, view: View<'_>, index: usize, value: &str) {
         if self.paints_values {
             self.paint_spans(out, &value_spans(view, index, value, self.search()));
+        } else if let Some(emphasis) = view.marks.of_node(view.tree, index) {
+            self.paint(out, emphasis.of_value(), value);
         } else {
             out.extend_from_slice(value.as_bytes());
         }

@@ -10,6 +10,7 @@ mod exports;
 mod glossary;
 mod html;
 mod list;
+mod marks;
 mod pages;
 mod pictures;
 mod raw;

@@ -3,6 +3,8 @@
 use std::io::{self, Write};
 use std::ops::Range;
 
+use super::emphasis::Emphasis;
+use super::marks::ByteMarks;
 use super::region::color_runs;
 use crate::render::text::{count, hex, hex_byte};
 use crate::render::theme::{Role, Sink, Text, Theme};
@@ -14,6 +16,8 @@ const ROW: usize = 16;
 const MAX_BYTES: usize = 4096;
 /// The number of first and of last rows of a shortened layout.
 const END_ROWS: usize = 16;
+/// The number of wrong or changed places that a shortened layout has too.
+const MARKED_PLACES: usize = 8;
 
 /// Writes the byte layout of a message, with its heading.
 ///
@@ -54,18 +58,31 @@ pub(crate) fn draw_byte_layout(
     theme.end(&mut text, Role::Location);
     text.push(b'\n');
 
-    let runs = color_runs(view.tree, view.heading.direction, theme.shades_fields());
+    let runs = view.marks.recolor(color_runs(view.tree, view.heading.direction, theme.shades_fields()));
     let secrets = if view.show_secrets { Vec::new() } else { view.tree.secret_ranges(bytes) };
-    let mut painter = RowPainter { theme, runs: &runs, secrets: &secrets, origin, digits };
+    let mut painter = RowPainter { theme, marks: view.marks, runs: &runs, secrets: &secrets, origin, digits };
     let rows = bytes.len().div_ceil(ROW);
     let whole = options.all_rows || bytes.len() <= MAX_BYTES;
-    let shown = |row: usize| whole || row < END_ROWS || row + END_ROWS >= rows;
+    let places = view.marks.wrong.iter().chain(&view.marks.changed).take(MARKED_PLACES);
+    let marked_rows = Vec::from_iter(places.map(|range| range.start as usize / ROW));
+    let shown = |row: usize| {
+        whole
+            || row < END_ROWS
+            || row + END_ROWS >= rows
+            || marked_rows.iter().any(|marked| marked.abs_diff(row) <= 1)
+    };
+    // Text in a pipe is a dump that can be read back, so it has no carets.
+    let has_carets = !view.marks.is_empty() && !theme.is_colored() && theme.width().is_some();
     for (row, chunk) in bytes.chunks(ROW).enumerate() {
         if shown(row) {
-            painter.row(&mut text, row * ROW, chunk);
-        } else if row == END_ROWS {
+            painter.row(&mut text, row * ROW, chunk, row + 1 == rows);
+            if has_carets {
+                painter.carets(&mut text, row * ROW, chunk.len(), row + 1 == rows);
+            }
+        } else if shown(row - 1) {
+            let left_out = (row..rows).take_while(|row| !shown(*row)).count();
             text.extend_from_slice(b"... ");
-            count(&mut text, ((rows - 2 * END_ROWS) * ROW) as u64, "more byte");
+            count(&mut text, (left_out * ROW) as u64, "more byte");
             text.extend_from_slice(b" (--view bytes shows all)\n");
         }
         if text.len() > 1 << 16 {
@@ -78,6 +95,7 @@ pub(crate) fn draw_byte_layout(
 
 struct RowPainter<'p> {
     theme: &'p Theme,
+    marks: &'p ByteMarks,
     /// The runs of one color that have not ended before the next byte.
     runs: &'p [(u32, Role)],
     /// The offset of the first byte.
@@ -88,20 +106,18 @@ struct RowPainter<'p> {
 }
 
 impl RowPainter<'_> {
-    fn row(&mut self, text: &mut Text, offset: usize, chunk: &[u8]) {
+    fn row(&mut self, text: &mut Text, offset: usize, chunk: &[u8], is_last: bool) {
         self.theme.begin(text, Role::Location);
         hex(text, self.origin + offset as u64, self.digits);
         self.theme.end(text, Role::Location);
         text.push(b' ');
-        self.runs(text, offset, chunk, |text, byte| {
-            text.push(b' ');
-            match byte {
-                Some(byte) => hex_byte(text, byte),
-                None => text.extend_from_slice(b"**"),
-            }
+        self.runs(text, offset, chunk, Some(b' '), |text, byte| match byte {
+            Some(byte) => hex_byte(text, byte),
+            None => text.extend_from_slice(b"**"),
         });
-        text.extend(std::iter::repeat_n(b' ', 3 * (ROW - chunk.len()) + 2));
-        self.runs(text, offset, chunk, |text, byte| {
+        let has_gap = is_last && self.gap(text, offset + chunk.len());
+        text.extend(std::iter::repeat_n(b' ', 3 * (ROW - chunk.len()) + 2 - usize::from(has_gap)));
+        self.runs(text, offset, chunk, None, |text, byte| {
             text.push(match byte {
                 Some(byte @ b' '..=b'~') => byte,
                 Some(_) => b'.',
@@ -111,13 +127,44 @@ impl RowPainter<'_> {
         text.push(b'\n');
     }
 
+    /// Marks the gap before an offset if there is one, and if there are colors. Returns whether it has.
+    fn gap(&self, text: &mut Text, offset: usize) -> bool {
+        if !self.theme.is_colored() {
+            return false;
+        }
+        let Some(emphasis) = self.marks.before(offset as u32) else { return false };
+        self.theme.paint(text, emphasis.of_bytes(), "^");
+        true
+    }
+
+    /// Writes a line with signs under the wrong and the changed bytes of a row, if it has any.
+    fn carets(&self, text: &mut Text, offset: usize, len: usize, is_last: bool) {
+        let sign = |emphasis| match emphasis {
+            Some(Emphasis::Wrong) => b'^',
+            Some(Emphasis::Changed) => b'~',
+            Some(Emphasis::Misread) | None => b' ',
+        };
+        let mut line = vec![b' '; self.digits as usize + 1];
+        for at in offset as u32..(offset + len) as u32 {
+            line.extend([self.marks.before(at), self.marks.at(at), self.marks.at(at)].map(sign));
+        }
+        if is_last {
+            line.push(sign(self.marks.before((offset + len) as u32)));
+        }
+        if !line.trim_ascii().is_empty() {
+            text.extend_from_slice(line.trim_ascii_end());
+            text.push(b'\n');
+        }
+    }
+
     /// Writes each byte, or a placeholder for `None`, in the color of its region. Color codes are written
-    /// only where the color changes.
+    /// only where the color changes. Each byte follows the `separator`, or the mark of a gap.
     fn runs(
         &mut self,
         text: &mut Text,
         offset: usize,
         chunk: &[u8],
+        separator: Option<u8>,
         write: impl Fn(&mut Vec<u8>, Option<u8>),
     ) {
         // Rows are in ascending order, so ranges that ended before this one are not needed any more.
@@ -136,8 +183,14 @@ impl RowPainter<'_> {
             if at >= stop {
                 break;
             }
+            let has_gap = separator.is_some() && self.gap(text, at);
             self.theme.begin(text, *role);
             for place in at..stop {
+                if let Some(separator) = separator
+                    && (place > at || !has_gap)
+                {
+                    text.push(separator);
+                }
                 write(text, (!is_secret(place)).then(|| chunk[place - offset]));
             }
             self.theme.end(text, *role);

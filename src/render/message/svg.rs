@@ -20,6 +20,10 @@ use crate::support::budget::{self, Budget};
 /// Colors for light and for dark backgrounds, as on the HTML pages. They stand in each rule, as some programs that
 /// read SVG know no variables.
 const STYLE: &str = include_str!("svg.css");
+/// Wrong and changed bytes are white on a full color, on either background.
+const MARKS_STYLE: &str = ".mark.wrong { fill: #d70000; fill-opacity: 1 }\n\
+                           .mark.changed { fill: #007a33; fill-opacity: 1 }\n\
+                           .marked { fill: #ffffff; font-weight: bold }\n";
 /// The width of the text in columns.
 const COLUMNS: usize = 112;
 /// The maximum number of lines with the default budget. No browser shows a picture of millions of them.
@@ -69,7 +73,7 @@ pub fn write_picture(
         svg xmlns="http://www.w3.org/2000/svg" width=(width) height=(height)
             viewBox={ "0 0 " (width) " " (height) } xml:space="preserve" {
             "\n" title { (Escaped(&title)) } "\n"
-            style { "\n" (PreEscaped(STYLE)) } "\n"
+            style { "\n" (PreEscaped(STYLE)) @if !view.marks.is_empty() { (PreEscaped(MARKS_STYLE)) } } "\n"
             rect.ground width="100%" height="100%" {} "\n"
             text.title x=(MARGIN) y=(top) { (Escaped(&title)) } "\n"
             @for part in legend(legend_y, picture.seen).iter().chain(&picture.parts) { (part) "\n" }
@@ -104,7 +108,7 @@ impl Lines {
 fn legend(y: usize, seen: [bool; 7]) -> Vec<Markup> {
     let (mut parts, mut column) = (Vec::new(), 0);
     for region in Region::ALL.into_iter().filter(|region| seen[*region as usize]) {
-        parts.push(mark(region, column as f64, region.name().len() + 2, y));
+        parts.push(mark(class(region), column as f64, region.name().len() + 2, y));
         parts.push(html! { text x=(place((column + 1) as f64)) y=(y) { (region.name()) } });
         column += region.name().len() + 4;
     }
@@ -121,15 +125,17 @@ fn length(columns: usize) -> String {
     format!("{:.1}", columns as f64 * LETTER)
 }
 
-/// The color behind the text of a region.
-fn mark(region: Region, column: f64, columns: usize, y: usize) -> Markup {
-    html! { rect.mark.(class(region)) x=(place(column)) y=(y - 14) width=(length(columns)) height=(LINE) {} }
+/// The color behind text.
+fn mark(class: &str, column: f64, columns: usize, y: usize) -> Markup {
+    html! { rect.mark.(class) x=(place(column)) y=(y - 14) width=(length(columns)) height=(LINE) {} }
 }
 
 fn class_of(role: Role) -> &'static str {
     match role {
         Role::Region(region) | Role::Bytes(region) | Role::AlternateBytes(region) => class(region),
-        Role::Branch | Role::Location => "dim",
+        Role::Branch | Role::Location | Role::Misread => "dim",
+        Role::WrongBytes => "wrong",
+        Role::ChangedBytes => "changed",
         Role::Doc => "doc",
         Role::Heading | Role::Value | Role::Match => "head",
         Role::Diagnostic | Role::Removed => "error",
@@ -151,17 +157,21 @@ impl Picture {
     fn line(&mut self, text: &Text, row: Range<usize>) {
         let (mut spans, mut column) = (Vec::new(), 0);
         for (mut role, run) in text.runs(row) {
-            if let Some(Role::Bytes(region)) = role {
-                self.seen[region as usize] = true;
+            let mut is_marked = false;
+            if let Some(behind @ (Role::Bytes(_) | Role::WrongBytes | Role::ChangedBytes)) = role {
+                if let Role::Bytes(region) = behind {
+                    self.seen[region as usize] = true;
+                }
                 // Before each byte in hex is a space, half of which belongs to it.
                 let is_hex = run.starts_with(b" ") && run.len().is_multiple_of(3) && column < 3 * 16 + 5;
                 self.parts.push(mark(
-                    region,
+                    class_of(behind),
                     column as f64 + if is_hex { 0.5 } else { 0.0 },
                     run.len(),
                     self.y,
                 ));
                 role = None;
+                is_marked = !matches!(behind, Role::Bytes(_));
             }
             let (shown, indent) = (run.trim_ascii(), run.len() - run.trim_ascii_start().len());
             if !shown.is_empty() {
@@ -169,7 +179,7 @@ impl Picture {
                 let width = Some(columns(shown)).filter(|width| *width > 1);
                 spans.push(html! {
                     tspan x=(place((column + indent) as f64)) textLength=[width.map(length)]
-                        lengthAdjust=[width.map(|_| "spacingAndGlyphs")] class=[role.map(class_of)] {
+                        lengthAdjust=[width.map(|_| "spacingAndGlyphs")] class=[if is_marked { Some("marked") } else { role.map(class_of) }] {
                         (Escaped(&String::from_utf8_lossy(shown)))
                     }
                 });

@@ -15,7 +15,11 @@ use crate::render::theme::{Role, Span};
 pub fn value_spans(view: View<'_>, index: usize, text: &str, search: Option<&Search>) -> Vec<Span> {
     let node = &view.tree.nodes[index];
     let (value, encoding) = split_encoding(text);
-    let role = if node.is_framing() { None } else { Some(Role::Value) };
+    let role = match view.marks.of_node(view.tree, index) {
+        Some(emphasis) => Some(emphasis.of_value()),
+        None if node.is_framing() => None,
+        None => Some(Role::Value),
+    };
     let found = search.and_then(|search| search.in_node(view.tree, view.data(), index));
     // The name beside a topic id is not in the message, but a search finds it too.
     let search = if found.is_some() || node.kind() == Kind::Uuid { search } else { None };

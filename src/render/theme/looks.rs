@@ -18,6 +18,9 @@ pub struct Look(pub bool, pub Option<u8>, pub Option<u8>);
 const BLACK: u8 = 16;
 const WHITE: u8 = 231;
 const YELLOW: u8 = 220;
+/// Brighter than the color of any region.
+const RED: u8 = 160;
+const GREEN: u8 = 46;
 
 /// The colors for one background. Those of regions are in the order of the legend.
 struct Colors {
@@ -73,7 +76,7 @@ impl Look {
             Role::AlternateBytes(region) => {
                 Look(false, Some(colors.bytes), Some(colors.behind_alternate_bytes[region as usize]))
             }
-            Role::Branch | Role::Location | Role::Doc => text(colors.gray),
+            Role::Branch | Role::Location | Role::Doc | Role::Misread => text(colors.gray),
             Role::Diagnostic if is_known => Look(true, Some(colors.red), None),
             Role::Diagnostic => Look(true, Some(WHITE), Some(LIGHT.red)),
             Role::Note if is_known => Look(true, Some(colors.amber), None),
@@ -81,6 +84,8 @@ impl Look {
             Role::Removed => text(colors.red),
             Role::Added => text(colors.green),
             Role::Match => Look(true, Some(BLACK), Some(YELLOW)),
+            Role::WrongBytes => Look(true, Some(WHITE), Some(RED)),
+            Role::ChangedBytes => Look(true, Some(BLACK), Some(GREEN)),
         }
     }
 }

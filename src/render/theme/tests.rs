@@ -111,7 +111,14 @@ fn values_are_bold_docs_are_gray_and_only_bytes_errors_and_matches_have_a_backgr
             let Look(_, _, behind) = Look::of(role, background);
             assert_eq!(
                 behind.is_some(),
-                matches!(role, Role::Bytes(_) | Role::AlternateBytes(_) | Role::Match),
+                matches!(
+                    role,
+                    Role::Bytes(_)
+                        | Role::AlternateBytes(_)
+                        | Role::WrongBytes
+                        | Role::ChangedBytes
+                        | Role::Match
+                ),
                 "{role:?}"
             );
         }
@@ -135,6 +142,22 @@ fn neighboring_regions_are_told_apart() {
                 for b in &Region::ALL[..index] {
                     assert!(distance(shown(a), shown(*b)) >= 20.0, "{:?} and {b:?}", role(a));
                 }
+            }
+        }
+    }
+}
+
+#[test]
+fn marked_bytes_are_not_taken_for_a_region() {
+    for background in BACKGROUNDS {
+        let behind = |role| color(Look::of(role, background).2.unwrap());
+        for marked in [Role::WrongBytes, Role::ChangedBytes] {
+            for role in [Role::Bytes, Role::AlternateBytes].into_iter().flat_map(|role| Region::ALL.map(role))
+            {
+                assert!(
+                    distance(behind(marked), behind(role)) >= 30.0,
+                    "{marked:?} and {role:?} on {background:?}"
+                );
             }
         }
     }

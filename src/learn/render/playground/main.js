@@ -103,7 +103,7 @@ const draw = (keep) => {
     if (line !== undefined) made.selectLine(line);
   } else {
     const error = made.message.lines.findIndex((/** @type {unknown} */ _, /** @type {number} */ line) => made.message.kind(line) === ERROR);
-    if (error >= 0) made.tree.reveal(error);
+    if (!made.selectMark() && error >= 0) made.tree.reveal(error);
   }
   editor.attach(made);
   showStatus(view, notes);

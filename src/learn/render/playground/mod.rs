@@ -112,14 +112,15 @@ fn view(
 ) -> Result<Json, String> {
     let (tree, frame) = (&decoded.tree, decoded.frame());
     let view = View::new(tree, frame, &decoded.heading, catalogue()).with_secrets(secrets);
-    let (mut data, mut words, mut explanations) = (Vec::new(), Words::default(), Vec::new());
-    write_data(&mut data, view, &Options::default(), None, &mut words, &mut explanations, EXPLAINED)
-        .map_err(|error| error.to_string())?;
     let has_secrets = !tree.secret_ranges(frame.bytes).is_empty();
     // A hint would solve an exercise, and could quote what only an earlier draft showed to be secret.
     let may_hint = exercise.is_none() && (secrets || !has_secrets);
     let suspect = Suspect::certain(frame, &decoded.heading, tree);
     let diagnosis = if may_hint { Hints::default().diagnose(catalogue(), &suspect) } else { None };
+    let view = view.with_diagnosis(diagnosis.as_ref());
+    let (mut data, mut words, mut explanations) = (Vec::new(), Words::default(), Vec::new());
+    write_data(&mut data, view, &Options::default(), None, &mut words, &mut explanations, EXPLAINED)
+        .map_err(|error| error.to_string())?;
     let has_repair = diagnosis.as_ref().is_some_and(|found| found.repair.is_ok());
     Ok(json!({
         "title": title(view),

@@ -7,6 +7,8 @@
 //! - `spaces` are the frame and everything decompressed from it: the codec, the offset of the first byte, and
 //!   the bytes in base64. Positions count through all of them.
 //! - `hidden` has the position and length of each secret. Its bytes are zeros.
+//! - `marks` has the [emphasis](crate::render::message::emphasis::Emphasis), position and length of each marked range, and
+//!   `marked` the index and the emphasis of each line with one. A sound message has neither.
 //! - `lines` are those of the object tree: the number of the [word](super::words), the number of bytes, the
 //!   value or the text of a diagnostic, the index of an element, and the position, if it is not the expected
 //!   one. A line is expected to begin with its parent, or after the previous line with the same parent.
@@ -26,6 +28,7 @@ use super::words::Words;
 use crate::inspect::explain::Explainer;
 use crate::protocol::layout::{Flags, Kind};
 use crate::protocol::tree::{BUFFERS_FROM, Severity, Tree};
+use crate::render::message::emphasis::Emphasis;
 use crate::render::message::tree::Piece;
 use crate::render::message::tree::parts::{Line, Lines};
 use crate::render::text::decimal;
@@ -86,6 +89,7 @@ pub fn write_data(
     let (mut paths, mut next): (Vec<String>, Vec<u64>) = (Vec::new(), vec![0]);
     let (mut text, mut word) = (Vec::with_capacity(FLUSH_AT + 4096), Vec::new());
     let mut searched = Searched::new(view);
+    let mut marked = Vec::new();
     for (number, line) in Lines::new(view, options, piece).enumerate() {
         let depth = line.depth - first_depth;
         let kind = LineKind::of(view.tree, line.node);
@@ -94,6 +98,9 @@ pub fn write_data(
         let index = write_word(&mut word, view, &line, (kind, depth), &path, &paths)?;
         paths.push(path);
         searched.add(&line)?;
+        if let Some(emphasis) = view.marks.of_node(view.tree, line.node) {
+            marked.push([number, emphasis as usize]);
+        }
 
         text.extend_from_slice(if number > 0 { b",[" } else { b"[" });
         words.refer(&mut text, &word);
@@ -134,6 +141,15 @@ pub fn write_data(
     text.extend_from_slice(b"],\"searched\":");
     out.write_all(&text)?;
     searched.write(out)?;
+    if !view.marks.is_empty() {
+        let range = |(emphasis, range): (Emphasis, &Range<u32>)| {
+            [emphasis as u64, spaces.position(range.start), range.len() as u64]
+        };
+        out.write_all(b",\"marks\":")?;
+        write_json(&mut *out, &Vec::from_iter(view.marks.ranges().map(range)))?;
+        out.write_all(b",\"marked\":")?;
+        write_json(&mut *out, &marked)?;
+    }
     out.write_all(b"}")
 }
 

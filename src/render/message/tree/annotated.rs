@@ -23,6 +23,7 @@ use crate::input::text::language::LiteralSyntax;
 use crate::protocol::layout::Kind;
 use crate::protocol::tree::Severity;
 use crate::render::fit::{columns, wrap};
+use crate::render::message::emphasis::Emphasis;
 use crate::render::text::hex_byte;
 use crate::render::theme::{Role, Sink, Text, Theme};
 use crate::render::{Docs, Options, View};
@@ -65,6 +66,7 @@ pub fn draw(
         theme,
         sink,
         text: Text::new(),
+        gap_named: None,
         secrets: if view.show_secrets { Vec::new() } else { tree.all_secret_ranges(view.frame.bytes) },
         margin: ends.map(|end| offset(view, end).len()).max().unwrap_or(0) + 2,
         syntax,
@@ -127,6 +129,8 @@ struct Rows<'r> {
     theme: &'r Theme,
     sink: Sink<'r>,
     text: Text,
+    /// The offset of the last gap that a comment has named.
+    gap_named: Option<u32>,
     secrets: Vec<Range<usize>>,
     /// The column of the first byte.
     margin: usize,
@@ -144,7 +148,8 @@ impl Rows<'_> {
         let bytes = if has_bytes { self.view.data().slice(start..line.bytes.end as usize) } else { &[] };
         let is_whole = self.options.full_values || self.syntax.is_some() || bytes.len() <= WHOLE;
         let shown = if is_whole { bytes.len() } else { 2 * ROW - 1 };
-        let comment = self.comment(line);
+        let remark = if has_bytes { self.remark(line) } else { None };
+        let comment = self.comment(line, remark);
         let (mut chunks, mut comments) =
             (bytes[..shown].chunks(ROW).zip((start..).step_by(ROW)), comment.rows());
         loop {
@@ -176,6 +181,32 @@ impl Rows<'_> {
         }
     }
 
+    /// The words for the marks of a line with bytes, which need no color.
+    fn remark(&mut self, line: &Line) -> Option<(Emphasis, &'static str)> {
+        let (marks, Range { start, end }) = (self.view.marks, line.bytes.clone());
+        if marks.is_empty() || start == end {
+            return None;
+        }
+        if let Some(emphasis) = marks.of_field(start..end) {
+            return Some((emphasis, if emphasis == Emphasis::Wrong { "<-- wrong" } else { "<-- changed" }));
+        }
+        // A gap between two fields is named once.
+        let first = start + u32::from(self.gap_named == Some(start));
+        if let Some((at, emphasis)) = (first..=end).find_map(|at| Some((at, marks.before(at)?))) {
+            self.gap_named = Some(at);
+            let words = match emphasis {
+                Emphasis::Wrong if at == start => "<-- bytes are missing before this",
+                Emphasis::Wrong if at == end => "<-- bytes are missing after this",
+                Emphasis::Wrong => "<-- bytes are missing in this",
+                _ if at == start => "<-- bytes were removed before this",
+                _ if at == end => "<-- bytes were removed after this",
+                _ => "<-- bytes were removed from this",
+            };
+            return Some((emphasis, words));
+        }
+        marks.is_misread(start).then_some((Emphasis::Misread, "(misread)"))
+    }
+
     /// The column of the comment mark.
     fn comment_column(&self) -> usize {
         // Source code is aligned for an int32, since longer fields would leave little room for comments.
@@ -201,8 +232,20 @@ impl Rows<'_> {
     }
 
     fn hex(&mut self, bytes: &[u8], start: usize, role: Role) {
-        self.theme.begin(&mut self.text, role);
+        let marks = self.view.marks;
+        let role_at = |at: usize| {
+            if marks.is_empty() { role } else { marks.at(at as u32).map_or(role, Emphasis::of_bytes) }
+        };
+        let mut open = role_at(start);
+        self.theme.begin(&mut self.text, open);
         for (byte, at) in bytes.iter().zip(start..) {
+            if role_at(at) != open {
+                self.text.pop();
+                self.theme.end(&mut self.text, open);
+                self.text.push(b' ');
+                open = role_at(at);
+                self.theme.begin(&mut self.text, open);
+            }
             if self.is_secret(at) {
                 self.text.extend_from_slice(b"**");
             } else {
@@ -211,11 +254,11 @@ impl Rows<'_> {
             self.text.push(b' ');
         }
         self.text.pop();
-        self.theme.end(&mut self.text, role);
+        self.theme.end(&mut self.text, open);
     }
 
     /// The name, value and doc of a line, in rows that fit beside the bytes.
-    fn comment(&self, line: &Line) -> Text {
+    fn comment(&self, line: &Line, remark: Option<(Emphasis, &str)>) -> Text {
         let Rows { options, theme, view: View { tree, .. }, .. } = *self;
         let room = options.width.saturating_sub(self.comment_column() + comment_mark(options).len() + 1);
         let (width, step) = if options.fit { (room, 1 + usize::from(room > 60)) } else { (usize::MAX, 2) };
@@ -226,6 +269,7 @@ impl Rows<'_> {
         let role = match tree.diagnostic(line.node).map(|diagnostic| diagnostic.severity()) {
             Some(Severity::Note) => Role::Note,
             Some(_) => Role::Diagnostic,
+            None if self.view.marks.of_node(tree, line.node) == Some(Emphasis::Misread) => Role::Misread,
             None => Role::Region(line.region),
         };
         theme.paint(&mut text, role, &in_comment(&line.name, options));
@@ -233,6 +277,10 @@ impl Rows<'_> {
             text.extend_from_slice(b" = ");
             let value = escape::line(&line.value);
             theme.paint_value(&mut text, self.view, line.node, &in_comment(&value, options));
+        }
+        if let Some((emphasis, words)) = remark {
+            text.push(b' ');
+            theme.paint(&mut text, emphasis.of_value(), words);
         }
         let beside = width.saturating_sub(columns(&text) + DASH.len()).min(DOC.end);
         wrap(&mut text, 0, width, &indent);

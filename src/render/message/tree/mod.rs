@@ -28,7 +28,7 @@ use crate::render::theme::{Role, Sink, Text, Theme};
 use crate::render::{Options, RecordsDepth, View};
 use fitted::LineParts;
 use location::Space;
-use name::has_value;
+pub(super) use name::has_value;
 use pattern::{Gap, Patterns, has_patterns};
 use value::is_mere_number;
 
@@ -287,7 +287,7 @@ impl<'w> TreeWriter<'w> {
         let begin = self.line.len();
         if has_value {
             self.value(index, node, field);
-            if self.theme.paints_values() {
+            if self.theme.paints_values() || self.theme.is_colored() && !self.view.marks.is_empty() {
                 self.paint_value(begin, index);
             }
         }

@@ -4,6 +4,7 @@ use super::TreeWriter;
 use super::pattern::Gap;
 use crate::protocol::codec::record_batch::MAGIC_OFFSET;
 use crate::protocol::layout::{Field, Flags, Kind, LayoutId, Node, builtin};
+use crate::render::message::emphasis::Emphasis;
 use crate::render::message::region::Region;
 use crate::render::text::decimal;
 use crate::render::theme::Role;
@@ -29,8 +30,11 @@ impl TreeWriter<'_> {
     /// Writes the name and type.
     #[inline]
     pub(super) fn name(&mut self, index: usize, node: Node, field: &Field, region: Region) {
+        let is_dimmed = self.theme.is_colored()
+            && self.view.marks.of_node(self.view.tree, index) == Some(Emphasis::Misread);
+        let role = if is_dimmed { Role::Misread } else { Role::Region(region) };
         let line = &mut self.line;
-        self.theme.begin(line, Role::Region(region));
+        self.theme.begin(line, role);
         let data = self.data;
         let version = || self.view.tree.layout(node.layout()).map_or(0, |layout| layout.version);
         match node.kind() {
@@ -94,6 +98,6 @@ impl TreeWriter<'_> {
             }
             _ => line.extend_from_slice(field.label().as_bytes()),
         }
-        self.theme.end(line, Role::Region(region));
+        self.theme.end(line, role);
     }
 }

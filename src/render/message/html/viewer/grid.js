@@ -39,7 +39,7 @@ class Grid {
       return element("div.row", { role: "row" }, element("span.codec", { role: "rowheader" }, text));
     }
     const at = (index - space.body) * COLUMNS;
-    const { owners, hidden } = this.message;
+    const { owners, hidden, emphases, gaps } = this.message;
     const hex = [], ascii = [];
     for (let place = at; place < Math.min(at + COLUMNS, space.bytes.length); place += 1) {
       const position = space.start + place, byte = space.bytes[place], isHidden = hidden[position] === 1;
@@ -50,6 +50,9 @@ class Grid {
       const character = element(`span.${region}`, {}, isHidden ? "*" : letter);
       cell.classList.toggle("first", owners[position - 1] !== owners[position]);
       cell.classList.toggle("last", owners[position + 1] !== owners[position]);
+      if (emphases[position] > 0) for (const one of [cell, character]) one.classList.add(EMPHASES[emphases[position]]);
+      if (gaps.has(position)) cell.classList.add(`${EMPHASES[gaps.get(position)]}-before`);
+      if (position + 1 === space.end && gaps.has(space.end)) cell.classList.add(`${EMPHASES[gaps.get(space.end)]}-after`);
       cell.position = character.position = position;
       hex.push(cell);
       ascii.push(character);

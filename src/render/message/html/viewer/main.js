@@ -30,6 +30,7 @@ const open = async (entry) => {
     view.selectLine(match);
     return;
   }
+  if (view.selectMark()) return;
   // The heading and the list already say what the header has.
   const start = list || entry.error ? message.start : -1;
   if (start >= 0) {

@@ -6,6 +6,9 @@ const words = [];
 /** What a line is. The program has the same numbers. */
 const FIELD = 0, PART = 1, ERROR = 2, NOTE = 3, FOLDED = 4;
 
+/** The classes of bytes and lines with an emphasis, by the program's numbers. */
+const EMPHASES = ["", "wrong", "repaired", "misread"];
+
 const UTF_8 = new TextDecoder();
 
 const decoded = (base64) => {
@@ -18,7 +21,7 @@ const decoded = (base64) => {
 class Message {
   /** `prefix` begins the ids of its elements, on a page that shows several messages at once. */
   constructor(entry, [data, explained], prefix = "") {
-    const { spaces, hidden = [], lines, searched } = JSON.parse(data);
+    const { spaces, hidden = [], lines, searched, marks = [], marked = [] } = JSON.parse(data);
     Object.assign(this, { entry, lines, searched, explained, prefix });
     let start = 0;
     this.spaces = spaces.map(([codec, origin, base64]) => {
@@ -30,6 +33,16 @@ class Message {
     this.size = start;
     this.hidden = new Uint8Array(hidden.length > 0 ? start : 0);
     for (let at = 0; at < hidden.length; at += 2) this.hidden.fill(1, hidden[at], hidden[at] + hidden[at + 1]);
+    // The emphasis of each byte, of the gaps before bytes, and of lines.
+    this.emphases = new Uint8Array(marks.length > 0 ? start : 0);
+    this.gaps = new Map();
+    this.marked = new Map(marked);
+    for (const [emphasis, position, length] of marks) {
+      if (length > 0) this.emphases.fill(emphasis, position, position + length);
+      else this.gaps.set(position, emphasis);
+    }
+    /** The position of the first byte that is wrong or repaired, or follows a gap; -1 if there is none. */
+    this.firstMark = Math.min(marks.find(([emphasis]) => EMPHASES[emphasis] !== "misread")?.[1] ?? -1, start - 1);
     // For each line its position, its parent and the line after its last descendant; for each byte its line.
     this.positions = new Float64Array(lines.length);
     this.parents = new Int32Array(lines.length);

@@ -55,6 +55,15 @@ class Panes {
     this.grid.reveal(this.range(index));
   }
 
+  /** Selects the field with the first wrong or repaired byte, and scrolls to that. Returns whether there is one. */
+  selectMark() {
+    const { firstMark, owners } = this.message;
+    if (!(owners[firstMark] >= 0)) return false;
+    this.select(owners[firstMark]);
+    this.grid.reveal([firstMark, firstMark + 1]);
+    return true;
+  }
+
   /** Makes the elements that are out of view, since paper has no scroll bars. */
   fill() {
     this.grid.rows.render(true);

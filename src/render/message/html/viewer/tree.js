@@ -69,6 +69,7 @@ class Tree {
       "aria-expanded": hasChildren ? String(!this.folded.has(index)) : undefined,
     });
     made.style.setProperty("--depth", depth);
+    if (message.marked.has(index)) made.classList.add(EMPHASES[message.marked.get(index)]);
     const hex = this.isAnnotated && message.hex(index, 16);
     if (hex) {
       made.append(element("code.beside", {}, element("span.location", {}, message.offset(message.positions[index]).replace("0x", "")),
