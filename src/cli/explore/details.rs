@@ -3,6 +3,8 @@
 use super::opened::{Opened, Opener};
 use kdissect::inspect::explain::Explanation;
 use kdissect::protocol::codec::hex;
+use kdissect::protocol::layout::Kind;
+use kdissect::render::message::repair::Diagnosis;
 use kdissect::render::message::tree::Place;
 use kdissect::render::message::tree::parts::each_line;
 use kdissect::render::theme::Role;
@@ -26,6 +28,10 @@ pub fn details(opener: &Opener, opened: &Opened, heading: &str) -> Vec<Paragraph
     place.go_to(&opened.tree, node);
     let is_short = opened.tree.end(node) > node + 1 || opened.tree.nodes[node].len() <= LONG_VALUE;
     let mut paragraphs = Vec::new();
+    let is_about_flaw = opened.mistake() == Some(node) || opened.tree.nodes[node].kind() == Kind::Diagnostic;
+    if is_about_flaw && let Some(hint) = opened.diagnosis.as_ref().and_then(Diagnosis::words) {
+        paragraphs.push((Some(Role::Diagnostic), format!("hint: {}", escape::line(&hint))));
+    }
     each_line(opener.view(opened), &place, is_short, |line| {
         paragraphs.push((Some(Role::Region(line.region)), line.name));
         let value = if line.value.is_empty() { String::new() } else { format!("= {}", line.value) };

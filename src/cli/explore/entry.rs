@@ -48,6 +48,8 @@ pub struct Entry {
     pub summary: Summary,
     /// Whether it is malformed.
     pub is_malformed: bool,
+    /// The bytes after a malformed frame, which its size field may leave out. Empty if there are many.
+    pub following: Vec<u8>,
     /// How it is decoded.
     pub form: Form,
     /// Where its bytes are.
@@ -103,6 +105,9 @@ pub struct BytesPlace {
     pub len: usize,
 }
 
+/// The maximum length of [`Entry::following`].
+const MAX_FOLLOWING: usize = 1 << 10;
+
 /// The endpoint of messages outside of captures.
 const NOWHERE: Endpoint = Endpoint { address: IpAddr::V4(Ipv4Addr::UNSPECIFIED), port: 0 };
 
@@ -132,15 +137,27 @@ impl Entry {
             client_id: message.client_id.map(str::to_owned),
             latency: message.latency,
             is_malformed: message.is_malformed(),
-            ..Entry::of_frame(message.frame, message.heading, message.tree, message.summary)
+            ..Entry::of_frame(message.frame, message.input, message.heading, message.tree, message.summary)
         }
     }
 
-    /// Creates the entry of a frame that was decoded into `tree`.
-    pub fn of_frame(frame: Frame<'_>, heading: &Heading, tree: &Tree, summary: &Summary) -> Entry {
+    /// Creates the entry of a frame that was decoded into `tree`. `input` begins with it.
+    pub fn of_frame(
+        frame: Frame<'_>,
+        input: &[u8],
+        heading: &Heading,
+        tree: &Tree,
+        summary: &Summary,
+    ) -> Entry {
         let interpretation = Interpretation::of(frame, heading, tree);
         let client_id = heading.client_id.clone().and_then(|range| frame.bytes.get(range));
+        let following = input.get(frame.bytes.len()..).unwrap_or_default();
         Entry {
+            following: if tree.is_sound() || following.len() > MAX_FOLLOWING {
+                Vec::new()
+            } else {
+                following.to_vec()
+            },
             client_id: client_id.map(|bytes| String::from_utf8_lossy(bytes).into_owned()),
             is_malformed: !tree.is_sound(),
             ..Entry::new(
@@ -175,6 +192,7 @@ impl Entry {
             latency: None,
             summary,
             is_malformed: false,
+            following: Vec::new(),
             form,
             place: BytesPlace { file: None, at: 0, len: 0 },
         }

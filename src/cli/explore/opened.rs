@@ -5,12 +5,13 @@ use std::io::{self, Cursor};
 use std::ops::Range;
 
 use super::bytes::secrets;
-use super::entry::{Entry, Form};
+use super::entry::{Entry, Form, Identified};
 use super::index::{Index, Shared};
 use super::read::logs::ENTRIES;
 use kdissect::capture::TopicNames;
 use kdissect::input::log::{Index as LogIndex, LogFileKind, Segment};
 use kdissect::inspect::explain;
+use kdissect::inspect::matching::repair::{Suspect, is_flawed};
 use kdissect::inspect::query::Search;
 use kdissect::protocol::decode::records::Entry as Record;
 use kdissect::protocol::decode::{Decoder, Frame, Heading};
@@ -18,7 +19,9 @@ use kdissect::protocol::layout::{Flags, Kind};
 use kdissect::protocol::tree::{Severity, Tree};
 use kdissect::render::View;
 use kdissect::render::log::text::HEADING;
+use kdissect::render::message::marks::ByteMarks;
 use kdissect::render::message::region::color_runs;
+use kdissect::render::message::repair::{Diagnosis, Hints};
 use kdissect::render::message::tree::Place;
 use kdissect::render::message::tree::parts::{Line, each_line};
 use kdissect::render::theme::Role;
@@ -53,6 +56,8 @@ pub struct Opened {
     pub secrets: Vec<Range<u32>>,
     /// The ends of runs of bytes of the same color.
     pub colors: Vec<(u32, Role)>,
+    /// The cause of its flaw, once it has been [searched](Opener::diagnose).
+    pub diagnosis: Option<Diagnosis>,
 }
 
 /// Decodes messages again.
@@ -94,12 +99,30 @@ impl Opener {
             nodes: Vec::new(),
             selected: 0,
             secrets,
+            diagnosis: None,
         };
         if opened.tree.nodes.len() > MANY_NODES {
             opened.fold_elements();
         }
         opened.arrange();
         Ok(opened)
+    }
+
+    /// Searches the mistake in a frame that is about to be shown. One with missing bytes may have had none.
+    pub fn diagnose(&self, opened: &mut Opened) {
+        let entry = &opened.entry;
+        let is_whole = entry.lost == [0; 2] || entry.is_malformed && entry.interrupted_by.is_some();
+        if !is_whole || !matches!(entry.form, Form::Frame { .. }) || !is_flawed(&opened.tree) {
+            return;
+        }
+        let view = self.view(opened);
+        let suspect = Suspect {
+            input: &[&opened.bytes[..], &entry.following].concat(),
+            is_guess: entry.identified == Identified::Guess,
+            ..Suspect::certain(view.frame, view.heading, view.tree)
+        };
+        let diagnosis = Hints::default().diagnose(view.catalogue, &suspect);
+        opened.diagnosis = diagnosis;
     }
 
     fn decode(&mut self, known: &Index, entry: &Entry, bytes: &[u8], tree: &mut Tree) -> io::Result<Heading> {
@@ -136,6 +159,7 @@ impl Opener {
         View::new(&opened.tree, frame, &opened.heading, self.decoder.catalogue())
             .with_secrets(self.show_secrets)
             .with_names(&opened.names)
+            .with_marks(opened.marks())
     }
 
     /// The path of the selected node, as `--at` takes it.
@@ -187,8 +211,22 @@ impl Opened {
         self.nodes.get(self.selected).map(|node| *node as usize)
     }
 
-    /// The node of the first malformed field or error code.
+    /// The bytes that are wrong or misread.
+    pub fn marks(&self) -> &ByteMarks {
+        self.diagnosis.as_ref().map_or(ByteMarks::NONE, |diagnosis| &diagnosis.marks)
+    }
+
+    /// The node with the first byte of a known mistake, or before a gap at the end.
+    pub fn mistake(&self) -> Option<usize> {
+        let at = self.diagnosis.as_ref().filter(|found| found.is_explanation())?.marks.first()?;
+        self.node_at(at).or_else(|| self.node_at(at.checked_sub(1)?))
+    }
+
+    /// The node of the first mistake, malformed field or error code.
     pub fn first_error(&self) -> Option<usize> {
+        if let Some(node) = self.mistake() {
+            return Some(node);
+        }
         let malformed = self.tree.diagnostics.iter().find(|found| found.severity() == Severity::Malformed);
         let codes = self
             .entry

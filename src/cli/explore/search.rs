@@ -104,7 +104,7 @@ impl Explorer {
     fn search_fields(&mut self, place: usize, search: &mut Search) -> bool {
         let Some(index) = self.list.index_at(place) else { return false };
         let tree = std::mem::take(&mut self.spare);
-        let Ok(opened) = self.opener.open(&self.shared, index, tree) else {
+        let Ok(mut opened) = self.opener.open(&self.shared, index, tree) else {
             search.partial += 1;
             return false;
         };
@@ -115,6 +115,7 @@ impl Explorer {
             return false;
         };
         self.list.selected = place;
+        self.opener.diagnose(&mut opened);
         (self.opened, self.unreadable) = (Some(opened), None);
         self.select_node(found);
         true

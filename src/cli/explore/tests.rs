@@ -273,6 +273,19 @@ fn batches_of_a_segment() {
 }
 
 #[test]
+fn a_malformed_message_opens_at_its_mistake() {
+    let mut frame =
+        std::fs::read(Path::new(env!("CARGO_MANIFEST_DIR")).join("samples/end_txn_request_v4.bin")).unwrap();
+    frame[3] -= 1;
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, frame).unwrap();
+    let mut explorer = explorer(file.path().to_str().unwrap());
+    let screen = explorer.press("", WIDE);
+    assert!(screen.contains("hint: size field is"), "{screen}");
+    assert_eq!(explorer.opened.as_ref().unwrap().selected_range(), 0..4);
+}
+
+#[test]
 fn lines_fold_and_bytes_select_fields() {
     let mut explorer = explorer("end_txn_request_v4.bin");
     explorer.press("<home>", WIDE);

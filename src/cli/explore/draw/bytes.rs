@@ -13,6 +13,7 @@ use super::palette::Palette;
 use crate::cli::explore::bytes::Space;
 use crate::cli::explore::opened::Opened;
 use crate::cli::explore::state::{Explorer, Pane};
+use kdissect::render::message::emphasis::Emphasis;
 use kdissect::render::message::region::Region;
 use kdissect::render::theme::Role;
 
@@ -72,7 +73,8 @@ impl Painter<'_> {
             let is_secret = self.opened.is_secret(&(at..at + 1));
             // The space before a selected byte is selected if the byte before it is, too.
             let joined = at > offset && self.range.contains(&at) && self.range.contains(&(at - 1));
-            hex.push(Span::styled(" ", if joined && self.byte.is_none() { style } else { Style::new() }));
+            let space = Span::styled(" ", if joined && self.byte.is_none() { style } else { Style::new() });
+            hex.push(self.gap(at).unwrap_or(space));
             hex.push(Span::styled(if is_secret { "**".to_owned() } else { format!("{byte:02x}") }, style));
             let letter = match byte {
                 _ if is_secret => '*',
@@ -82,9 +84,18 @@ impl Painter<'_> {
             text.push(Span::styled(letter.to_string(), style));
         }
         spans.extend(hex);
-        spans.push(Span::raw(" ".repeat(3 * (self.columns - bytes.len()) + 2)));
+        let is_last = start + bytes.len() == self.space.bytes.len();
+        let gap = if is_last { self.gap(offset + bytes.len() as u32) } else { None };
+        spans.push(gap.unwrap_or(Span::raw(" ")));
+        spans.push(Span::raw(" ".repeat(3 * (self.columns - bytes.len()) + 1)));
         spans.extend(text);
         Line::from(spans)
+    }
+
+    /// The mark for bytes that are missing before an offset.
+    fn gap(&self, at: u32) -> Option<Span<'static>> {
+        let emphasis = self.opened.marks().before(at)?;
+        Some(Span::styled("^", self.palette.style(emphasis.of_bytes())))
     }
 
     fn style(&self, at: u32) -> Style {
@@ -95,8 +106,13 @@ impl Painter<'_> {
                 self.opened.colors.get(run).map_or(Role::Bytes(Region::Frame), |(_, role)| *role)
             }
         };
-        let style = self.palette.style(role);
+        let emphasis = self.opened.marks().at(at);
+        let style = self.palette.style(emphasis.map_or(role, Emphasis::of_bytes));
         match self.byte {
+            // Reversed, they would lose the color that marks them.
+            None if self.range.contains(&at) && emphasis == Some(Emphasis::Wrong) => {
+                style.add_modifier(Modifier::UNDERLINED)
+            }
             Some(byte) if byte == at => style.add_modifier(Modifier::REVERSED),
             Some(_) if self.range.contains(&at) => style.add_modifier(Modifier::UNDERLINED),
             None if self.range.contains(&at) => style.add_modifier(Modifier::REVERSED),

@@ -13,7 +13,10 @@ impl Palette {
     pub fn new(theme: &Theme) -> Palette {
         let mut styles = [Style::new(); Role::COUNT];
         for role in Role::all() {
-            let is_marked = matches!(role, Role::Heading | Role::Diagnostic | Role::Note | Role::Match);
+            let is_marked = matches!(
+                role,
+                Role::Heading | Role::Diagnostic | Role::Note | Role::Match | Role::WrongBytes
+            );
             let Look(is_bold, text, behind) = theme.look(role).unwrap_or(Look(is_marked, None, None));
             let style =
                 Style { fg: text.map(Color::Indexed), bg: behind.map(Color::Indexed), ..Style::new() };

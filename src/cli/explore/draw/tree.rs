@@ -14,6 +14,7 @@ use kdissect::inspect::query::Search;
 use kdissect::protocol::layout::Kind;
 use kdissect::protocol::tree::Severity;
 use kdissect::render::View;
+use kdissect::render::message::emphasis::Emphasis;
 use kdissect::render::message::tree::parts::Line as TreeLine;
 use kdissect::render::message::value_roles::{excerpt, value_spans};
 use kdissect::render::theme::Role;
@@ -76,7 +77,8 @@ fn line(
         _ => {}
     }
     let (name, type_name) = line.name.split_once(' ').unwrap_or((&line.name, ""));
-    spans.push(Span::styled(name.to_owned(), palette.style(Role::Region(line.region))));
+    let role = view.marks.of_node(view.tree, node).map_or(Role::Region(line.region), Emphasis::of_value);
+    spans.push(Span::styled(name.to_owned(), palette.style(role)));
     let mut value = Vec::new();
     if !line.value.is_empty() {
         value.push(Span::raw(" = "));

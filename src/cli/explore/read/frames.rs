@@ -42,7 +42,13 @@ impl Reader<'_> {
     ) -> Result<(), Error> {
         let Reader { shared, frame_indexes, .. } = self;
         let read = self.frames.read(frames, |message, _, found, offset| {
-            let mut entry = Entry::of_frame(message.frame, message.heading, message.tree, message.summary);
+            let mut entry = Entry::of_frame(
+                message.frame,
+                found.following,
+                message.heading,
+                message.tree,
+                message.summary,
+            );
             entry.place = BytesPlace { file, at: offset, len: message.frame.bytes.len() };
             entry.identified = identified(message.heading, &found.reason);
             let request = message.response_to.map(|number| frame_indexes[number as usize - 1]);
