@@ -70,6 +70,7 @@
 //!
 //! | Task | Start at |
 //! |---|---|
+//! | Let a test of an encoder print the mistake, or get the repaired bytes | [`Message::assert_sound`], [`Diagnosis`] |
 //! | Read captures with an expression, key logs and limits | [`Reader`], [`Sink`] |
 //! | Find out why messages are missing | [`Capture::notes`], [`Note`] |
 //! | Decode the bytes of a connection in a proxy or a test | [`Connection`] |
@@ -109,9 +110,9 @@ pub mod support;
 pub mod wire;
 
 pub use dissect::{
-    Capture, CapturedMessage, Children, Collector, Definitions, DefinitionsBuilder, Diagnostic, Dissector,
-    Error, Expression, LogBatch, LogSegment, Message, Messages, Node, Result, Value, dissect, to_html,
-    to_html_with_findings,
+    Capture, CapturedMessage, Children, Collector, Definitions, DefinitionsBuilder, Diagnosis, Diagnostic,
+    Dissector, Edit, Error, Expression, LogBatch, LogSegment, Message, Messages, Node, Result, Suggestion,
+    Value, dissect, to_html, to_html_with_findings,
 };
 #[doc(inline)]
 pub use {

@@ -147,6 +147,10 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
             let entry = entry(message, printer.catalogue, &mut self.clock, hint);
             return printer.entry(&mut self.dissector.out, entry, Flaw::add(flaw.as_ref(), view), None);
         }
+        if flaw.is_some() {
+            let view = Flaw::add(flaw.as_ref(), printer.view(message.tree, message.frame, message.heading));
+            self.dissector.keep_cause(view, format_args!("message {}", message.number));
+        }
         let is_first = self.dissector.is_first();
         let about = About::of(message, printer, &mut self.clock, is_first, hint);
         let nodes = message.tree.nodes.len();
@@ -160,6 +164,7 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
             if let About::Facts(facts) = about {
                 return facts.write_line(&mut self.dissector.out, view, &mut self.clock);
             }
+            write_block(&mut self.dissector.out, printer, view)?;
             printer.message(&mut self.dissector.out, view)?;
             // The malformed fields have been counted, and are shown in the tree.
             let (source, diagnostics) =
@@ -341,6 +346,12 @@ impl<'scope, 'a: 'scope> SessionSink for Trees<'_, 'scope, '_, 'a> {
     }
 }
 
+/// Writes the diagnosis with which a message opens, if it has one.
+fn write_block(out: &mut dyn Write, printer: &Printer<'_>, view: View<'_>) -> io::Result<()> {
+    let Some(block) = printer.block(view) else { return Ok(()) };
+    block.in_input(&format!("message {}", view.number)).write(out, &printer.theme)
+}
+
 /// Messages and notes that one thread formats.
 struct Batch<'a> {
     printer: &'a Printer<'a>,
@@ -379,6 +390,9 @@ impl Work for Batch<'_> {
                 let frame = Frame { bytes: &taken.frame, sized: taken.sized };
                 let view = self.printer.view(&taken.tree, frame, &taken.heading).with_names(&taken.names);
                 let view = Flaw::add(taken.flaw.as_ref(), view.with_number(taken.number));
+                if from.node() == 0 {
+                    write_block(text, self.printer, view)?;
+                }
                 part.about.append_message(text, self.printer, view, from, *end, &mut clock)?;
             }
         }

@@ -430,7 +430,12 @@ impl Dissector<'_> {
             [] => payloads,
         };
         let hints = hint.iter().chain(&unmatched).chain(&others).cloned().collect();
-        let mut about = AboutFrame { is_first: false, title: None, notes, alternatives, hints };
+        let mut about = AboutFrame { notes, alternatives, hints, ..AboutFrame::default() };
+        if diagnosis.is_some() {
+            name.clone_into(&mut about.source);
+        }
+        let place = place.as_deref().unwrap_or(name);
+        let mut is_on_screen = false;
         let changes = examined.changes(&tree);
         if *is_withheld {
             // Faulty bytes must not pass for corrected ones.
@@ -446,17 +451,26 @@ impl Dissector<'_> {
             if self.is_undivided {
                 tree.report_sections(super::budget::get());
             }
+            is_on_screen = self.keep_cause(view, place);
+            // The reader may leave the pager before the errors are reported.
+            if lacks_size && repaired.is_none() || diagnostics.count() > 0 {
+                self.set_malformed();
+            }
             self.printer.frame(&mut self.out, view, &about)?;
             if self.printer.is_text() || self.printer.has_sections() {
                 self.other_sections((frame, &heading, self.frames), None, &mut tree, &mut diagnostics)?;
             }
         }
-        let place = place.as_deref().unwrap_or(name);
-        if lacks_size && repaired.is_none() {
-            self.complain(place, NO_SIZE)?;
+        if !is_on_screen {
+            if lacks_size && repaired.is_none() {
+                self.complain(place, NO_SIZE)?;
+            }
+            self.report(place, diagnostics, examined.is_explained())?;
+        } else if diagnostics.count() > 0 {
+            self.set_malformed();
         }
-        self.report(place, diagnostics, examined.is_explained())?;
-        if let (Some(hint), None) = (&hint, &repaired) {
+        let is_hint_shown = is_on_screen && examined.hint.is_some();
+        if let (Some(hint), None, false) = (&hint, &repaired, is_hint_shown) {
             self.remark(place, &format!("hint: {hint}"))?;
         }
         if let Some(remark) = remark {

@@ -61,14 +61,16 @@ impl Dissector<'_> {
         // A broker has not written a file with another name, so an error in it may be the mistake of an encoder.
         let is_of_sender = input.file.kind == LogFileKind::Segment && input.file.offset.is_none();
         if !is_of_sender {
-            return self.show_log(input, read);
+            return self.show_log(input, read, &[]);
         }
         let mut start = Vec::new();
         let taken = read.take(MAX_FOR_HINT as u64 + 1).read_to_end(&mut start);
         let is_whole = taken.map_err(|error| unreadable(&input.name, &error))? <= MAX_FOR_HINT;
-        let found = if is_whole { self.examine_batches(input, &start) } else { Examined::default() };
+        let mut block = Vec::new();
+        let found =
+            if is_whole { self.examine_batches(input, &start, &mut block) } else { Examined::default() };
         self.errors_left = if found.is_explained() { 1 } else { usize::MAX };
-        self.show_log(input, &mut start.chain(read))?;
+        self.show_log(input, &mut start.chain(read), &block)?;
         self.errors_left = usize::MAX;
         if let Some(hint) = found.hint {
             self.remark(&input.name, &format!("hint: {hint}"))?;
@@ -76,9 +78,16 @@ impl Dissector<'_> {
         Ok(())
     }
 
-    pub(super) fn show_log(&mut self, input: &LogInput, read: &mut dyn Read) -> Result<(), RunError> {
+    /// Shows a file below the `block` of its diagnosis, which may be empty.
+    pub(super) fn show_log(
+        &mut self,
+        input: &LogInput,
+        read: &mut dyn Read,
+        block: &[u8],
+    ) -> Result<(), RunError> {
         let is_first = self.is_first();
         self.printer.begin_input(&mut self.out, is_first)?;
+        self.out.write_all(block)?;
         let mut writer = LogPrinter::new(self.printer, &input.name, &input.file);
         if self.at.is_none() {
             writer.begin(&mut self.out, input.size)?;

@@ -67,6 +67,7 @@ pub fn main() -> ExitCode {
     let result = output_files::finish(result);
     // An error is shown after the pager has ended, so that it remains on the terminal.
     let shown = streams::written(pager::end());
+    streams::say_first_cause();
     let failure = result.as_ref().err().map(|exit::Error(message)| message.clone());
     let status = exit::status(result.and_then(|outcome| {
         shown.map(|()| {

@@ -1,13 +1,14 @@
 //! Hints for the messages that are shown, and `--repair`.
 
 use std::fmt::Display;
-use std::io::{self, Read};
+use std::io::{self, IsTerminal, Read};
 
 use super::args::RepairArg;
 use super::dissect::{Dissector, RunError};
 use super::exit::Error;
 use super::inputs::LogInput;
 use super::log_files::unreadable;
+use super::streams::keep_cause;
 use kdissect::capture::reader::{Frames, Stated};
 use kdissect::input::frame_stream::FrameStream;
 use kdissect::inspect::matching::Part;
@@ -16,6 +17,7 @@ use kdissect::protocol::decode::Frame;
 use kdissect::protocol::decode::fragment::whole_entries;
 use kdissect::protocol::schema::{Payload, Topic};
 use kdissect::protocol::tree::Tree;
+use kdissect::render::View;
 use kdissect::render::message::marks::ByteMarks;
 use kdissect::render::message::repair::{Diagnosis, Repair};
 use kdissect::render::printer::Form;
@@ -87,6 +89,17 @@ impl Dissector<'_> {
         Examined { hint: Some(hint), repaired: Some(repaired), remark, ..Examined::default() }
     }
 
+    /// Keeps the cause of a message for the end, if a terminal shows its diagnosis and is standard error too. Returns
+    /// whether that is so. The lines on standard error would then repeat the diagnosis.
+    pub(super) fn keep_cause(&self, view: View<'_>, place: impl Display) -> bool {
+        let Some(block) = self.printer.block(view) else { return false };
+        let is_on_screen = self.out.get_ref().is_terminal() && io::stderr().is_terminal();
+        if is_on_screen {
+            keep_cause(|| format!("{place}: {}", block.summary()));
+        }
+        is_on_screen
+    }
+
     /// Gives up the repair of a message.
     pub(super) fn without_repair(&mut self, diagnosis: Option<Diagnosis>, reason: &dyn Display) -> Examined {
         self.set_malformed();
@@ -130,7 +143,7 @@ impl Dissector<'_> {
         if !self.gives_bytes()
             && self.with_batches(input, batches, |_, suspect| is_sound(suspect)) == Some(true)
         {
-            return self.show_log(input, &mut &bytes[..]);
+            return self.show_log(input, &mut &bytes[..], &[]);
         }
         if zeros > 0 {
             self.remark(name, &format!("the {zeros} zeros after the last batch are left out"))?;
@@ -147,9 +160,24 @@ impl Dissector<'_> {
         result
     }
 
-    /// Searches the mistake in the batches of a file.
-    pub(super) fn examine_batches(&mut self, input: &LogInput, bytes: &[u8]) -> Examined {
-        self.with_batches(input, bytes, |this, suspect| this.examine(suspect, false)).unwrap_or_default()
+    /// Searches the mistake in the batches of a file, and appends the block with which the file opens, if it has one.
+    pub(super) fn examine_batches(&mut self, input: &LogInput, bytes: &[u8], text: &mut Vec<u8>) -> Examined {
+        let examined = self.with_batches(input, bytes, |this, suspect| {
+            let examined = this.examine(suspect, false);
+            let view = this.printer.view(suspect.tree, suspect.frame, suspect.heading);
+            let view = view.with_diagnosis(examined.diagnosis.as_deref());
+            // Without a cause, the pieces of the file have their errors.
+            if let Some(block) = this.printer.block(view)
+                && examined.is_explained()
+                && this.at.is_none()
+            {
+                // Writing to memory does not fail.
+                _ = block.in_input(&input.name).write(text, &this.printer.theme);
+                this.keep_cause(view, &input.name);
+            }
+            examined
+        });
+        examined.unwrap_or_default()
     }
 
     /// Decodes the batches of a file as one message, for `judge`.

@@ -6,10 +6,12 @@
 use std::fmt::Display;
 use std::fs::File;
 use std::io::{self, IsTerminal, Stdout, Write};
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use super::exit::Error;
 use super::{pager, secret_arguments};
+use kdissect::render::message::repair::wrapped;
 use kdissect::support::escape::{self, TerminalFilter};
 
 static HAS_STYLES: AtomicBool = AtomicBool::new(true);
@@ -30,6 +32,21 @@ pub fn say(message: impl Display) {
 /// Like [`say`], for a message of several lines.
 pub fn say_lines(message: impl Display) {
     say_escaped(&escape::lines(&message.to_string()));
+}
+
+/// The cause of the first malformed message that a terminal has shown.
+static FIRST_CAUSE: OnceLock<String> = OnceLock::new();
+
+/// Keeps a cause for [`say_first_cause`], unless an earlier one is known.
+pub fn keep_cause(cause: impl FnOnce() -> String) {
+    FIRST_CAUSE.get_or_init(cause);
+}
+
+/// Repeats the first cause at the very end, so that it remains on the screen after a pager or a long page.
+pub fn say_first_cause() {
+    if let (Some(cause), Some((columns, _))) = (FIRST_CAUSE.get(), terminal()) {
+        write_error(&(wrapped(&format!("kdissect: {cause}"), columns).join("\n") + "\n"));
+    }
 }
 
 fn say_escaped(message: &str) {

@@ -1,6 +1,7 @@
 //! Decodes frames, and matches responses with their requests.
 
 use super::definitions::{Definitions, unknown_api};
+use super::diagnosis::Circumstances;
 use super::error::{Error, Result};
 use super::message::Message;
 use crate::capture::reader::{Frames, Identified};
@@ -60,15 +61,12 @@ impl Dissector {
         self.message(found, tree)
     }
 
-    fn message(
-        &self,
-        Identified { frame, heading, reason, .. }: Identified<'_>,
-        tree: Tree,
-    ) -> Result<Message> {
-        if reason == Reason::Nothing {
+    fn message(&self, found: Identified<'_>, tree: Tree) -> Result<Message> {
+        if found.reason == Reason::Nothing {
             return Err(Error::NotAMessage);
         }
-        Ok(Message::new(&self.definitions, frame, heading, tree))
+        let circumstances = Circumstances::of(&found.suspect(&tree), found.lacks_size);
+        Ok(Message::with_circumstances(&self.definitions, found.frame, found.heading, tree, circumstances))
     }
 
     /// Decodes a frame as the response to a request. The API is given by name or key.

@@ -3,14 +3,17 @@
 use std::fmt;
 
 use super::definitions::Definitions;
+use super::diagnosis::{Circumstances, Diagnosis};
 use super::diagnostic::Diagnostic;
 use super::node::Node;
 use crate::capture::{Summary, TopicNames};
+use crate::inspect::matching::repair::Suspect;
 use crate::protocol::decode::{Frame, Heading};
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Severity, Tree};
 use crate::render::message::json::write_json;
 use crate::render::message::page::write_message;
+use crate::render::message::repair::Hints;
 use crate::render::{Options, Theme, View};
 
 /// A decoded message with its bytes.
@@ -23,12 +26,25 @@ pub struct Message {
     sized: bool,
     heading: Heading,
     pub(super) tree: Tree,
+    /// Only a flawed message has them.
+    circumstances: Option<Box<Circumstances>>,
 }
 
 impl Message {
     pub(super) fn new(definitions: &Definitions, frame: Frame<'_>, heading: Heading, tree: Tree) -> Message {
+        let circumstances = Circumstances::of(&Suspect::certain(frame, &heading, &tree), false);
+        Message::with_circumstances(definitions, frame, heading, tree, circumstances)
+    }
+
+    pub(super) fn with_circumstances(
+        definitions: &Definitions,
+        frame: Frame<'_>,
+        heading: Heading,
+        tree: Tree,
+        circumstances: Option<Box<Circumstances>>,
+    ) -> Message {
         let (definitions, bytes) = (definitions.clone(), frame.bytes.to_vec());
-        Message { definitions, bytes, sized: frame.sized, heading, tree }
+        Message { definitions, bytes, sized: frame.sized, heading, tree, circumstances }
     }
 
     pub(super) fn view(&self) -> View<'_> {
@@ -90,6 +106,28 @@ impl Message {
     /// Whether the message violates the protocol.
     pub fn is_malformed(&self) -> bool {
         self.tree.severity() == Some(Severity::Malformed)
+    }
+
+    /// Searches the mistakes of its sender, which can take a second. Returns `None` if it is sound, or if it is
+    /// malformed only because a capture lacks a part of it.
+    pub fn diagnosis(&self) -> Option<Diagnosis> {
+        let Circumstances { input, asked, is_guess, lacks_size } = self.circumstances.as_deref()?;
+        let view = self.view();
+        let certain = Suspect::certain(view.frame, view.heading, view.tree);
+        let suspect = Suspect { input, asked: asked.as_ref(), is_guess: *is_guess, ..certain };
+        Diagnosis::new(view, &Hints::default().diagnose_frame(view.catalogue, &suspect, *lacks_size)?)
+    }
+
+    /// Fails a test with the [diagnosis](Message::diagnosis) of the message, if it has one.
+    ///
+    /// # Panics
+    /// If the message has a diagnosis, or is malformed.
+    #[track_caller]
+    pub fn assert_sound(&self) {
+        if let Some(diagnosis) = self.diagnosis() {
+            panic!("{} has a mistake\n{diagnosis}", self.name());
+        }
+        assert!(!self.is_malformed(), "{} is malformed\n{self}", self.name());
     }
 
     /// Whether all of it was decoded. Otherwise it exceeds the limit of memory or of decompression, and a part of it

@@ -5,6 +5,7 @@ use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use super::diagnosis::Circumstances;
 use super::{CapturedMessage, Definitions, Message};
 use crate::capture::reader::{Note, Reader, Sink};
 use crate::capture::{self, TopicNames};
@@ -21,12 +22,22 @@ impl capture::Message<'_> {
     /// `None` if they have been taken before.
     pub fn take(&mut self, definitions: &Definitions) -> Option<CapturedMessage> {
         let duration = |nanoseconds: i64| u64::try_from(nanoseconds).ok().map(Duration::from_nanos);
-        let tree = Some(std::mem::take(self.tree)).filter(|tree| !tree.nodes.is_empty())?;
+        if self.tree.nodes.is_empty() {
+            return None;
+        }
+        let circumstances = self.suspect().and_then(|suspect| Circumstances::of(&suspect, false));
+        let tree = std::mem::take(self.tree);
         // The next message may be restored into this tree, and refer to the same layouts.
         self.tree.swap_layouts(&mut tree.layouts.clone());
         self.tree.limits = tree.limits;
         Some(CapturedMessage {
-            message: Message::new(definitions, self.frame, self.heading.clone(), tree),
+            message: Message::with_circumstances(
+                definitions,
+                self.frame,
+                self.heading.clone(),
+                tree,
+                circumstances,
+            ),
             number: self.number,
             connection: self.connection,
             from: SocketAddr::from(self.from),

@@ -114,7 +114,7 @@ fn check_memory(json: &[u8], limit: usize) -> Result<(), JsonError> {
 }
 
 /// The keys of a message.
-const KEYS: [&str; 17] = [
+const KEYS: [&str; 18] = [
     "part",
     "direction",
     "apiKey",
@@ -132,6 +132,7 @@ const KEYS: [&str; 17] = [
     "problems",
     "notes",
     "hints",
+    "suggestions",
 ];
 
 /// Converts a JSON object to a frame.

@@ -14,6 +14,7 @@ use super::message::nodes::{write_explained, write_nodes};
 use super::message::outline::Outline;
 use super::message::page::{legend, title, write_message, write_title};
 use super::message::raw::write_raw;
+use super::message::repair::Block;
 use super::message::svg::write_picture;
 use super::message::tree::{Fitting, Piece, Place, annotated, append_tree, write_tree};
 use super::page::html::write_html;
@@ -119,6 +120,8 @@ pub struct AboutFrame {
     pub is_first: bool,
     /// The title of its explanations, if it is not a message of the protocol.
     pub title: Option<String>,
+    /// Where it is from, if it has a diagnosis.
+    pub source: String,
     /// Lines to print before the frame.
     pub notes: Vec<String>,
     /// Other APIs and versions that match.
@@ -239,12 +242,29 @@ impl<'p> Printer<'p> {
             write_json_with_hints(&mut buffered, view, &about.alternatives, &about.hints)?;
             return buffered.into_inner().map(drop).map_err(IntoInnerError::into_error);
         }
-        self.begin_input(out, about.is_first)?;
+        // The legend is about the page, so it follows a diagnosis.
+        let block = self.block(view);
+        let is_legend_late = about.is_first && block.is_some();
+        if !is_legend_late {
+            self.begin_input(out, about.is_first)?;
+        }
         about.notes.iter().try_for_each(|note| self.note(out, note))?;
+        if let Some(block) = block {
+            block.in_input(&about.source).write(out, &self.theme)?;
+        }
+        if is_legend_late {
+            self.begin_input(out, true)?;
+        }
         if self.form == Form::Bytes || self.outline.is_some() {
             write_title(out, view, &self.theme)?;
         }
         self.message(out, view)
+    }
+
+    /// The diagnosis with which a message opens, if it has one. Only text for the terminal has a place for it.
+    pub fn block<'v>(&self, view: View<'v>) -> Option<Block<'v>> {
+        let block = Block::of(view)?;
+        (matches!(self.form, Form::Page | Form::Tree | Form::Bytes) && !self.is_annotated).then_some(block)
     }
 
     /// Writes the separator before each frame or file: the legend, or an empty line.

@@ -6,6 +6,7 @@
 //! knows a client or a notation.
 
 mod csv;
+mod excerpts;
 mod json;
 mod order;
 mod prefix;
@@ -86,6 +87,7 @@ pub(super) fn unwrap(text: &str, limits: TextLimits) -> Result<Unwrapped<'_>, Pl
     let mut lines = Vec::with_capacity(count);
     lines.extend(Piece::whole(text).lines().map(Line::of));
     let mut is_changed = text.contains(NO_BREAK_SPACE);
+    is_changed |= excerpts::remove(&mut lines);
     is_changed |= prompt::remove_attached(&mut lines);
     let mut notes = Vec::new();
     for _ in 0..MAX_LAYERS {

@@ -82,6 +82,40 @@ impl Tree {
         self.find_below(0, wanted, &mut path)
     }
 
+    /// Returns the path of the node at `index`. A length has that of what it counts.
+    pub fn path_of(&self, index: usize) -> FieldPath {
+        let mut path = FieldPath::new();
+        let mut parent = 0;
+        loop {
+            let mut place = 0;
+            let mut children = self.children(parent).take_while(|child| *child <= index);
+            let found = children.find(|child| {
+                let has_it = index < self.end(*child);
+                if !has_it {
+                    place += self.elements_at(*child);
+                }
+                has_it
+            });
+            match found {
+                Some(child) if self.nodes[child].kind() != Kind::Length => {
+                    path.child(self, &self.nodes[child], place);
+                    parent = child;
+                }
+                _ => return path,
+            }
+        }
+    }
+
+    /// Returns the innermost leaf that has the byte at an offset.
+    pub fn leaf_with(&self, offset: u32) -> Option<usize> {
+        (0..self.nodes.len()).rfind(|index| {
+            let node = &self.nodes[*index];
+            node.kind() != Kind::Diagnostic
+                && (node.start()..node.stop()).contains(&offset)
+                && self.is_leaf(*index)
+        })
+    }
+
     /// Searches the subtree of a node with a path. Subtrees whose path is no prefix are skipped, so the depth of
     /// the recursion is that of the node, which the decoder limits.
     fn find_below(&self, parent: usize, wanted: &str, path: &mut FieldPath) -> Option<usize> {

@@ -10,6 +10,7 @@ mod inside;
 mod mistakes;
 mod sender;
 mod sentences;
+mod shown;
 mod writer;
 
 use super::list_name;

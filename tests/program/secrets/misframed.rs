@@ -11,6 +11,9 @@ use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
 use kdissect::render::message::diagnostics::malformed_texts;
+use kdissect::render::message::json::write_json;
+use kdissect::render::message::repair::{Block, Hints};
+use kdissect::render::{Theme, View};
 use kdissect::{MessageRef, Note, Reader, Sink, TopicNames};
 
 use super::captured::{Sent, capture};
@@ -111,6 +114,59 @@ fn faults_of_each_message(sweep: &Sweep) {
     leaks.none();
 }
 sweep_tests!(faults_of_each_message);
+
+/// The block and the JSON of each flawed frame of an input.
+fn diagnoses(decoder: &mut Decoder<'_>, mut input: &[u8], show_secrets: bool) -> Vec<u8> {
+    let catalogue = decoder.catalogue();
+    let mut frames = Frames::new(Wanted::Any);
+    let mut tree = Tree::new();
+    let mut out = Vec::new();
+    while let Some(found) = frames.split(&mut input, decoder, &mut tree) {
+        let diagnosis = Hints::default().diagnose_frame(catalogue, &found.suspect(&tree), found.lacks_size);
+        let view = View::new(&tree, found.frame, &found.heading, catalogue);
+        let view = view.with_secrets(show_secrets).with_diagnosis(diagnosis.as_ref());
+        let Some(block) = Block::of(view) else { continue };
+        block.write(&mut out, &Theme::plain()).unwrap();
+        write_json(&mut out, view, &[]).unwrap();
+    }
+    out
+}
+
+fn diagnoses_hide_secrets(sweep: &Sweep) {
+    let catalogue = Catalogue::embedded();
+    let (mut decoder, mut leaks) = (Decoder::new(&catalogue), Leaks::default());
+    let mut random = fastrand::Rng::with_seed(5);
+    for planted in sweep.of(oldest_and_newest(planted(&mut decoder, false)).into_iter()) {
+        let (needles, faults) = (planted.needles(), faults(&planted));
+        let secret = planted.secrets.last().map_or(&[][..], String::as_bytes);
+        let start = (0..planted.frame.len()).find(|at| planted.frame[*at..].starts_with(secret)).unwrap_or(0);
+        // The length of a secret, and the last bytes, are in a row with it.
+        let near = [start.saturating_sub(1), planted.frame.len() - 1].map(|at| {
+            let mut frame = planted.frame.clone();
+            frame[at] ^= 2;
+            (format!("byte {at}"), frame)
+        });
+        for (fault, bytes) in random.choose_multiple(faults, 4).into_iter().chain(near) {
+            let out = diagnoses(&mut decoder, &[&planted.before[..], &bytes].concat(), false);
+            leaks.look(&needles, &out, || format!("{}, {fault}", planted.name));
+        }
+    }
+    leaks.none();
+}
+sweep_tests!(diagnoses_hide_secrets);
+
+#[test]
+fn a_diagnosis_has_a_password_only_if_it_is_asked_for() {
+    // The length of the token of SaslAuthenticate v0 is one too large.
+    let frame = b"\0\0\0\x1c\0\x24\0\0\0\0\0\x01\0\x02me\0\0\0\x0d\0me\0hunter22";
+    let catalogue = Catalogue::embedded();
+    for show_secrets in [false, true] {
+        let out = String::from_utf8(diagnoses(&mut Decoder::new(&catalogue), frame, show_secrets)).unwrap();
+        assert!(out.contains('^') && out.contains("suggestions"), "{out}");
+        assert_eq!(out.contains("hunter"), show_secrets, "{out}");
+        assert_eq!(out.contains("68 75 6e"), show_secrets, "{out}");
+    }
+}
 
 #[test]
 fn the_rest_of_a_password_is_hidden_and_the_next_message_is_not() {

@@ -59,9 +59,10 @@ fn a_tour_is_paged() {
 fn the_exit_status_is_that_of_the_program() {
     let folder = prepared("status");
     let (shown, paged, status) = run(&folder, 10, &["cut.bin"]);
-    assert_eq!((shown.as_str(), status), ("", 1));
-    // What is said on standard error would otherwise disturb the pager's screen.
-    assert!(paged.starts_with("EndTxnRequest v4") && paged.contains("kdissect: cut.bin: "), "{paged}");
+    assert_eq!(status, 1);
+    // The pager has the diagnosis and the page, and the cause remains after it.
+    assert!(paged.starts_with("error: ") && paged.contains("\nEndTxnRequest v4"), "{paged}");
+    assert!(shown.starts_with("kdissect: cut.bin: error: ") && !paged.contains("kdissect: "), "{shown}");
     let (shown, paged, status) = run(&folder, 10, &["cut.bin", "missing.bin"]);
     assert_eq!((paged.as_str(), status), ("", 2), "{shown}");
     assert!(shown.contains("kdissect: missing.bin: "), "{shown}");

@@ -38,6 +38,8 @@
 //!   base64. `notes` then has a note about this.
 //! - `trailing` has any bytes after the body, in base64.
 //! - `hints` has possible corrections of a malformed message, or information on a response without a request.
+//! - `suggestions` has those corrections as edits of the bytes on the wire, the likeliest first:
+//!   `{"sure":true,"edits":[{"offset":16,"length":2,"replacement":"AAY=","sentence":"…"}]}`.
 //! - `alternatives` lists other possible types of a response whose request is unknown:
 //!   `{"apiKey":12,"apiName":"Heartbeat","versions":[0,1,2,3]}`.
 //!
@@ -138,6 +140,7 @@ pub(crate) fn write_object<W: Write + ?Sized>(
     }
     message.diagnostics(alternatives)?;
     message.hints(hints)?;
+    message.suggestions()?;
     message.json.close(b'}')
 }
 
@@ -278,6 +281,40 @@ impl<'v, W: Write> Message<'v, W> {
         self.json.open(b'[')?;
         hints.iter().try_for_each(|hint| self.json.string(hint))?;
         self.json.close(b']')
+    }
+
+    fn suggestions(&mut self) -> io::Result<()> {
+        let Some(diagnosis) = self.view.diagnosis.filter(|diagnosis| diagnosis.is_explanation()) else {
+            return Ok(());
+        };
+        let json = &mut self.json;
+        json.key("suggestions")?;
+        json.open(b'[')?;
+        for repair in diagnosis.suggestions() {
+            json.open(b'{')?;
+            json.key("sure")?;
+            json.bool(repair.is_sure)?;
+            json.key("edits")?;
+            json.open(b'[')?;
+            for edit in &repair.edits {
+                json.open(b'{')?;
+                json.key("offset")?;
+                json.unsigned(edit.written.start as u64)?;
+                json.key("length")?;
+                json.unsigned(edit.written.len() as u64)?;
+                json.key("replacement")?;
+                match repair.replacement(edit, self.view.show_secrets) {
+                    Some(bytes) => json.base64(bytes)?,
+                    None => json.hidden(edit.meant.len())?,
+                }
+                json.key("sentence")?;
+                json.string(&edit.sentence)?;
+                json.close(b'}')?;
+            }
+            json.close(b']')?;
+            json.close(b'}')?;
+        }
+        json.close(b']')
     }
 
     fn diagnostics(&mut self, alternatives: &[Alternative]) -> io::Result<()> {

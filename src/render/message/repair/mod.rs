@@ -1,12 +1,16 @@
 //! Hints for flawed messages: the mistake without which all bytes would be valid.
 
+mod block;
 mod corrections;
+mod excerpt;
 mod suggestion;
 mod wording;
 
 use std::ops::Range;
 
+pub use block::Block;
 pub(crate) use corrections::correction_text;
+pub use excerpt::wrapped;
 pub use suggestion::{Fault, Repair, WireEdit};
 use thiserror::Error;
 
@@ -37,6 +41,8 @@ pub struct Diagnosis {
     pub repair: Result<Repair, NoRepair>,
     /// Other messages that it may have meant, the likeliest first.
     pub rivals: Vec<Repair>,
+    /// What the hint says besides these corrections.
+    pub remarks: Vec<String>,
     /// What the decoder makes of the bytes as they are.
     pub symptom: Option<Symptom>,
     /// The bytes that views of the faulty message mark.
@@ -63,13 +69,7 @@ impl Symptom {
             .or_else(|| tree.diagnostic(tree.violations().find(is_about_encoding)?.0))?;
         let (place, text) = DiagnosticTexts::new(tree).place_and_text(first.node as usize)?;
         let at = first.offset;
-        let has_it = |index: &usize| {
-            let node = &tree.nodes[*index];
-            node.kind() != Kind::Diagnostic
-                && (node.start()..node.stop()).contains(&at)
-                && tree.is_leaf(*index)
-        };
-        let end = match (0..tree.nodes.len()).rfind(has_it).map(|index| &tree.nodes[index]) {
+        let end = match tree.leaf_with(at).map(|index| &tree.nodes[index]) {
             Some(node) if node.kind() != Kind::Raw && node.start() == at => node.stop(),
             Some(_) => at + 1,
             None => at,
@@ -95,7 +95,23 @@ pub enum NoRepair {
 impl Diagnosis {
     fn without_repair(hint: Option<String>) -> Diagnosis {
         let repair = Err(NoRepair::NotFound);
-        Diagnosis { hint, repair, rivals: Vec::new(), symptom: None, marks: ByteMarks::default() }
+        Diagnosis {
+            hint,
+            repair,
+            rivals: Vec::new(),
+            remarks: Vec::new(),
+            symptom: None,
+            marks: ByteMarks::default(),
+        }
+    }
+
+    /// The cause in one line. If it is not known, the symptom.
+    pub fn cause(&self) -> String {
+        match (&self.repair, &self.symptom) {
+            (Ok(repair), _) => repair.cause(),
+            (Err(_), Some(Symptom { place, text, .. })) => format!("{place}: {text}"),
+            (Err(reason), None) => reason.to_string(),
+        }
     }
 
     /// All corrections, the likeliest first.
@@ -254,7 +270,10 @@ fn in_frame(repairer: &mut Repairer<'_>, patient: &Patient<'_>) -> Diagnosis {
     };
     let mut diagnosis = described(verdict, patient, &setting(tree, "message", &expected));
     match &mut diagnosis.hint {
-        Some(hint) if is_refusal && !hint.contains(REFUSAL) => *hint += &format!("; {REFUSAL}"),
+        Some(hint) if is_refusal && !hint.contains(REFUSAL) => {
+            *hint += &format!("; {REFUSAL}");
+            diagnosis.remarks.push(REFUSAL.to_owned());
+        }
         None if is_refusal => diagnosis.hint = Some(REFUSAL.to_owned()),
         _ => {}
     }
@@ -279,7 +298,10 @@ fn in_part(repairer: &mut Repairer<'_>, patient: &Patient<'_>) -> Diagnosis {
     let is_other_version = verdict.explanations.iter().any(|found| found.version.is_some());
     let mut diagnosis = described(verdict, patient, &setting(tree, "body", &format!("not as v{version}")));
     diagnosis.hint = match (diagnosis.hint, other) {
-        (Some(text), Some(other)) if !is_other_version => Some(format!("{text}; or {other}")),
+        (Some(text), Some(other)) if !is_other_version => {
+            diagnosis.remarks.push(format!("or {other}"));
+            Some(format!("{text}; or {other}"))
+        }
         (text, other) => text.or(other),
     };
     diagnosis
@@ -306,6 +328,7 @@ fn described(verdict: Verdict<'_>, patient: &Patient<'_>, setting: &Setting<'_>)
         hint: Some(wording::explanations(&Vec::from_iter(&explanations), setting)),
         repair: Ok(repair),
         rivals: others.iter().take(MAX_RIVALS).map(|same| patient.repair(same, false, setting).0).collect(),
+        remarks: Vec::new(),
         symptom: None,
         marks,
     }

@@ -43,6 +43,8 @@ pub struct Fault {
     pub label: String,
     /// What to do about it.
     pub help: String,
+    /// The path of the field at which it was made first, in the repaired message. Empty if there is none.
+    pub path: String,
     /// Each place at which it was made.
     pub occurrences: Vec<Difference>,
 }
@@ -105,8 +107,17 @@ impl Patient<'_> {
     ) -> (Repair, ByteMarks) {
         let Suspect { input, frame, .. } = *self.suspect;
         let written = input.get(..repaired.replaces).unwrap_or(frame.bytes).to_vec();
+        let (secret_from, tree) = self.secrets(&repaired);
         for (causes, fault) in &mut faults {
             fault.occurrences = occurrences(&repaired.differences, causes);
+            // Extra bytes belong to no field, and another version to all.
+            let first = fault.occurrences.first().filter(|first| first.cause != Cause::Version);
+            if let Some(offsets) = first.and_then(|first| first.meant.offsets(&tree))
+                && !offsets.is_empty()
+                && let Some(leaf) = tree.leaf_with(offsets.start)
+            {
+                fault.path = tree.path_of(leaf).as_str().to_owned();
+            }
         }
         // A size field that counts the bytes that were meant is no mistake of its own.
         faults.retain(|(causes, fault)| causes[..] != [Cause::Size] || !fault.occurrences.is_empty());
@@ -131,7 +142,6 @@ impl Patient<'_> {
         let edits = replacements(&repaired.differences, &written, &repaired.bytes, rest);
         let edits = edits.into_iter().map(edit).collect();
         let faults = Vec::from_iter(faults.into_iter().map(|(_, fault)| fault));
-        let (secret_from, tree) = self.secrets(&repaired);
         let consequence = None;
         let repair =
             Repair { repaired, written, description, is_sure, faults, consequence, edits, secret_from };
@@ -187,6 +197,11 @@ fn occurrences(differences: &[Difference], causes: &[Cause]) -> Vec<Difference> 
 }
 
 impl Repair {
+    /// The sentences of its mistakes in one line.
+    pub fn cause(&self) -> String {
+        Vec::from_iter(self.faults.iter().map(|fault| fault.sentence.as_str())).join("; also, ")
+    }
+
     /// The offsets from which bytes are hidden, in `written` and in the corrected message.
     pub fn hidden_from(&self, shows_secrets: bool) -> (usize, usize) {
         match self.secret_from {

@@ -77,7 +77,12 @@ pub fn faults(found: &Explanation<'_>, is_sure: bool, setting: &Setting<'_>) -> 
     let mut faults = Vec::new();
     if let Some(WrongSize { says, should }) = found.size {
         let size = if setting.may_quote_size {
-            let sentence = format!("the {}", size_hint(says, should));
+            // Other corrections change the size again.
+            let sentence = if found.count() == 0 {
+                format!("the {}", size_hint(says, should))
+            } else {
+                format!("the size field is {says}, but {should} bytes follow it")
+            };
             fault(sentence, &says.to_string(), "count the bytes that follow the size field")
         } else {
             fault("the size field is wrong".to_owned(), "", "count the bytes that follow the size field")
@@ -107,7 +112,13 @@ pub fn no_size() -> Fault {
 }
 
 fn fault(sentence: String, label: &str, help: &str) -> Fault {
-    Fault { sentence, label: label.to_owned(), help: help.to_owned(), occurrences: Vec::new() }
+    Fault {
+        sentence,
+        label: label.to_owned(),
+        help: help.to_owned(),
+        path: String::new(),
+        occurrences: Vec::new(),
+    }
 }
 
 /// A predicate of a hint as a fact, or as a possibility.
@@ -150,7 +161,12 @@ fn advice(mistake: &Mistake<'_>) -> (String, String) {
             ("wrong checksum", "take the CRC-32 of the rest of the message")
         }
         Change::Off(_) | Change::AnyCount | Change::Miscalculated | Change::Meant(_) => {
-            return (number(site, mistake.stated), format!("write {}", number(site, mistake.meant)));
+            let mut help = format!("write {}", number(site, mistake.meant));
+            // The bytes of these have another number.
+            if let Some(right @ (Encoding::Compact | Encoding::Zigzag)) = site.encoding() {
+                help += &format!(", as {}", encoding(right));
+            }
+            return (number(site, mistake.stated), help);
         }
         Change::CountInBytes => ("counts bytes", "count the elements"),
         Change::Characters(_) => ("counts characters", "count the bytes of the text in UTF-8"),
@@ -165,6 +181,9 @@ fn advice(mistake: &Mistake<'_>) -> (String, String) {
             return match (edit.change.encoding(site), site.encoding()) {
                 (Some(Encoding::Little(_)), _) => {
                     ("little-endian".to_owned(), "write the most significant byte first".to_owned())
+                }
+                (Some(Encoding::Uvarint), Some(Encoding::Compact)) => {
+                    ("n".to_owned(), "add 1, since 0 stands for null".to_owned())
                 }
                 (Some(written), Some(right)) => {
                     (encoding(written), format!("write it as {}", encoding(right)))
