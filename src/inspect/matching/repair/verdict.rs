@@ -101,28 +101,6 @@ pub fn judge<'l>(
     };
     let is_ahead = !rivals.iter().any(|rival| is_rival(rival, needed));
     let is_sure = is_complete && is_ahead && winner.evidence > other_extent.rival && !is_daring(first);
-    if std::env::var_os("T_DEBUG").is_some() {
-        for message in messages.iter().take(4) {
-            let first = &message.readings[0];
-            let edits = Vec::from_iter(first.explanation.mistakes.iter().map(|m| {
-                format!(
-                    "{}@{}:{}/{}x{}",
-                    format!("{:?}", m.edit.change).chars().take(18).collect::<String>(),
-                    m.edit.place.at,
-                    m.edit.site.definition().name,
-                    m.edit.cost / 4,
-                    m.places
-                )
-            }));
-            eprintln!(
-                "DBG {} {} st {} v{:?} {edits:?} work {work}",
-                message.evidence as f64 / 4.0,
-                first.evidence / 4,
-                first.surprise / 4,
-                first.explanation.version.as_ref().map(|v| &v.versions)
-            );
-        }
-    }
     let is_named = |(index, other): (usize, &Message<'_>)| {
         index == 0 || !is_ahead && (index == 1 || is_rival(other, MARGIN))
     };

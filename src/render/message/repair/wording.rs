@@ -242,8 +242,9 @@ fn any_of(sentences: impl Iterator<Item = Sentence>) -> String {
     for Sentence { subject, predicate } in sentences {
         match groups.iter_mut().find(|(_, known)| *known == predicate) {
             Some((subjects, _)) if subjects.contains(&subject) => {}
-            Some((subjects, _)) => subjects.push(subject),
-            None => groups.push((vec![subject], predicate)),
+            Some((subjects, _)) if !subject.contains(" and ") => subjects.push(subject),
+            // "A and B or C and D" could not be read.
+            _ => groups.push((vec![subject], predicate)),
         }
     }
     let texts = groups.iter().map(|(subjects, predicate)| format!("{} {predicate}", subjects.join(" or ")));
