@@ -560,7 +560,8 @@ fn a_segment_comes_by_standard_input_too() {
     let hex: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
     assert_eq!(after_root(&kdissect(&[], hex.as_bytes())), after_root(&from_file));
     // `--input frames` disables the detection of log files.
-    assert!(kdissect(&["--input", "frames"], &bytes).bytes.starts_with(b"UnknownMessage"));
+    let as_frames = kdissect(&["--input", "frames"], &bytes);
+    assert!(as_frames.text().lines().any(|line| line.starts_with("UnknownMessage")), "{as_frames:?}");
 }
 
 #[test]

@@ -83,7 +83,7 @@ fn compressed_data_is_named_and_not_guessed_to_be_a_message() {
         let ran = run("--view tree", &hex(&codec.compress(b"ripe pears, ripe plums")));
         let (_, name) = ran.errors.split_once("look like").expect(&ran.errors);
         assert!(ran.status == 1 && name.contains(codec.name()), "{}", ran.errors);
-        assert!(ran.text().starts_with("UnknownMessage"), "{ran:?}");
+        assert!(ran.text().lines().any(|line| line.starts_with("UnknownMessage")), "{ran:?}");
     }
 }
 

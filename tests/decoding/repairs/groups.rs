@@ -14,7 +14,7 @@ use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
 use kdissect::render::message::repair::{Diagnosis, Hints};
 
-use super::bugs::{BUGS, Information};
+use super::bugs::{BUGS, Bug as Inside, Information};
 use super::sender::Plan;
 use super::writer::{Bug, Values};
 use crate::common;
@@ -119,6 +119,12 @@ impl Score {
         self.misses.push(format!("{name}: {miss}"));
     }
 
+    /// Adds a message that a sender with fewer bugs writes too. It counts as a miss, but no repair of it is wrong.
+    fn add_undecidable(&mut self, name: String) {
+        self.messages += 1;
+        self.misses.push(format!("{name}: undecidable"));
+    }
+
     fn assert_goals(&self, list: &str) {
         let Score { messages, guessed, right, wrong, .. } = *self;
         common::report(format_args!(
@@ -179,7 +185,14 @@ fn groups_of_bugs_are_repaired_inside() {
         }
         let frame = plan.frame(bugs.clone());
         if let Some(found) = super::inside::diagnosis(&plan, &frame) {
-            score.add(format!("{:?} with {bugs:?}", plan.carrier), &frame, &found, &plan.frame(None));
+            let name = format!("{:?} with {bugs:?}", plan.carrier);
+            // The second half of the last partition, if that is 0, is exactly what a sound sender writes for empty UserData.
+            let cancel = bugs.contains(&Inside::PartitionsInt64) && bugs.contains(&Inside::UserDataMissing);
+            if cancel && frame.ends_with(&[0; 8]) {
+                score.add_undecidable(name);
+            } else {
+                score.add(name, &frame, &found, &plan.frame(None));
+            }
         }
     }
     score.assert_goals("repairs/groups_inside");

@@ -252,10 +252,6 @@ impl<'c> Repairer<'c> {
         }
         let lacking = match WrongSize::of(&first.subject) {
             _ if is_followed => Some(0),
-            // A size that includes itself is more likely than a response that lacks just as many bytes.
-            Some(WrongSize { says, should }) if says == should.saturating_add(4) && self.asked.is_some() => {
-                Some(0)
-            }
             Some(WrongSize { says, should }) => Some(i64::from(says) - i64::from(should)),
             None if first.subject.size.is_some() && first.subject.body().is_some() => Some(0),
             // What follows a request is all of its response.
@@ -275,10 +271,7 @@ impl<'c> Repairer<'c> {
         let found = search(&starts, &differences(first.subject), scope);
         self.work += found.work;
         let mut verdict = judge(found.alignments, other_extent, &mut self.work);
-        // A size that seems to include itself may still be right.
-        let is_short = WrongSize::of(&first.subject).is_some_and(|size| size.says > size.should);
-        let may_be_cut = is_short && !is_followed && matches!(unedited.ending, Ending::Cut(..=4));
-        verdict.is_sure &= !found.is_limited && !(may_be_cut && lacking == Some(0));
+        verdict.is_sure &= !found.is_limited;
         // The edits read the bytes as other fields, and so may any other message that they resemble.
         if !verdict.explanations.is_empty()
             && let Some(secret) = suspected_secrets(self.catalogue, first.subject.bytes).first()

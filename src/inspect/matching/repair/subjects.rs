@@ -18,6 +18,8 @@ const JUNK: i32 = bits(22);
 const WEIGHED_JUNK: usize = 256;
 /// The distance from the stated end of a frame within which the next one is looked for.
 const NEAR: usize = 8;
+/// The number of bytes of the API key, the version and the correlation id.
+const REQUEST_ID: usize = 8;
 /// The number of bytes in which the next request is looked for.
 const MAX_SCANNED: usize = 1 << 16;
 
@@ -130,10 +132,14 @@ pub fn ends<'l, 'b>(all: Subject<'l, 'b>) -> Vec<Start<'l, 'b>> {
     if matches!(unedited.ending, Ending::Fits | Ending::Trailing)
         && is_significant(unedited.evidence, unedited.at)
         && is_boundary(unedited.at)
-        // Where a mistake lets the layout end early, the rest can look like a frame.
-        && ends.iter().all(|stated| unedited.at > *stated)
     {
-        ends.push(unedited.at);
+        // Whatever follows a message can look like a frame: the rest of one whose size has been taken for the end of this,
+        // or the rest of this one if a mistake lets its layout end early.
+        if stated == Some(unedited.at + all.start) {
+            ends = vec![unedited.at];
+        } else if ends.iter().all(|stated| unedited.at > *stated) {
+            ends.push(unedited.at);
+        }
     }
     if let (Some(stated), []) = (stated, &ends[..]) {
         // Any small int32 begins a frame, so it takes a second one, or the end of the input after a longer one.
@@ -167,7 +173,9 @@ fn before_next_request<'b>(all: Subject<'_, 'b>) -> &'b [u8] {
     let is_request = |at: &usize| {
         let frame = Frame::split(&all.bytes[*at..]).0;
         let is_sound = |found: Candidate| found.fit.grade == Grade::Sound && found.fit.is_significant();
+        // With the same header, it is this message, framed twice.
         is_frame(frame.bytes)
+            && frame.content().get(..REQUEST_ID) != all.bytes[all.start..].get(..REQUEST_ID)
             && names_client(frame)
             && request(all.memo.catalogue, frame).is_some_and(is_sound)
     };

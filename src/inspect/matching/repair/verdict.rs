@@ -155,12 +155,13 @@ fn fits_any_payload(found: &Alignment<'_, '_>) -> bool {
 fn is_daring(found: &Proven<'_>) -> bool {
     let Proven { explanation, dropped, surprise, .. } = found;
     let mistakes = explanation.count();
+    let with_size = mistakes + usize::from(explanation.size.is_some());
     // Bytes that could be several values, or that only make other mistakes fit, were probably meant for some field.
     let drops_values = dropped.zeros > MAX_DROPPED_ZEROS
         || dropped.others > MAX_DROPPED
         || dropped.others > 0 && mistakes > 1;
     // Among many mistakes, there is little left to say which fields are missing.
-    let invents_values = mistakes > 2 && explanation.repaired.has_defaults();
+    let invents_values = with_size > 2 && explanation.repaired.has_defaults();
     // A field that another one has replaced cannot be carried over by name.
     let is_loose_conversion = explanation.version.as_ref().is_some_and(|version| {
         mistakes > 1 || !version.losses.dropped.is_empty() && !version.losses.added.is_empty()
@@ -179,7 +180,7 @@ fn is_daring(found: &Proven<'_>) -> bool {
     // Extra bytes are a surprise too, but have their own limit.
     let max_surprise = if mistakes > 1 { MAX_SURPRISE_OF_SEVERAL } else { MAX_SURPRISE };
     let has_unlikely_value = *surprise > max_surprise && dropped.others == 0;
-    mistakes > MAX_MISTAKES || drops_values || invents_values || is_loose_conversion || has_unlikely_value
+    with_size > MAX_MISTAKES || drops_values || invents_values || is_loose_conversion || has_unlikely_value
 }
 
 /// Lowers the best alignments that have all edits of another one and more. They are ordered by their evidence.

@@ -156,13 +156,20 @@ impl<'l, 'b> Walk<'l, 'b> {
     }
 
     /// Weighs a value anew if it is of a kind that the request has too.
-    fn compared_with_request(&self, site: &Site<'l>, mut read: Read<'b>) -> Read<'b> {
+    fn compared_with_request(&mut self, site: &Site<'l>, mut read: Read<'b>) -> Read<'b> {
         let (Some(asked), Code::Fields) = (self.subject.memo.asked, site.code) else { return read };
         let Some(&marks) = site.layout.marks.get(usize::from(site.field)) else { return read };
         let (choices, is_asked) = match (site.op(), read.value) {
             (Some(Op::Array), Value::Length(count)) => {
-                let has_topics = !asked.topics.is_empty() || !asked.topic_ids.is_empty();
-                if count > 0 || !has_topics || !marks.intersects(Marks::TOPIC | Marks::TOPIC_ID) {
+                let topics = asked.topics.len() + asked.topic_ids.len();
+                if topics == 0 || !marks.intersects(Marks::TOPIC | Marks::TOPIC_ID) {
+                    return read;
+                }
+                // Further elements are easily made up of zeros.
+                if count > topics as i64 {
+                    self.contradict(&mut read, UNASKED);
+                }
+                if count > 0 {
                     return read;
                 }
                 (1, false)
