@@ -415,9 +415,10 @@ impl Conversation {
         heading: &Heading,
         tree: &Tree,
     ) -> bool {
+        let is_from_producer = || has_batch(tree) && names_client(frame);
         heading.api_key == Some(PRODUCE)
             && !tree.is_sound()
-            && !(has_batch(tree) && names_client(frame))
+            && !is_from_producer()
             && !self.is_plain_request(decoder.catalogue(), frame)
     }
 

@@ -179,7 +179,7 @@ fn is_daring(found: &Proven<'_>) -> bool {
     }
     // Extra bytes are a surprise too, but have their own limit.
     let max_surprise = if mistakes > 1 { MAX_SURPRISE_OF_SEVERAL } else { MAX_SURPRISE };
-    let has_unlikely_value = *surprise > max_surprise && dropped.others == 0;
+    let has_unlikely_value = mistakes > 0 && *surprise > max_surprise && dropped.others == 0;
     with_size > MAX_MISTAKES || drops_values || invents_values || is_loose_conversion || has_unlikely_value
 }
 
