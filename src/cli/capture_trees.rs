@@ -311,8 +311,10 @@ impl<'scope, 'a: 'scope> Sink for Trees<'_, 'scope, '_, 'a> {
             Some(suspect) if has_hints => self.dissector.hints.diagnose(self.dissector.catalogue, &suspect),
             _ => None,
         };
-        let Examined { hint, diagnosis, .. } = Examined::of(diagnosis);
-        self.present(message, names, hint, diagnosis.map(Flaw::Diagnosed))
+        // The reader of a page has no command line to which an option could be added.
+        let is_page = self.dissector.printer.form == Form::Html;
+        let hint = diagnosis.as_ref().and_then(if is_page { Diagnosis::words } else { Diagnosis::advice });
+        self.present(message, names, hint, diagnosis.map(Box::new).map(Flaw::Diagnosed))
     }
 
     fn note(&mut self, note: &Note) -> io::Result<()> {

@@ -115,8 +115,21 @@ pub fn judge<'l>(
             is_version(found) || places <= 1
         });
     }
+    // Mock brokers send placeholders, such as a time of 1234, which several edits can turn into likelier values. A guess of
+    // that kind must not hide a version that fits as it is.
+    if !is_sure && !explanations.iter().any(Explanation::is_single) {
+        explanations.truncate(MAX_EXPLANATIONS / 2);
+        explanations.extend(fitting_versions(&found, work));
+    }
     explanations.truncate(MAX_EXPLANATIONS);
     Verdict { explanations, is_sure }
+}
+
+/// The explanations by another version alone, the best first.
+fn fitting_versions<'l>(found: &[Alignment<'l, '_>], work: &mut usize) -> Vec<Explanation<'l>> {
+    let versions = found.iter().filter(|other| other.subject.is_other_version() && other.edits.is_empty());
+    let proven = versions.filter_map(|version| prove(version, false, work));
+    proven.map(|found| found.explanation).filter(is_version).collect()
 }
 
 /// Whether the only mistake is the layout of another version.
