@@ -89,7 +89,7 @@ impl ByteMarks {
             return None;
         }
         let node = &tree.nodes[index];
-        if node.kind() == Kind::Diagnostic || node.len() == 0 {
+        if node.kind() == Kind::Diagnostic || node.is_empty() {
             return None;
         }
         if tree.is_leaf(index)

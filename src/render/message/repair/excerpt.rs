@@ -72,7 +72,7 @@ impl Excerpt<'_> {
     /// The signs under the cells of a row.
     fn signs(&self, row: usize) -> Vec<u8> {
         let first = row * ROW;
-        let mut signs = vec![b' '; CELL * ROW + 1];
+        let mut signs = [b' '; CELL * ROW + 1];
         for (range, sign) in &self.marked {
             let [first_row, last_row] = self.rows_of(range);
             if !(first_row..=last_row).contains(&row) {
