@@ -136,7 +136,7 @@ fn diagnoses_hide_secrets(sweep: &Sweep) {
     let catalogue = Catalogue::embedded();
     let (mut decoder, mut leaks) = (Decoder::new(&catalogue), Leaks::default());
     let mut random = fastrand::Rng::with_seed(5);
-    for planted in sweep.of(oldest_and_newest(planted(&mut decoder, false)).into_iter()) {
+    for planted in sweep.of(oldest_and_newest(planted(&mut decoder, false))) {
         let (needles, faults) = (planted.needles(), faults(&planted));
         let secret = planted.secrets.last().map_or(&[][..], String::as_bytes);
         let start = (0..planted.frame.len()).find(|at| planted.frame[*at..].starts_with(secret)).unwrap_or(0);
