@@ -7,7 +7,8 @@
 //! cargo run --release --example fuzz -- --input target/fuzz/frames frames
 //! ```
 //!
-//! Without `--release`, it is slower, but also detects integer overflows.
+//! With `--config tests/optimized.toml` instead of `--release`, it also detects integer overflows. Without either, the
+//! search for mistakes exceeds the limits of time.
 //!
 //! Each function runs in a separate process for the given number of seconds of CPU time. If it fails, its
 //! last input is in `target/fuzz`.

@@ -207,6 +207,11 @@ impl Reaches {
         Reaches::of(|reach| self.cost(reach).filter(|_| is_kept(reach)))
     }
 
+    /// Whether there is more than one.
+    pub fn is_choice(self) -> bool {
+        self.0.iter().flatten().nth(1).is_some()
+    }
+
     pub fn any(self, is_wanted: impl Fn(Reach) -> bool) -> bool {
         Reach::ALL.into_iter().any(|reach| self.cost(reach).is_some() && is_wanted(reach))
     }

@@ -66,7 +66,7 @@ use crate::protocol::tree::Tree;
 use beam::Alignment;
 use costs::{FAMILIAR, bits};
 use edit::{Edit, Reaches};
-use search::{BRIEF_WORK, MAX_WORK, Scope, search};
+use search::{BRIEF_WORK, MAX_WORK, Scope, max_work, search};
 use subjects::{Start, ends, subject};
 use verdict::{OtherExtent, judge};
 use versions::Differences;
@@ -262,7 +262,7 @@ impl<'c> Repairer<'c> {
         if !self.is_inside {
             starts.extend(stated.iter().flat_map(Start::other_versions).chain(others));
         }
-        let work = MAX_WORK.min(INPUT_WORK.saturating_sub(self.work));
+        let work = max_work(first.subject.bytes.len()).min(INPUT_WORK.saturating_sub(self.work));
         let other_extent = other_extent(unedited, lacking);
         // Plausible values up to a cut that the size field confirms are hardly ever beaten. Nor is a file often damaged twice.
         let is_plainly_cut = other_extent.veto > unedited.evidence && walk.surprise <= 0;

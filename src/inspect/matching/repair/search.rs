@@ -15,6 +15,10 @@ use super::walk::{Ending, Replay, Walk};
 /// The maximum numbers of steps of a search and of a brief one. `cargo bench --bench hints` measures their time.
 pub const MAX_WORK: usize = 1 << 21;
 pub const BRIEF_WORK: usize = 1 << 16;
+/// The steps that a message of any length gets, and those for each of its bytes. Nearly all real messages with several
+/// mistakes need fewer, and a short one that needs more is beyond repair.
+const BASE_WORK: usize = 1 << 19;
+const WORK_PER_BYTE: usize = 256;
 /// The allowance of the first pass.
 const FIRST_ALLOWANCE: i32 = bits(18);
 /// Edits that cost this much more than the best ones are not expected to make up for it by more plausible values.
@@ -53,6 +57,11 @@ pub struct Found<'l, 'b> {
     pub work: usize,
     /// Whether the limit of work has kept it from trying edits that are as cheap as those that were found, if any.
     pub is_limited: bool,
+}
+
+/// The maximum number of steps of the search in a message of this length.
+pub fn max_work(len: usize) -> usize {
+    MAX_WORK.min(BASE_WORK.saturating_add(WORK_PER_BYTE.saturating_mul(len)))
 }
 
 /// Searches the edits with which any of `starts` fits. The first is the likeliest.

@@ -112,7 +112,7 @@ impl<'l, 'b> Walk<'l, 'b> {
         for index in 0..self.edits.len() {
             let edit = &self.edits[index];
             let is_due = |reach: Reach| self.is_due(index, &site, reach);
-            if !edit.reaches.any(is_due) {
+            if !edit.reaches.is_choice() || !edit.reaches.any(is_due) {
                 continue;
             }
             let Some(spared) = edit.narrowed(edit.reaches.with(|reach| !is_due(reach))) else { continue };
