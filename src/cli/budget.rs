@@ -2,8 +2,9 @@
 
 use std::sync::OnceLock;
 
+use super::arguments::options;
 use super::exit::Outcome;
-use super::streams::say;
+use super::terminal::streams::say;
 use clap::{ArgMatches, Args};
 use kdissect::protocol::tree::Limits;
 use kdissect::support::budget::Budget;
@@ -22,7 +23,7 @@ pub struct LimitArgs {
 
     /// Maximum decompressed size of a batch, such as 500k or 1G. For export, scrub and lists of records, use
     /// --max-memory instead [default: 64M, or less with a small budget]
-    #[arg(long, value_name = "SIZE", value_parser = super::args::size)]
+    #[arg(long, value_name = "SIZE", value_parser = options::size)]
     max_decompressed: Option<usize>,
 }
 

@@ -1,51 +1,35 @@
 //! The command line program: it reads arguments, opens files and chooses a printer.
 //!
-//! `commands` has one file for each command, `args` the options that they share, and `exit` the exit statuses.
+//! | Step | Where |
+//! |---|---|
+//! | parse the command line | `arguments` |
+//! | open and read the inputs | `inputs` |
+//! | run the command | `commands`, with a file for each; `dissect` is the default command |
+//! | write the result | `output` for files, `terminal` for standard output and standard error |
+//! | end | `exit` has the exit statuses |
+//!
+//! `explore` is the full-screen view, and `network` has what `proxy` and `send` share. `budget` and `signals` apply
+//! to the whole process.
 
-mod args;
-mod at;
-mod background;
+mod arguments;
 mod budget;
-mod capture;
-mod capture_trees;
 mod commands;
 mod dissect;
 mod exit;
 mod explore;
-mod filter;
-mod found;
-mod frame_filter;
-mod guesses;
 mod inputs;
-mod key_log;
-mod log_files;
 #[cfg(feature = "network")]
 mod network;
 mod output;
-mod output_files;
-mod packet_files;
-mod pager;
-mod parts;
-mod progress;
-mod related;
-mod repair;
-mod report;
-mod rows;
-mod secret_arguments;
-mod segments;
-mod settings;
-mod short_help;
 mod signals;
-mod source;
-mod streams;
-mod suggestions;
-mod text_inputs;
-mod usage;
-mod versions;
-mod wanted_batches;
-mod words;
+mod terminal;
 
 use std::process::ExitCode;
+
+use arguments::{message_parts, settings, usage};
+use inputs::pasted_text;
+use output::output_files;
+use terminal::{pager, streams};
 
 /// Runs the program with the arguments of the process.
 pub fn main() -> ExitCode {
@@ -57,12 +41,12 @@ pub fn main() -> ExitCode {
         Err(status) => return status,
     };
     let result = match &args.command {
-        None if args.part.payload.as_deref() == Some("list") => parts::list(&args),
+        None if args.part.payload.as_deref() == Some("list") => message_parts::list(&args),
         None => dissect::run(&args),
         Some(command) => command.run(),
     };
     if let (Some(commands::Command::List(_)), Ok(exit::Outcome::Malformed)) = (&args.command, &result) {
-        text_inputs::say_readings();
+        pasted_text::say_readings();
     }
     let result = output_files::finish(result);
     // An error is shown after the pager has ended, so that it remains on the terminal.
@@ -71,7 +55,7 @@ pub fn main() -> ExitCode {
     let failure = result.as_ref().err().map(|exit::Error(message)| message.clone());
     let status = exit::status(result.and_then(|outcome| {
         shown.map(|()| {
-            outcome.max(budget::report()).max(settings::report_schemas()).max(text_inputs::outcome())
+            outcome.max(budget::report()).max(settings::report_schemas()).max(pasted_text::outcome())
         })
     }));
     if let Some(message) = failure {

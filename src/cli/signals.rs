@@ -1,13 +1,12 @@
 //! SIGINT and SIGTERM: the first one finishes a live run, and any other ends the program without leaving files.
 
+use super::terminal::pager;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
 use std::sync::{Arc, LazyLock, Mutex, Once, OnceLock, PoisonError};
 use std::thread;
 use std::time::Duration;
 
 use signal_hook::consts::{SIGINT, SIGTERM};
-
-use super::pager;
 
 /// The time between two looks at the flag. A handler can do little more than set one, and not all systems can
 /// wait for a signal.

@@ -2,10 +2,10 @@
 
 use std::io::{BufWriter, Write};
 
-use crate::cli::args::{ColorArgs, SchemaArgs, format};
+use crate::cli::arguments::options::{ColorArgs, SchemaArgs, format};
+use crate::cli::arguments::settings;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::settings;
-use crate::cli::streams::{Output, written};
+use crate::cli::terminal::streams::{Output, written};
 use kdissect::protocol::schema::Overview;
 use kdissect::render::Options;
 use kdissect::render::printer::{FORMATS, Form, Printer};

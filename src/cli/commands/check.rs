@@ -8,17 +8,17 @@ use std::io;
 use clap::ValueEnum;
 
 use super::stats::{MAX_ROWS, TableArg};
-use crate::cli::args::format;
+use crate::cli::arguments::filter::CaptureArgs;
+use crate::cli::arguments::message_parts::ExtentArgs;
+use crate::cli::arguments::options::format;
+use crate::cli::arguments::settings;
+use crate::cli::arguments::similar_names::did_you_mean;
 use crate::cli::budget;
-use crate::cli::capture::tell;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::filter::CaptureArgs;
-use crate::cli::parts::ExtentArgs;
-use crate::cli::report::{self, ReportArgs};
-use crate::cli::settings;
-use crate::cli::source::definitions;
-use crate::cli::streams::{say, terminal};
-use crate::cli::suggestions::did_you_mean;
+use crate::cli::inputs::capture_reader::tell;
+use crate::cli::inputs::filtered_captures::definitions;
+use crate::cli::output::html_report::{self, ReportArgs};
+use crate::cli::terminal::streams::{say, terminal};
 use inputs::Inputs;
 use kdissect::Note;
 use kdissect::analysis::findings::{Check, Findings, Kind, Listener, Severity};
@@ -122,7 +122,7 @@ pub fn run(args: &CheckArgs) -> Result<Outcome, Error> {
         return evidence::show(name, inputs, args);
     }
     let (findings, outcome) = match args.format {
-        Form::Html => report::write_of(
+        Form::Html => html_report::write_of(
             inputs,
             definitions(&args.capture)?,
             &args.ignore,

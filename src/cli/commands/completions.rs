@@ -4,9 +4,9 @@ use clap::builder::PossibleValuesParser;
 use clap::{Arg, Command, CommandFactory};
 use clap_complete::Shell;
 
-use crate::cli::args::Args;
+use crate::cli::arguments::options::Args;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::streams::print;
+use crate::cli::terminal::streams::print;
 use kdissect::Definitions;
 use kdissect::learn::tour::TOURS;
 use kdissect::protocol::schema::ErrorCode;

@@ -3,14 +3,15 @@
 use std::io::{self, BufWriter, Write};
 use std::path::PathBuf;
 
-use crate::cli::args::{RecordSchemaArgs, SchemaArgs};
+use crate::cli::arguments::filter::{FilterArgs, MessageArgs};
+use crate::cli::arguments::options::{RecordSchemaArgs, SchemaArgs};
+use crate::cli::arguments::settings;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::filter::{FilterArgs, MessageArgs};
-use crate::cli::found::{Found, read_messages};
-use crate::cli::key_log::key_log;
-use crate::cli::packet_files::{Failure, OutputFile, decrypt_item, read_packets, refuse_streams};
-use crate::cli::streams::Output;
-use crate::cli::{output_files, settings};
+use crate::cli::inputs::key_log::key_log;
+use crate::cli::inputs::matching_messages::{Found, read_messages};
+use crate::cli::inputs::packet_files::{Failure, OutputFile, decrypt_item, read_packets, refuse_streams};
+use crate::cli::output::output_files;
+use crate::cli::terminal::streams::Output;
 use kdissect::capture::SessionSink;
 use kdissect::capture::file::PacketWriter;
 use kdissect::capture::reader::PacketItem;

@@ -4,9 +4,9 @@ use std::io::{self, BufWriter};
 use std::path::PathBuf;
 
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::key_log::key_log;
-use crate::cli::packet_files::{Failure, OutputFile, decrypt_item, read_packets, refuse_streams};
-use crate::cli::streams::{Output, say};
+use crate::cli::inputs::key_log::key_log;
+use crate::cli::inputs::packet_files::{Failure, OutputFile, decrypt_item, read_packets, refuse_streams};
+use crate::cli::terminal::streams::{Output, say};
 use kdissect::capture::file::PacketWriter;
 use kdissect::capture::reader::PacketItem;
 use kdissect::capture::tls::{NoReceiver, SyntheticPackets, TlsCounts, TlsStreams};

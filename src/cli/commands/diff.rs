@@ -3,14 +3,16 @@
 use std::io::{self, BufWriter, Read as _, Write as _};
 use std::path::PathBuf;
 
-use crate::cli::args::{ColorArgs, InputArg, InputArgs, PartArgs, RecordSchemaArgs, SchemaArgs, format};
+use crate::cli::arguments::options::{
+    ColorArgs, InputArg, InputArgs, PartArgs, RecordSchemaArgs, SchemaArgs, format,
+};
+use crate::cli::arguments::settings;
 use crate::cli::budget;
-use crate::cli::capture::{read, reader_with, tell};
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::inputs::{Input, Source, captures, make_segment, sources, titled_inputs};
-use crate::cli::key_log::key_log;
-use crate::cli::settings;
-use crate::cli::streams::{Output, say, write_error, written};
+use crate::cli::inputs::capture_reader::{read, reader_with, tell};
+use crate::cli::inputs::key_log::key_log;
+use crate::cli::inputs::sources::{Input, Source, captures, make_segment, sources, titled_inputs};
+use crate::cli::terminal::streams::{Output, say, write_error, written};
 use kdissect::capture::file::is_capture;
 use kdissect::capture::reader::{Frames, NO_SIZE, Stated};
 use kdissect::capture::{self, Identity, TopicNames};

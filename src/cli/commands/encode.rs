@@ -2,12 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::cli::args::SchemaArgs;
+use crate::cli::arguments::options::SchemaArgs;
+use crate::cli::arguments::settings;
+use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::inputs::read;
-use crate::cli::output::FrameOutputArgs;
-use crate::cli::streams::say;
-use crate::cli::{budget, settings};
+use crate::cli::inputs::sources::read;
+use crate::cli::output::frame_bytes::FrameOutputArgs;
+use crate::cli::terminal::streams::say;
 use kdissect::input::json_frame::frames_from_json_within;
 use kdissect::protocol::decode::Decoder;
 

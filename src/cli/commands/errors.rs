@@ -2,11 +2,11 @@
 
 use std::io::{BufWriter, Write};
 
-use crate::cli::args::{ColorArgs, format};
+use crate::cli::arguments::options::{ColorArgs, format};
+use crate::cli::arguments::settings;
+use crate::cli::arguments::similar_names::did_you_mean;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::settings;
-use crate::cli::streams::{Output, written};
-use crate::cli::suggestions::did_you_mean;
+use crate::cli::terminal::streams::{Output, written};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::ErrorCode;
 use kdissect::render::Options;

@@ -2,11 +2,11 @@
 
 use std::path::PathBuf;
 
-use crate::cli::args::{ColorArgs, InputArg, InputArgs, RecordSchemaArgs, SchemaArgs};
+use crate::cli::arguments::filter::{FilterArgs, MessageArgs};
+use crate::cli::arguments::options::{ColorArgs, InputArg, InputArgs, RecordSchemaArgs, SchemaArgs};
+use crate::cli::arguments::settings;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::explore::{Inputs, Options, explore};
-use crate::cli::filter::{FilterArgs, MessageArgs};
-use crate::cli::settings;
 
 const EXAMPLES: &str = "\
 Press ? for the list of keys, and q to quit.

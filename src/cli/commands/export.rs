@@ -6,12 +6,13 @@ use std::path::PathBuf;
 
 use clap::ValueEnum;
 
+use crate::cli::arguments::filter::CaptureArgs;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::filter::CaptureArgs;
-use crate::cli::rows::RowSource;
-use crate::cli::source::definitions;
-use crate::cli::streams::{Output, print, say, written};
-use crate::cli::{budget, output_files, signals};
+use crate::cli::inputs::filtered_captures::definitions;
+use crate::cli::inputs::rows::RowSource;
+use crate::cli::output::output_files;
+use crate::cli::terminal::streams::{Output, print, say, written};
+use crate::cli::{budget, signals};
 use kdissect::render::export::{
     DataSet, FileFormat, RowSelection, Shape, Table, TextFormat, TextRows, Written,
 };

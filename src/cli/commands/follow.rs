@@ -2,14 +2,14 @@
 
 use std::io::{self, BufWriter, Write};
 
-use crate::cli::args::{TimeArg, format};
+use crate::cli::arguments::filter::{CaptureArgs, listed};
+use crate::cli::arguments::options::{TimeArg, format};
+use crate::cli::arguments::settings;
 use crate::cli::budget;
-use crate::cli::capture::tell;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::filter::{CaptureArgs, listed};
-use crate::cli::settings;
-use crate::cli::source::{Source, definitions};
-use crate::cli::streams::{Output, say, written};
+use crate::cli::inputs::capture_reader::tell;
+use crate::cli::inputs::filtered_captures::{Source, definitions};
+use crate::cli::terminal::streams::{Output, say, written};
 use kdissect::Note;
 use kdissect::analysis::story::{Audience, Event, Selection, Story};
 use kdissect::capture::Time;

@@ -2,16 +2,16 @@
 
 use std::io::{self, Write};
 
-use crate::cli::args::format;
-use crate::cli::capture::tell;
+use crate::cli::arguments::filter::CaptureArgs;
+use crate::cli::arguments::message_parts::ExtentArgs;
+use crate::cli::arguments::options::format;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::filter::CaptureArgs;
-use crate::cli::output_files;
-use crate::cli::parts::ExtentArgs;
-use crate::cli::report::ReportArgs;
-use crate::cli::rows::{RecordListArgs, RowSource};
-use crate::cli::source::{Product, definitions};
-use crate::cli::streams::{Output, say, written};
+use crate::cli::inputs::capture_reader::tell;
+use crate::cli::inputs::filtered_captures::{Product, definitions};
+use crate::cli::inputs::rows::{RecordListArgs, RowSource};
+use crate::cli::output::html_report::ReportArgs;
+use crate::cli::output::output_files;
+use crate::cli::terminal::streams::{Output, say, written};
 use kdissect::capture::SessionSink;
 use kdissect::capture::{Filter, Message, TopicNames};
 use kdissect::protocol::layout::Catalogue;

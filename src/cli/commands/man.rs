@@ -6,11 +6,11 @@ use clap::{Command, CommandFactory};
 use clap_mangen::Man;
 use owo_colors::Stream;
 
-use crate::cli::args::Args;
+use crate::cli::arguments::options::Args;
+use crate::cli::arguments::settings::has_colors;
+use crate::cli::arguments::similar_names::did_you_mean;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::settings::has_colors;
-use crate::cli::streams::{Output, print, terminal, written};
-use crate::cli::suggestions::did_you_mean;
+use crate::cli::terminal::streams::{Output, print, terminal, written};
 use kdissect::support::escape;
 
 /// Arguments of `kdissect man`.

@@ -27,6 +27,7 @@ mod types;
 
 use clap::Subcommand;
 
+use super::arguments::settings;
 use super::exit::{Error, Outcome};
 
 /// The commands.
@@ -94,7 +95,7 @@ const GROUPS: [(&str, &[&str]); 5] = [
 pub fn grouped(program: clap::Command, gap: &str) -> clap::Command {
     const INDENT: &str = "               ";
     let (header, literal) = (*program.get_styles().get_header(), *program.get_styles().get_literal());
-    let width = super::settings::width().clamp(40, 100) - INDENT.len();
+    let width = settings::width().clamp(40, 100) - INDENT.len();
     let mut text = String::new();
     for (title, names) in GROUPS {
         if !text.is_empty() {

@@ -3,12 +3,12 @@
 use std::io::{self, BufWriter, Write};
 use std::path::PathBuf;
 
-use crate::cli::args::{ColorArg, ColorArgs, RecordSchemaArgs, SchemaArgs, format};
+use crate::cli::arguments::options::{ColorArg, ColorArgs, RecordSchemaArgs, SchemaArgs, format};
+use crate::cli::arguments::settings;
+use crate::cli::arguments::similar_names::did_you_mean;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::output_files;
-use crate::cli::settings;
-use crate::cli::streams::{Output, terminal, written};
-use crate::cli::suggestions::did_you_mean;
+use crate::cli::output::output_files;
+use crate::cli::terminal::streams::{Output, terminal, written};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::render::page::structure::Structure;
 use kdissect::render::page::{ApiPage, Documented, default_version};

@@ -6,16 +6,17 @@ use std::thread;
 use std::time::Duration;
 
 use super::list::{self, LineArgs};
-use crate::cli::args::{ColorArgs, RecordSchemaArgs, SchemaArgs};
+use crate::cli::arguments::filter::{CaptureArgs, FilterArgs, MessageArgs};
+use crate::cli::arguments::options::{ColorArgs, RecordSchemaArgs, SchemaArgs};
 use crate::cli::dissect::Given;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::filter::{CaptureArgs, FilterArgs, MessageArgs};
+use crate::cli::inputs::filtered_captures::{Source, definitions};
+use crate::cli::inputs::rows::RowSource;
+use crate::cli::inputs::sources;
 use crate::cli::network::{TlsArgs, TreeArgs, properties, recording, spool, tls};
-use crate::cli::report::ReportArgs;
-use crate::cli::rows::RowSource;
-use crate::cli::source::{Source, definitions};
-use crate::cli::streams::{say, say_lines};
-use crate::cli::{budget, dissect, inputs, signals};
+use crate::cli::output::html_report::ReportArgs;
+use crate::cli::terminal::streams::{say, say_lines};
+use crate::cli::{budget, dissect, signals};
 use kdissect::CaptureInput;
 use kdissect::capture::Filter;
 use kdissect::network::proxy::{Proxy, Settings};
@@ -231,7 +232,7 @@ fn show(
     dissect::show(
         &main,
         catalogue,
-        vec![inputs::Source::Capture(traffic)],
+        vec![sources::Source::Capture(traffic)],
         Given { live: Some(filter.clone()), ..Given::default() },
     )
 }

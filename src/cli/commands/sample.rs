@@ -1,9 +1,9 @@
 //! `kdissect sample`: generates sample messages.
 
-use crate::cli::args::SchemaArgs;
+use crate::cli::arguments::options::SchemaArgs;
+use crate::cli::arguments::settings;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::output::FrameOutputArgs;
-use crate::cli::settings;
+use crate::cli::output::frame_bytes::FrameOutputArgs;
 use kdissect::protocol::encode::frame::{HeaderValues, assemble};
 use kdissect::protocol::encode::{realistic, sample};
 use kdissect::protocol::layout::Catalogue;

@@ -3,15 +3,16 @@
 use std::io::{self, BufWriter, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
-use crate::cli::args::{RecordSchemaArgs, SchemaArgs};
-use crate::cli::capture::{read, reader, tell};
+use crate::cli::arguments::filter::{FilterArgs, MessageArgs};
+use crate::cli::arguments::options::{RecordSchemaArgs, SchemaArgs};
+use crate::cli::arguments::settings;
+use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::filter::{FilterArgs, MessageArgs};
-use crate::cli::found::Found;
-use crate::cli::inputs::captures;
-use crate::cli::packet_files::{Failure, OutputFile, refuse_streams};
-use crate::cli::streams::{Output, say};
-use crate::cli::{budget, settings};
+use crate::cli::inputs::capture_reader::{read, reader, tell};
+use crate::cli::inputs::matching_messages::Found;
+use crate::cli::inputs::packet_files::{Failure, OutputFile, refuse_streams};
+use crate::cli::inputs::sources::captures;
+use crate::cli::terminal::streams::{Output, say};
 use kdissect::capture::SessionSink;
 use kdissect::capture::tcp::{ConnectionId, Opening, PacketRef};
 use kdissect::capture::tls::Replica;

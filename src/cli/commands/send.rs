@@ -8,13 +8,14 @@ use nom::Parser;
 use nom::combinator::{cond, iterator};
 use nom::sequence::preceded;
 
-use crate::cli::args::{ColorArgs, InputArgs, RecordSchemaArgs, SchemaArgs, format};
+use crate::cli::arguments::options::{ColorArgs, InputArgs, RecordSchemaArgs, SchemaArgs, format};
+use crate::cli::arguments::{filter, settings};
 use crate::cli::dissect::Given;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::inputs::{self, Input, Source};
+use crate::cli::inputs::sources::{self, Input, Source};
 use crate::cli::network::{TlsArgs, TreeArgs, properties, tls};
-use crate::cli::streams::say;
-use crate::cli::{budget, dissect, filter, settings};
+use crate::cli::terminal::streams::say;
+use crate::cli::{budget, dissect};
 use kdissect::capture::file::recognize;
 use kdissect::input::conversation::Wanted;
 use kdissect::input::json_frame::frames_from_json_within;
@@ -183,7 +184,7 @@ fn positionals(args: &SendArgs) -> Result<(Option<Address>, Option<&Path>), Erro
 }
 
 fn request<'c>(args: &SendArgs, file: Option<&Path>, catalogue: &'c Catalogue) -> Result<Request<'c>, Error> {
-    let file = file.map(inputs::read).transpose()?;
+    let file = file.map(sources::read).transpose()?;
     if let Some(name) = &args.api {
         let api = settings::api(catalogue, name)?;
         let body = file.map(|(name, bytes)| {
@@ -206,7 +207,7 @@ fn request<'c>(args: &SendArgs, file: Option<&Path>, catalogue: &'c Catalogue) -
         }
         None => {
             let (hex, base64) = (Vec::from_iter(args.hex.clone()), Vec::from_iter(args.base64.clone()));
-            inputs::titled_inputs(&[], &InputArgs { hex, base64, ..InputArgs::default() })?.0.remove(0)
+            sources::titled_inputs(&[], &InputArgs { hex, base64, ..InputArgs::default() })?.0.remove(0)
         }
     };
     let bytes = bytes.map_err(|error| Error(format!("{name}: {error}")))?;

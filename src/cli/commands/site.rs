@@ -6,9 +6,10 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 
-use crate::cli::args::SchemaArgs;
+use crate::cli::arguments::options::SchemaArgs;
+use crate::cli::arguments::settings;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::{output_files, settings};
+use crate::cli::output::output_files;
 use kdissect::learn::render::site::Site;
 use kdissect::support::escape;
 

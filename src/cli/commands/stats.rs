@@ -2,15 +2,15 @@
 
 use clap::ValueEnum;
 
-use crate::cli::args::format;
+use crate::cli::arguments::filter::{CaptureArgs, duration};
+use crate::cli::arguments::options::format;
+use crate::cli::arguments::settings;
 use crate::cli::budget;
-use crate::cli::capture::tell;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::filter::{CaptureArgs, duration};
-use crate::cli::report::{self, ReportArgs};
-use crate::cli::settings;
-use crate::cli::source::{Source, definitions};
-use crate::cli::streams::{say, terminal, written};
+use crate::cli::inputs::capture_reader::tell;
+use crate::cli::inputs::filtered_captures::{Source, definitions};
+use crate::cli::output::html_report::{self, ReportArgs};
+use crate::cli::terminal::streams::{say, terminal, written};
 use kdissect::analysis::render::timeline::length;
 use kdissect::analysis::timeline::{OverTime, Timeline};
 use kdissect::analysis::{Statistics, TableKind};
@@ -150,7 +150,7 @@ impl TableArg {
 pub fn run(args: &StatsArgs) -> Result<Outcome, Error> {
     if args.format == Form::Html {
         let kinds = TableArg::kinds(&args.by);
-        let written = report::write(&args.capture, &args.report, (&kinds, args.top), args.interval);
+        let written = html_report::write(&args.capture, &args.report, (&kinds, args.top), args.interval);
         return written.map(|(_, outcome)| outcome);
     }
     let (catalogue, filter) = definitions(&args.capture)?;

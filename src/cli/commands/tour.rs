@@ -3,12 +3,12 @@
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
-use crate::cli::args::{ColorArg, ColorArgs, format};
+use crate::cli::arguments::options::{ColorArg, ColorArgs, format};
+use crate::cli::arguments::settings;
+use crate::cli::arguments::similar_names::did_you_mean;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::output_files;
-use crate::cli::settings;
-use crate::cli::streams::{Output, written};
-use crate::cli::suggestions::did_you_mean;
+use crate::cli::output::output_files;
+use crate::cli::terminal::streams::{Output, written};
 use kdissect::learn::tour::{Entry, TOURS, Tour};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::render::printer::{Form, PAGE_FORMATS, Printer};

@@ -2,8 +2,8 @@
 
 use clap::{CommandFactory, Parser};
 
+use crate::cli::arguments::filter::{FilterArgs, MessageArgs};
 use crate::cli::exit::Error;
-use crate::cli::filter::{FilterArgs, MessageArgs};
 use kdissect::capture::Filter;
 use kdissect::protocol::layout::Catalogue;
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};

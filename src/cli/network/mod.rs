@@ -9,10 +9,10 @@ use std::path::{Path, PathBuf};
 
 use clap::Parser;
 
-use super::args::{Args, ColorArgs, DocsArg, RecordSchemaArgs, SchemaArgs, ViewArg};
+use super::arguments::options::{Args, ColorArgs, DocsArg, RecordSchemaArgs, SchemaArgs, ViewArg};
 use super::exit::Error;
-use super::output_files;
-use super::streams::say;
+use super::output::output_files;
+use super::terminal::streams::say;
 use kdissect::network::client::properties::Properties;
 use kdissect::network::stores::StoreLocation;
 use kdissect::network::{Tls, TlsSettings};

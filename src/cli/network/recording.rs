@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{self, IsTerminal, Write};
 use std::path::Path;
 
-use crate::cli::streams::Guarded;
+use crate::cli::terminal::streams::Guarded;
 use kdissect::support::output_file::{self, Access, PendingFile};
 
 /// Unlike other outputs, the recording has its name from the start: it is read while it grows, and after a

@@ -1,6 +1,7 @@
 //! Standard output and standard error for a run that must never wait for them. Threads write the lines, and those
 //! for which there is no room are skipped and counted.
 
+use crate::cli::terminal::streams;
 use std::io::{self, ErrorKind, Write};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
@@ -130,10 +131,7 @@ impl Spool {
             }
         }
         if untold > 0 {
-            crate::cli::streams::say(format!(
-                "note: skipped {untold} lines, since {} is too slow",
-                self.name
-            ));
+            streams::say(format!("note: skipped {untold} lines, since {} is too slow", self.name));
         }
         Some(())
     }

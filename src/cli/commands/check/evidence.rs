@@ -7,11 +7,12 @@ use clap::{Args as _, CommandFactory, Parser, ValueEnum};
 
 use super::CheckArgs;
 use super::inputs::Inputs;
-use crate::cli::args::Args;
+use crate::cli::arguments::api_versions;
+use crate::cli::arguments::filter::{FilterArgs, MessageArgs};
+use crate::cli::arguments::options::Args;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::filter::{FilterArgs, MessageArgs};
-use crate::cli::source::definitions;
-use crate::cli::{budget, dissect, versions};
+use crate::cli::inputs::filtered_captures::definitions;
+use crate::cli::{budget, dissect};
 use kdissect::analysis::findings::Check;
 use kdissect::analysis::render::findings::{WORDING, named};
 
@@ -47,7 +48,7 @@ pub fn show(name: &str, inputs: Inputs, args: &CheckArgs) -> Result<Outcome, Err
 /// the messages, since its text may be a secret and must not get into a report.
 pub fn check_options() -> Option<Vec<String>> {
     let program = Args::command();
-    let arguments = versions::spelled_out(&program, env::args_os().collect());
+    let arguments = api_versions::spelled_out(&program, env::args_os().collect());
     let matches = program.try_get_matches_from(arguments).ok()?;
     let given = matches.subcommand_matches("check")?;
     let filters = FilterArgs::augment_args(MessageArgs::augment_args(clap::Command::new("filters")));

@@ -4,13 +4,14 @@ use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
+use crate::cli::arguments::filter::CaptureArgs;
+use crate::cli::arguments::message_parts::ExtentArgs;
+use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::filter::CaptureArgs;
-use crate::cli::inputs::{Input, LogBytes, LogInput, Source, sources};
-use crate::cli::parts::ExtentArgs;
-use crate::cli::streams::{say, written};
-use crate::cli::text_inputs::say_reading;
-use crate::cli::{budget, source};
+use crate::cli::inputs::filtered_captures;
+use crate::cli::inputs::pasted_text::say_reading;
+use crate::cli::inputs::sources::{Input, LogBytes, LogInput, Source, sources};
+use crate::cli::terminal::streams::{say, written};
 use kdissect::analysis::findings::{Check, Conformance, Listener};
 use kdissect::analysis::render::findings::Origin;
 use kdissect::capture::Filter;
@@ -24,7 +25,7 @@ use kdissect::render::capture::clock::TimeForm;
 /// Inputs that are open.
 pub enum Inputs {
     /// Captures.
-    Captures(Box<source::Source>),
+    Captures(Box<filtered_captures::Source>),
     /// Frames and log files, and what the user says they are.
     Others(Vec<Source>, ExtentArgs),
 }
@@ -43,8 +44,8 @@ impl Inputs {
             }
         }
         if others.is_empty() {
-            let mut source = source::Source::of(args, captures)?;
-            source.product = source::Product::Findings;
+            let mut source = filtered_captures::Source::of(args, captures)?;
+            source.product = filtered_captures::Product::Findings;
             return Ok(Inputs::Captures(Box::new(source)));
         } else if !captures.is_empty() {
             return Err(Error(

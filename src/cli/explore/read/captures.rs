@@ -5,9 +5,9 @@ use std::io;
 use super::super::entry::Entry;
 use super::super::index::Shared;
 use super::{Reader, add, failed};
-use crate::cli::capture::read;
 use crate::cli::exit::Error;
-use crate::cli::inputs::CaptureInput;
+use crate::cli::inputs::capture_reader::read;
+use crate::cli::inputs::sources::CaptureInput;
 use kdissect::capture::{Message, TopicNames};
 use kdissect::{Note, Sink};
 

@@ -7,7 +7,7 @@ use super::super::entry::{BytesPlace, Entry, Identified};
 use super::super::index::InputFile;
 use super::{Reader, add, failed};
 use crate::cli::exit::Error;
-use crate::cli::inputs::Input;
+use crate::cli::inputs::sources::Input;
 use kdissect::capture::reader::{FrameInput, LOST};
 use kdissect::input::conversation::Reason;
 use kdissect::input::frame_stream::FrameStream;

@@ -7,7 +7,7 @@ use super::super::entry::{BytesPlace, Entry, Form};
 use super::super::index::InputFile;
 use super::{Reader, failed};
 use crate::cli::exit::Error;
-use crate::cli::inputs::{LogBytes, LogInput};
+use crate::cli::inputs::sources::{LogBytes, LogInput};
 use kdissect::capture::{Summary, Time};
 use kdissect::input::log::{EntryFacts, LogFile, LogFileKind, Part, PartKind};
 use kdissect::protocol::compression::Codec;

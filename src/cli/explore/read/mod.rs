@@ -9,12 +9,12 @@ use std::path::{Path, PathBuf};
 
 use super::entry::Entry;
 use super::index::{InputFile, Shared};
-use crate::cli::args::InputArgs;
+use crate::cli::arguments::options::InputArgs;
 use crate::cli::budget;
-use crate::cli::capture::{NODES, reader_with};
 use crate::cli::exit::Error;
-use crate::cli::inputs::{Source, sources};
-use crate::cli::key_log::key_log;
+use crate::cli::inputs::capture_reader::{NODES, reader_with};
+use crate::cli::inputs::key_log::key_log;
+use crate::cli::inputs::sources::{Source, sources};
 use kdissect::capture::Message;
 use kdissect::capture::reader::FrameReader;
 use kdissect::capture::tls::KeyLog;

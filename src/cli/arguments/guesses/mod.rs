@@ -1,0 +1,92 @@
+//! Finds the right command for a command line that has failed.
+//!
+//! `operands` handles words that are not files, and `options` the options and values that a command does not have.
+//! Both look up a word in clap's definitions and in those of the protocol. `working` and `files` check what
+//! they suggest.
+
+mod files;
+mod operands;
+mod options;
+mod working;
+
+use std::ffi::OsString;
+
+use clap::{Command, CommandFactory};
+
+use super::options::Args;
+use super::word_roles::{CommandLine, Role};
+use kdissect::support::escape;
+
+/// More words than this that name no file are taken for bytes without quotes. Advice must not repeat those, since they
+/// can be secret.
+const MOST_MISSING_FILES: usize = 4;
+
+/// Advice for arguments that clap has rejected.
+pub fn after_usage_error(arguments: &[OsString]) -> Option<String> {
+    let program = Args::command();
+    let guess = Guess { line: CommandLine::read(&program, arguments), program: &program };
+    if guess.missing_files().count() > MOST_MISSING_FILES {
+        return guess.as_bytes();
+    }
+    guess.misplaced_command().or_else(|| guess.wrong_option()).or_else(|| guess.surplus_operand())
+}
+
+/// Advice for a run that has failed with this message.
+pub fn after_failure(arguments: &[OsString], message: &str) -> Option<String> {
+    let program = Args::command();
+    let guess = Guess { line: CommandLine::read(&program, arguments), program: &program };
+    if guess.missing_files().count() > MOST_MISSING_FILES {
+        return guess.as_bytes();
+    }
+    guess.misplaced_command().or_else(|| guess.wrong_operand(message))
+}
+
+/// A command line that has failed.
+struct Guess<'c> {
+    program: &'c Command,
+    line: CommandLine<'c>,
+}
+
+impl<'c> Guess<'c> {
+    /// The program, whose name is empty here, and its commands.
+    fn commands(&self) -> impl Iterator<Item = (&'c str, &'c Command)> {
+        let commands = self.program.get_subcommands().map(|command| (command.get_name(), command));
+        std::iter::once(("", self.program)).chain(commands)
+    }
+
+    /// The words as they were typed, but for the value of an unknown option such as `--password`.
+    fn words(&self) -> Vec<&str> {
+        let (mut texts, mut is_secret) = (Vec::new(), false);
+        for word in &self.line.words {
+            texts.push(if is_secret { "..." } else { word.text.as_str() });
+            is_secret = matches!(word.role, Role::Unknown)
+                && ["pass", "secret", "token"].iter().any(|part| word.text.contains(part));
+        }
+        texts
+    }
+
+    /// The words, with others in place of some.
+    fn replaced<'w>(&'w self, places: std::ops::RangeInclusive<usize>, others: &[&'w str]) -> Vec<&'w str> {
+        let words = self.words();
+        [&words[..*places.start()], others, &words[*places.end() + 1..]].concat()
+    }
+}
+
+fn whole<'w>(command: &'w str, words: &'w [&'w str]) -> impl Iterator<Item = &'w str> {
+    let command = (!command.is_empty()).then_some(command);
+    std::iter::once("kdissect").chain(command).chain(words.iter().copied())
+}
+
+/// A command line that is safe to paste into a shell.
+fn shown(command: &str, words: &[&str]) -> String {
+    Vec::from_iter(whole(command, words).map(quoted)).join(" ")
+}
+
+/// Quotes a word for a shell. A word that would need escapes is left out: secrets in messages are only hidden if
+/// they are spelled as in the arguments.
+fn quoted(word: &str) -> String {
+    match escape::shell_word(word) {
+        Some(quoted) if !word.contains(['\'', '\\', char::REPLACEMENT_CHARACTER]) => quoted,
+        _ => "...".to_owned(),
+    }
+}

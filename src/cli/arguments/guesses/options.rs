@@ -1,0 +1,226 @@
+//! Options and values that a command does not have, but that exist under another name or in another command.
+
+use std::ops::RangeInclusive;
+use std::path::Path;
+use std::sync::Arc;
+
+use clap::{Arg, Command};
+
+use super::files::{has, values};
+use super::operands::exists;
+use super::working::{can_be_shown, help};
+use super::{Guess, quoted, shown};
+use crate::cli::arguments::similar_names::nearest;
+use crate::cli::arguments::word_roles::{Role, option};
+use kdissect::inspect::query::Query;
+use kdissect::protocol::layout::Catalogue;
+
+/// The names that other programs have for an option. The empty name stands for a file, which needs no option.
+const SYNONYMS: [(&str, &[&str]); 9] = [
+    ("", &["--file", "--pcap", "--read", "-r", "-i"]),
+    ("--where", &["--filter", "--query", "-Y"]),
+    ("--grep", &["--search", "--find", "--contains"]),
+    ("--first", &["--limit", "--count", "--head", "-n", "-c"]),
+    ("--from", &["--since", "--start", "--after"]),
+    ("--to", &["--until", "--end", "--before"]),
+    ("--api", &["--api-key"]),
+    ("--api-version", &["--version"]),
+    ("--at", &["--offset", "--path"]),
+];
+
+/// The words with which a filter of tcpdump can begin, or go on after an option.
+const PACKET_FILTERS: [&str; 13] =
+    ["port", "portrange", "host", "net", "src", "dst", "tcp", "ip", "ip6", "vlan", "not", "and", "or"];
+
+/// The commands that list all their names if they get none.
+const LISTING: [&str; 4] = ["tour", "errors", "types", "apis"];
+
+impl Guess<'_> {
+    /// The first option or value that the command does not have.
+    pub(super) fn wrong_option(&self) -> Option<String> {
+        for (place, word) in self.line.words.iter().enumerate() {
+            match word.role {
+                Role::Unknown => return self.unknown_option(place),
+                Role::Value(option) if !allows(option, &word.text) => {
+                    let places = place - 1..=place;
+                    return self
+                        .own_value(&word.text, places.clone())
+                        .or_else(|| self.foreign_value(&word.text, places));
+                }
+                _ => {}
+            }
+        }
+        None
+    }
+
+    /// A word that is a value of one of the command's options. The option replaces the words at `places`.
+    pub(super) fn own_value(&self, value: &str, places: RangeInclusive<usize>) -> Option<String> {
+        let name = option_with_value(self.line.command, value)?;
+        Some(self.with_options(&[&name, value], &self.replaced(places, &[&name, value])))
+    }
+
+    fn unknown_option(&self, place: usize) -> Option<String> {
+        let name = self.line.words[place].text.as_str();
+        let bare = name.trim_start_matches('-');
+        let places = place..=place;
+        let is_typo = nearest(bare, self.line.command.get_arguments().filter_map(Arg::get_long)).is_some();
+        let owners = self
+            .commands()
+            .filter(|(_, command)| option(command, name).is_some_and(|found| !found.is_hide_set()));
+        let owners = Vec::from_iter(owners.map(|(command, _)| (command, self.words())));
+        let mut advice =
+            self.as_interface(place).or_else(|| self.as_count(place)).or_else(|| self.synonym(place));
+        if !is_typo && owners.is_empty() {
+            advice = advice.or_else(|| self.as_condition(bare, place));
+        }
+        advice = advice.or_else(|| self.own_value(bare, places.clone()));
+        // clap corrects typos itself.
+        if advice.is_some() || is_typo {
+            return advice;
+        }
+        self.elsewhere(&format!("{} is an option", quoted(name)), owners)
+            .or_else(|| self.as_command(bare, place))
+            .or_else(|| self.foreign_value(bare, places))
+    }
+
+    /// A field or a property of expressions, followed by a value: `--partition 3`.
+    fn as_condition(&self, name: &str, place: usize) -> Option<String> {
+        let value = &self.line.words.get(place + 1).filter(|next| next.is_operand())?.text;
+        if !self.line.has("expression") || Path::new(value).exists() || quoted(value) != *value {
+            return None;
+        }
+        let catalogue = Arc::new(Catalogue::embedded());
+        let name = name.replace('-', "_");
+        let conditions = [format!("{name} == {value}"), format!("{name} == \"{value}\"")];
+        let condition = conditions.iter().find(|text| Query::parse(text, Arc::clone(&catalogue)).is_ok())?;
+        let words = self.replaced(place..=place + 1, &["--where", condition]);
+        Some(self.with_options(&["--where", &quoted(condition)], &words))
+    }
+
+    /// tcpdump's `-i eth0`, which a filter for packets can follow.
+    fn as_interface(&self, place: usize) -> Option<String> {
+        let [option, interface, ..] = &self.line.words[place..] else { return None };
+        let is_interface = interface.is_operand() && !exists(&interface.text);
+        if !matches!(option.text.as_str(), "-i" | "--interface") || !is_interface {
+            return None;
+        }
+        let (mut filter, mut options) = (Vec::new(), Vec::new());
+        for (index, (word, text)) in self.line.words.iter().zip(self.words()).enumerate() {
+            // tcpdump's own options, such as `-w FILE`, would keep the packets from the pipe.
+            let follows_unknown = index > 0 && matches!(self.line.words[index - 1].role, Role::Unknown);
+            match word.role {
+                Role::Unknown => {}
+                Role::Option | Role::Value(_) => options.push(text),
+                Role::Operand(_) if index == place + 1 => {}
+                Role::Operand(_) if begins_packet_filter(text) => filter.push(text),
+                Role::Operand(_) if follows_unknown => {}
+                Role::Operand(_) if exists(text) => return None,
+                Role::Operand(_) if filter.is_empty() => {}
+                Role::Operand(_) => filter.push(text),
+            }
+        }
+        options.push("-");
+        let ports = values(&self.line, "port").flat_map(|list| list.split(','));
+        let ports = Vec::from_iter(ports.filter(|port| port.parse::<u16>().is_ok()));
+        let filter = if !filter.is_empty() && filter.iter().all(|word| can_be_shown(word)) {
+            Vec::from_iter(filter.into_iter().map(quoted)).join(" ")
+        } else if ports.is_empty() {
+            "port 9092".to_owned()
+        } else {
+            format!("port {}", ports.join(" or port "))
+        };
+        let reader = self.working(self.line.name, &options).or_else(|| self.working("list", &["-"]))?;
+        let interface = quoted(&interface.text);
+        Some(format!("to read live traffic, try: tcpdump -i {interface} -U -w - {filter} | {reader}"))
+    }
+
+    /// grep's `--count`. With a number, it is the limit that tcpdump has.
+    fn as_count(&self, place: usize) -> Option<String> {
+        let has_number = self.line.words.get(place + 1).is_some_and(|next| next.text.parse::<u64>().is_ok());
+        if has_number || !matches!(self.line.words[place].text.as_str(), "--count" | "-c") {
+            return None;
+        }
+        let words = self.replaced(place..=place, &[]);
+        Some(format!("to count messages, try: {}", self.working_or_help("stats", &words)))
+    }
+
+    fn synonym(&self, place: usize) -> Option<String> {
+        let typed = self.line.words[place].text.as_str();
+        let (name, _) = SYNONYMS.iter().find(|(_, synonyms)| synonyms.contains(&typed))?;
+        if name.is_empty() {
+            let line = self.working_or_help(self.line.name, &self.replaced(place..=place, &[]));
+            let is_for_case = typed == "-i" && has(&self.line, &["--grep"]);
+            let reason = if is_for_case { "--grep always ignores case" } else { "files need no option" };
+            return Some(format!("{reason}; try: {line}"));
+        }
+        option(self.line.command, name)?;
+        // --at would take any other word for the name of a field.
+        let has_number =
+            self.line.words.get(place + 1).is_some_and(|next| next.text.starts_with(char::is_numeric));
+        if typed == "--offset" && !has_number {
+            return Some(format!("use {name} with a number (see `{}`)", help(self.line.name)));
+        }
+        Some(self.with_options(&[name], &self.replaced(place..=place, &[name])))
+    }
+
+    /// A command with dashes: `--list`.
+    fn as_command(&self, word: &str, place: usize) -> Option<String> {
+        if word == "list" && LISTING.contains(&self.line.name) {
+            return Some(format!("without a name, it lists them all; try: {}", shown(self.line.name, &[])));
+        }
+        let named = self.program.find_subcommand(word).map(Command::get_name);
+        let command = named.or_else(|| self.command_for(word))?;
+        let others = self.replaced(place..=place, &[]);
+        Some(self.other_command(command, &others))
+    }
+
+    /// A word that is a value of an option of other commands.
+    fn foreign_value(&self, value: &str, places: RangeInclusive<usize>) -> Option<String> {
+        let name = self.commands().find_map(|(_, command)| option_with_value(command, value))?;
+        let owners =
+            self.commands().filter(|(_, command)| option_with_value(command, value).as_ref() == Some(&name));
+        let owners = owners.map(|(command, _)| (command, self.replaced(places.clone(), &[&name, value])));
+        self.elsewhere(&format!("{name} {value} is an option"), owners.collect())
+    }
+
+    /// Names the commands that have something, and shows the first that works with its words.
+    fn elsewhere(&self, subject: &str, owners: Vec<(&str, Vec<&str>)>) -> Option<String> {
+        if owners.is_empty() {
+            return None;
+        }
+
+        let names =
+            Vec::from_iter(owners.iter().map(|(command, _)| {
+                if command.is_empty() { "kdissect without a command" } else { *command }
+            }));
+        let mut advice = format!("{subject} of {}", names.join(", "));
+        // A suggestion must not connect to anything.
+        let mut usable = owners.iter().filter(|(command, _)| !matches!(*command, "proxy" | "send"));
+        if self.line.has("files")
+            && let Some(line) = usable.find_map(|(command, words)| self.working(command, words))
+        {
+            advice += &format!("; try: {line}");
+        }
+        Some(advice)
+    }
+}
+
+fn begins_packet_filter(text: &str) -> bool {
+    text.starts_with('(') || text.split([' ', '[']).next().is_some_and(|word| PACKET_FILTERS.contains(&word))
+}
+
+/// Whether an option takes a value, or a list, as far as its possible values say.
+fn allows(option: &Arg, text: &str) -> bool {
+    option.get_possible_values().is_empty() || text.split(',').all(|value| has_value(option, value))
+}
+
+fn has_value(option: &Arg, value: &str) -> bool {
+    option.get_action().takes_values()
+        && option.get_possible_values().iter().any(|known| known.matches(value, false))
+}
+
+/// The name of the option that has a value. `--format` takes precedence.
+fn option_with_value(command: &Command, value: &str) -> Option<String> {
+    let options = command.get_arguments().filter(|option| has_value(option, value) && !option.is_hide_set());
+    options.filter_map(Arg::get_long).min_by_key(|name| *name != "format").map(|name| format!("--{name}"))
+}

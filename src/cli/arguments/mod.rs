@@ -1,0 +1,16 @@
+//! The first step: from the words of a command line to settings of the library.
+//!
+//! `usage` parses the words into the structs of `options` and `filter`, and `settings` works out what they mean. If a
+//! command line is wrong, `guesses` looks for the one that was meant.
+
+pub mod api_versions;
+pub mod filter;
+mod guesses;
+pub mod message_parts;
+pub mod options;
+pub mod secrets;
+pub mod settings;
+mod short_help;
+pub mod similar_names;
+pub mod usage;
+pub mod word_roles;

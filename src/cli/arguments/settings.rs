@@ -1,0 +1,240 @@
+//! Converts command line arguments to settings of the library.
+
+use std::path::Path;
+use std::sync::OnceLock;
+
+use owo_colors::{OwoColorize, Stream};
+
+use super::options::{
+    ColorArg, ColorArgs, DocsArg, InputArgs, OutputArgs, RecordSchemaArgs, RecordsArg, SchemaArgs, ViewArg,
+};
+use super::similar_names::did_you_mean;
+use crate::cli::budget;
+use crate::cli::exit::{Error, Outcome};
+use crate::cli::terminal::background::background;
+use crate::cli::terminal::streams::{say, terminal};
+use kdissect::input::conversation::Wanted;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::layout::record_schemas::RecordSchemas;
+use kdissect::protocol::schema::Api;
+use kdissect::protocol::tree::Limits;
+use kdissect::render::message::outline::Outline;
+use kdissect::render::printer::{Form, Printer};
+use kdissect::render::{Docs, Options, RecordsDepth, Theme};
+use kdissect::support::escape;
+use kdissect::{Definitions, DefinitionsBuilder};
+
+/// Arrays of up to this many elements are decoded in full even if fewer elements are shown.
+const WHOLE_ARRAY: usize = 1024;
+
+/// The schemas for keys and values in this run.
+static RECORD_SCHEMAS: OnceLock<&RecordSchemas> = OnceLock::new();
+
+/// The built-in definitions, overridden by the user's.
+///
+/// The catalogue is leaked: it is needed until the process exits.
+pub fn catalogue(schemas: &SchemaArgs) -> Result<&'static Catalogue, Error> {
+    Ok(Box::leak(Box::new(definitions(schemas)?.build())).catalogue())
+}
+
+/// The same as [`catalogue`], with schemas for the keys and values of records.
+pub fn catalogue_with_records(
+    schemas: &SchemaArgs,
+    records: &RecordSchemaArgs,
+) -> Result<&'static Catalogue, Error> {
+    let mut builder = definitions(schemas)?;
+    for path in &records.schema_registry {
+        builder = builder.schema_registry(path).map_err(about("--schema-registry"))?;
+    }
+    for (topic, file, message) in records.key_schema.iter().map(|text| given_schema(text)) {
+        builder = builder.key_schema(topic, file, message).map_err(about("--key-schema"))?;
+    }
+    for (topic, file, message) in records.value_schema.iter().map(|text| given_schema(text)) {
+        builder = builder.value_schema(topic, file, message).map_err(about("--value-schema"))?;
+    }
+    let catalogue = Box::leak(Box::new(builder.build())).catalogue();
+    if let Some(schemas) = catalogue.record_schemas() {
+        RECORD_SCHEMAS.get_or_init(|| schemas);
+    }
+    Ok(catalogue)
+}
+
+/// Says on standard error why keys or values were not decoded. Most output formats have no place for it.
+pub fn report_schemas() -> Outcome {
+    let Some(schemas) = RECORD_SCHEMAS.get() else { return Outcome::Fine };
+    schemas.notes().iter().for_each(|note| say(format!("note: {note}")));
+    let limits = schemas.reached_limits();
+    limits.iter().for_each(|what| say(format!("incomplete: {what}")));
+    if limits.is_empty() { Outcome::Fine } else { Outcome::Malformed }
+}
+
+/// Splits `[TOPIC=]FILE[#MESSAGE]`.
+fn given_schema(text: &str) -> (Option<&str>, &str, Option<&str>) {
+    let exists = |file: &str| Path::new(file).exists();
+    let (topic, text) = match text.split_once('=') {
+        Some((topic, file)) if !exists(text) => (Some(topic), file),
+        _ => (None, text),
+    };
+    let (file, message) = match text.rsplit_once('#') {
+        Some((file, message)) if !exists(text) => (file, Some(message)),
+        _ => (text, None),
+    };
+    (topic, file, message)
+}
+
+fn definitions(schemas: &SchemaArgs) -> Result<DefinitionsBuilder, Error> {
+    schemas
+        .schemas
+        .iter()
+        .try_fold(Definitions::builder(), DefinitionsBuilder::files)
+        .map_err(about("--schemas"))
+}
+
+fn about(option: &str) -> impl Fn(kdissect::Error) -> Error {
+    move |error| Error(format!("{option}: {error}"))
+}
+
+/// The kind of frames that the user specified.
+pub fn wanted(input: &InputArgs, catalogue: &Catalogue) -> Result<Wanted, Error> {
+    let (name, version) = input.only_api()?;
+    if let (Some(name), Some(version), false) = (name, version, input.request) {
+        let api = api(catalogue, name)?;
+        known_version(api, version)?;
+        return Ok(Wanted::Responses(Some((api.key, version))));
+    }
+    match (name, version) {
+        (Some(_), _) if input.request => {
+            return Err(Error(
+                "--api cannot be used with --request; requests contain their API key".to_owned(),
+            ));
+        }
+        (Some(_), None) => {
+            return Err(Error("--api requires --api-version, unless the input is a capture".to_owned()));
+        }
+        (None, Some(_)) => {
+            return Err(Error("--api-version requires --api, unless the input is a capture".to_owned()));
+        }
+        _ => {}
+    }
+    Ok(match (input.request, input.response) {
+        (true, _) => Wanted::Requests,
+        (_, true) => Wanted::Responses(None),
+        _ => Wanted::Any,
+    })
+}
+
+/// Finds an API by name or key.
+pub fn api<'c>(catalogue: &'c Catalogue, name_or_key: &str) -> Result<&'c Api, Error> {
+    let api = catalogue.find_api(name_or_key);
+    api.ok_or_else(|| {
+        let names = catalogue.apis().map(|api| &*api.name);
+        Error(format!(
+            "unknown API {}{} (see `kdissect apis`)",
+            escape::quoted(name_or_key),
+            did_you_mean(name_or_key, names)
+        ))
+    })
+}
+
+/// Checks that an API has a version.
+pub fn known_version(api: &Api, version: i16) -> Result<(), Error> {
+    if api.versions.contains(version) {
+        return Ok(());
+    }
+    Err(Error(format!(
+        "--api-version: unknown version {version}; {} has versions {}",
+        api.name, api.versions
+    )))
+}
+
+/// Options for showing messages.
+pub fn options(output: &OutputArgs) -> Options {
+    Options {
+        docs: match output.docs {
+            DocsArg::Short => Docs::Short,
+            DocsArg::Full => Docs::Full,
+            DocsArg::None => Docs::None,
+        },
+        full_values: output.full_values,
+        max_depth: output.max_depth.unwrap_or(usize::MAX),
+        max_elements: output.max_elements.unwrap_or(usize::MAX),
+        records: match output.records {
+            RecordsArg::None => RecordsDepth::None,
+            RecordsArg::Batches => RecordsDepth::Batches,
+            RecordsArg::Full => RecordsDepth::Full,
+        },
+        width: width(),
+        fit: output.output.is_none() && terminal().is_some(),
+        has_bytes: output.view != ViewArg::Tree,
+        has_fields: output.view != ViewArg::Bytes,
+        all_rows: output.view == ViewArg::Bytes,
+        // Omitted elements are counted, which requires the whole tree.
+        by_section: output.max_depth.is_none()
+            && output.fields.is_none()
+            && output.max_elements.is_none()
+            && output.literal.is_none()
+            && output.records == RecordsArg::Full,
+        literal: output.literal,
+    }
+}
+
+/// The printer for the chosen format and view.
+pub fn printer<'a>(output: &OutputArgs, theme: Theme, catalogue: &'a Catalogue) -> Printer<'a> {
+    let form = match (output.format, output.view) {
+        (Form::Page, ViewArg::Page) => Form::Page,
+        (Form::Page, ViewArg::Tree) => Form::Tree,
+        (Form::Page, ViewArg::Bytes) => Form::Bytes,
+        (form, _) => form,
+    };
+    let options = match form {
+        // Every node is written.
+        Form::Nodes => Options { by_section: true, ..Options::default() },
+        // The page can fold what is not wanted.
+        Form::Html => Options { full_values: output.full_values, ..Options::default() },
+        _ => options(output),
+    };
+    let max_lines = output.max_lines.unwrap_or(usize::MAX);
+    let outline = output.fields.clone().map(|selection| Outline { selection, max_lines });
+    Printer { outline, show_secrets: output.show_secrets, ..Printer::new(catalogue, form, options, theme) }
+}
+
+/// Limits for decoding: elements that are not shown need not be decoded.
+pub fn limits(output: &OutputArgs) -> Limits {
+    let is_whole = matches!(output.format, Form::Json | Form::Nodes | Form::Html) || output.at.is_some();
+    let is_tree = !is_whole && output.view != ViewArg::Bytes;
+    Limits {
+        nodes: output.max_nodes,
+        // Short arrays are decoded in full, so that the byte layout can color their fields.
+        elements: output
+            .max_elements
+            .filter(|_| is_tree)
+            .map_or(usize::MAX, |elements| elements.max(WHOLE_ARRAY)),
+        decompressed: budget::decompressed(),
+        records: output.records == RecordsArg::Full || is_whole,
+        rules: true,
+        ..Limits::default()
+    }
+}
+
+/// The number of columns for wrapped text.
+pub fn width() -> usize {
+    let columns = terminal_size::terminal_size().map(|(width, _)| usize::from(width.0));
+    columns.unwrap_or(Options::default().width)
+}
+
+/// The theme for standard output.
+pub fn theme(color: &ColorArgs) -> Theme {
+    let colored = match color.color {
+        ColorArg::Always => true,
+        ColorArg::Never => false,
+        ColorArg::Auto => has_colors(Stream::Stdout),
+    };
+    let theme = if colored { Theme::on(background()) } else { Theme::plain() };
+    theme.fitted(terminal().map(|(columns, _)| columns))
+}
+
+/// Whether to use colors on a stream. Respects NO_COLOR, FORCE_COLOR and TERM.
+pub fn has_colors(stream: Stream) -> bool {
+    let probe = "x".if_supports_color(stream, |text| text.red()).to_string();
+    probe != "x"
+}

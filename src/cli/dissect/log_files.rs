@@ -1,0 +1,196 @@
+//! Shows the log files of a broker.
+
+use std::fs::File;
+use std::io::{self, Read, Write};
+
+use super::at::At;
+use super::repair::{Examined, MAX_FOR_HINT};
+use super::{Dissector, RunError};
+use crate::cli::budget;
+use crate::cli::exit::Error;
+use crate::cli::inputs::sources::{LogBytes, LogInput};
+use kdissect::input::log::{LogFileKind, TextKind};
+use kdissect::protocol::decode::Frame;
+use kdissect::protocol::tree::Tree;
+use kdissect::render::View;
+use kdissect::render::log::LogPrinter;
+use kdissect::render::log::text::HEADING;
+use kdissect::render::message::diagnostics::malformed_texts;
+use kdissect::render::printer::{AboutFrame, Form, Printer};
+
+/// The number of index entries that are read at once.
+const ENTRIES: usize = 1024;
+
+impl Dissector<'_> {
+    /// Shows a log file in pieces, so that memory does not depend on its size.
+    pub(super) fn log(&mut self, input: &mut LogInput) -> Result<(), RunError> {
+        let option = match self.printer.form {
+            _ if self.at.is_some() => Some("--at"),
+            Form::Nodes => Some("--format nodes"),
+            _ => None,
+        };
+        if let (LogFileKind::Text(_), Some(option)) = (input.file.kind, option) {
+            let name = &input.name;
+            return Err(RunError::Input(Error(format!("{name}: {option} is not available for text files"))));
+        }
+        let is_segment = matches!(input.file.kind, LogFileKind::Segment | LogFileKind::MetadataSnapshot);
+        if self.query.is_some() && !is_segment {
+            // It has no records.
+            return Ok(());
+        }
+        if !is_segment && self.printer.form == Form::Raw && self.at.is_none() {
+            let name = &input.name;
+            return Err(RunError::Input(Error(format!("{name}: --repair takes only files of batches"))));
+        }
+        let mut file;
+        // The file may be open already.
+        let read: &mut dyn Read =
+            match std::mem::replace(&mut input.bytes, LogBytes::Open(Box::new(io::empty()))) {
+                LogBytes::Open(open) => {
+                    file = open;
+                    &mut file
+                }
+                LogBytes::File(path) => {
+                    file = Box::new(File::open(path).map_err(|error| unreadable(&input.name, &error))?);
+                    &mut file
+                }
+            };
+        if is_segment && self.args.output.repair.is_some() {
+            return self.repair_batches(input, read);
+        }
+        // A broker has not written a file with another name, so an error in it may be the mistake of an encoder.
+        let is_of_sender = input.file.kind == LogFileKind::Segment && input.file.offset.is_none();
+        if !is_of_sender {
+            return self.show_log(input, read, &[]);
+        }
+        let mut start = Vec::new();
+        let taken = read.take(MAX_FOR_HINT as u64 + 1).read_to_end(&mut start);
+        let is_whole = taken.map_err(|error| unreadable(&input.name, &error))? <= MAX_FOR_HINT;
+        let mut block = Vec::new();
+        let found =
+            if is_whole { self.examine_batches(input, &start, &mut block) } else { Examined::default() };
+        self.errors_left = if found.is_explained() { 1 } else { usize::MAX };
+        self.show_log(input, &mut start.chain(read), &block)?;
+        self.errors_left = usize::MAX;
+        if let Some(hint) = found.hint {
+            self.remark(&input.name, &format!("hint: {hint}"))?;
+        }
+        Ok(())
+    }
+
+    /// Shows a file below the `block` of its diagnosis, which may be empty.
+    pub(super) fn show_log(
+        &mut self,
+        input: &LogInput,
+        read: &mut dyn Read,
+        block: &[u8],
+    ) -> Result<(), RunError> {
+        let is_first = self.is_first();
+        self.printer.begin_input(&mut self.out, is_first)?;
+        self.out.write_all(block)?;
+        let mut writer = LogPrinter::new(self.printer, &input.name, &input.file);
+        if self.at.is_none() {
+            writer.begin(&mut self.out, input.size)?;
+        }
+        match input.file.kind {
+            LogFileKind::Segment | LogFileKind::MetadataSnapshot => self.segment(input, read, &mut writer),
+            LogFileKind::Text(kind) => self.lines(input, read, kind, &mut writer),
+            _ => self.index(input, read, &mut writer),
+        }
+    }
+
+    fn index(
+        &mut self,
+        input: &LogInput,
+        read: &mut dyn Read,
+        writer: &mut LogPrinter<'_>,
+    ) -> Result<(), RunError> {
+        let LogInput { name, file, .. } = input;
+        let Some(mut index) = file.index(read, self.printer.catalogue) else {
+            return Err(RunError::Input(Error(format!("{name}: no definition for this kind of file"))));
+        };
+        let mut tree = std::mem::take(&mut self.tree);
+        let mut number = 0;
+        loop {
+            // Read no more than is shown, so that the rest is reported as one number.
+            let most = if writer.wanted() > 0 { ENTRIES.min(writer.wanted()) } else { ENTRIES };
+            let part = index.next_part(most, &mut tree).map_err(|error| unreadable(name, &error))?;
+            let Some(part) = part else { break };
+            number += 1;
+            let view = self.printer.view(&tree, Frame::unsized_bytes(index.bytes()), &HEADING);
+            let view = view.with_number(number);
+            match &mut self.at {
+                Some(at) => explain(at, name, self.printer, &mut self.out, &mut self.shown, view)?,
+                None => writer.part(&mut self.out, part, view)?,
+            }
+            self.report_malformed(name, &tree)?;
+        }
+        self.end_of_tree(tree);
+        if self.at.is_some() {
+            return Ok(());
+        }
+        Ok(writer.entries(&mut self.out, index.entries)?)
+    }
+
+    fn lines(
+        &mut self,
+        input: &LogInput,
+        read: &mut dyn Read,
+        kind: TextKind,
+        writer: &mut LogPrinter<'_>,
+    ) -> Result<(), RunError> {
+        let name = &input.name;
+        let lines = kind.read(read).map_err(|error| unreadable(name, &error))?;
+        writer.lines(&mut self.out, &lines)?;
+        for (at, diagnostic) in lines.diagnostics() {
+            self.complain(name, &format!("at {at:#06x}: {diagnostic}"))?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn report_malformed(&mut self, name: &str, tree: &Tree) -> Result<(), RunError> {
+        report_limits(tree);
+        for diagnostic in malformed_texts(tree).into_iter().take(self.errors_left) {
+            self.errors_left -= 1;
+            self.complain(name, &diagnostic)?;
+        }
+        Ok(())
+    }
+
+    /// Keeps the memory of a tree for the next input.
+    pub(super) fn end_of_tree(&mut self, mut tree: Tree) {
+        self.decoder.topic = None;
+        self.decoder.use_schemas_of(None);
+        tree.origin = 0;
+        self.tree = tree;
+    }
+}
+
+/// Reports the limits that a part of a file reached. Only its first section is shown.
+pub(super) fn report_limits(tree: &Tree) {
+    tree.report_limits(budget::get());
+    tree.report_sections(budget::get());
+}
+
+/// Explains the place that `--at` names in a part of a file, if the part has it.
+pub(super) fn explain(
+    at: &mut At,
+    name: &str,
+    printer: &Printer<'_>,
+    out: &mut dyn Write,
+    shown: &mut usize,
+    view: View<'_>,
+) -> io::Result<()> {
+    let size = view.frame.bytes.len();
+    let title = format!("{name}, {size} bytes at offset {:#06x}", view.tree.origin);
+    let mut about = AboutFrame { title: Some(title), ..AboutFrame::default() };
+    at.find_in(view.tree, |index| {
+        *shown += 1;
+        about.is_first = *shown == 1;
+        printer.explanation(out, view, index, &about)
+    })
+}
+
+pub(super) fn unreadable(name: &str, error: &io::Error) -> RunError {
+    RunError::Input(Error(format!("{name}: {error}")))
+}

@@ -1,0 +1,406 @@
+//! Shows log segments. The batches are decoded and formatted by several threads.
+
+use std::io::{self, Read, Write};
+use std::ops::Range;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::thread;
+
+use super::log_files::{explain, report_limits, unreadable};
+use super::wanted_batches::WantedBatches;
+use super::{Dissector, RunError};
+use crate::cli::budget;
+use crate::cli::inputs::sources::LogInput;
+use crate::cli::terminal::streams::say;
+use kdissect::capture::TopicNames;
+use kdissect::capture::reader::workers::{Work, Workers};
+use kdissect::input::log::{LogFile, PartKind, RawPart, Segment};
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::schema::Topic;
+use kdissect::protocol::tree::{Limits, Tree};
+use kdissect::render::log::LogPrinter;
+use kdissect::render::log::text::{HEADING, Progress};
+use kdissect::render::message::diagnostics::malformed_texts;
+use kdissect::render::printer::{Form, Printer};
+
+/// The number of bytes in batches that is worth passing to a thread.
+const WORTHWHILE: usize = 32 << 10;
+/// The limits for decoding in several threads at the same time. Larger batches are decoded one after another.
+const MAX_NODES: usize = 1 << 18;
+const MAX_DECOMPRESSED: usize = 8 << 20;
+/// The minimum and the maximum length of the text of a job, in bytes. Longer text is written directly.
+const MIN_TEXT: usize = 1 << 16;
+const MAX_TEXT: usize = 16 << 20;
+/// The initial estimate of the length of the text for each byte of a batch.
+const GROWTH: usize = 32;
+
+impl Dissector<'_> {
+    pub(super) fn segment(
+        &mut self,
+        input: &LogInput,
+        read: &mut dyn Read,
+        writer: &mut LogPrinter<'_>,
+    ) -> Result<(), RunError> {
+        let LogInput { name, file, .. } = input;
+        let mut segment = file.segment(read, &mut self.decoder);
+        segment.follow_transactions(file, &mut self.transactions, budget::get());
+        segment.find_aborted(file, budget::get());
+        let mut tree = std::mem::take(&mut self.tree);
+        let mut wanted = self.query.clone().map(|query| {
+            let decoder = self.another_decoder(file, Limits::default());
+            WantedBatches::new(query, decoder)
+        });
+        // The number of matching batches is known only when those before have been decoded. Records that are decoded
+        // just to find them take too much memory in several threads.
+        let is_sequential = self.errors_left <= 1
+            || wanted.is_some() && (writer.wanted() < usize::MAX || !self.decoder.limits.records);
+        let mut number = 0;
+        // The metadata log has the names of topics that later batches refer to, and an HTML file has each name
+        // and documentation once.
+        while self.at.is_some()
+            || self.printer.form == Form::Html
+            || self.decoder.topic == Some(Topic::ClusterMetadata)
+            || segment.is_nameless()
+            || is_sequential
+        {
+            let part = segment.next_part(&mut self.decoder, &mut tree);
+            let Some(part) = part.map_err(|error| unreadable(name, &error))? else { break };
+            if self.decoder.topic == Some(Topic::ClusterMetadata) {
+                self.names.learn(&tree, tree.data(segment.bytes()));
+            }
+            number += u64::from(part.kind == PartKind::Tree);
+            if let (PartKind::Tree, Some(wanted)) = (part.kind, &mut wanted) {
+                wanted.set_topic(self.decoder.topic);
+                if !wanted.has(segment.bytes(), &tree) {
+                    report_limits(&tree);
+                    writer.filter_out(part);
+                    continue;
+                }
+                if self.at.is_none() {
+                    wanted.keep_shown_records(segment.bytes(), &mut tree);
+                }
+            }
+            let view = self.printer.view(&tree, Frame::unsized_bytes(segment.bytes()), &HEADING);
+            let view = view.with_names(&self.names).with_number(number);
+            match &mut self.at {
+                Some(at) => explain(at, name, self.printer, &mut self.out, &mut self.shown, view)?,
+                None => writer.part(&mut self.out, part, view)?,
+            }
+            self.report_malformed(name, &tree)?;
+        }
+        self.independent_parts(input, &mut segment, wanted, writer, number)?;
+        segment.end_transactions(file, &mut self.transactions);
+        self.end_of_tree(tree);
+        if self.at.is_some() {
+            return Ok(());
+        }
+        Ok(writer.summary(&mut self.out, &segment.summary)?)
+    }
+
+    /// Creates another decoder for the batches of the current file.
+    fn another_decoder(&self, file: &LogFile, limits: Limits) -> Decoder<'static> {
+        let mut decoder = Decoder::new(self.catalogue);
+        (decoder.topic, decoder.limits) = (self.decoder.topic, limits);
+        decoder.use_schemas_of(file.topic.as_deref());
+        decoder
+    }
+
+    /// Shows the remaining parts of a segment, each of which can be decoded without the others. `number` is the
+    /// number of batches before them.
+    fn independent_parts(
+        &mut self,
+        LogInput { name, file, .. }: &LogInput,
+        segment: &mut Segment<&mut dyn Read>,
+        wanted: Option<WantedBatches>,
+        writer: &mut LogPrinter<'_>,
+        mut number: u64,
+    ) -> Result<(), RunError> {
+        let limits = self.decoder.limits;
+        let lower = Limits {
+            nodes: limits.nodes.min(MAX_NODES),
+            decompressed: limits.decompressed.min(MAX_DECOMPRESSED),
+            ..limits
+        };
+        let shared = Shared {
+            name,
+            printer: self.printer,
+            names: &self.names,
+            limited: self.another_decoder(file, lower),
+            decoder: &self.decoder,
+            wanted,
+            progress: Mutex::new(writer.progress()),
+            trees: Mutex::default(),
+            is_malformed: AtomicBool::new(false),
+        };
+        let out = &mut self.out;
+        let result = thread::scope(|scope| {
+            let mut workers = Workers::new(scope);
+            let mut growth = GROWTH;
+            let mut batches = Batches::new(&shared, writer, number);
+            let read = loop {
+                let raw = match segment.next_raw() {
+                    Ok(Some(raw)) => raw,
+                    Ok(None) => break Ok(()),
+                    Err(error) => break Err(unreadable(name, &error)),
+                };
+                if shared.wanted.is_none() {
+                    writer.pass_over(raw.part);
+                }
+                number += u64::from(raw.part.kind == PartKind::Tree);
+                batches.add(raw, segment.bytes());
+                if batches.bytes.len() >= WORTHWHILE {
+                    batches.max_text = (batches.bytes.len() * growth).clamp(MIN_TEXT, MAX_TEXT);
+                    let next = Batches::new(&shared, writer, number);
+                    workers.hand_in(std::mem::replace(&mut batches, next), out)?;
+                    while let Some(finished) = workers.take_finished() {
+                        growth = finished.growth().max(growth - growth / 16);
+                    }
+                }
+            };
+            workers.finish(out)?;
+            // Starting a thread takes longer than the last few batches.
+            let mut text = Vec::new();
+            batches.write(&mut text)?;
+            batches.write_out(&text, out)?;
+            read
+        });
+        if shared.wanted.is_some() {
+            writer.continue_at(*shared.progress());
+        }
+        if shared.is_malformed.into_inner() {
+            self.set_malformed();
+        }
+        result
+    }
+}
+
+/// What all batches of a segment have in common.
+struct Shared<'a> {
+    /// The name of the file.
+    name: &'a str,
+    printer: &'a Printer<'a>,
+    names: &'a TopicNames,
+    /// The decoder for threads, with lower limits.
+    limited: Decoder<'a>,
+    /// The decoder for batches that exceed them.
+    decoder: &'a Decoder<'a>,
+    /// The batches to show; `None` for all.
+    wanted: Option<WantedBatches>,
+    /// What has been written, if only some batches are shown.
+    progress: Mutex<Progress>,
+    /// Trees for reuse. There are no more than threads.
+    trees: Mutex<Vec<Tree>>,
+    is_malformed: AtomicBool,
+}
+
+impl Shared<'_> {
+    fn trees(&self) -> MutexGuard<'_, Vec<Tree>> {
+        self.trees.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn progress(&self) -> MutexGuard<'_, Progress> {
+        self.progress.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Reports a malformed field on standard error, after the text before it.
+    fn complain(&self, diagnostic: &str, out: &mut dyn Write) -> io::Result<()> {
+        self.is_malformed.store(true, Ordering::Relaxed);
+        out.flush()?;
+        say(format!("{}: {diagnostic}", self.name));
+        Ok(())
+    }
+}
+
+/// Consecutive batches that one thread decodes and formats.
+struct Batches<'a> {
+    shared: &'a Shared<'a>,
+    /// The parts, with the ranges of their bytes.
+    parts: Vec<(RawPart, Range<usize>)>,
+    bytes: Vec<u8>,
+    /// The number of parts whose text is complete.
+    done: usize,
+    /// Whether any part has been written, and the number of parts before that do not match the expression.
+    is_begun: bool,
+    leading: usize,
+    /// The printer for the next part, and the number of batches before it.
+    writer: LogPrinter<'a>,
+    number: u64,
+    /// Malformed fields, with the length of the text before each.
+    malformed: Vec<(usize, String)>,
+    /// The maximum length of the text in bytes.
+    max_text: usize,
+    /// The length of the text, or the maximum if it was exceeded.
+    actual_len: usize,
+}
+
+impl<'a> Batches<'a> {
+    fn new(shared: &'a Shared<'a>, writer: &LogPrinter<'a>, number: u64) -> Batches<'a> {
+        let (parts, bytes, malformed) = Default::default();
+        let writer = writer.clone();
+        Batches {
+            shared,
+            parts,
+            bytes,
+            done: 0,
+            is_begun: false,
+            leading: 0,
+            writer,
+            number,
+            malformed,
+            max_text: MAX_TEXT,
+            actual_len: 0,
+        }
+    }
+
+    fn add(&mut self, raw: RawPart, bytes: &[u8]) {
+        let start = self.bytes.len();
+        self.bytes.extend_from_slice(bytes);
+        self.parts.push((raw, start..self.bytes.len()));
+    }
+
+    /// An estimate of the length of the text for each byte of a batch, with some room.
+    fn growth(&self) -> usize {
+        2 * self.actual_len / self.bytes.len().max(1) + 1
+    }
+
+    /// Whether the next part is to be shown. If so, only the records to show stay in its tree.
+    fn is_wanted(&self, tree: &mut Tree) -> bool {
+        let (RawPart { part, .. }, range) = &self.parts[self.done];
+        let Some(wanted) = self.shared.wanted.as_ref().filter(|_| part.kind == PartKind::Tree) else {
+            return true;
+        };
+        let batch = &self.bytes[range.clone()];
+        let is_wanted = wanted.has(batch, tree);
+        if is_wanted {
+            wanted.keep_shown_records(batch, tree);
+        }
+        is_wanted
+    }
+
+    /// Leaves out the next part, which does not match.
+    fn filter_out(&mut self) {
+        match self.is_begun {
+            true => self.writer.filter_out(self.parts[self.done].0.part),
+            false => self.leading += 1,
+        }
+        self.done += 1;
+        self.number += 1;
+    }
+
+    /// Continues after the last batches, which the thread did not know: writes how many do not match before the
+    /// first part that it has written.
+    fn follow(&mut self, out: &mut dyn Write) -> io::Result<()> {
+        let mut before = self.writer.clone();
+        before.continue_at(*self.shared.progress());
+        self.parts[..self.leading].iter().for_each(|(raw, _)| before.filter_out(raw.part));
+        if self.is_begun {
+            return before.leave_out(out);
+        }
+        (self.writer, self.is_begun) = (before, true);
+        Ok(())
+    }
+
+    /// Writes the next part from its tree.
+    fn next(&mut self, tree: &Tree, out: &mut dyn Write) -> io::Result<()> {
+        let Shared { printer, names, .. } = self.shared;
+        let (RawPart { part, .. }, range) = &self.parts[self.done];
+        self.done += 1;
+        self.number += u64::from(part.kind == PartKind::Tree);
+        let view = printer.view(tree, Frame::unsized_bytes(&self.bytes[range.clone()]), &HEADING);
+        self.writer.part(out, *part, view.with_names(names).with_number(self.number))
+    }
+}
+
+impl Work for Batches<'_> {
+    fn write(&mut self, text: &mut Vec<u8>) -> io::Result<()> {
+        let mut tree = self.shared.trees().pop().unwrap_or_default();
+        let mut malformed_len = 0;
+        while let Some((raw, range)) = self.parts.get(self.done) {
+            raw.decode(&self.bytes[range.clone()], &self.shared.limited, &mut tree);
+            // What is before the end of the file affects its format.
+            let is_end = self.shared.wanted.is_some() && raw.part.kind != PartKind::Tree;
+            if is_limited(&tree) || is_end {
+                break;
+            }
+            if !self.is_wanted(&mut tree) {
+                self.filter_out();
+                continue;
+            }
+            let (before, writer, number) = (text.len(), self.writer.clone(), self.number);
+            let malformed = malformed_texts(&tree);
+            malformed_len += malformed.iter().map(String::len).sum::<usize>();
+            let max_len = self.max_text.saturating_sub(malformed_len);
+            if self.next(&tree, &mut Bounded { text, max_len }).is_err() {
+                text.truncate(before);
+                (self.done, self.writer, self.number) = (self.done - 1, writer, number);
+                break;
+            }
+            self.is_begun = true;
+            self.malformed.extend(malformed.into_iter().map(|diagnostic| (text.len(), diagnostic)));
+        }
+        self.shared.trees().push(tree);
+        Ok(())
+    }
+
+    /// Also writes the parts that exceed the limits for threads.
+    fn write_out(&mut self, text: &[u8], out: &mut dyn Write) -> io::Result<()> {
+        if self.shared.wanted.is_some() {
+            self.follow(out)?;
+        }
+        let mut written = 0;
+        for (end, diagnostic) in std::mem::take(&mut self.malformed) {
+            out.write_all(&text[written..end])?;
+            written = end;
+            self.shared.complain(&diagnostic, out)?;
+        }
+        out.write_all(&text[written..])?;
+        let is_complete = self.done == self.parts.len();
+        self.actual_len = if is_complete { text.len() } else { self.max_text };
+        let mut tree = Tree::new();
+        while let Some((raw, range)) = self.parts.get(self.done) {
+            raw.decode(&self.bytes[range.clone()], self.shared.decoder, &mut tree);
+            report_limits(&tree);
+            if !self.is_wanted(&mut tree) {
+                self.filter_out();
+                continue;
+            }
+            self.next(&tree, out)?;
+            malformed_texts(&tree).iter().try_for_each(|diagnostic| self.shared.complain(diagnostic, out))?;
+        }
+        *self.shared.progress() = self.writer.progress();
+        Ok(())
+    }
+
+    fn weight(&self) -> usize {
+        self.bytes.capacity()
+    }
+
+    fn text_len(&self) -> usize {
+        self.max_text
+    }
+}
+
+/// Whether a tree is incomplete because of the limits.
+fn is_limited(tree: &Tree) -> bool {
+    tree.section() != (0..tree.nodes.len()) || tree.is_limited()
+}
+
+/// Text with a maximum length. Writing more fails.
+struct Bounded<'t> {
+    text: &'t mut Vec<u8>,
+    max_len: usize,
+}
+
+impl Write for Bounded<'_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if self.text.len() + bytes.len() > self.max_len {
+            return Err(io::ErrorKind::FileTooLarge.into());
+        }
+        self.text.extend_from_slice(bytes);
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}

@@ -1,0 +1,94 @@
+//! The library's reader as all commands use it: with the budget, a progress bar, and notes on standard error.
+
+use std::io;
+
+use super::key_log::key_log;
+use crate::cli::arguments::filter::FilterArgs;
+use crate::cli::exit::Error;
+use crate::cli::output::output_files;
+use crate::cli::terminal::pager;
+use crate::cli::terminal::progress::{self, Progress};
+use crate::cli::terminal::streams::say;
+use crate::cli::{budget, signals};
+pub use kdissect::capture::reader::NODES;
+use kdissect::capture::reader::{FrameInput, Stated};
+use kdissect::capture::tls::KeyLog;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::{CaptureInput, Note, Outcome, Reader, Sink};
+
+/// A reader with the ports and key logs of the options.
+///
+/// # Errors
+/// If a key log cannot be read.
+pub fn reader<'c>(catalogue: &'c Catalogue, options: &FilterArgs) -> Result<Reader<'c>, Error> {
+    Ok(reader_with(catalogue, &options.port, key_log(&options.keylog)?))
+}
+
+/// A reader with these ports and secrets.
+pub fn reader_with<'c>(catalogue: &'c Catalogue, ports: &[u16], keys: KeyLog) -> Reader<'c> {
+    Reader::with_catalogue(catalogue)
+        .budget(budget::get())
+        .max_decompressed(budget::decompressed())
+        .ports(ports)
+        .keys(keys)
+}
+
+/// Reads several captures as one, and explains a result that is empty or may lack matches. Also returns the first
+/// error of the sink.
+pub fn read(
+    reader: Reader<'_>,
+    mut inputs: Vec<CaptureInput>,
+    sink: &mut (dyn Sink + Send),
+) -> (Outcome, io::Result<()>) {
+    let progress = Progress::new(&mut inputs);
+    // A pipe may be a live capture, so its messages are shown immediately.
+    let is_live = inputs.iter().any(|input| input.size.is_none());
+    let left = if is_live { pager::leave() } else { Ok(()) };
+    let (outcome, result) = reader.read_until_error(inputs, sink);
+    drop(progress);
+    // Ctrl-C also ends the program that writes to the pipe, which must not look like the end of the capture.
+    signals::handle();
+    explain(&outcome, result.is_ok());
+    (outcome, left.and(result))
+}
+
+/// The same for inputs with frames.
+pub fn read_frames(
+    reader: Reader<'_>,
+    inputs: Vec<FrameInput>,
+    stated: Stated,
+    sink: &mut (dyn Sink + Send),
+) -> (Outcome, io::Result<()>) {
+    let (outcome, result) = reader.read_frames(inputs, stated, sink);
+    explain(&outcome, result.is_ok());
+    (outcome, result)
+}
+
+fn explain(outcome: &Outcome, is_written: bool) {
+    if outcome.has_secrets {
+        output_files::keep_private();
+    }
+    // Findings and statistics also describe connections without messages.
+    let has_connections = outcome.failed_inputs == 0 && outcome.has_segments;
+    if outcome.messages == 0 && !has_connections {
+        output_files::keep_existing();
+    }
+    if is_written {
+        if outcome.is_filtered_out {
+            say("no message matches");
+        }
+        say_notes(&outcome.filter_notes);
+    }
+}
+
+/// Shows notes on standard error.
+pub fn say_notes(notes: impl IntoIterator<Item = impl std::fmt::Display>) {
+    notes.into_iter().for_each(|note| say(format!("note: {note}")));
+}
+
+/// Shows a note on standard error. It returns a result for use as [`Sink::note`].
+pub fn tell(note: &Note) -> io::Result<()> {
+    let label = if note.failed_input.is_some() { "" } else { "note: " };
+    progress::aside(|| say(format!("{label}{note}")));
+    Ok(())
+}

@@ -1,0 +1,62 @@
+//! Opens the key logs with the secrets of TLS sessions.
+
+use std::env;
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+
+use crate::cli::budget;
+use crate::cli::exit::Error;
+use crate::cli::output::output_files;
+use kdissect::capture::tls::KeyLog;
+use kdissect::support::escape;
+
+/// The environment variable that names the key log of many programs.
+const VARIABLE: &str = "SSLKEYLOGFILE";
+
+/// Reads key logs, and the one that `SSLKEYLOGFILE` names.
+///
+/// # Errors
+/// If one of `files` cannot be opened. The file of the environment variable may be created later.
+pub fn key_log(files: &[PathBuf]) -> Result<KeyLog, Error> {
+    let mut log = KeyLog::new(budget::get());
+    for path in files {
+        let name = escape::file_name(path);
+        let file = File::open(path).map_err(|error| Error(format!("{name}: {error}")))?;
+        log.add(name, Box::new(file));
+    }
+    if let Some(path) = environment_path()
+        && !files.contains(&path)
+    {
+        log.add(escape::file_name(&path), Box::new(Later { path, file: None }));
+    }
+    if !log.is_empty() {
+        output_files::keep_private();
+    }
+    Ok(log)
+}
+
+/// The key log that `SSLKEYLOGFILE` names.
+pub fn environment_path() -> Option<PathBuf> {
+    env::var_os(VARIABLE).filter(|path| !path.is_empty()).map(PathBuf::from)
+}
+
+/// A file that may not exist yet.
+struct Later {
+    path: PathBuf,
+    file: Option<File>,
+}
+
+impl Read for Later {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        if self.file.is_none() {
+            self.file = open(&self.path);
+        }
+        self.file.as_mut().map_or(Ok(0), |file| file.read(buffer))
+    }
+}
+
+/// Opens a regular file. Others could block.
+fn open(path: &Path) -> Option<File> {
+    path.is_file().then(|| File::open(path).ok())?
+}

@@ -1,0 +1,183 @@
+//! The messages of captures that match filters, for commands that then read the captures again and copy them.
+
+use std::io;
+use std::path::PathBuf;
+
+use super::capture_reader::{read, reader, say_notes, tell};
+use super::packet_files::Failure;
+use super::sources::captures;
+use crate::cli::arguments::filter::FilterArgs;
+use crate::cli::budget;
+use crate::cli::exit::Error;
+use kdissect::capture::SessionSink;
+use kdissect::capture::tcp::Opening;
+use kdissect::capture::{Filter, Message, SelectedConnections, Selection, TopicNames};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::support::budget::{Account, Share};
+use kdissect::{Note, Outcome, Sink};
+
+/// The memory that a connection takes in a [`Selection`], and a packet with a comment, in bytes.
+const CONNECTION: usize = 200;
+const PACKET: usize = 24;
+
+/// What matches the filters.
+pub struct Found {
+    /// The connections of the messages.
+    pub connections: SelectedConnections,
+    /// The numbers of packets and of the messages that they complete, in ascending order.
+    pub packets: Vec<(u64, u64)>,
+    /// Whether the captures have secrets of TLS sessions.
+    pub has_secrets: bool,
+    /// Whether any message of the captures has a password or a token.
+    pub has_credentials: bool,
+    /// Whether any of the messages is malformed.
+    pub is_malformed: bool,
+    /// The messages, and their requests.
+    numbers: Numbers,
+}
+
+impl Found {
+    /// Reads captures and finds the messages that match. `options` has the options for reading.
+    /// [`Found::packets`] is only filled if `needs_packets`.
+    ///
+    /// # Errors
+    /// If an input cannot be read, or nothing matches.
+    pub fn search(
+        files: &[PathBuf],
+        filter: &Filter,
+        options: &FilterArgs,
+        catalogue: &'static Catalogue,
+        needs_packets: bool,
+    ) -> Result<Found, Failure> {
+        let account = |what| budget::get().account(Share::Tables, what);
+        let mut search = Search {
+            connections: Selection::default(),
+            packets: Vec::new(),
+            numbers: Numbers::default(),
+            has_credentials: false,
+            for_connections: account("later connections cannot be selected"),
+            for_packets: needs_packets.then(|| account("later packets have no comments")),
+        };
+        let read = read_messages(files, filter, options.first, options, catalogue, &mut search)?;
+        if search.numbers.0.is_empty() {
+            // The reasons of a filter have been shown.
+            let text = if read.is_filtered_out { "" } else { "no message matches" };
+            return Err(Error(text.to_owned()).into());
+        }
+        if read.surplus.has_topics || read.surplus.has_rows {
+            say_notes(["messages are copied whole, so the result can include other topics or partitions"]);
+        }
+        say_notes(read.looseness);
+        search.packets.sort_unstable();
+        Ok(Found {
+            connections: search.connections.finish(),
+            packets: search.packets,
+            has_secrets: read.has_secrets,
+            has_credentials: search.has_credentials,
+            is_malformed: read.is_malformed,
+            numbers: search.numbers,
+        })
+    }
+
+    /// Whether a message matches, or is the request or response that belongs to one.
+    pub fn has(&self, message: &Message<'_>) -> bool {
+        let is_answer = message.response_to.is_some_and(|request| self.numbers.has(request));
+        is_answer || self.numbers.has(message.number)
+    }
+}
+
+/// Reads the messages that match.
+///
+/// # Errors
+/// If an input cannot be read, or `shown` fails.
+pub fn read_messages(
+    files: &[PathBuf],
+    filter: &Filter,
+    first: Option<u64>,
+    options: &FilterArgs,
+    catalogue: &'static Catalogue,
+    shown: &mut (dyn Sink + Send),
+) -> Result<Outcome, Failure> {
+    let reader = reader(catalogue, options)?.filter(filter).first(first).without_records();
+    let (outcome, result) = read(reader, captures(files)?, shown);
+    result?;
+    Ok(outcome)
+}
+
+/// Collects what matches.
+struct Search {
+    connections: Selection,
+    packets: Vec<(u64, u64)>,
+    numbers: Numbers,
+    has_credentials: bool,
+    for_connections: Account,
+    for_packets: Option<Account>,
+}
+
+impl Sink for Search {
+    fn see(&mut self, message: &Message<'_>, _: &TopicNames) {
+        self.has_credentials =
+            self.has_credentials || !message.tree.nodes.is_empty() && message.tree.holds_secret(0);
+    }
+
+    fn message(&mut self, message: &mut Message<'_>, _: &TopicNames) -> io::Result<()> {
+        self.connections.select(message.connection);
+        self.numbers.add(message.number);
+        if let Some(request) = message.response_to {
+            self.numbers.add(request);
+        }
+        if self.for_packets.as_mut().is_some_and(|account| account.take(PACKET)) {
+            self.packets.push((message.last.number, message.number));
+        }
+        Ok(())
+    }
+
+    fn note(&mut self, note: &Note) -> io::Result<()> {
+        if note.failed_input.is_some() { tell(note) } else { Ok(()) }
+    }
+
+    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
+        Some(self)
+    }
+}
+
+impl SessionSink for Search {
+    fn connection(&mut self, _: u64, opening: &Opening) {
+        if self.for_connections.take(CONNECTION) {
+            self.connections.open(opening);
+        }
+    }
+}
+
+/// A set of message numbers, with one bit for each message of the capture.
+#[derive(Default)]
+struct Numbers(Vec<u64>);
+
+impl Numbers {
+    fn add(&mut self, number: u64) {
+        let word = (number / 64) as usize;
+        if word >= self.0.len() {
+            self.0.resize(word + 1, 0);
+        }
+        self.0[word] |= 1 << (number % 64);
+    }
+
+    fn has(&self, number: u64) -> bool {
+        self.0.get((number / 64) as usize).is_some_and(|word| word >> (number % 64) & 1 == 1)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn numbers_are_found_again() {
+        let mut numbers = Numbers::default();
+        for number in [1, 63, 64, 1000] {
+            numbers.add(number);
+        }
+        assert!([1, 63, 64, 1000].iter().all(|number| numbers.has(*number)));
+        assert!(![0, 2, 65, 999, 1001, 100_000].iter().any(|number| numbers.has(*number)));
+    }
+}

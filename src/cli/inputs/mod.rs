@@ -1,0 +1,14 @@
+//! The second step: opens the inputs, and reads them for the commands.
+//!
+//! `sources` detects what each input contains. `capture_reader` reads messages, `packet_files` packets, and `rows`
+//! the rows of tables.
+
+pub mod capture_reader;
+pub mod filtered_captures;
+pub mod key_log;
+pub mod matching_messages;
+pub mod packet_files;
+pub mod pasted_text;
+pub mod related_messages;
+pub mod rows;
+pub mod sources;

@@ -1,0 +1,185 @@
+//! Text inputs: dumps are converted to frames, and packets with their headers and logs to a capture.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use super::sources::{CaptureInput, Input, Source, by_content};
+use crate::cli::arguments::options::InputArgs;
+use crate::cli::budget;
+use crate::cli::exit::Outcome;
+use crate::cli::terminal::streams::say;
+use kdissect::input::text::{self, Content, Decoded, Dump, TextError, join};
+use kdissect::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
+
+/// Whether a note has said that bytes of a text are missing or left out.
+static IS_INCOMPLETE: AtomicBool = AtomicBool::new(false);
+
+/// The outcome of reading texts: a run that did not get all their bytes fails, even if the others are sound.
+pub fn outcome() -> Outcome {
+    if IS_INCOMPLETE.load(Relaxed) { Outcome::Malformed } else { Outcome::Fine }
+}
+
+/// How the inputs that are text were read, by their names.
+fn readings() -> MutexGuard<'static, BTreeMap<String, String>> {
+    static READINGS: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
+    READINGS.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn remember_reading(name: &str, dump: &Dump) {
+    // An argument that is one line of hex or base64 is as good as the bytes.
+    let is_plain =
+        name == "--base64" || (name == "--hex" && dump.notation == text::HEX && dump.last_line == 1);
+    if !is_plain {
+        readings().insert(name.to_owned(), dump.reading());
+    }
+}
+
+/// Says how a malformed input was read, if it is text and that has not been said.
+pub fn say_reading(name: &str) {
+    if let Some(reading) = readings().remove(name) {
+        say(format!("{name}: note: {reading}"));
+    }
+}
+
+/// Says how the first texts were read, for a command that does not know which of its inputs is malformed.
+pub fn say_readings() {
+    const SHOWN: usize = 10;
+    let names = Vec::from_iter(readings().keys().take(SHOWN).cloned());
+    names.iter().for_each(|name| say_reading(name));
+}
+
+/// Parses a text input. `None` for binary data. If the user `wants_bytes`, a few lines of a log are no capture.
+pub fn read_text(bytes: &[u8], wants_bytes: bool) -> Option<Result<Decoded, TextError>> {
+    let budget = budget::get();
+    match if wants_bytes { text::read_bytes(bytes, budget) } else { text::read_within(bytes, budget) } {
+        // Text of another protocol, such as `HTTP/1.1 400 Bad Request`, is decoded as a frame: the diagnostic
+        // then names the protocol.
+        Err(_) if bad_size(bytes, MIN_RESPONSE_SIZE).flatten().is_some() => None,
+        read => read.transpose(),
+    }
+}
+
+/// The number of bytes of a text that are searched for packets.
+pub const TEXT_HEAD: u64 = 1 << 16;
+
+/// Whether a text contains packets, or is a log. `head` may be only its start.
+pub fn shows_packets(head: &[u8]) -> bool {
+    let whole_lines = match head.iter().rposition(|byte| *byte == b'\n') {
+        Some(end) if head.len() as u64 == TEXT_HEAD => &head[..end],
+        _ => head,
+    };
+    text::is_log(whole_lines, (head.len() as u64) < TEXT_HEAD)
+        || matches!(text::read(whole_lines), Ok(Some(Decoded { content: Content::Capture(_), .. })))
+}
+
+/// Converts the packets in a text to a capture. An error is only reported if the capture `is_needed`, since
+/// the text is otherwise read again.
+pub fn packets_of_text(name: &str, text: &[u8], is_needed: bool) -> Option<CaptureInput> {
+    let decoded = or_idle_thread(name, text::read_packets(text, budget::get()).transpose()?);
+    if let (Err(error), true) = (&decoded, is_needed) {
+        say(format!("{name}: {error}"));
+    }
+    let decoded = decoded.ok()?;
+    if matches!(decoded.content, Content::Capture(_)) {
+        say_notes(name, &decoded);
+    }
+    let Content::Capture(bytes) = decoded.content else { return None };
+    Some(CaptureInput::from_bytes(name, bytes))
+}
+
+/// Accepts a log without sockets if it is one of the files that `strace -ff` writes, `NAME.THREAD`. Most
+/// threads have none.
+fn or_idle_thread(name: &str, decoded: Result<Decoded, TextError>) -> Result<Decoded, TextError> {
+    let is_of_thread = name.rsplit_once('.').is_some_and(|(_, thread)| thread.parse::<u32>().is_ok());
+    match decoded {
+        Err(error) if is_of_thread && error.message() == text::NO_SOCKETS => {
+            say(format!("{name}: note: this thread has no data of TCP sockets"));
+            Ok(Decoded { content: Content::Capture(text::empty_capture()), notes: Vec::new() })
+        }
+        other => other,
+    }
+}
+
+impl Input {
+    /// Joins all bytes of a text to one input.
+    pub fn of_text(name: String, decoded: Result<Decoded, TextError>) -> Input {
+        let bytes = decoded.map(|decoded| {
+            say_notes(&name, &decoded);
+            match decoded.content {
+                Content::Capture(bytes) => bytes,
+                Content::Dumps(dumps) => {
+                    let all = text::concatenate(dumps).unwrap_or_default();
+                    remember_reading(&name, &all);
+                    all.bytes
+                }
+            }
+        });
+        Input { name, bytes }
+    }
+}
+
+/// The inputs in a text: several if it has dumps that do not continue each other.
+pub fn text_sources(
+    name: String,
+    decoded: Result<Decoded, TextError>,
+    path: &Path,
+    args: &InputArgs,
+) -> Vec<Source> {
+    let decoded = match or_idle_thread(&name, decoded) {
+        Ok(decoded) => decoded,
+        Err(error) => return vec![Source::Frames(Input { name, bytes: Err(error) })],
+    };
+    say_notes(&name, &decoded);
+    let dumps = match decoded.content {
+        Content::Capture(bytes) => return vec![Source::Capture(CaptureInput::from_bytes(&name, bytes))],
+        // Without size fields, each dump is a frame.
+        Content::Dumps(dumps) if args.no_size => dumps,
+        Content::Dumps(dumps) => without_excess_guesses(&name, join(dumps)),
+    };
+    let single = dumps.len() == 1;
+    let input = |dump: Dump| {
+        let name = match dump.label {
+            Some(label) => format!("{name}, {label}"),
+            None if single => name.clone(),
+            None => format!("{name}, line {}", dump.line),
+        };
+        remember_reading(&name, &dump);
+        by_content(Input { name, bytes: Ok(dump.bytes) }, path, args)
+    };
+    dumps.into_iter().map(input).collect()
+}
+
+/// Leaves out values if too many need a guess. Each is compared with all messages that can have a secret, however
+/// short it is.
+fn without_excess_guesses(name: &str, mut dumps: Vec<Dump>) -> Vec<Dump> {
+    const MAX_GUESSES: usize = 2000;
+    let mut guesses = 0;
+    let mut first_line = None;
+    dumps.retain(|dump| {
+        if !dump.needs_guess() {
+            return true;
+        }
+        guesses += 1;
+        if guesses > MAX_GUESSES {
+            first_line.get_or_insert(dump.line);
+        }
+        guesses <= MAX_GUESSES
+    });
+    if let Some(line) = first_line {
+        IS_INCOMPLETE.store(true, Relaxed);
+        say(format!(
+            "incomplete: {name}: {guesses} values are not whole frames; those after the first {MAX_GUESSES} are left \
+             out, from line {line} on (say what they are with --no-size, --body or --payload)"
+        ));
+    }
+    dumps
+}
+
+fn say_notes(name: &str, decoded: &Decoded) {
+    IS_INCOMPLETE.fetch_or(decoded.is_incomplete(), Relaxed);
+    for note in &decoded.notes {
+        say(format!("{name}: note: {note}"));
+    }
+}

@@ -1,0 +1,168 @@
+//! Rows of tables from captures or log segments, for `kdissect export` and lists of records.
+
+mod internal;
+mod lines;
+mod segments;
+
+use std::io;
+
+pub use lines::RecordListArgs;
+use segments::Segments;
+pub use segments::{has_records, log_file};
+
+use super::capture_reader::{say_notes, tell};
+use super::filtered_captures::{Opened, Product, Source};
+use crate::cli::arguments::filter::CaptureArgs;
+use crate::cli::arguments::message_parts::ExtentArgs;
+use crate::cli::budget;
+use crate::cli::exit::{Error, Outcome};
+use crate::cli::terminal::streams::say;
+use kdissect::capture::{Filter, Message, TopicNames};
+use kdissect::inspect::query::Query;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::render::export::{RowCounts, RowReceiver, RowSelection, Rows, Table};
+use kdissect::{Note, Sink};
+
+/// The inputs.
+pub enum RowSource {
+    Captures(Box<Source>),
+    Segments(Segments),
+}
+
+impl RowSource {
+    /// Opens log segments, captures or frames.
+    ///
+    /// # Errors
+    /// If an input cannot be read, they are of different kinds, or a filter does not apply to them.
+    pub fn open(args: &CaptureArgs, definitions: (&Catalogue, &Filter)) -> Result<RowSource, Error> {
+        RowSource::open_as(args, &ExtentArgs::default(), definitions)
+    }
+
+    /// Like [`RowSource::open`], for inputs of which the user may have said what they are.
+    pub fn open_as(
+        args: &CaptureArgs,
+        extent: &ExtentArgs,
+        (catalogue, filter): (&Catalogue, &Filter),
+    ) -> Result<RowSource, Error> {
+        let found = if extent.is_given() { None } else { Segments::find(args)? };
+        let logs = match found {
+            Some(logs) => logs,
+            None => match Opened::new(args, extent, catalogue)? {
+                Opened::Messages(source) => return Ok(RowSource::Captures(source)),
+                Opened::Logs(logs) => logs,
+            },
+        };
+        Segments::new(logs, args, filter).map(RowSource::Segments)
+    }
+
+    /// Passes on the rows of some tables, and explains an empty or wider result. Errors of the output are in the
+    /// inner result.
+    ///
+    /// # Errors
+    /// If a segment cannot be opened.
+    pub fn read(
+        self,
+        args: &CaptureArgs,
+        (catalogue, selection): (&Catalogue, &RowSelection),
+        tables: &[Table],
+        show_secrets: bool,
+        out: &mut (dyn RowReceiver + Send),
+    ) -> Result<(Outcome, io::Result<RowCounts>), Error> {
+        let rows = Rows::new(catalogue, tables, show_secrets, args.selection());
+        let rows = rows.with_selection(selection.clone()).with_budget(budget::get());
+        let mut exported = Exported { rows, out };
+        let query = selection.filter.query.as_ref();
+        let is_log = matches!(self, RowSource::Segments(_));
+        let (mut outcome, result) = match self {
+            RowSource::Captures(mut source) => {
+                source.product = if tables == [Table::Messages] { Product::Messages } else { Product::Rows };
+                let mut filter = selection.filter.clone();
+                if selection.is_strict {
+                    filter.query = filter.query.map(Query::for_rows);
+                }
+                // A response has the group of its request.
+                source.read((catalogue, &filter), true, &mut exported)
+            }
+            RowSource::Segments(segments) => segments.read(&mut exported.rows, exported.out)?,
+        };
+        let Exported { rows, out } = exported;
+        let result = result.and_then(|()| out.pause()).map(|()| rows.counts);
+        if result.is_ok() {
+            if is_log {
+                explain_segments(rows.counts, query);
+            } else {
+                explain_captures(rows.counts, selection, tables, args.filter.first);
+            }
+        }
+        if let damaged @ 1.. = rows.damaged {
+            say(format!(
+                "the records of some messages are malformed ({damaged}), so rows can be missing or wrong"
+            ));
+            outcome = Outcome::Malformed;
+        }
+        Ok((outcome, result))
+    }
+}
+
+fn explain_segments(counts: RowCounts, query: Option<&Query>) {
+    if counts.messages == 0 {
+        say("note: the segments have no records");
+    } else if let Some(query) = query.filter(|query| !query.has_matched()) {
+        say("no record matches");
+        say_notes(query.absences());
+    }
+    say_notes(query.and_then(Query::unsearched));
+}
+
+/// Says why the selected messages have no rows, or more than the filter names.
+fn explain_captures(counts: RowCounts, selection: &RowSelection, tables: &[Table], first: Option<u64>) {
+    let RowCounts { messages, written, unmatched, rejected, aborted, .. } = counts;
+    if unmatched > 0 && !selection.is_strict {
+        say(format!(
+            "note: filters select whole messages, so some rows ({unmatched} of {written}) are of other topics or \
+             partitions, or otherwise do not match; --matching-rows leaves them out"
+        ));
+    }
+    if messages == 0 || written + aborted > 0 {
+        return;
+    }
+    let names = Vec::from_iter(tables.iter().map(|table| table.name())).join(" or ");
+    let left_out = unmatched + rejected;
+    if left_out == 0 {
+        say(format!("note: the selected messages ({messages}) have no {names}"));
+        if tables == [Table::Records] && (selection.filter.errors || selection.filter.slower_than.is_some()) {
+            say(
+                "note: errors and latencies belong to responses, and the records of a producer to its requests",
+            );
+        }
+    } else {
+        say(if tables == [Table::Records] { "no record matches" } else { "no row matches" });
+        say(format!(
+            "note: none of the {names} ({left_out}) of the selected messages meets all conditions itself"
+        ));
+        say_notes(selection.filter.query.iter().flat_map(Query::absences));
+    }
+    if first == Some(messages) {
+        say(format!("note: --first counts messages, not {names}"));
+    }
+}
+
+/// Converts messages to rows.
+struct Exported<'e, 'c> {
+    rows: Rows<'c>,
+    out: &'e mut (dyn RowReceiver + Send),
+}
+
+impl Sink for Exported<'_, '_> {
+    fn note(&mut self, note: &Note) -> io::Result<()> {
+        tell(note)
+    }
+
+    fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
+        self.rows.message(message, names, self.out)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.out.pause()
+    }
+}

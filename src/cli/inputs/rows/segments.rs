@@ -1,0 +1,124 @@
+//! Log segments as the input of commands that otherwise read captures.
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::Path;
+
+use crate::cli::arguments::filter::CaptureArgs;
+use crate::cli::exit::{Error, Outcome};
+use crate::cli::inputs::sources::{LogBytes, LogInput};
+use crate::cli::terminal::streams::say;
+use kdissect::capture::Filter;
+use kdissect::capture::file::is_capture;
+use kdissect::input::log::content::{HEAD, is_segment};
+use kdissect::input::log::files_in;
+use kdissect::input::log::{LogFile, LogFileKind};
+use kdissect::render::export::{RowReceiver, Rows};
+use kdissect::support::escape;
+
+/// Log segments.
+pub struct Segments(Vec<LogInput>);
+
+impl Segments {
+    /// The segments among the files and in the directories of the arguments; `None` if there is none.
+    ///
+    /// # Errors
+    /// If there are captures too.
+    pub fn find(args: &CaptureArgs) -> Result<Option<Vec<LogInput>>, Error> {
+        let (mut found, mut other) = (Vec::new(), None);
+        for given in &args.files {
+            let paths = if given.is_dir() {
+                files_in(given).map_err(|error| named(given, error))?
+            } else {
+                vec![given.clone()]
+            };
+            for path in paths {
+                match log_file(&path) {
+                    Some(file) if has_records(&file) => {
+                        let name = escape::file_name(&path);
+                        found.push(LogInput { name, file, size: None, bytes: LogBytes::File(path) });
+                    }
+                    // Indexes have no records.
+                    Some(_) => {}
+                    None => other = Some(path),
+                }
+            }
+        }
+        if found.is_empty() {
+            return Ok(None);
+        }
+        if let Some(path) = other {
+            return Err(named(&path, "not a log segment, unlike the other inputs"));
+        }
+        Ok(Some(found))
+    }
+
+    /// Keeps the log files that have records.
+    ///
+    /// # Errors
+    /// If there is none, or there are filters for messages.
+    pub fn new(mut logs: Vec<LogInput>, args: &CaptureArgs, filter: &Filter) -> Result<Segments, Error> {
+        let first = logs.first().map(|log| log.name.clone()).unwrap_or_default();
+        logs.retain(|log| has_records(&log.file));
+        if logs.is_empty() {
+            return Err(Error(format!("{first}: this log file has no records; `kdissect FILE` shows it")));
+        }
+        let about_records = Filter {
+            query: filter.query.clone().filter(|query| query.is_about_records()),
+            ..Filter::default()
+        };
+        if *filter != about_records || args.filter.first.is_some() {
+            return Err(Error(
+                "log segments have no messages; select their records with --where, as in record.key"
+                    .to_owned(),
+            ));
+        }
+        Ok(Segments(logs))
+    }
+
+    /// Passes on the rows of all records. The errors of `out` are in the inner result.
+    ///
+    /// # Errors
+    /// If a file cannot be opened.
+    pub fn read(
+        self,
+        rows: &mut Rows<'_>,
+        out: &mut dyn RowReceiver,
+    ) -> Result<(Outcome, io::Result<()>), Error> {
+        let mut outcome = Outcome::Fine;
+        for LogInput { name, file, bytes, .. } in self.0 {
+            let mut bytes = match bytes {
+                LogBytes::File(path) => Box::new(File::open(&path).map_err(|error| named(&path, error))?),
+                LogBytes::Open(read) => read,
+            };
+            let mut complain = |text: &str| {
+                outcome = Outcome::Malformed;
+                say(format!("{name}: {text}"));
+            };
+            if let Err(error) = rows.segment(&file, &mut bytes, &mut complain, out) {
+                return Ok((outcome, Err(error)));
+            }
+        }
+        Ok((outcome, Ok(())))
+    }
+}
+
+/// Whether a log file consists of batches.
+pub fn has_records(file: &LogFile) -> bool {
+    matches!(file.kind, LogFileKind::Segment | LogFileKind::MetadataSnapshot)
+}
+
+/// Detects a log file by its name or its first bytes. Pipes can only be read once, so they are not looked at.
+pub fn log_file(path: &Path) -> Option<LogFile> {
+    let mut head = Vec::new();
+    if path.is_file() {
+        // An error is reported when the file is read.
+        _ = File::open(path).and_then(|file| file.take(HEAD as u64).read_to_end(&mut head));
+    }
+    let by_content = || is_segment(&head).then(|| LogFile::of_kind(LogFileKind::Segment, path));
+    LogFile::named(path).or_else(by_content).filter(|_| !is_capture(&head))
+}
+
+fn named(path: &Path, text: impl std::fmt::Display) -> Error {
+    Error(format!("{}: {text}", escape::file_name(path)))
+}

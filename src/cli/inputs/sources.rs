@@ -1,0 +1,482 @@
+//! Reads inputs from files, standard input and arguments, as bytes or as text. Detects captures and log
+//! files.
+
+use std::fs::{self, File};
+use std::io::{self, Cursor, IsTerminal, Read};
+use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
+
+use super::pasted_text::{TEXT_HEAD, packets_of_text, read_text, shows_packets, text_sources};
+use crate::cli::arguments::options::{InputArg, InputArgs};
+use crate::cli::budget;
+use crate::cli::exit::Error;
+use crate::cli::terminal::streams::say;
+pub use kdissect::CaptureInput;
+use kdissect::capture::file::recognize;
+use kdissect::capture::reader::FrameInput;
+use kdissect::input::log::content::{HEAD, is_segment};
+use kdissect::input::log::files_in;
+use kdissect::input::log::{LogFile, LogFileKind};
+use kdissect::input::text::{self, Content, Decoded, Dump};
+use kdissect::input::titles::{Extent, Title, titles};
+use kdissect::inspect::matching::ranking::as_segment;
+use kdissect::protocol::decode::{Frame, payload};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::support::escape;
+
+/// The bytes of one input.
+pub struct Input {
+    /// The name for messages.
+    pub name: String,
+    /// The bytes, or the error if they were given as text that cannot be parsed.
+    pub bytes: Result<Vec<u8>, text::TextError>,
+}
+
+/// An input, by its type.
+pub enum Source {
+    /// Frames.
+    Frames(Input),
+    /// Frames that are read one by one, because the input is large or endless, or because they have titles.
+    Stream(FrameInput),
+    /// A log file. It is read later, since it may be large.
+    Log(LogInput),
+    /// A capture. It is read later, since it may be large or still growing.
+    Capture(CaptureInput),
+}
+
+/// A log file.
+pub struct LogInput {
+    /// The name for messages.
+    pub name: String,
+    /// Kind, topic and partition.
+    pub file: LogFile,
+    /// The size in bytes, if known.
+    pub size: Option<u64>,
+    /// The content.
+    pub bytes: LogBytes,
+}
+
+/// The content of a log file.
+pub enum LogBytes {
+    /// A file that is opened when it is shown, since there may be thousands.
+    File(PathBuf),
+    /// An open input.
+    Open(Box<dyn Read>),
+}
+
+/// All inputs in this order: files as specified, `--hex`, `--base64`.
+///
+/// # Errors
+/// If there is none, or one cannot be read.
+pub fn sources(files: &[PathBuf], args: &InputArgs) -> Result<Vec<Source>, Error> {
+    let mut sources = Vec::new();
+    for path in files {
+        sources.extend(source(path, args)?);
+    }
+    for (name, decoded) in texts(args) {
+        sources.extend(text_sources(name, decoded, Path::new(""), args));
+    }
+    if sources.is_empty() {
+        sources.extend(source(standard_input()?, args)?);
+    }
+    Ok(sources)
+}
+
+/// Opens captures in the specified order.
+///
+/// # Errors
+/// If one cannot be read, or is not a capture.
+pub fn captures(files: &[PathBuf]) -> Result<Vec<CaptureInput>, Error> {
+    let only_capture = |path| match capture(path, true)? {
+        Recognized::Capture(capture) => Ok(capture),
+        Recognized::Other(..) => {
+            Err(Error(format!("{}: not a packet capture (expected pcap or pcapng)", name(path))))
+        }
+    };
+    paths(files)?.into_iter().map(only_capture).collect()
+}
+
+/// Opens inputs of any type. In contrast to [`sources`], text is read as packets wherever that is possible,
+/// unless the options say what it is.
+///
+/// # Errors
+/// If one cannot be read.
+pub fn captures_or_others(files: &[PathBuf], args: &InputArgs) -> Result<Vec<Source>, Error> {
+    if !matches!(specified(args), Specified::Nothing) || !args.hex.is_empty() || !args.base64.is_empty() {
+        return sources(files, args);
+    }
+    let mut sources = Vec::new();
+    for path in paths(files)? {
+        match (!path.is_dir()).then(|| capture(path, false)).transpose()? {
+            Some(Recognized::Capture(capture)) => sources.push(Source::Capture(capture)),
+            Some(Recognized::Other(open, size)) => sources.extend(detect(path, open, size, args)?),
+            None => sources.extend(folder(path, args)?),
+        }
+    }
+    Ok(sources)
+}
+
+/// The files, or else standard input.
+fn paths(files: &[PathBuf]) -> Result<Vec<&Path>, Error> {
+    Ok(match files {
+        [] => vec![standard_input()?],
+        _ => files.iter().map(PathBuf::as_path).collect(),
+    })
+}
+
+/// What an input turned out to be when it was opened as a capture.
+enum Recognized {
+    Capture(CaptureInput),
+    /// Something else, from its start, and its size if it is a file.
+    Other(Box<dyn Read + Send>, Option<u64>),
+}
+
+/// Opens a capture, or a text with packets. Of other inputs only the start is read, since they may be
+/// endless. If a capture `is_needed`, an error in a text is reported.
+fn capture(path: &Path, is_needed: bool) -> Result<Recognized, Error> {
+    let (open, size) = open(path)?;
+    let name = name(path);
+    let unreadable = |error| Error(format!("{name}: {error}"));
+    let (is_capture, mut bytes) = recognize(open).map_err(unreadable)?;
+    if !is_capture {
+        let mut text = Vec::new();
+        bytes.by_ref().take(TEXT_HEAD).read_to_end(&mut text).map_err(unreadable)?;
+        if shows_packets(&text) {
+            read_whole(path, &mut bytes, &mut text)?;
+            if let Some(input) = packets_of_text(&name, &text, is_needed) {
+                return Ok(Recognized::Capture(input));
+            }
+        }
+        return match text.is_empty() {
+            true => Err(Error(format!("{name}: empty input"))),
+            false => Ok(Recognized::Other(Box::new(Cursor::new(text).chain(bytes)), size)),
+        };
+    }
+    Ok(Recognized::Capture(recognized(path, size, Box::new(bytes))))
+}
+
+/// A capture that has been recognized. A file is closed until it is read, since there may be thousands.
+fn recognized(path: &Path, size: Option<u64>, bytes: Box<dyn Read + Send>) -> CaptureInput {
+    match size {
+        Some(size) => CaptureInput::file(path, size),
+        None => CaptureInput::stream(&name(path), bytes),
+    }
+}
+
+/// All inputs as frames, in this order: files as specified, `--hex`, `--base64`. Also returns for each the titles
+/// of its frames, if it is annotated text.
+///
+/// # Errors
+/// If there is none, or one cannot be read.
+pub fn titled_inputs(files: &[PathBuf], args: &InputArgs) -> Result<(Vec<Input>, Vec<Vec<Title>>), Error> {
+    let mut inputs = Vec::new();
+    for path in files {
+        inputs.push(file(path)?);
+    }
+    inputs.extend(texts(args).into_iter().map(|(name, decoded)| (Input::of_text(name, decoded), Vec::new())));
+    if inputs.is_empty() {
+        inputs.push(file(standard_input()?)?);
+    }
+    Ok(inputs.into_iter().unzip())
+}
+
+/// The content of `--hex` and `--base64` arguments, with names for messages.
+fn texts(args: &InputArgs) -> Vec<(String, Result<Decoded, text::TextError>)> {
+    let hex = args.hex.iter().map(|hex| ("--hex".to_owned(), text::read_argument(hex)));
+    let base64 = args.base64.iter().map(|base64| {
+        let dump = |bytes| Dump { line: 1, bytes, ..Dump::default() };
+        let content = |bytes| Decoded { content: Content::Dumps(vec![dump(bytes)]), notes: Vec::new() };
+        ("--base64".to_owned(), text::decode_base64(base64).map(content))
+    });
+    hex.chain(base64).collect()
+}
+
+/// Standard input, unless it is a terminal.
+fn standard_input() -> Result<&'static Path, Error> {
+    if io::stdin().is_terminal() {
+        return Err(Error("no input: specify a file, or - for standard input (see --help)".to_owned()));
+    }
+    Ok(Path::new("-"))
+}
+
+fn file(path: &Path) -> Result<(Input, Vec<Title>), Error> {
+    let (name, bytes) = read(path)?;
+    let titles = if text::is_text(&bytes) { titles(&bytes) } else { Vec::new() };
+    let input = Input::of_file(name, bytes);
+    let titles = divide_titles(titles, &[input.bytes.as_deref().ok()]).remove(0);
+    Ok((input, titles))
+}
+
+impl Input {
+    /// The bytes that the content of a file is, or stands for as text.
+    pub fn of_file(name: String, content: Vec<u8>) -> Input {
+        match read_text(&content, false) {
+            Some(decoded) => Input::of_text(name, decoded),
+            None => Input { name, bytes: Ok(content) },
+        }
+    }
+}
+
+/// Reads a file, or standard input for `-`. Returns its name for messages and its content.
+///
+/// # Errors
+/// If it cannot be read.
+pub fn read(path: &Path) -> Result<(String, Vec<u8>), Error> {
+    let mut bytes = Vec::new();
+    read_whole(path, &mut open(path)?.0, &mut bytes)?;
+    Ok((name(path), bytes))
+}
+
+/// Larger binary inputs are read frame by frame.
+pub const SHORT: usize = 1 << 20;
+
+/// Reads until `bytes` has `most` bytes. Returns whether the input ended before that.
+fn read_up_to(read: &mut dyn Read, most: usize, bytes: &mut Vec<u8>) -> io::Result<bool> {
+    let wanted = most.saturating_sub(bytes.len());
+    Ok(read.take(wanted as u64).read_to_end(bytes)? < wanted)
+}
+
+/// Reads an input to its end. All inputs that are kept in memory as a whole are read here, so that the limit holds
+/// for every command.
+fn read_whole(path: &Path, read: &mut dyn Read, bytes: &mut Vec<u8>) -> Result<(), Error> {
+    // Parsing and decoding need the rest of the budget.
+    let limit = budget::get().bytes() / 4;
+    let is_whole = read_up_to(read, limit + 1, bytes);
+    if is_whole.map_err(|error| Error(format!("{}: {error}", name(path))))? {
+        return Ok(());
+    }
+    let limit =
+        if limit >= 1 << 20 { format!("{} MiB", limit >> 20) } else { format!("{} KiB", limit >> 10) };
+    Err(Error(format!(
+        "{}: exceeds {limit}, the maximum for text, logs of clients, JSON and frames without a size field (a quarter \
+         of --max-memory); a packet capture can have any size",
+        name(path)
+    )))
+}
+
+/// The name of a file for messages.
+fn name(path: &Path) -> String {
+    if path == Path::new("-") { "standard input".to_owned() } else { escape::file_name(path) }
+}
+
+/// Opens a file, or standard input for `-`. Also returns the size of regular files.
+fn open(path: &Path) -> Result<(Box<dyn Read + Send>, Option<u64>), Error> {
+    if path == Path::new("-") {
+        return Ok((Box::new(io::stdin()), None));
+    }
+    let name = name(path);
+    if path.is_dir() {
+        return Err(Error(format!("{name}: is a directory; specify a file in it")));
+    }
+    let file = File::open(path).map_err(|error| Error(format!("{name}: {error}")))?;
+    let size = file.metadata().ok().filter(fs::Metadata::is_file).map(|found| found.len());
+    Ok((Box::new(file), size))
+}
+
+/// The length of the SASL token, if the input is one. A token that is text may be followed by a line break.
+fn token_len(bytes: &[u8]) -> Option<usize> {
+    let is_token = |bytes: &&[u8]| payload::token_sender(bytes).is_some();
+    [bytes.strip_suffix(b"\n").unwrap_or(bytes), bytes]
+        .iter()
+        .find(|bytes| is_token(bytes))
+        .map(|bytes| bytes.len())
+}
+
+/// The type of inputs that the user specified.
+enum Specified {
+    Nothing,
+    Frames,
+    Capture,
+    Log(LogFileKind),
+}
+
+fn specified(args: &InputArgs) -> Specified {
+    let log = match args.input {
+        InputArg::Auto if args.no_size || args.request || args.response => return Specified::Frames,
+        InputArg::Auto if !args.api.is_empty() && !args.lists_apis() => return Specified::Frames,
+        InputArg::Auto => return Specified::Nothing,
+        InputArg::Frames => return Specified::Frames,
+        InputArg::Capture => return Specified::Capture,
+        InputArg::Segment => LogFileKind::Segment,
+        InputArg::Index => LogFileKind::OffsetIndex,
+        InputArg::Timeindex => LogFileKind::TimeIndex,
+        InputArg::Txnindex => LogFileKind::TransactionIndex,
+        InputArg::Snapshot => LogFileKind::ProducerSnapshot,
+    };
+    Specified::Log(log)
+}
+
+/// Detects the type of a file by its name, or else by its first bytes.
+fn source(path: &Path, args: &InputArgs) -> Result<Vec<Source>, Error> {
+    if path.is_dir() {
+        return folder(path, args);
+    }
+    let (open, size) = open(path)?;
+    detect(path, open, size, args)
+}
+
+/// Detects the type of a file that has been opened.
+fn detect(
+    path: &Path,
+    mut open: Box<dyn Read + Send>,
+    size: Option<u64>,
+    args: &InputArgs,
+) -> Result<Vec<Source>, Error> {
+    let log = |kind, bytes| {
+        let file = LogFile { kind, ..named(path, kind) };
+        Ok(vec![Source::Log(LogInput { name: name(path), file: with_topic(file, args), size, bytes })])
+    };
+    let specified = specified(args);
+    if let (Some(file), Specified::Nothing | Specified::Log(_)) = (LogFile::named(path), &specified) {
+        let kind = if let Specified::Log(kind) = specified { kind } else { file.kind };
+        return log(
+            kind,
+            if size.is_some() { LogBytes::File(path.to_owned()) } else { LogBytes::Open(open) },
+        );
+    }
+    let unreadable = |error| Error(format!("{}: {error}", name(path)));
+    let mut is_capture = matches!(specified, Specified::Capture);
+    if !is_capture && args.input == InputArg::Auto && !args.no_size {
+        // A capture may still be growing, so only as much is read as is needed to recognize it.
+        let (is_one, bytes) = recognize(open).map_err(unreadable)?;
+        (is_capture, open) = (is_one, Box::new(bytes));
+    }
+    if is_capture {
+        return Ok(vec![Source::Capture(recognized(path, size, open))]);
+    }
+    let mut bytes = Vec::new();
+    open.by_ref().take(HEAD as u64).read_to_end(&mut bytes).map_err(unreadable)?;
+    let kind = match specified {
+        Specified::Nothing if is_segment(&bytes) => Some(LogFileKind::Segment),
+        Specified::Log(kind) if !text::is_text(&bytes) => Some(kind),
+        _ => None,
+    };
+    if let Some(kind) = kind {
+        return log(kind, LogBytes::Open(Box::new(Cursor::new(bytes).chain(open))));
+    }
+    let is_whole = read_up_to(&mut open, SHORT, &mut bytes).map_err(unreadable)?;
+    if !is_whole && !text::is_text(&bytes) && !args.no_size {
+        return Ok(vec![Source::Stream(FrameInput { rest: open, ..FrameInput::new(name(path), bytes) })]);
+    }
+    read_whole(path, &mut open, &mut bytes)?;
+    if args.takes_tokens
+        && let Some(len) = token_len(&bytes)
+    {
+        bytes.truncate(len);
+        return Ok(vec![Source::Frames(Input { name: name(path), bytes: Ok(bytes) })]);
+    }
+    Ok(match read_text(&bytes, args.no_size || args.input == InputArg::Frames) {
+        Some(decoded) if matches!(specified, Specified::Nothing) || args.reads_titles => {
+            with_titles(text_sources(name(path), decoded, path, args), titles(&bytes))
+        }
+        Some(decoded) => text_sources(name(path), decoded, path, args),
+        None => vec![by_content(Input { name: name(path), bytes: Ok(bytes) }, path, args)],
+    })
+}
+
+/// The number of these titles that bytes of an annotated text take. Only frames with a size field can be several.
+fn titles_needed(bytes: &[u8], titles: &[Title]) -> usize {
+    if titles.iter().any(|title| title.extent != Extent::Frame) {
+        return usize::from(titles.len() == 1);
+    }
+    let rests = std::iter::successors(Some(bytes), |rest| Some(Frame::split(rest).1));
+    rests.take_while(|rest| !rest.is_empty()).count()
+}
+
+/// The titles of each dump of an annotated text. There are none unless each frame has one.
+fn divide_titles(mut titles: Vec<Title>, dumps: &[Option<&[u8]>]) -> Vec<Vec<Title>> {
+    let needed = |dump: &Option<&[u8]>| {
+        dump.filter(|_| !titles.is_empty()).map_or(0, |bytes| titles_needed(bytes, &titles))
+    };
+    let counts = Vec::from_iter(dumps.iter().map(needed));
+    if counts.iter().sum::<usize>() != titles.len() {
+        return vec![Vec::new(); dumps.len()];
+    }
+    counts.into_iter().map(|count| titles.drain(..count).collect()).collect()
+}
+
+/// Gives the frames of an annotated text their titles.
+fn with_titles(sources: Vec<Source>, titles: Vec<Title>) -> Vec<Source> {
+    let dumps = Vec::from_iter(sources.iter().map(|source| match source {
+        Source::Frames(input) => input.bytes.as_deref().ok(),
+        _ => None,
+    }));
+    let titled = |(titles, source): (Vec<Title>, Source)| match source {
+        Source::Frames(Input { name, bytes: Ok(bytes) }) if !titles.is_empty() => {
+            Source::Stream(FrameInput { titles, ..FrameInput::new(name, bytes) })
+        }
+        other => other,
+    };
+    divide_titles(titles, &dumps).into_iter().zip(sources).map(titled).collect()
+}
+
+/// The log files in a directory; only those of the specified kind, if any.
+fn folder(path: &Path, args: &InputArgs) -> Result<Vec<Source>, Error> {
+    let named = |text: &dyn std::fmt::Display| Error(format!("{}: {text}", name(path)));
+    let wanted = match specified(args) {
+        Specified::Nothing => None,
+        Specified::Log(kind) => Some(kind),
+        Specified::Frames | Specified::Capture => return Err(named(&"is a directory; specify a file in it")),
+    };
+    let mut files = files_in(path).map_err(|error| named(&error))?;
+    files.retain(|file| wanted.is_none_or(|kind| LogFile::named(file).is_some_and(|file| file.kind == kind)));
+    if files.is_empty() {
+        return Err(named(&"directory without log files; specify a file"));
+    }
+    let mut sources = Vec::with_capacity(files.len());
+    for file in files {
+        sources.extend(source(&file, args)?);
+    }
+    Ok(sources)
+}
+
+/// Detects the type of an input that is in memory.
+pub(super) fn by_content(input: Input, path: &Path, args: &InputArgs) -> Source {
+    let Input { name, bytes: Ok(mut bytes) } = input else { return Source::Frames(input) };
+    let kind = match specified(args) {
+        Specified::Log(kind) => Some(kind),
+        Specified::Nothing if is_segment(&bytes[..bytes.len().min(HEAD)]) => Some(LogFileKind::Segment),
+        Specified::Nothing => {
+            make_segment(&name, &mut bytes, args.shows_parts).then_some(LogFileKind::Segment)
+        }
+        Specified::Frames | Specified::Capture => None,
+    };
+    let Some(kind) = kind else { return Source::Frames(Input { name, bytes: Ok(bytes) }) };
+    Source::Log(LogInput {
+        name,
+        file: with_topic(named(path, kind), args),
+        size: Some(bytes.len() as u64),
+        bytes: LogBytes::Open(Box::new(Cursor::new(bytes))),
+    })
+}
+
+/// Replaces an input that is batches or old messages by these alone, and says how. Returns whether it has done so.
+/// If the caller `keeps_field`, a records field stays as it is.
+pub fn make_segment(name: &str, bytes: &mut Vec<u8>, keeps_field: bool) -> bool {
+    static EMBEDDED: LazyLock<Catalogue> = LazyLock::new(Catalogue::embedded);
+    let Some(segment) = as_segment(bytes, || &EMBEDDED) else { return false };
+    if keeps_field && segment.is_field {
+        return false;
+    }
+    if let Some(note) = segment.note {
+        say(format!("{name}: note: {note}"));
+    }
+    *bytes = segment.bytes;
+    true
+}
+
+/// Creates a log file of a kind, with the topic and partition if its name has them.
+fn named(path: &Path, kind: LogFileKind) -> LogFile {
+    LogFile::named(path).unwrap_or_else(|| match path.file_name() {
+        Some(_) if path != Path::new("-") => LogFile::of_kind(kind, path),
+        _ => LogFile::unnamed(kind),
+    })
+}
+
+/// Sets the topic that the user specified, if any.
+fn with_topic(file: LogFile, args: &InputArgs) -> LogFile {
+    match args.only_topic() {
+        Some(topic) => LogFile { topic: Some(topic.to_owned()), ..file },
+        None => file,
+    }
+}

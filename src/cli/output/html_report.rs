@@ -1,0 +1,269 @@
+//! `--format html` of `kdissect stats` and `kdissect check`: a report with both, and the messages that it refers
+//! to.
+
+use std::collections::{BTreeSet, HashMap};
+use std::io::{self, BufWriter, Write};
+use std::path::{Path, PathBuf};
+
+use super::output_files;
+use crate::cli::arguments::filter::CaptureArgs;
+use crate::cli::arguments::{options, settings};
+use crate::cli::budget;
+use crate::cli::commands::check::inputs::Inputs;
+use crate::cli::exit::{Error, Outcome};
+use crate::cli::inputs::capture_reader;
+use crate::cli::inputs::capture_reader::tell;
+use crate::cli::inputs::filtered_captures::{Source, definitions};
+use crate::cli::terminal::streams::{Output, say, written};
+use kdissect::analysis::charts::{Charts, INTERVAL};
+use kdissect::analysis::cluster::Cluster;
+use kdissect::analysis::events::Event;
+use kdissect::analysis::findings::{Check, Findings, Listener};
+use kdissect::analysis::ledger::Ledger;
+use kdissect::analysis::render::findings::WORDING;
+use kdissect::analysis::render::report::{Messages, Report, evidence};
+use kdissect::analysis::{TableKind, Tables};
+use kdissect::capture::SessionSink;
+use kdissect::capture::{CaptureNote, Filter, Identity, Message, TopicNames};
+use kdissect::protocol::decode::{Decoder, Heading, Interpretation};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::tree::{Limits, Tree};
+use kdissect::render::capture::clock::{Clock, TimeForm};
+use kdissect::render::capture::html::entry;
+use kdissect::render::printer::{Form, Printer};
+use kdissect::render::{Options, Theme};
+use kdissect::support::escape;
+use kdissect::{Note, Sink};
+
+/// The maximum size of a message in a report, in bytes. Findings name larger ones without a link.
+const MAX_MESSAGE: usize = 256 << 10;
+/// The maximum size of all messages in a report, as HTML. The same holds beyond it.
+const MAX_MESSAGES: usize = 16 << 20;
+
+/// The maximum number of failed requests that are remembered, to be shown besides the evidence.
+const MAX_FAILED: usize = 10_000;
+
+/// Where to write a report.
+#[derive(clap::Args, Debug)]
+pub struct ReportArgs {
+    /// Write to a file instead of standard output
+    #[arg(short, long, value_name = "FILE", help_heading = "Output")]
+    pub output: Option<PathBuf>,
+}
+
+impl ReportArgs {
+    /// Writes to the file or to standard output, where text is shown in a pager if `has_pager`.
+    ///
+    /// # Errors
+    /// If it cannot be written to.
+    pub fn write(
+        &self,
+        has_pager: bool,
+        write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+    ) -> Result<(), Error> {
+        let Some(path) = self.file() else {
+            let mut out = BufWriter::new(Output::show(has_pager));
+            return written(write(&mut out).and_then(|()| out.flush()));
+        };
+        let result = output_files::create(path).and_then(|file| {
+            let mut out = BufWriter::new(file);
+            write(&mut out)?;
+            out.flush()
+        });
+        result.map_err(|error| Error(format!("{}: {error}", escape::file_name(path))))
+    }
+
+    /// The theme of text. Colors are for terminals, unless they are requested.
+    pub fn theme(&self, args: &CaptureArgs) -> Theme {
+        match self.file() {
+            None => settings::theme(&args.color),
+            Some(_) if args.color.color == options::ColorArg::Always => Theme::colored(),
+            Some(_) => Theme::plain(),
+        }
+    }
+
+    /// The file to write to; `None` for standard output.
+    pub fn file(&self) -> Option<&Path> {
+        output_files::named(&self.output)
+    }
+}
+
+/// Writes a report. `top` is the maximum number of rows of each table, and of items of each chart. `interval` is
+/// that of the charts, in nanoseconds. Returns the findings.
+///
+/// # Errors
+/// If an input cannot be read or is not a capture, or an argument is invalid.
+pub fn write(
+    args: &CaptureArgs,
+    output: &ReportArgs,
+    tables: (&[TableKind], usize),
+    interval: Option<i64>,
+) -> Result<(Findings, Outcome), Error> {
+    let (catalogue, filter) = definitions(args)?;
+    let inputs = Inputs::Captures(Box::new(Source::open(args, catalogue)?));
+    write_of(inputs, (catalogue, filter), &[], args, output, tables, interval)
+}
+
+/// The same for any inputs, and without the findings that have these ids.
+pub fn write_of(
+    inputs: Inputs,
+    (catalogue, filter): (&'static Catalogue, Filter),
+    ignored: &[String],
+    args: &CaptureArgs,
+    output: &ReportArgs,
+    (kinds, top): (&[TableKind], usize),
+    interval: Option<i64>,
+) -> Result<(Findings, Outcome), Error> {
+    // Whoever gets the report does not have the directory.
+    let name = |path: &PathBuf| {
+        path.file_name().map_or_else(|| "capture".to_owned(), |name| escape::file_name(name.as_ref()))
+    };
+    let names: Vec<String> = args.files.iter().map(name).collect();
+    let is_kept = if let Inputs::Captures(source) = &inputs { Some(source.is_files()) } else { None };
+    let collected = Collected {
+        tables: Tables::new(&filter, kinds, top, budget::get()),
+        charts: Charts::new(interval.unwrap_or(INTERVAL), budget::get()),
+        failed: HashMap::new(),
+    };
+    let mut check = Check::new(catalogue, &filter, budget::get(), WORDING, collected);
+    check.ignored = ignored.to_vec();
+    let (outcome, origin) = inputs.read(args, (catalogue, &filter), &mut check)?;
+    let (findings, (tables, charts, failed)) =
+        check.finish(|Collected { tables, charts, failed }, cluster, ledger| {
+            (tables.finish(cluster, ledger), charts.finish(top, cluster, ledger), failed)
+        });
+    let printer = Printer::new(catalogue, Form::Html, Options::default(), Theme::plain());
+    let messages = match is_kept {
+        None => Messages::default(),
+        Some(true) => {
+            let mut wanted = evidence(&findings, &charts);
+            // What the client asked for often explains an error.
+            wanted.extend(wanted.clone().iter().filter_map(|response| failed.get(response)));
+            messages(args, catalogue, &printer, &findings, wanted)?
+        }
+        Some(false) => {
+            say("note: the report has no messages, since its input cannot be read twice");
+            Messages::default()
+        }
+    };
+    let title = if names.is_empty() { "capture".to_owned() } else { names.join(", ") };
+    let report = Report {
+        title: &title,
+        findings: &findings,
+        origin: &origin,
+        tables: &tables,
+        charts: &charts,
+        evidence: &messages,
+    };
+    output.write(false, |out| printer.report(out, &report))?;
+    Ok((findings, outcome))
+}
+
+/// Collects everything that a report has, except for the messages.
+struct Collected {
+    tables: Tables,
+    charts: Charts,
+    /// The numbers of failed requests by those of their responses.
+    failed: HashMap<u64, u64>,
+}
+
+impl Listener for Collected {
+    fn note(&mut self, note: &Note) -> io::Result<()> {
+        tell(note)
+    }
+
+    fn event(&mut self, event: &Event<'_>, cluster: &Cluster, ledger: &Ledger) {
+        self.tables.event(event, cluster, ledger);
+        self.charts.event(event, cluster);
+        self.charts.booked(event, ledger);
+        if let Event::Completed(exchange, _) = event
+            && !exchange.errors.is_empty()
+            && self.failed.len() < MAX_FAILED
+        {
+            self.failed.insert(exchange.last().number, exchange.request.number);
+        }
+    }
+}
+
+/// Reads the captures again for the messages that a report refers to. They are only known at the end.
+fn messages(
+    args: &CaptureArgs,
+    catalogue: &'static Catalogue,
+    printer: &Printer<'_>,
+    findings: &Findings,
+    wanted: BTreeSet<u64>,
+) -> Result<Messages, Error> {
+    let Some(last) = wanted.last().copied() else { return Ok(Messages::default()) };
+    let mut decoder = Decoder::new(catalogue);
+    decoder.limits = Limits { nodes: capture_reader::NODES, rules: true, ..Limits::default() };
+    let mut evidence = Evidence {
+        wanted,
+        printer,
+        decoder,
+        clock: Clock::new(TimeForm::Absolute),
+        tree: Tree::new(),
+        messages: Messages::of(findings),
+    };
+    // All messages are numbered, whatever the filter.
+    let mut source = Source::open(args, catalogue)?;
+    source.first = Some(last);
+    written(source.read((catalogue, &Filter::default()), true, &mut evidence).1)?;
+    Ok(evidence.messages)
+}
+
+/// Writes messages of a report.
+struct Evidence<'e> {
+    wanted: BTreeSet<u64>,
+    printer: &'e Printer<'e>,
+    decoder: Decoder<'e>,
+    clock: Clock,
+    tree: Tree,
+    messages: Messages,
+}
+
+impl Evidence<'_> {
+    /// Decodes a message again with its records, which the statistics do not need.
+    fn decode(&mut self, message: &Message<'_>) -> Option<Heading> {
+        matches!(message.identity, Identity::Request | Identity::Response(_)).then(|| {
+            let interpretation = Interpretation::of(message.frame, message.heading, message.tree);
+            self.decoder.interpreted(message.frame, &interpretation, &mut self.tree)
+        })
+    }
+}
+
+impl Sink for Evidence<'_> {
+    fn see(&mut self, message: &Message<'_>, _: &TopicNames) {
+        self.clock.see(message.first.time);
+    }
+
+    fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
+        let is_large = message.frame.bytes.len() > MAX_MESSAGE || self.messages.html.len() > MAX_MESSAGES;
+        if is_large || !self.wanted.contains(&message.number) {
+            return Ok(());
+        }
+        let entry = entry(message, self.printer.catalogue, &mut self.clock, None);
+        let heading = self.decode(message);
+        let (tree, heading) = match &heading {
+            Some(heading) => (&self.tree, heading),
+            None => (&*message.tree, message.heading),
+        };
+        let view = self.printer.view(tree, message.frame, heading).with_names(names);
+        self.messages.add(message.number, view);
+        self.printer.entry(&mut self.messages.html, entry, view, None)
+    }
+
+    fn note(&mut self, _: &Note) -> io::Result<()> {
+        Ok(())
+    }
+
+    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
+        Some(self)
+    }
+}
+
+impl SessionSink for Evidence<'_> {
+    // The notes and errors were shown when the captures were read for the first time.
+    fn see_note(&mut self, _: &CaptureNote) -> bool {
+        false
+    }
+}
