@@ -1,0 +1,60 @@
+//! Options that do not apply to the inputs: an error if the run makes no sense, and a note if they are only ignored.
+
+use crate::cli::arguments::options::{InputArgs, OutputArgs, ViewArg};
+use crate::cli::exit::Error;
+use crate::cli::inputs::rows::has_records;
+use crate::cli::inputs::sources::Source;
+use crate::cli::terminal::streams::say;
+use kdissect::inspect::query::Query;
+use kdissect::render::printer::Form;
+
+/// Checks `--topic`, which filters captures, and names the topic of log files and of parts of messages.
+pub(super) fn check_topics(args: &InputArgs, inputs: &[Source], are_parts: bool) -> Result<(), Error> {
+    if args.topic.is_empty() {
+        return Ok(());
+    }
+    let has_only_frames = inputs.iter().all(|input| matches!(input, Source::Frames(_) | Source::Stream(_)));
+    if has_only_frames && !are_parts {
+        say("note: --topic does not select frames; use --where 'topic == \"NAME\"'");
+    }
+    if (has_logs(inputs) || are_parts) && args.only_topic().is_none() {
+        return Err(Error(
+            "--topic: log files and payloads have a single topic, but several are given".to_owned(),
+        ));
+    }
+    Ok(())
+}
+
+/// Checks that `--where` and `--grep` can select something in the log files.
+pub(super) fn check_query(query: &Query, inputs: &[Source]) -> Result<(), Error> {
+    if has_logs(inputs) && !query.is_about_records() {
+        let message =
+            "--where: log files have no messages; select batches by their records, as in record.key";
+        return Err(Error(message.to_owned()));
+    }
+    let lacks_records = |input: &Source| matches!(input, Source::Log(log) if !has_records(&log.file));
+    if inputs.iter().any(lacks_records) && query.search().is_some() {
+        say("note: log files without records, such as indexes and partition.metadata, are not searched");
+    }
+    Ok(())
+}
+
+/// Checks that the format can show the log files.
+pub(super) fn check_format(args: &OutputArgs, inputs: &[Source]) -> Result<(), Error> {
+    if !has_logs(inputs) {
+        return Ok(());
+    }
+    let unsupported = || Err(Error("log files can be shown as text, JSON or HTML only".to_owned()));
+    match args.format {
+        Form::Svg => unsupported(),
+        Form::Markdown | Form::AsciiDoc if args.view != ViewArg::Annotated => unsupported(),
+        Form::Raw if args.at.is_none() && args.repair.is_none() => {
+            Err(Error("--format raw: select a field of a log file with --at".to_owned()))
+        }
+        _ => Ok(()),
+    }
+}
+
+fn has_logs(inputs: &[Source]) -> bool {
+    inputs.iter().any(|input| matches!(input, Source::Log(_)))
+}
