@@ -41,12 +41,8 @@ fn each_config_in_advice_is_known() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
     let mut files = common::files_below(&root.join("analysis/findings/rules"));
     assert!(!files.is_empty());
-    let others = [
-        "analysis/findings/conformance.rs",
-        "analysis/findings/log_repair.rs",
-        "protocol/schema/errors.json",
-    ];
-    files.extend(others.map(|path| root.join(path)));
+    files.extend(common::files_below(&root.join("analysis/findings/conformance")));
+    files.push(root.join("protocol/schema/errors.json"));
     let unknown: BTreeSet<_> = files
         .iter()
         .flat_map(|path| unknown_names(&std::fs::read_to_string(path).unwrap(), &patterns))

@@ -48,7 +48,7 @@ pub struct Kind {
 impl Kind {
     /// All kinds. Among findings of the same severity, this is the order of a diagnosis.
     pub fn all() -> impl Iterator<Item = &'static Kind> {
-        super::conformance::kinds().chain(super::rules::KINDS.iter().copied())
+        super::conformance::kinds::kinds().chain(super::rules::KINDS.iter().copied())
     }
 
     /// The kind with this id.

@@ -14,14 +14,11 @@ mod episode_log;
 mod episodes;
 mod evidence;
 mod failures;
-mod fetched_records;
 mod finding;
-mod frame_pairs;
 mod imbalances;
 mod kind;
 #[cfg(test)]
 mod limit_tests;
-mod log_repair;
 mod members;
 mod not_judged;
 mod profiled;

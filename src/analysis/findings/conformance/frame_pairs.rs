@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use super::conformance::each_section;
+use super::trees::each_section;
 use crate::capture::reader::Identified;
 use crate::capture::{Partitions, TopicNames};
 use crate::protocol::layout::Catalogue;

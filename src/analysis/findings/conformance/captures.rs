@@ -1,0 +1,62 @@
+//! The messages of captures, and the violations of the rules of their conversations.
+
+use super::Conformance;
+use super::faults::{FaultDetail, FaultPlace, FaultSender};
+use super::kinds::CONVERSATION;
+use super::trees::is_plain;
+use crate::analysis::cluster::ClientKey;
+use crate::capture::reader::Identified;
+use crate::capture::{CaptureNote, Identity, Message, Side};
+use crate::protocol::schema::Direction;
+
+impl Conformance<'_> {
+    pub(in crate::analysis::findings) fn message(&mut self, message: &Message<'_>, client: ClientKey) {
+        self.last = (message.number, client);
+
+        // A guess about a response, or a message with gaps, says nothing about its sender.
+        let is_certain = matches!(message.identity, Identity::Request | Identity::Response(_))
+            && message.shows_own_faults();
+        if !is_certain || !message.is_malformed() && !message.tree.is_sound() {
+            return;
+        }
+        let has_bad_records = self.has_bad_records(message.tree, message.frame, message.heading, client);
+        if has_bad_records || !is_plain(message.tree) {
+            let sender = match message.direction {
+                Direction::Request => FaultSender::Client(client, message.to),
+                Direction::Response => FaultSender::Broker(message.from),
+            };
+            let place = FaultPlace {
+                message: Some(message.number),
+                time: message.last.time,
+                api: message.heading.api_key,
+                ..FaultPlace::of(sender)
+            };
+            let asked = message.asked().cloned();
+            let frame = Identified {
+                asked,
+                following: message.input,
+                ..Identified::certain(message.frame, message.heading.clone())
+            };
+            self.sections(place, message.tree, &frame, has_bad_records);
+        }
+    }
+
+    pub(in crate::analysis::findings) fn note(&mut self, note: &CaptureNote, is_filtered: bool) {
+        let (CaptureNote::Connection { to, .. }, Some(violation)) = (note, note.violation()) else { return };
+        let Some(kind) = CONVERSATION.iter().find(|kind| kind.id == violation.rule.id()) else { return };
+        // A violation follows its message.
+        if !is_filtered || violation.message == self.last.0 {
+            let sender = if violation.by == Side::Client {
+                FaultSender::Client(self.last.1, *to)
+            } else {
+                FaultSender::Broker(*to)
+            };
+            let place = FaultPlace {
+                message: Some(violation.message),
+                time: violation.time,
+                ..FaultPlace::of(sender)
+            };
+            self.add(place, kind, kind.severity, FaultDetail::None, || violation.text.clone());
+        }
+    }
+}

@@ -1,0 +1,174 @@
+//! Counts the faults that have the same sender and kind, and makes one finding of them.
+
+use super::kinds::{DAMAGED, PADDED};
+use super::{Conformance, log_repair};
+use crate::analysis::cluster::ClientKey;
+use crate::analysis::findings::diagnosis::Key;
+use crate::analysis::findings::failures::described;
+use crate::analysis::findings::report::Report;
+use crate::analysis::findings::{Evidence, Kind, Severity, Subject};
+use crate::capture::{Endpoint, Time};
+use crate::input::log::{LogFile, LogFileKind};
+use crate::protocol::schema::Direction;
+
+/// An input that is not a capture.
+pub(super) struct InputFile {
+    name: String,
+    log_file: Option<LogFile>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum FaultSender {
+    Client(ClientKey, Endpoint),
+    Broker(Endpoint),
+    File(usize),
+}
+
+/// What the faults of one finding have in common.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct FaultKey {
+    sender: FaultSender,
+    /// The id of the kind.
+    id: &'static str,
+    severity: Severity,
+    detail: FaultDetail,
+    api: Option<i16>,
+    /// A file has both requests and responses, which are from different senders.
+    direction: Option<Direction>,
+}
+
+/// What sets faults of one kind apart.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum FaultDetail {
+    None,
+    /// The id of the rule that was violated.
+    Rule(&'static str),
+    /// It is in a payload.
+    Payload,
+    /// The error code of a response.
+    ErrorCode(i16),
+}
+
+/// Faults of one kind, with the text of the first.
+pub(super) struct Fault {
+    kind: &'static Kind,
+    text: String,
+    /// Whether it is in a fetched batch, which the broker only passes on.
+    is_in_batch: bool,
+    evidence: Evidence,
+}
+
+/// Where a fault is.
+#[derive(Clone, Copy)]
+pub(super) struct FaultPlace {
+    pub sender: FaultSender,
+    pub message: Option<u64>,
+    pub time: Option<Time>,
+    pub api: Option<i16>,
+    pub direction: Option<Direction>,
+    pub is_in_batch: bool,
+}
+
+impl FaultPlace {
+    /// A place of which only the sender is known.
+    pub fn of(sender: FaultSender) -> FaultPlace {
+        FaultPlace { sender, message: None, time: None, api: None, direction: None, is_in_batch: false }
+    }
+}
+
+impl Conformance<'_> {
+    /// The place of a fault in an input that is not a capture.
+    pub(super) fn file(&mut self, name: &str, log_file: Option<&LogFile>) -> FaultPlace {
+        if self.inputs.last().is_none_or(|last| last.name != name) {
+            self.inputs.push(InputFile { name: name.to_owned(), log_file: log_file.cloned() });
+        }
+        FaultPlace::of(FaultSender::File(self.inputs.len() - 1))
+    }
+
+    /// Counts a fault. `text` is only called for the first of its kind.
+    pub(super) fn add(
+        &mut self,
+        place: FaultPlace,
+        kind: &'static Kind,
+        severity: Severity,
+        detail: FaultDetail,
+        text: impl FnOnce() -> String,
+    ) {
+        let new =
+            || Fault { kind, text: text(), is_in_batch: place.is_in_batch, evidence: Evidence::default() };
+        let FaultPlace { sender, api, direction, .. } = place;
+        let key = FaultKey { sender, id: kind.id, severity, detail, api, direction };
+        if let Some(Fault { evidence, .. }) = self.faults.at_or(key, new) {
+            evidence.add_time(place.time);
+            place.message.into_iter().for_each(|number| evidence.cite(number));
+        }
+    }
+
+    /// The segments with a fault, besides those that the broker is about to delete or replace.
+    fn damaged_segments(&self) -> Vec<&LogFile> {
+        let files =
+            self.faults.iter().filter_map(|(FaultKey { sender, severity, .. }, fault)| match sender {
+                FaultSender::File(index) if *fault.kind == DAMAGED && severity == Severity::Error => {
+                    self.inputs[index].log_file.as_ref()
+                }
+                _ => None,
+            });
+        files.filter(|file| file.kind == LogFileKind::Segment && file.fate.is_none()).collect()
+    }
+
+    pub(in crate::analysis::findings) fn report(&self, report: &mut Report<'_>, ignored: &[String]) {
+        if self.fetched.skipped > 0 {
+            report.not_judged(format!(
+                "the content of {} of the fetched batches, which were not decompressed",
+                self.fetched.skipped
+            ));
+        }
+        let segments = self.damaged_segments();
+        for (FaultKey { sender, severity, detail, api, .. }, Fault { kind, text, is_in_batch, evidence }) in
+            self.faults.iter()
+        {
+            let rule = if let FaultDetail::Rule(id) = detail { Some(id) } else { None };
+            let finding = match sender {
+                _ if ignored.iter().any(|id| Some(&**id) == rule) => continue,
+                FaultSender::Client(client, broker) => {
+                    report.add(kind, client, evidence, text).involves([Key::Broker(broker)])
+                }
+                FaultSender::Broker(broker) => report.add(kind, broker, evidence, text),
+                FaultSender::File(index) => {
+                    let InputFile { name, log_file } = &self.inputs[index];
+                    let finding = report.add(kind, Subject::File(name.clone()), evidence, text);
+                    match log_file {
+                        Some(_) if **kind == DAMAGED && severity < Severity::Error => finding.advise(
+                            "The broker can read this file, so delete nothing. Compare it with that of another replica.",
+                        ),
+                        Some(file) if **kind == DAMAGED => {
+                            finding.advise(log_repair::action(file, &segments))
+                        }
+                        _ => finding,
+                    }
+                }
+            };
+            finding
+                .known("rule", rule)
+                .known("api", api.map(|api| self.catalogue.api_name(api).into_owned()));
+            if let FaultDetail::ErrorCode(code) = detail
+                && let Some(known) = described(code)
+            {
+                finding.advise(format!("{} {}", known.about, known.action));
+            }
+            if *is_in_batch {
+                finding.advise(
+                    "Brokers send batches as they are stored. Run `kdissect check` on the directory of the partition; if \
+                     that is intact, look at proxies on the way. A consumer that skips the batch loses its records.",
+                );
+            }
+            // What Kafka tolerates is not the cause of a refusal.
+            if severity < kind.severity || **kind == PADDED {
+                finding.rate(severity, true).keys.clear();
+            }
+            if **kind == PADDED {
+                finding.and("Kafka ignores extra bytes after a request");
+            }
+        }
+    }
+}

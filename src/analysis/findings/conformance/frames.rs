@@ -1,0 +1,120 @@
+//! Frames outside of a capture. No rule sees them, so their error codes and versions are judged here too.
+
+use super::Conformance;
+use super::faults::{FaultDetail, FaultPlace};
+use super::kinds::MALFORMED;
+use super::trees::is_plain;
+use crate::analysis::api_versions::is_removed;
+use crate::analysis::cluster::ClientKey;
+use crate::analysis::findings::failures::Meaning;
+use crate::analysis::findings::{Kind, Severity};
+use crate::capture::reader::Identified;
+use crate::capture::{ConversationRule, Summary, TopicNames};
+use crate::input::conversation::Reason;
+use crate::protocol::decode::Heading;
+use crate::protocol::schema::Direction;
+use crate::protocol::tree::Tree;
+
+impl Conformance<'_> {
+    /// Adds a frame of a file or of pasted text, decoded with the rules. Frames are numbered across inputs.
+    pub fn frame(&mut self, input: &str, frame: &Identified<'_>, tree: &Tree) {
+        self.frames += 1;
+        self.error_code(input, frame, tree);
+        self.other_partitions(input, frame, tree);
+        self.missing_size(input, frame);
+
+        let is_unknown = matches!(frame.reason, Reason::Nothing);
+        let has_bad_records = self.has_bad_records(tree, frame.frame, &frame.heading, ClientKey::OTHERS);
+        // In captures, the rule of this finding also knows what the broker did.
+        let removed = (frame.heading.api_key.zip(frame.heading.api_version))
+            .filter(|(api, version)| {
+                frame.heading.direction == Direction::Request && is_removed(*api, *version)
+            })
+            .filter(|_| tree.is_sound() && !is_unknown);
+        if is_plain(tree) && !has_bad_records && frame.unmatched.is_none() && !is_unknown && removed.is_none()
+        {
+            return;
+        }
+        let place = self.place_of_frame(input, frame);
+        self.sections(place, tree, frame, has_bad_records);
+        if let Some(((api, version), kind)) = removed.zip(Kind::find("removed-version")) {
+            let name = self.catalogue.api_name(api);
+            self.add(place, kind, kind.severity, FaultDetail::None, || {
+                format!("{name} v{version}, at which Kafka 4 closes the connection")
+            });
+        }
+        if is_unknown && tree.is_sound() {
+            self.is_malformed = true;
+            self.add(place, &MALFORMED, Severity::Error, FaultDetail::None, || {
+                "no known request or response has this layout".to_owned()
+            });
+        }
+        // Its request may just not have been pasted.
+        if let Some((text, kind)) =
+            frame.unmatched.as_ref().zip(Kind::find(ConversationRule::WrongCorrelationId.id()))
+        {
+            self.add(place, kind, Severity::Warning, FaultDetail::None, || text.clone());
+        }
+    }
+
+    /// Adds a response outside of a capture whose topics or partitions are not those of its request.
+    fn other_partitions(&mut self, input: &str, frame: &Identified<'_>, tree: &Tree) {
+        let Some(text) = self.pairs.add(self.frames, frame, tree) else { return };
+        let Some(kind) = Kind::find(ConversationRule::PartitionsDiffer.id()) else { return };
+        let place = self.place_of_frame(input, frame);
+        self.add(place, kind, kind.severity, FaultDetail::None, || text);
+    }
+
+    /// Adds a response that lacks the size field which its request has. Logs often leave out that of both.
+    fn missing_size(&mut self, input: &str, frame: &Identified<'_>) {
+        if frame.heading.direction == Direction::Request {
+            self.has_sized_request = frame.frame.sized;
+        } else if frame.lacks_size
+            && self.has_sized_request
+            && frame.response_to.is_some()
+            && let Some(kind) = Kind::find(ConversationRule::WrongSize.id())
+        {
+            let (place, number) = (self.place_of_frame(input, frame), self.frames);
+            self.is_malformed = true;
+            self.add(place, kind, kind.severity, FaultDetail::None, || {
+                format!("response #{number} lacks its size field, and begins with the correlation id")
+            });
+        }
+    }
+
+    /// Adds the first error code of a response outside of a capture. Whether the client got past it is not known.
+    fn error_code(&mut self, input: &str, frame: &Identified<'_>, tree: &Tree) {
+        let is_certain = tree.is_sound() && !frame.suspect(tree).is_guess;
+        let (Some(api), Direction::Response, true) =
+            (frame.heading.api_key, frame.heading.direction, is_certain)
+        else {
+            return;
+        };
+        let mut summary = Summary::default();
+        summary.take(tree, tree.data(frame.frame.bytes), &TopicNames::default());
+        let (Some(error), Some(kind)) = (summary.error, Kind::find("request-refused")) else { return };
+        let code = error.code as i16;
+        let severity = match Meaning::of_response(api, code) {
+            Meaning::Answer | Meaning::Step => return,
+            Meaning::Retriable => Severity::Info,
+            Meaning::Final => Severity::Warning,
+        };
+        let place = self.place_of_frame(input, frame);
+        let api = self.catalogue.api_name(api);
+        self.add(place, kind, severity, FaultDetail::ErrorCode(code), || {
+            let name = error.name.unwrap_or_else(|| format!("error {code}"));
+            format!("the {api} response has {name} at {}", error.path)
+        });
+    }
+
+    /// The place of the frame that was added last.
+    fn place_of_frame(&mut self, input: &str, frame: &Identified<'_>) -> FaultPlace {
+        let Heading { api_key, direction, .. } = frame.heading;
+        FaultPlace {
+            message: Some(self.frames),
+            api: api_key,
+            direction: Some(direction),
+            ..self.file(input, None)
+        }
+    }
+}

@@ -1,0 +1,41 @@
+//! The files of a log directory.
+
+use std::io::{self, Read};
+
+use super::Conformance;
+use super::faults::FaultDetail;
+use super::kinds::{DAMAGED, UNFINISHED};
+use crate::analysis::findings::Severity;
+use crate::input::log::{self, Found, LogFile};
+
+impl Conformance<'_> {
+    /// Adds a file of a log directory.
+    ///
+    /// # Errors
+    /// If it cannot be read.
+    pub fn log_file(
+        &mut self,
+        name: &str,
+        file: &LogFile,
+        read: &mut dyn Read,
+        check: &mut log::Check<'_>,
+    ) -> io::Result<()> {
+        self.files += 1;
+        check.file(file, read, &mut |found| {
+            let place = self.file(name, Some(file));
+            match found {
+                Found::Tree(tree) => self.tree(place, [&DAMAGED; 2], tree, None),
+                Found::Text(text) => {
+                    self.is_malformed = true;
+                    self.add(place, &DAMAGED, Severity::Error, FaultDetail::None, || text);
+                }
+                Found::Open(open) => self.add(place, &UNFINISHED, Severity::Info, FaultDetail::None, || {
+                    format!(
+                        "producer {} has an open transaction from offset {}",
+                        open.producer_id, open.first_offset
+                    )
+                }),
+            }
+        })
+    }
+}

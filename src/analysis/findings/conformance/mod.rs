@@ -1,0 +1,90 @@
+//! Findings about the bytes themselves: malformed messages, and violations of the rules of messages, of
+//! conversations and of log files. Other modules detect them; this one groups them by their sender.
+//!
+//! | File | Its job |
+//! |---|---|
+//! | `captures`, `frames`, `log_files` | Take the three sorts of input. |
+//! | `trees`, `payloads`, `fetched_records`, `frame_pairs` | Find the faults in a message, and word them. |
+//! | `faults` | Counts equal faults, and makes findings of them. |
+//! | `kinds`, `log_repair` | Explain the findings. |
+
+mod captures;
+mod faults;
+mod fetched_records;
+mod frame_pairs;
+mod frames;
+pub(super) mod kinds;
+mod log_files;
+mod log_repair;
+mod payloads;
+mod trees;
+
+use std::collections::HashMap;
+
+use faults::{Fault, FaultKey, FaultSender, InputFile};
+use fetched_records::FetchedRecords;
+use frame_pairs::FramePairs;
+
+use super::rows::Rows;
+use crate::analysis::cluster::ClientKey;
+use crate::capture::reader::Identified;
+use crate::protocol::layout::Catalogue;
+use crate::protocol::tree::Tree;
+use crate::support::budget::Budget;
+
+/// The texts of diagnostics, which are a matter of rendering.
+#[derive(Clone, Copy)]
+pub struct Wording {
+    /// The diagnostic at a node, with its field and offset.
+    pub diagnostic: fn(&Tree, usize) -> Option<String>,
+    /// The change that would make a malformed message valid.
+    pub hint: fn(&Catalogue, &Identified<'_>, &Tree) -> Option<String>,
+}
+
+/// Collects the faults of messages and files.
+pub struct Conformance<'c> {
+    catalogue: &'c Catalogue,
+    budget: Budget,
+    wording: Wording,
+    faults: Rows<FaultKey, Fault, 512>,
+    fetched: FetchedRecords<ClientKey>,
+    pairs: FramePairs<'c>,
+    /// The inputs that are not captures, as far as they have faults.
+    inputs: Vec<InputFile>,
+    /// The number of the last selected message of a capture, and its client.
+    last: (u64, ClientKey),
+    hints: usize,
+    /// Whether extra bytes come from another version, by their sender, API key, version and number.
+    paddings: HashMap<(FaultSender, i16, i16, u64), bool>,
+    is_malformed: bool,
+    /// Whether the last request outside of a capture had its size field.
+    has_sized_request: bool,
+    pub(super) frames: u64,
+    pub(super) files: u64,
+}
+
+impl<'c> Conformance<'c> {
+    pub(super) fn new(catalogue: &'c Catalogue, budget: &Budget, wording: Wording) -> Self {
+        Conformance {
+            catalogue,
+            budget: budget.clone(),
+            wording,
+            faults: Rows::new(budget),
+            fetched: FetchedRecords::new(),
+            pairs: FramePairs::new(catalogue, budget),
+            inputs: Vec::new(),
+            last: (0, ClientKey::OTHERS),
+            hints: 0,
+            paddings: HashMap::new(),
+            is_malformed: false,
+            has_sized_request: false,
+            frames: 0,
+            files: 0,
+        }
+    }
+
+    /// Whether anything was malformed, as opposed to only violating a rule.
+    pub fn is_malformed(&self) -> bool {
+        self.is_malformed
+    }
+}

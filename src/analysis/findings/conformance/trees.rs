@@ -1,0 +1,178 @@
+//! Finds and words the faults in the tree of a message.
+
+use super::faults::{FaultDetail, FaultPlace, FaultSender};
+use super::kinds::{INVALID, MALFORMED, MALFORMED_PAYLOAD, OVERLONG, PADDED};
+use super::{Conformance, payloads};
+use crate::analysis::cluster::ClientKey;
+use crate::analysis::findings::{Kind, Severity};
+use crate::capture::reader::Identified;
+use crate::inspect::matching::repair;
+use crate::protocol::api_keys::{FETCH, SHARE_FETCH};
+use crate::protocol::decode::{Decoder, Frame, Heading};
+use crate::protocol::layout::{self, Catalogue};
+use crate::protocol::schema::Direction;
+use crate::protocol::tree::{self, Limits, Tree};
+
+/// The number of findings with a hint. The search for one decodes a message many times, and `kdissect --message`
+/// shows that of any other.
+const HINTS: usize = 20;
+
+/// The number of kinds of requests with extra bytes that are tried as other versions.
+const PADDINGS: usize = 200;
+
+impl Conformance<'_> {
+    /// Whether a response that seems well-formed has malformed records, which its tree leaves out.
+    pub(super) fn has_bad_records(
+        &mut self,
+        first: &Tree,
+        frame: Frame<'_>,
+        heading: &Heading,
+        client: ClientKey,
+    ) -> bool {
+        let is_fetched =
+            heading.direction == Direction::Response && matches!(heading.api_key, Some(FETCH | SHARE_FETCH));
+        if !is_fetched || !first.is_sound() {
+            return false;
+        }
+        if !first.has_next_section() {
+            return self.fetched.has_malformed(first, frame.bytes, client);
+        }
+        let mut is_bad = false;
+        each_section(self.catalogue, frame, heading, *first.limits(), |tree| {
+            is_bad = is_bad || self.fetched.has_malformed(tree, frame.bytes, client);
+        });
+        is_bad
+    }
+
+    /// Adds a message. It is decoded again if `first` lacks its further sections or its bad records.
+    pub(super) fn sections(
+        &mut self,
+        place: FaultPlace,
+        first: &Tree,
+        found: &Identified<'_>,
+        has_bad_records: bool,
+    ) {
+        if !has_bad_records && !first.has_next_section() {
+            return self.tree(place, [&MALFORMED, &INVALID], first, Some(found));
+        }
+        let limits = Limits { records: has_bad_records || first.limits().records, ..*first.limits() };
+        let mut for_hint = Some(found);
+        each_section(self.catalogue, found.frame, &found.heading, limits, |tree| {
+            self.tree(place, [&MALFORMED, &INVALID], tree, for_hint.take());
+        });
+    }
+
+    pub(super) fn tree(
+        &mut self,
+        place: FaultPlace,
+        [malformed, invalid]: [&'static Kind; 2],
+        tree: &Tree,
+        frame: Option<&Identified<'_>>,
+    ) {
+        let Conformance { catalogue, wording, mut hints, .. } = *self;
+        let text = |node: usize| (wording.diagnostic)(tree, node).unwrap_or_default();
+        tree.report_limits(&self.budget);
+        let is_captured = !matches!(place.sender, FaultSender::File(_));
+        let is_lone_frame = frame.is_some() && !is_captured;
+
+        // The first flaw gets the hint, which is about the whole message.
+        let mut unhinted = frame;
+        let mut with_hint = |node: usize| {
+            hints += usize::from(unhinted.is_some());
+            match unhinted.take() {
+                Some(frame) if hints <= HINTS => {
+                    text(node)
+                        + &(wording.hint)(catalogue, frame, tree)
+                            .map(|hint| format!("; {hint}"))
+                            .unwrap_or_default()
+                }
+                _ => text(node),
+            }
+        };
+        if let Some(first) = tree.diagnostics.iter().find(|one| one.severity() == tree::Severity::Malformed) {
+            let is_request = frame.is_some_and(|frame| frame.heading.direction == Direction::Request);
+            let malformed = match (frame, &first.kind) {
+                (Some(frame), tree::DiagnosticKind::Trailing { bytes })
+                    if is_request && !self.is_of_other_version(place.sender, frame, *bytes) =>
+                {
+                    &PADDED
+                }
+                (Some(_), tree::DiagnosticKind::Trailing { .. }) if tree.only_trailing(&[]).is_some() => {
+                    &OVERLONG
+                }
+                _ => malformed,
+            };
+            let is_in_batch = !is_request
+                && matches!(place.api, Some(FETCH | SHARE_FETCH))
+                && is_in_batch(tree, first.node as usize);
+            self.add(
+                FaultPlace { is_in_batch, ..place },
+                malformed,
+                malformed.severity,
+                FaultDetail::None,
+                || with_hint(first.node as usize),
+            );
+            self.is_malformed = true;
+        } else if let Some(first) = payloads::first_misfit(tree, is_lone_frame) {
+            let severity = payloads::severity(place.api, tree);
+            self.add(place, &MALFORMED_PAYLOAD, severity, FaultDetail::Payload, || {
+                with_hint(first.node as usize)
+            });
+        }
+        // A capture shows the refusal, and why the client lost its membership.
+        for (node, violation) in
+            tree.violations().filter(|(_, found)| !(is_captured && found.rule.is_transient))
+        {
+            let severity = if violation.rule.is_tolerated { Severity::Warning } else { Severity::Error };
+            let is_flaw = repair::is_of_encoding(violation.rule);
+            let text = || if is_flaw { with_hint(node) } else { text(node) };
+            self.add(place, invalid, severity, FaultDetail::Rule(&violation.rule.id), text);
+        }
+        self.hints = hints;
+    }
+
+    /// Whether a request has `extra` bytes because its body, or a field in it, is that of another version.
+    fn is_of_other_version(&mut self, sender: FaultSender, request: &Identified<'_>, extra: u64) -> bool {
+        let Some((api, version)) = request.heading.api_key.zip(request.heading.api_version) else {
+            return false;
+        };
+        let key = (sender, api, version, extra);
+        if self.paddings.len() >= PADDINGS {
+            return self.paddings.get(&key) == Some(&true);
+        }
+        *self.paddings.entry(key).or_insert_with(|| {
+            repair::is_of_other_version(self.catalogue, request.frame, (Direction::Request, api, version))
+        })
+    }
+}
+
+/// Whether there is certainly nothing to say about a message.
+pub(super) fn is_plain(tree: &Tree) -> bool {
+    tree.diagnostics.is_empty() && !tree.has_next_section()
+}
+
+fn is_in_batch(tree: &Tree, node: usize) -> bool {
+    let batch = tree.nodes.iter().take(node).rposition(|one| one.kind() == layout::Kind::Batch);
+    batch.is_some_and(|batch| node < tree.end(batch))
+}
+
+/// Decodes a message, and passes on the tree of each section.
+pub(super) fn each_section(
+    catalogue: &Catalogue,
+    frame: Frame<'_>,
+    heading: &Heading,
+    limits: Limits,
+    mut receive: impl FnMut(&Tree),
+) {
+    let Some((api, version)) = heading.api_key.zip(heading.api_version) else { return };
+    let (mut decoder, mut tree) = (Decoder::new(catalogue), Tree::new());
+    decoder.limits = limits;
+    match heading.direction {
+        Direction::Request => decoder.request(frame, &mut tree),
+        Direction::Response => decoder.response(frame, api, version, &mut tree),
+    };
+    receive(&tree);
+    while decoder.next_section(frame, &mut tree) {
+        receive(&tree);
+    }
+}
