@@ -1,0 +1,35 @@
+//! Shows the episodes of one subject and cause as one finding.
+
+use std::cmp::Reverse;
+
+use foldhash::HashMap;
+
+use crate::analysis::findings::Finding;
+use crate::support::sort::IndexSort;
+
+/// Folds episodes that are alike. Returns for each finding the index of the one that stands for it.
+pub(super) fn fold(findings: &mut [Finding], roots: &mut [usize]) -> Vec<usize> {
+    let mut kept: Vec<usize> = (0..findings.len()).collect();
+    let mut order = kept.clone();
+    // Causes come first, since the consequences of folded causes are folded too.
+    order.index_sort_by_key(|index| (roots[*index] != *index, Reverse(findings[*index].span.weight)));
+    let mut groups = HashMap::default();
+    for index in order {
+        roots[index] = kept[roots[index]];
+        let Finding { kind, subject, severity, span, .. } = &findings[index];
+        let Some(variant) = span.variant else { continue };
+        let cause = Some(roots[index]).filter(|root| *root != index);
+        let (worst, count) =
+            groups.entry((kind.id, subject.clone(), variant, *severity, cause)).or_insert((index, 0));
+        *count += 1;
+        kept[index] = *worst;
+        if *worst != index {
+            let evidence = std::mem::take(&mut findings[index].evidence);
+            findings[*worst].evidence.merge(&evidence);
+        }
+    }
+    for (worst, count) in groups.into_values().filter(|(_, count)| *count > 1) {
+        findings[worst].and(format!("this is the worst of {count} episodes")).fact("episodes", count);
+    }
+    kept
+}

@@ -1,0 +1,110 @@
+//! From a list of findings to a diagnosis: causes first, each with its consequences.
+//!
+//! A finding is the cause of another one if its kind can explain it, both involve the same thing, and the
+//! consequence begins while the cause is in effect.
+
+mod causes;
+mod folding;
+mod links;
+mod span;
+#[cfg(test)]
+mod tests;
+
+use std::cmp::Reverse;
+
+use foldhash::{HashMap, HashSet};
+pub(super) use links::{Key, Link};
+pub(super) use span::Span;
+
+use super::{Finding, Kind, Severity};
+use crate::support::sort::IndexSort;
+
+/// The warnings that are as harmless as their cause. Other findings show harm by themselves.
+const PASSING: [&str; 10] = [
+    "reconnect-loop",
+    "metadata-storm",
+    "connection-churn",
+    "error-burst",
+    "wrong-broker",
+    "slow-responses",
+    "request-timeout",
+    "broker-frozen",
+    "packet-loss",
+    "growing-lag",
+];
+
+/// The findings about lost, doubled or reordered records. They come before those of the same severity that only cost
+/// time.
+const HARMING_RECORDS: [&str; 14] = [
+    "aborted-records",
+    "commit-mismatch",
+    "duplicate-writes",
+    "keys-spread",
+    "log-truncated",
+    "offset-out-of-range",
+    "partitioner-mismatch",
+    "records-deleted",
+    "records-repeated",
+    "records-skipped",
+    "retry-duplicates",
+    "retry-reordered",
+    "topic-recreated",
+    "unclean-election",
+];
+
+/// Links consequences to their causes, and sorts the findings. An ignored cause still says how serious its
+/// consequences are, which then stand alone.
+pub(super) fn diagnose(mut findings: Vec<Finding>, ignored: &[String]) -> Vec<Finding> {
+    let places: HashMap<&str, usize> = Kind::all().map(|kind| kind.id).zip(0..).collect();
+    let rank = |finding: &Finding| (Reverse(finding.severity), places[finding.kind.id]);
+    let is_shown = |finding: &Finding| ignored.iter().all(|id| id != finding.kind.id);
+    findings
+        .index_sort_by_key(|found| (rank(found), Reverse(found.evidence.count), found.subject.to_string()));
+    let mut roots = causes::roots(&findings);
+    for (index, root) in roots.iter_mut().enumerate() {
+        let is_harmless = findings[*root].severity == Severity::Info;
+        // What a harmless cause cannot excuse directly, it cannot excuse through its consequences either.
+        let stays_serious = is_harmless && shows_harm(&findings[index]);
+        findings[index].rate(Severity::Info, is_harmless && !stays_serious);
+        if stays_serious || !is_shown(&findings[*root]) {
+            *root = index;
+        }
+    }
+    // A cause is as serious as its outcome.
+    for (index, root) in roots.iter().enumerate() {
+        if is_shown(&findings[index]) {
+            findings[*root].severity = findings[*root].severity.max(findings[index].severity);
+        }
+    }
+    let kept = folding::fold(&mut findings, &mut roots);
+    // Causes of one kind and severity are shown together, so harm to records ranks all of them.
+    let mut harmful = HashSet::default();
+    for (finding, root) in findings.iter().zip(&roots) {
+        let cause = &findings[*root];
+        // Info about records is mostly on purpose, and says less than a finding that a reader could act on.
+        if HARMING_RECORDS.contains(&finding.kind.id)
+            && finding.severity > Severity::Info
+            && is_shown(finding)
+        {
+            harmful.insert((cause.kind.id, cause.severity));
+        }
+    }
+    let rank_by_harm = |finding: &Finding| {
+        let (severity, place) = rank(finding);
+        (severity, !harmful.contains(&(finding.kind.id, finding.severity)), place)
+    };
+    let ranks: Vec<_> = findings.iter().map(rank_by_harm).collect();
+    let all = findings.into_iter().enumerate();
+    let mut sorted: Vec<_> = all.filter(|(index, found)| kept[*index] == *index && is_shown(found)).collect();
+    sorted.index_sort_by_key(|(index, _)| (ranks[roots[*index]], roots[*index] != *index, ranks[*index].2));
+    let moved: HashMap<usize, usize> = sorted.iter().map(|(index, _)| *index).zip(0..).collect();
+    let cause = |index: usize| (roots[index] != index).then(|| moved[&roots[index]]);
+    sorted.into_iter().map(|(index, finding)| Finding { cause: cause(index), ..finding }).collect()
+}
+
+/// Whether a finding is serious, whatever its cause.
+fn shows_harm(finding: &Finding) -> bool {
+    let is_passing = finding.kind.id == "no-response"
+        || finding.severity < Severity::Error && PASSING.contains(&finding.kind.id);
+    finding.severity > Severity::Info && !is_passing
+}

@@ -1,0 +1,138 @@
+//! The time in which a finding is in effect, and the causes that fit that time.
+
+use std::hash::{BuildHasher, Hash};
+
+use super::{Key, shows_harm};
+use crate::analysis::cluster::Cluster;
+use crate::analysis::coverage::View;
+use crate::analysis::findings::time::{SECOND, after, between};
+use crate::analysis::findings::{Finding, Severity};
+use crate::capture::Time;
+
+/// The time for which a wrong configuration can have effects before it shows, such as until the next heartbeat.
+const UNNOTICED: i64 = 10 * SECOND;
+
+/// What a rule knows about the time of a finding, beyond the times of its evidence.
+#[derive(Default, Debug)]
+pub struct Span {
+    earliest_start: Option<Time>,
+    latest_start: Option<Time>,
+    end: Option<Time>,
+    is_standing: bool,
+    is_configured: bool,
+    /// The time before which a standing finding is known not to have been in effect.
+    not_before: Option<Time>,
+    /// Whether its rule has said which nodes it concerns. Otherwise, its nodes are the last known replicas of its
+    /// partitions, which can be others than at its time.
+    pub(super) names_nodes: bool,
+    /// The kinds of causes that its own evidence speaks against.
+    refuted_causes: &'static [&'static str],
+    /// The kinds of consequences that it can only have if they have begun by a time.
+    early_effects: Option<(&'static [&'static str], Time)>,
+    /// Set if it is one of several episodes of its subject: a hash of what they must agree in to be folded.
+    pub(super) variant: Option<u64>,
+    /// The episode with the greatest weight stands for the others.
+    pub(super) weight: i64,
+}
+
+impl Finding {
+    /// States that it began somewhere between a time and its first evidence. The time is earlier for a condition
+    /// that shows late, and later for a symptom whose first occurrences are normal.
+    pub(crate) fn may_begin_at(&mut self, time: impl Into<Option<Time>>) -> &mut Finding {
+        let time = time.into();
+        self.span.earliest_start = self.span.earliest_start.into_iter().chain(time).min();
+        self.span.latest_start = self.span.latest_start.max(time);
+        self
+    }
+
+    /// States that it is in effect beyond its last evidence.
+    pub(crate) fn lasts_until(&mut self, time: impl Into<Option<Time>>) -> &mut Finding {
+        self.span.end = self.span.end.max(time.into());
+        self
+    }
+
+    /// States that it is a configuration that shows as soon as it is used, and then stays in effect.
+    pub(crate) fn configured(&mut self) -> &mut Finding {
+        self.span.is_configured = true;
+        self.standing()
+    }
+
+    /// Gives a configuration its time. It has no start if the capture can lack earlier evidence.
+    pub(crate) fn date(&mut self, cluster: &Cluster) {
+        if !self.span.is_configured {
+            return;
+        }
+        let (coverage, first) = (cluster.coverage(), self.earliest_start());
+        let mut views = self.keys.iter().filter_map(|key| match *key {
+            Key::Client(client) => Some(View::from(client)),
+            Key::Host(host) => Some(View::from(host)),
+            Key::Broker(broker) => Some(View::from(broker)),
+            _ => None,
+        });
+        if views.all(|view| coverage.has_beginning(view) && coverage.has_all_messages(view, None, first)) {
+            self.span.not_before = first.map(|first| after(first, -UNNOTICED));
+        }
+    }
+
+    /// States that it is in effect throughout the capture.
+    pub(crate) fn standing(&mut self) -> &mut Finding {
+        self.span.is_standing = true;
+        self
+    }
+
+    /// States that its evidence speaks against these kinds of causes.
+    pub(crate) fn refutes(&mut self, ids: &'static [&'static str]) -> &mut Finding {
+        self.span.refuted_causes = ids;
+        self
+    }
+
+    /// States that these kinds of consequences cannot begin after its first evidence.
+    pub(crate) fn explains_only_earlier(&mut self, ids: &'static [&'static str]) -> &mut Finding {
+        self.span.early_effects = self.evidence.first().map(|first| (ids, first));
+        self
+    }
+
+    /// States that it is one episode. After each has been linked to its cause, those with the same subject,
+    /// variant, severity and cause are folded into the one with the greatest weight.
+    pub(crate) fn episode(&mut self, variant: impl Hash, weight: i64) -> &mut Finding {
+        self.span.variant = Some(foldhash::quality::FixedState::default().hash_one(variant));
+        self.span.weight = weight;
+        self
+    }
+
+    fn earliest_start(&self) -> Option<Time> {
+        self.span.earliest_start.into_iter().chain(self.evidence.first()).min()
+    }
+}
+
+/// Whether the severities, the evidence and the times of two findings allow that one is the cause of the
+/// other.
+pub(super) fn can_explain(cause: &Finding, effect: &Finding) -> bool {
+    if cause.severity == Severity::Info && shows_harm(effect) {
+        return false;
+    }
+    if let Some((ids, last_start)) = cause.span.early_effects
+        && ids.contains(&effect.kind.id)
+        && effect.earliest_start() > Some(last_start)
+    {
+        return false;
+    }
+    if effect.span.refuted_causes.contains(&cause.kind.id) {
+        return false;
+    }
+    if effect
+        .evidence
+        .first()
+        .is_some_and(|first| effect.span.latest_start.max(Some(first)) < cause.span.not_before)
+    {
+        return false;
+    }
+    let times = cause.earliest_start().zip(effect.evidence.times).filter(|_| !cause.span.is_standing);
+    let Some((start, [first, last])) = times else { return cause.severity > Severity::Info };
+    let end = cause.span.end.max(cause.evidence.last());
+    let begins_meanwhile =
+        Some(start) <= effect.span.latest_start.max(Some(first)) && effect.earliest_start() <= end;
+    // A harmless disturbance does not explain something that lies mostly outside of it.
+    let outside = between(first, start).max(0).saturating_add(between(end, last).max(0));
+    begins_meanwhile && (cause.severity > Severity::Info || outside <= between(start, end))
+}

@@ -1,0 +1,108 @@
+
+use super::*;
+use crate::analysis::cluster::{ClusterKey, NodeKey, PartitionKey};
+use crate::analysis::findings::time::SECOND;
+use crate::analysis::findings::{Evidence, Subject};
+use crate::capture::{Endpoint, Time};
+
+fn finding(id: &str, port: u16, seconds: [i64; 2]) -> Finding {
+    let evidence =
+        Evidence { times: Some(seconds.map(|second| Time(second * SECOND))), ..Evidence::default() };
+    let mut finding = Finding::new(Kind::find(id).unwrap(), Subject::Clients, evidence, String::new());
+    finding.involves([Key::Broker(Endpoint { address: [10, 0, 0, 2].into(), port })]);
+    finding
+}
+
+fn diagnosed(
+    port: u16,
+    seconds: [i64; 2],
+    ignored: &[String],
+) -> Vec<(&'static str, Severity, Option<usize>)> {
+    let restart = Finding { severity: Severity::Info, ..finding("broker-down", 9092, [0, 5]) };
+    let list = diagnose(vec![finding("no-response", port, seconds), restart], ignored);
+    list.iter().map(|found| (found.kind.id, found.severity, found.cause)).collect()
+}
+
+#[test]
+fn a_restart_explains_only_its_broker_and_its_time() {
+    let restart = ("broker-down", Severity::Info, None);
+    assert_eq!(diagnosed(9092, [0, 0], &[]), [restart, ("no-response", Severity::Info, Some(0))]);
+    for (port, seconds) in [(9093, [0, 0]), (9092, [0, 60])] {
+        assert_eq!(diagnosed(port, seconds, &[]), [("no-response", Severity::Error, None), restart]);
+    }
+}
+
+#[test]
+fn harm_to_records_comes_before_waiting_of_the_same_severity() {
+    let first = |severity| {
+        let lost = Finding { severity, ..finding("log-truncated", 9093, [9, 9]) };
+        diagnose(vec![finding("broker-down", 9092, [0, 5]), lost], &[])[0].kind.id
+    };
+    assert_eq!([Severity::Error, Severity::Warning].map(first), ["log-truncated", "broker-down"]);
+}
+
+#[test]
+fn consequences_of_an_ignored_cause_stand_alone() {
+    let ignored = ["broker-down".to_owned()];
+    assert_eq!(diagnosed(9092, [0, 0], &ignored), [("no-response", Severity::Info, None)]);
+}
+
+#[test]
+fn a_cause_has_begun_when_its_effect_does() {
+    for start in -20..=20 {
+        let list = diagnose(
+            vec![finding("no-response", 9092, [start, 30]), finding("broker-down", 9092, [0, 5])],
+            &[],
+        );
+        assert_eq!(list[1].cause.is_some(), (0..=5).contains(&start), "{start}");
+    }
+}
+
+#[test]
+fn a_listener_explains_only_the_hosts_that_it_refuses() {
+    let is_linked = |host: u8| {
+        let mut list = vec![finding("tls-expected", 9092, [9, 9]), finding("reconnect-loop", 9092, [0, 5])];
+        list[0].standing().involves([Key::Host([10, 0, 0, 1].into())]);
+        list[1].involves([Key::Host([10, 0, 0, host].into())]);
+        diagnose(list, &[])[1].cause.is_some()
+    };
+    assert_eq!([1, 7].map(is_linked), [true, false]);
+}
+
+#[test]
+fn a_frozen_follower_does_not_explain_another_one() {
+    let node = |id| Key::Node(NodeKey { cluster: ClusterKey::default(), id });
+    let is_linked = |frozen: Option<i32>, has_inferred_nodes: bool| {
+        let mut list = vec![finding("broker-frozen", 9093, [0, 5]), finding("slow-follower", 9092, [3, 4])];
+        list[0].involves([Key::Partition(PartitionKey::default())]).involves(frozen.map(node));
+        list[1].involves([Key::Partition(PartitionKey::default()), node(2)]);
+        list[0].span.names_nodes = frozen.is_some();
+        list[1].span.names_nodes = !has_inferred_nodes;
+        diagnose(list, &[])[1].cause.is_some()
+    };
+    assert_eq!([Some(2), None, Some(3)].map(|frozen| is_linked(frozen, false)), [true, true, false]);
+    assert!(is_linked(Some(3), true));
+}
+
+#[test]
+fn episodes_are_folded_by_their_cause() {
+    let mut list = Vec::from([1, 2, 60, 70, 80].map(|start| finding("no-response", 9092, [start; 2])));
+    list.iter_mut().for_each(|found| _ = found.episode((), 0));
+    list.push(finding("broker-down", 9092, [0, 5]));
+    let found: Vec<_> = diagnose(list, &[]).into_iter().map(|found| (found.cause, found.facts)).collect();
+    let episodes = |count: i32| vec![("episodes", count.into())];
+    assert_eq!(found, [(None, Vec::new()), (Some(0), episodes(2)), (None, episodes(3))]);
+}
+
+#[test]
+fn a_restart_does_not_excuse_an_error_through_a_pause() {
+    for (severity, expected) in [(Severity::Warning, Severity::Info), (Severity::Error, Severity::Error)] {
+        let list = vec![
+            Finding { severity: Severity::Info, ..finding("broker-down", 9092, [0, 5]) },
+            finding("broker-frozen", 9092, [1, 4]),
+            Finding { severity, ..finding("wrong-broker", 9092, [2, 4]) },
+        ];
+        let list = diagnose(list, &[]);
+        assert_eq!(list.iter().find(|found| found.kind.id == "wrong-broker").unwrap().severity, expected);
+    }
+}
