@@ -14,17 +14,13 @@ use crate::analysis::events::ClientCertificate;
 use crate::capture::Endpoint;
 use crate::capture::tls::version_name;
 
-/// The findings that are about connections which fail.
-const FAILING: [&str; 8] = [
-    "authentication-failed",
-    "no-response",
-    "not-authorized",
-    "proxy-header-refused",
-    "sasl-expected",
-    "tls-expected",
-    "tls-handshake-failed",
-    "tls-refused",
-];
+impl Finding {
+    /// States that it is about connections which fail, so that it gets their differences from those that work.
+    pub(super) fn contrasted(&mut self) -> &mut Finding {
+        self.is_contrasted = true;
+        self
+    }
+}
 
 /// Something that a connection shows. It is `None` if the capture does not show it.
 struct Aspect {
@@ -81,7 +77,7 @@ impl Shown {
 
 /// Adds the differences to each finding about failing connections.
 pub(super) fn add(findings: &mut [Finding], cohorts: &Cohorts, cluster: &Cluster) {
-    if !findings.iter().any(|finding| FAILING.contains(&finding.kind.id)) {
+    if !findings.iter().any(|finding| finding.is_contrasted) {
         return;
     }
     let mut working: HashMap<Listener, Shown> = HashMap::default();
@@ -102,7 +98,7 @@ pub(super) fn add(findings: &mut [Finding], cohorts: &Cohorts, cluster: &Cluster
                 .push(traits);
         }
     }
-    for finding in findings.iter_mut().filter(|finding| FAILING.contains(&finding.kind.id)) {
+    for finding in findings.iter_mut().filter(|finding| finding.is_contrasted) {
         let has_client = finding.keys.iter().any(|key| matches!(key, Key::Client(_)));
         let keys = finding.keys.iter().filter(|key| matches!(key, Key::Client(_)) == has_client);
         let own = keys.filter_map(|key| failing.get(key)).flatten();

@@ -70,6 +70,8 @@ pub struct Finding {
     pub(crate) record: Option<i64>,
     /// Whether its action only says where to look for a cause.
     pub(super) is_unexplained: bool,
+    /// Whether its connections are compared with those that work at the same listener.
+    pub(super) is_contrasted: bool,
     pub(super) keys: Vec<Key>,
     pub(super) span: Span,
 }
@@ -88,6 +90,7 @@ impl Finding {
             series: None,
             record: None,
             is_unexplained: false,
+            is_contrasted: false,
             keys: Vec::new(),
             span: Span::default(),
         }

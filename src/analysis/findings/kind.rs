@@ -1,5 +1,6 @@
 //! The description of a rule: what its findings mean, and what to do about them.
 
+use super::Id;
 use super::diagnosis::Link;
 
 /// How serious a finding is.
@@ -42,13 +43,19 @@ pub struct Kind {
     /// The KIP or the part of Kafka's documentation that describes the behavior.
     pub reference: &'static str,
     /// The ids of its possible consequences, and what they must have in common with it.
-    pub(super) explains: &'static [(Link, &'static [&'static str])],
+    pub(super) explains: &'static [(Link, &'static [Id])],
+    /// The harm that it shows, which decides on its rank and on whether a harmless cause excuses it.
+    pub(super) harm: Harm,
+    /// The error codes that its rule judges. `request-refused` and `keeps-failing` take all others.
+    pub(super) codes: Codes,
+    /// The fields or tables that show a reader that it is true.
+    pub(in crate::analysis) proof: Proof,
 }
 
 impl Kind {
     /// All kinds. Among findings of the same severity, this is the order of a diagnosis.
     pub fn all() -> impl Iterator<Item = &'static Kind> {
-        super::conformance::kinds::kinds().chain(super::rules::KINDS.iter().copied())
+        Id::ALL.iter().map(|id| id.kind())
     }
 
     /// The kind with this id.
@@ -58,7 +65,86 @@ impl Kind {
 
     /// The ids of the findings that it can be the cause of.
     pub fn explains(&self) -> impl Iterator<Item = &'static str> {
-        self.explains.iter().flat_map(|(_, ids)| ids.iter().copied())
+        self.explains.iter().flat_map(|(_, ids)| ids.iter().map(|id| id.kind().id))
+    }
+
+    /// Whether it is one of some kinds.
+    pub(super) fn is_among(&self, ids: &[Id]) -> bool {
+        ids.iter().any(|id| id.kind().id == self.id)
+    }
+}
+
+/// The harm that a warning or an error of some kind shows.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum Harm {
+    /// Records are lost, doubled or reordered. This ranks before findings of the same severity that only cost time.
+    Records,
+    /// It is a fault or a cost of its own, and stays as serious whatever has caused it.
+    Own,
+    /// It passes with its cause. A warning becomes info if the cause is harmless, such as a quick restart.
+    Passing,
+    /// It passes with its cause, and a harmless one excuses an error too.
+    PassingEvenAsError,
+}
+
+/// The error codes that a rule judges.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum Codes {
+    /// These codes, whatever the request.
+    All(&'static [i16]),
+    /// These codes, for the requests that clients repeat after them.
+    Retriable(&'static [i16]),
+}
+
+impl Codes {
+    pub const NONE: Codes = Codes::All(&[]);
+
+    pub fn contains(self, code: i16) -> bool {
+        let (Codes::All(codes) | Codes::Retriable(codes)) = self;
+        codes.contains(&code)
+    }
+}
+
+/// The arguments of the command that shows the proof of a finding.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub struct Proof {
+    /// The names for `--fields`. Links in reports open at the first one that a message has.
+    pub fields: &'static str,
+    /// The value of `--with`.
+    pub with: Option<&'static str>,
+    /// The number of messages of the evidence to show.
+    pub examples: usize,
+    /// The value of `stats --by`, if the proof is a sum over many messages.
+    pub tables: Option<&'static str>,
+}
+
+impl Proof {
+    /// All fields of a request and of its response.
+    pub const EXCHANGE: Proof = Proof::fields("body").with("pair");
+
+    /// Some fields of one message of the evidence.
+    pub const fn fields(fields: &'static str) -> Proof {
+        Proof { fields, with: None, examples: 1, tables: None }
+    }
+
+    /// The rows of the finding's subject in tables of `stats`.
+    pub const fn tables(tables: &'static str) -> Proof {
+        Proof { tables: Some(tables), ..Proof::fields("body") }
+    }
+
+    /// Names the fields to show if a reader opens a message instead of the tables.
+    pub const fn and_fields(self, fields: &'static str) -> Proof {
+        Proof { fields, ..self }
+    }
+
+    /// Adds related messages.
+    pub const fn with(self, relations: &'static str) -> Proof {
+        Proof { with: Some(relations), ..self }
+    }
+
+    /// Shows several messages of the evidence, if one is not enough.
+    pub const fn examples(self, examples: usize) -> Proof {
+        Proof { examples, ..self }
     }
 }
 
@@ -68,10 +154,7 @@ mod tests {
 
     #[test]
     fn kinds_are_described_in_short_sentences() {
-        let mut ids: Vec<&str> = Kind::all().map(|kind| kind.id).collect();
-        ids.sort_unstable();
-        assert_eq!(ids.windows(2).find(|pair| pair[0] == pair[1]), None);
-        for kind in super::super::rules::KINDS {
+        for kind in Kind::all().skip_while(|kind| kind.id != Id::AdvertisedLoopback.kind().id) {
             let is_id = kind.id.chars().all(|letter| letter.is_ascii_lowercase() || letter == '-');
             assert!(is_id && kind.title.len() <= 55 && kind.when.ends_with('.'), "{}", kind.id);
             for text in [kind.why, kind.action] {
@@ -81,9 +164,18 @@ mod tests {
     }
 
     #[test]
-    fn consequences_exist() {
-        for id in Kind::all().flat_map(Kind::explains) {
-            assert!(Kind::find(id).is_some(), "{id}");
+    fn each_id_is_the_name_of_its_variant() {
+        for id in Id::ALL {
+            assert_eq!(id.kind().id.replace('-', ""), format!("{id:?}").to_lowercase());
+        }
+    }
+
+    #[test]
+    fn no_error_code_has_two_rules() {
+        for code in -1..=i16::from(u8::MAX) {
+            let ids =
+                Vec::from_iter(Kind::all().filter(|kind| kind.codes.contains(code)).map(|kind| kind.id));
+            assert!(ids.len() <= 1, "{code}: {ids:?}");
         }
     }
 }

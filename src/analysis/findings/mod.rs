@@ -39,3 +39,4 @@ pub(crate) use conformance::Wording;
 pub use evidence::Evidence;
 pub use finding::{Fact, Finding, Findings, Subject};
 pub use kind::{Kind, Severity};
+use rules::Id;

@@ -2,7 +2,7 @@
 
 use super::Conformance;
 use super::faults::{FaultDetail, FaultPlace, FaultSender};
-use super::kinds::CONVERSATION;
+use super::kinds;
 use super::trees::is_plain;
 use crate::analysis::cluster::ClientKey;
 use crate::capture::reader::Identified;
@@ -43,7 +43,7 @@ impl Conformance<'_> {
 
     pub(in crate::analysis::findings) fn note(&mut self, note: &CaptureNote, is_filtered: bool) {
         let (CaptureNote::Connection { to, .. }, Some(violation)) = (note, note.violation()) else { return };
-        let Some(kind) = CONVERSATION.iter().find(|kind| kind.id == violation.rule.id()) else { return };
+        let kind = kinds::of_violation(violation.rule);
         // A violation follows its message.
         if !is_filtered || violation.message == self.last.0 {
             let sender = if violation.by == Side::Client {

@@ -2,14 +2,14 @@
 
 use super::Conformance;
 use super::faults::{FaultDetail, FaultPlace};
-use super::kinds::MALFORMED;
+use super::kinds::{MALFORMED, PARTITIONS_DIFFER, WRONG_CORRELATION_ID, WRONG_SIZE};
 use super::trees::is_plain;
 use crate::analysis::api_versions::is_removed;
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::findings::failures::Meaning;
-use crate::analysis::findings::{Kind, Severity};
+use crate::analysis::findings::{Id, Severity};
 use crate::capture::reader::Identified;
-use crate::capture::{ConversationRule, Summary, TopicNames};
+use crate::capture::{Summary, TopicNames};
 use crate::input::conversation::Reason;
 use crate::protocol::decode::Heading;
 use crate::protocol::schema::Direction;
@@ -37,7 +37,8 @@ impl Conformance<'_> {
         }
         let place = self.place_of_frame(input, frame);
         self.sections(place, tree, frame, has_bad_records);
-        if let Some(((api, version), kind)) = removed.zip(Kind::find("removed-version")) {
+        if let Some((api, version)) = removed {
+            let kind = Id::RemovedVersion.kind();
             let name = self.catalogue.api_name(api);
             self.add(place, kind, kind.severity, FaultDetail::None, || {
                 format!("{name} v{version}, at which Kafka 4 closes the connection")
@@ -50,33 +51,26 @@ impl Conformance<'_> {
             });
         }
         // Its request may just not have been pasted.
-        if let Some((text, kind)) =
-            frame.unmatched.as_ref().zip(Kind::find(ConversationRule::WrongCorrelationId.id()))
-        {
-            self.add(place, kind, Severity::Warning, FaultDetail::None, || text.clone());
+        if let Some(text) = &frame.unmatched {
+            self.add(place, &WRONG_CORRELATION_ID, Severity::Warning, FaultDetail::None, || text.clone());
         }
     }
 
     /// Adds a response outside of a capture whose topics or partitions are not those of its request.
     fn other_partitions(&mut self, input: &str, frame: &Identified<'_>, tree: &Tree) {
         let Some(text) = self.pairs.add(self.frames, frame, tree) else { return };
-        let Some(kind) = Kind::find(ConversationRule::PartitionsDiffer.id()) else { return };
         let place = self.place_of_frame(input, frame);
-        self.add(place, kind, kind.severity, FaultDetail::None, || text);
+        self.add(place, &PARTITIONS_DIFFER, PARTITIONS_DIFFER.severity, FaultDetail::None, || text);
     }
 
     /// Adds a response that lacks the size field which its request has. Logs often leave out that of both.
     fn missing_size(&mut self, input: &str, frame: &Identified<'_>) {
         if frame.heading.direction == Direction::Request {
             self.has_sized_request = frame.frame.sized;
-        } else if frame.lacks_size
-            && self.has_sized_request
-            && frame.response_to.is_some()
-            && let Some(kind) = Kind::find(ConversationRule::WrongSize.id())
-        {
+        } else if frame.lacks_size && self.has_sized_request && frame.response_to.is_some() {
             let (place, number) = (self.place_of_frame(input, frame), self.frames);
             self.is_malformed = true;
-            self.add(place, kind, kind.severity, FaultDetail::None, || {
+            self.add(place, &WRONG_SIZE, WRONG_SIZE.severity, FaultDetail::None, || {
                 format!("response #{number} lacks its size field, and begins with the correlation id")
             });
         }
@@ -92,7 +86,7 @@ impl Conformance<'_> {
         };
         let mut summary = Summary::default();
         summary.take(tree, tree.data(frame.frame.bytes), &TopicNames::default());
-        let (Some(error), Some(kind)) = (summary.error, Kind::find("request-refused")) else { return };
+        let Some(error) = summary.error else { return };
         let code = error.code as i16;
         let severity = match Meaning::of_response(api, code) {
             Meaning::Answer | Meaning::Step => return,
@@ -101,7 +95,7 @@ impl Conformance<'_> {
         };
         let place = self.place_of_frame(input, frame);
         let api = self.catalogue.api_name(api);
-        self.add(place, kind, severity, FaultDetail::ErrorCode(code), || {
+        self.add(place, Id::RequestRefused.kind(), severity, FaultDetail::ErrorCode(code), || {
             let name = error.name.unwrap_or_else(|| format!("error {code}"));
             format!("the {api} response has {name} at {}", error.path)
         });

@@ -1,23 +1,22 @@
 //! The kinds of findings about the bytes themselves.
 
-use std::sync::LazyLock;
-
 use crate::analysis::findings::diagnosis::Link;
-use crate::analysis::findings::{Kind, Severity};
+use crate::analysis::findings::kind::{Codes, Harm, Proof};
+use crate::analysis::findings::{Id, Kind, Severity};
 use crate::capture::ConversationRule;
 
 /// What a receiver does with bytes that it cannot read.
-const DISCONNECTS: &[&str] = &[
-    "no-response",
-    "reconnect-loop",
-    "connection-churn",
-    "sasl-expected",
-    "request-timeout",
-    "slow-responses",
-    "broker-frozen",
+const DISCONNECTS: &[Id] = &[
+    Id::NoResponse,
+    Id::ReconnectLoop,
+    Id::ConnectionChurn,
+    Id::SaslExpected,
+    Id::RequestTimeout,
+    Id::SlowResponses,
+    Id::BrokerFrozen,
 ];
 
-pub(super) static MALFORMED: Kind = Kind {
+pub static MALFORMED: Kind = Kind {
     id: "malformed-message",
     severity: Severity::Error,
     title: "Malformed message",
@@ -28,11 +27,14 @@ pub(super) static MALFORMED: Kind = Kind {
           for other findings, unless only the content of a fetched batch is wrong.",
     action: "Correct the sender. If it has newer or private messages, pass their definitions with --schemas.",
     reference: "Kafka protocol guide",
-    explains: &[(Link::Broker, DISCONNECTS), (Link::Client, &["request-refused", "keeps-failing"])],
+    explains: &[(Link::Broker, DISCONNECTS), (Link::Client, &[Id::RequestRefused, Id::KeepsFailing])],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("error"),
 };
 
 /// A malformed request that does no harm.
-pub(super) static PADDED: Kind = Kind {
+pub static PADDED: Kind = Kind {
     severity: Severity::Info,
     why: "Kafka answers as if the extra bytes were not there. Other brokers and proxies may be stricter.",
     action: "If the fields have the values that the sender meant, nothing needs to change.",
@@ -41,14 +43,14 @@ pub(super) static PADDED: Kind = Kind {
 };
 
 /// A message with extra bytes that may be a sign of another layout.
-pub(super) static OVERLONG: Kind = Kind {
+pub static OVERLONG: Kind = Kind {
     why: "Kafka and its Java client ignore the extra bytes. If the sender meant another layout, they get wrong values or \
           miss some. Other receivers may be stricter. Its values are not used for other findings.",
     ..MALFORMED
 };
 
 /// A sound message with a payload that is not.
-pub(super) static MALFORMED_PAYLOAD: Kind = Kind {
+pub static MALFORMED_PAYLOAD: Kind = Kind {
     why: "The broker passes such bytes on without reading them. Other members, and tools such as \
           kafka-consumer-groups.sh, fail when they do.",
     action: "Correct the client that wrote them. In a response, that is a member of the group, not the broker.",
@@ -56,7 +58,7 @@ pub(super) static MALFORMED_PAYLOAD: Kind = Kind {
     ..MALFORMED
 };
 
-pub(super) static INVALID: Kind = Kind {
+pub static INVALID: Kind = Kind {
     id: "invalid-message",
     severity: Severity::Error,
     title: "Message violates a rule of Kafka",
@@ -65,10 +67,13 @@ pub(super) static INVALID: Kind = Kind {
     why: "Sending it again gives the same result.",
     action: "Correct the field in the sender.",
     reference: "Kafka protocol guide",
-    explains: &[(Link::Client, &["request-refused", "keeps-failing", "no-response", "sasl-expected"])],
+    explains: &[(Link::Client, &[Id::RequestRefused, Id::KeepsFailing, Id::NoResponse, Id::SaslExpected])],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("error"),
 };
 
-pub(super) static DAMAGED: Kind = Kind {
+pub static DAMAGED: Kind = Kind {
     id: "damaged-log",
     severity: Severity::Error,
     title: "Damaged file in a log directory",
@@ -78,9 +83,12 @@ pub(super) static DAMAGED: Kind = Kind {
              the wrong one loses records, or shows aborted ones to consumers.",
     reference: "Kafka documentation, log",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("error"),
 };
 
-pub(super) static UNFINISHED: Kind = Kind {
+pub static UNFINISHED: Kind = Kind {
     id: "log-transaction-open",
     severity: Severity::Info,
     title: "Transaction without a marker in the log",
@@ -90,58 +98,85 @@ pub(super) static UNFINISHED: Kind = Kind {
              Abort only what it lists, since read_committed consumers never get the records of an aborted transaction.",
     reference: "KIP-664",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("error"),
 };
 
-/// The kinds of the rules of a conversation, in their order.
-pub(super) static CONVERSATION: LazyLock<Vec<Kind>> = LazyLock::new(|| {
-    let kind = |rule: ConversationRule| {
-        let (title, when) = match rule {
-            ConversationRule::ResponseOutOfOrder => {
-                ("Responses out of order", "A response overtakes an earlier one.")
-            }
-            ConversationRule::WrongCorrelationId => (
-                "Response with a wrong correlation id",
-                "A response has a correlation id that no unanswered request of its connection has.",
-            ),
-            ConversationRule::ResponseToAcks0 => {
-                ("Response to acks=0", "A broker answers a request with acks=0.")
-            }
-            ConversationRule::PartitionsDiffer => (
-                "Response about other partitions",
-                "A response leaves out a topic or partition of its request, or has one that was not requested.",
-            ),
-            ConversationRule::VersionNotOffered => {
-                ("Version that the broker did not offer", "A request ignores ApiVersions.")
-            }
-            ConversationRule::RequestAbandoned => {
-                ("Request inside an unfinished one", "A request begins before the last has ended.")
-            }
-            ConversationRule::WrongSize => (
-                "Wrong size field",
-                "A size field is missing, little-endian, smaller than its message, or larger than a message of which \
-                 nothing is missing. Among frames, a missing one counts only for a response whose request has one.",
-            ),
-        };
-        let explains: &[(Link, &[&str])] = match rule {
-            ConversationRule::RequestAbandoned | ConversationRule::WrongSize => {
-                &[(Link::Broker, DISCONNECTS), (Link::Broker, &["malformed-message"])]
-            }
-            ConversationRule::ResponseToAcks0 | ConversationRule::PartitionsDiffer => &[],
-            _ => &[(Link::Broker, DISCONNECTS)],
-        };
-        Kind {
-            id: rule.id(),
-            title,
-            when,
-            why: rule.consequence(),
-            action: rule.requirement(),
-            explains,
-            ..MALFORMED
-        }
-    };
-    ConversationRule::ALL.map(kind).into()
-});
+/// The messages that break the order of a conversation, each with its counterpart.
+const OUT_OF_STEP: Proof = Proof::fields("correlation_id,size,Acks").with("pair").examples(2);
 
-pub fn kinds() -> impl Iterator<Item = &'static Kind> {
-    CONVERSATION.iter().chain([&MALFORMED, &INVALID, &DAMAGED, &UNFINISHED])
+pub static RESPONSE_OUT_OF_ORDER: Kind = Kind {
+    title: "Responses out of order",
+    when: "A response overtakes an earlier one.",
+    explains: &[(Link::Broker, DISCONNECTS)],
+    proof: OUT_OF_STEP,
+    ..described(ConversationRule::ResponseOutOfOrder)
+};
+
+pub static WRONG_CORRELATION_ID: Kind = Kind {
+    title: "Response with a wrong correlation id",
+    when: "A response has a correlation id that no unanswered request of its connection has.",
+    explains: &[(Link::Broker, DISCONNECTS)],
+    proof: OUT_OF_STEP,
+    ..described(ConversationRule::WrongCorrelationId)
+};
+
+pub static RESPONSE_TO_ACKS_0: Kind = Kind {
+    title: "Response to acks=0",
+    when: "A broker answers a request with acks=0.",
+    explains: &[],
+    proof: OUT_OF_STEP,
+    ..described(ConversationRule::ResponseToAcks0)
+};
+
+pub static PARTITIONS_DIFFER: Kind = Kind {
+    title: "Response about other partitions",
+    when: "A response leaves out a topic or partition of its request, or has one that was not requested.",
+    explains: &[],
+    proof: Proof::EXCHANGE,
+    ..described(ConversationRule::PartitionsDiffer)
+};
+
+pub static VERSION_NOT_OFFERED: Kind = Kind {
+    title: "Version that the broker did not offer",
+    when: "A request ignores ApiVersions.",
+    explains: &[(Link::Broker, DISCONNECTS)],
+    proof: Proof::fields("request_api_version,request_api_key").with("pair"),
+    ..described(ConversationRule::VersionNotOffered)
+};
+
+pub static REQUEST_ABANDONED: Kind = Kind {
+    title: "Request inside an unfinished one",
+    when: "A request begins before the last has ended.",
+    explains: &[(Link::Broker, DISCONNECTS), (Link::Broker, &[Id::MalformedMessage])],
+    proof: OUT_OF_STEP,
+    ..described(ConversationRule::RequestAbandoned)
+};
+
+pub static WRONG_SIZE: Kind = Kind {
+    title: "Wrong size field",
+    when: "A size field is missing, little-endian, smaller than its message, or larger than a message of which \
+           nothing is missing. Among frames, a missing one counts only for a response whose request has one.",
+    explains: &[(Link::Broker, DISCONNECTS), (Link::Broker, &[Id::MalformedMessage])],
+    proof: OUT_OF_STEP,
+    ..described(ConversationRule::WrongSize)
+};
+
+/// A kind with the texts that a rule of a conversation has itself.
+const fn described(rule: ConversationRule) -> Kind {
+    Kind { id: rule.id(), why: rule.consequence(), action: rule.requirement(), ..MALFORMED }
+}
+
+/// The kind of the violations of a rule.
+pub(super) fn of_violation(rule: ConversationRule) -> &'static Kind {
+    match rule {
+        ConversationRule::ResponseOutOfOrder => &RESPONSE_OUT_OF_ORDER,
+        ConversationRule::WrongCorrelationId => &WRONG_CORRELATION_ID,
+        ConversationRule::ResponseToAcks0 => &RESPONSE_TO_ACKS_0,
+        ConversationRule::PartitionsDiffer => &PARTITIONS_DIFFER,
+        ConversationRule::VersionNotOffered => &VERSION_NOT_OFFERED,
+        ConversationRule::RequestAbandoned => &REQUEST_ABANDONED,
+        ConversationRule::WrongSize => &WRONG_SIZE,
+    }
 }

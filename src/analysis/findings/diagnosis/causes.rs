@@ -12,7 +12,7 @@ pub(super) fn roots(findings: &[Finding]) -> Vec<usize> {
     let mut causes: HashMap<&str, Vec<(&str, Link)>> = HashMap::default();
     for kind in Kind::all() {
         for (link, ids) in kind.explains {
-            ids.iter().for_each(|id| causes.entry(id).or_default().push((kind.id, *link)));
+            ids.iter().for_each(|id| causes.entry(id.kind().id).or_default().push((kind.id, *link)));
         }
     }
     let involved: Vec<Involved> = findings.iter().map(Involved::new).collect();

@@ -16,41 +16,9 @@ use foldhash::{HashMap, HashSet};
 pub(super) use links::{Key, Link};
 pub(super) use span::Span;
 
+use super::kind::Harm;
 use super::{Finding, Kind, Severity};
 use crate::support::sort::IndexSort;
-
-/// The warnings that are as harmless as their cause. Other findings show harm by themselves.
-const PASSING: [&str; 10] = [
-    "reconnect-loop",
-    "metadata-storm",
-    "connection-churn",
-    "error-burst",
-    "wrong-broker",
-    "slow-responses",
-    "request-timeout",
-    "broker-frozen",
-    "packet-loss",
-    "growing-lag",
-];
-
-/// The findings about lost, doubled or reordered records. They come before those of the same severity that only cost
-/// time.
-const HARMING_RECORDS: [&str; 14] = [
-    "aborted-records",
-    "commit-mismatch",
-    "duplicate-writes",
-    "keys-spread",
-    "log-truncated",
-    "offset-out-of-range",
-    "partitioner-mismatch",
-    "records-deleted",
-    "records-repeated",
-    "records-skipped",
-    "retry-duplicates",
-    "retry-reordered",
-    "topic-recreated",
-    "unclean-election",
-];
 
 /// Links consequences to their causes, and sorts the findings. An ignored cause still says how serious its
 /// consequences are, which then stand alone.
@@ -82,10 +50,7 @@ pub(super) fn diagnose(mut findings: Vec<Finding>, ignored: &[String]) -> Vec<Fi
     for (finding, root) in findings.iter().zip(&roots) {
         let cause = &findings[*root];
         // Info about records is mostly on purpose, and says less than a finding that a reader could act on.
-        if HARMING_RECORDS.contains(&finding.kind.id)
-            && finding.severity > Severity::Info
-            && is_shown(finding)
-        {
+        if finding.kind.harm == Harm::Records && finding.severity > Severity::Info && is_shown(finding) {
             harmful.insert((cause.kind.id, cause.severity));
         }
     }
@@ -104,7 +69,9 @@ pub(super) fn diagnose(mut findings: Vec<Finding>, ignored: &[String]) -> Vec<Fi
 
 /// Whether a finding is serious, whatever its cause.
 fn shows_harm(finding: &Finding) -> bool {
-    let is_passing = finding.kind.id == "no-response"
-        || finding.severity < Severity::Error && PASSING.contains(&finding.kind.id);
-    finding.severity > Severity::Info && !is_passing
+    match finding.kind.harm {
+        Harm::Records | Harm::Own => finding.severity > Severity::Info,
+        Harm::Passing => finding.severity == Severity::Error,
+        Harm::PassingEvenAsError => false,
+    }
 }

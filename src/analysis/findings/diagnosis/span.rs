@@ -6,7 +6,7 @@ use super::{Key, shows_harm};
 use crate::analysis::cluster::Cluster;
 use crate::analysis::coverage::View;
 use crate::analysis::findings::time::{SECOND, after, between};
-use crate::analysis::findings::{Finding, Severity};
+use crate::analysis::findings::{Finding, Id, Severity};
 use crate::capture::Time;
 
 /// The time for which a wrong configuration can have effects before it shows, such as until the next heartbeat.
@@ -26,9 +26,9 @@ pub struct Span {
     /// partitions, which can be others than at its time.
     pub(super) names_nodes: bool,
     /// The kinds of causes that its own evidence speaks against.
-    refuted_causes: &'static [&'static str],
+    refuted_causes: &'static [Id],
     /// The kinds of consequences that it can only have if they have begun by a time.
-    early_effects: Option<(&'static [&'static str], Time)>,
+    early_effects: Option<(&'static [Id], Time)>,
     /// Set if it is one of several episodes of its subject: a hash of what they must agree in to be folded.
     pub(super) variant: Option<u64>,
     /// The episode with the greatest weight stands for the others.
@@ -81,13 +81,13 @@ impl Finding {
     }
 
     /// States that its evidence speaks against these kinds of causes.
-    pub(crate) fn refutes(&mut self, ids: &'static [&'static str]) -> &mut Finding {
+    pub(crate) fn refutes(&mut self, ids: &'static [Id]) -> &mut Finding {
         self.span.refuted_causes = ids;
         self
     }
 
     /// States that these kinds of consequences cannot begin after its first evidence.
-    pub(crate) fn explains_only_earlier(&mut self, ids: &'static [&'static str]) -> &mut Finding {
+    pub(crate) fn explains_only_earlier(&mut self, ids: &'static [Id]) -> &mut Finding {
         self.span.early_effects = self.evidence.first().map(|first| (ids, first));
         self
     }
@@ -112,12 +112,12 @@ pub(super) fn can_explain(cause: &Finding, effect: &Finding) -> bool {
         return false;
     }
     if let Some((ids, last_start)) = cause.span.early_effects
-        && ids.contains(&effect.kind.id)
+        && effect.kind.is_among(ids)
         && effect.earliest_start() > Some(last_start)
     {
         return false;
     }
-    if effect.span.refuted_causes.contains(&cause.kind.id) {
+    if cause.kind.is_among(effect.span.refuted_causes) {
         return false;
     }
     if effect

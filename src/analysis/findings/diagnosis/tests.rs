@@ -1,4 +1,3 @@
-
 use super::*;
 use crate::analysis::cluster::{ClusterKey, NodeKey, PartitionKey};
 use crate::analysis::findings::time::SECOND;

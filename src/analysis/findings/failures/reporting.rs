@@ -1,10 +1,12 @@
 //! The part of a finding that all failures have in common.
 
+use super::Meaning;
 use super::failure::Explanation;
 use super::{Ending, Failure};
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::events::error_text;
 use crate::analysis::findings::Evidence;
+use crate::analysis::findings::kind::Codes;
 use crate::analysis::findings::report::{Report, listed};
 use crate::analysis::findings::time::between;
 use crate::analysis::findings::{Finding, Kind};
@@ -13,9 +15,9 @@ use crate::capture::duration;
 use crate::protocol::api_keys::PRODUCE;
 
 impl<'r> Report<'r> {
-    /// The failures with these error codes.
-    pub fn refused(&self, codes: &'static [i16]) -> impl Iterator<Item = &'r Failure> + use<'r> {
-        self.failures.iter().filter(move |failure| codes.contains(&failure.code))
+    /// The failures with the error codes of a kind.
+    pub fn refused(&self, kind: &'static Kind) -> impl Iterator<Item = &'r Failure> + use<'r> {
+        self.failures.iter().filter(move |failure| failure.is_for(kind))
     }
 
     pub fn failures_of(&self, client: ClientKey) -> &'r [Failure] {
@@ -67,6 +69,21 @@ impl<'r> Report<'r> {
             finding.and(outcome);
         }
         finding
+    }
+}
+
+impl Failure {
+    /// Whether the rule of a kind judges it.
+    pub fn is_for(&self, kind: &Kind) -> bool {
+        match kind.codes {
+            Codes::All(codes) => codes.contains(&self.code),
+            Codes::Retriable(codes) => codes.contains(&self.code) && self.meaning == Meaning::Retriable,
+        }
+    }
+
+    /// Whether a rule about its error code judges it.
+    pub fn has_own_rule(&self) -> bool {
+        Kind::all().any(|kind| self.is_for(kind))
     }
 }
 

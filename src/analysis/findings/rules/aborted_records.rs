@@ -13,6 +13,9 @@ pub(super) static KIND: Kind = Kind {
     action: "Set isolation.level=read_committed. Records then arrive only when their transaction ends.",
     reference: "KIP-98, isolation.level",
     explains: &[],
+    harm: Harm::Records,
+    codes: Codes::NONE,
+    proof: Proof::tables("ledger").and_fields("BaseOffset,HighWatermark,FetchOffset"),
 };
 
 const WITHHELD: u64 = 5;

@@ -12,6 +12,9 @@ pub(super) static KIND: Kind = Kind {
              reorder records. Each write then waits for the replicas.",
     reference: "KIP-679",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("Acks"),
 };
 
 /// Tests and health checks send a few.

@@ -21,17 +21,20 @@ pub(super) static KIND: Kind = Kind {
     explains: &[(
         Link::Route,
         &[
-            "advertised-unreachable",
-            "broker-unreachable",
-            "tls-expected",
-            "tls-refused",
-            "tls-handshake-failed",
-            "sasl-expected",
-            "authentication-failed",
-            "no-response",
-            "reconnect-loop",
+            Id::AdvertisedUnreachable,
+            Id::BrokerUnreachable,
+            Id::TlsExpected,
+            Id::TlsRefused,
+            Id::TlsHandshakeFailed,
+            Id::SaslExpected,
+            Id::AuthenticationFailed,
+            Id::NoResponse,
+            Id::ReconnectLoop,
         ],
     )],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("Host,Port,NodeId,BrokerId").with("previous:Metadata"),
 };
 
 pub(super) struct State {

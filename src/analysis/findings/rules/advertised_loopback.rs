@@ -13,9 +13,12 @@ pub(super) static KIND: Kind = Kind {
     action: "Set advertised.listeners of the broker to a name or address that the clients can reach.",
     reference: "Kafka documentation, advertised.listeners",
     explains: &[
-        (Link::Client, &["metadata-storm", "connection-churn", "advertised-unused"]),
-        (Link::Replica, &["advertised-unreachable"]),
+        (Link::Client, &[Id::MetadataStorm, Id::ConnectionChurn, Id::AdvertisedUnused]),
+        (Link::Replica, &[Id::AdvertisedUnreachable]),
     ],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("Host,Port,NodeId,BrokerId"),
 };
 
 pub(super) struct State(Rows<(ClientKey, Endpoint), Told>);

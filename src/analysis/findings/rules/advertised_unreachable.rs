@@ -16,9 +16,12 @@ pub(super) static KIND: Kind = Kind {
              down or a firewall blocks it: try the port on its host.",
     reference: "Kafka documentation, advertised.listeners",
     explains: &[
-        (Link::Broker, &["reconnect-loop"]),
-        (Link::Host, &["metadata-storm", "connection-churn", "advertised-unused"]),
+        (Link::Broker, &[Id::ReconnectLoop]),
+        (Link::Host, &[Id::MetadataStorm, Id::ConnectionChurn, Id::AdvertisedUnused]),
     ],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("Host,Port,NodeId,BrokerId"),
 };
 
 /// The advertised address that stands for an endpoint. A capture does not show what a name resolves to, so a name

@@ -13,7 +13,10 @@ pub(super) static KIND: Kind = Kind {
     action: "Resolve the advertised name on the host of the client, and connect to its port. If that fails, \
              correct DNS or advertised.listeners.",
     reference: "Kafka documentation, advertised.listeners",
-    explains: &[(Link::Client, &["metadata-storm", "connection-churn"])],
+    explains: &[(Link::Client, &[Id::MetadataStorm, Id::ConnectionChurn])],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("Host,Port,NodeId,BrokerId"),
 };
 
 const ASKED: Threshold = Threshold::times(5).within(8 * SECOND).lasting(3 * SECOND);

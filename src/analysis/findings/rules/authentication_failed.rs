@@ -13,11 +13,11 @@ pub(super) static KIND: Kind = Kind {
     why: "The broker closes the connection, and the client cannot send any other request.",
     action: "Compare sasl.mechanism and the credentials of the client with those that the broker knows.",
     reference: "KIP-152",
-    explains: &[(Link::Client, &["connection-churn", "reconnect-loop", "no-response"])],
+    explains: &[(Link::Client, &[Id::ConnectionChurn, Id::ReconnectLoop, Id::NoResponse])],
+    harm: Harm::Own,
+    codes: Codes::All(&[UNSUPPORTED_SASL_MECHANISM, ILLEGAL_SASL_STATE, SASL_AUTHENTICATION_FAILED]),
+    proof: Proof::fields("Mechanism,Mechanisms,AuthBytes").with("pair,previous:SaslHandshake"),
 };
-
-pub(super) const CODES: &[i16] =
-    &[UNSUPPORTED_SASL_MECHANISM, ILLEGAL_SASL_STATE, SASL_AUTHENTICATION_FAILED];
 
 /// The time within which a login makes the failures before it a short disturbance.
 const SOON: i64 = 10 * SECOND;
@@ -34,9 +34,10 @@ fn report_refusals(report: &mut Report<'_>) {
     });
     let refused: foldhash::HashMap<_, _> =
         refused.iter().map(|found| (found.key, found.cohorts[0])).collect();
-    for failure in report.refused(CODES) {
+    for failure in report.refused(&KIND) {
         let may_be_older = report.may_lack_earlier(failure.client, &failure.evidence);
-        let (finding, broker) = (report.add_failure(&KIND, failure), failure.broker);
+        let finding = report.add_failure(&KIND, failure).contrasted();
+        let broker = failure.broker;
         if failure.success.is_none() && may_be_older {
             finding.standing();
         }
@@ -106,6 +107,7 @@ fn report_raw_tokens(report: &mut Report<'_>) {
         let (may_be_older, end) = (report.may_lack_earlier(client, evidence), report.end());
         let finding = report
             .add(&KIND, client, evidence, "connections closed by the broker after a SASL token")
+            .contrasted()
             .involves([Key::Broker(broker)])
             .lasts_until(login.or(end))
             .advise(advice(first.identity.mechanism.as_deref().unwrap_or_default()));

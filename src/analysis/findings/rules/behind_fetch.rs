@@ -12,6 +12,9 @@ pub(super) static KIND: Kind = Kind {
     action: "Use a separate connection for requests that cannot wait, or reduce fetch.max.wait.ms.",
     reference: "Kafka protocol guide, network",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("MaxWaitMs,request_api_key").with("pair,previous:Fetch"),
 };
 
 /// Less is lost in the noise of a busy client.

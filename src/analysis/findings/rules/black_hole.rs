@@ -15,9 +15,15 @@ pub(super) static KIND: Kind = Kind {
     action: "Check that the other host is up, and look at firewalls and routes on the way.",
     reference: "RFC 2923",
     explains: &[
-        (Link::Route, &["slow-responses", "request-timeout", "packet-loss", "reconnect-loop", "no-response"]),
-        (Link::Broker, &["broker-frozen"]),
+        (
+            Link::Route,
+            &[Id::SlowResponses, Id::RequestTimeout, Id::PacketLoss, Id::ReconnectLoop, Id::NoResponse],
+        ),
+        (Link::Broker, &[Id::BrokerFrozen]),
     ],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("request_api_key").with("pair").examples(3),
 };
 
 /// With the usual backoff, three take more than a second, which no queue on the way explains.

@@ -20,36 +20,39 @@ pub(super) static KIND: Kind = Kind {
     action: "Look for a pause of the broker or of a proxy at that time: garbage collection, swapping, a stalled disk.",
     reference: "Kafka documentation, broker.session.timeout.ms",
     explains: &[
-        (Link::Topic, &["records-late"]),
+        (Link::Topic, &[Id::RecordsLate]),
         (
             Link::Broker,
             &[
-                "reconnect-loop",
-                "packet-loss",
-                "zero-window",
-                "no-response",
-                "slow-responses",
-                "request-timeout",
-                "wrong-broker",
-                "error-burst",
-                "late-heartbeats",
-                "slow-connect",
+                Id::ReconnectLoop,
+                Id::PacketLoss,
+                Id::ZeroWindow,
+                Id::NoResponse,
+                Id::SlowResponses,
+                Id::RequestTimeout,
+                Id::WrongBroker,
+                Id::ErrorBurst,
+                Id::LateHeartbeats,
+                Id::SlowConnect,
             ],
         ),
         (
             Link::Replica,
             &[
-                "slow-responses",
-                "slow-follower",
-                "request-timeout",
-                "wrong-broker",
-                "error-burst",
-                "replica-behind",
+                Id::SlowResponses,
+                Id::SlowFollower,
+                Id::RequestTimeout,
+                Id::WrongBroker,
+                Id::ErrorBurst,
+                Id::ReplicaBehind,
             ],
         ),
-        (Link::Partition, &["slow-responses", "slow-follower", "request-timeout"]),
-        (Link::Client, &["metadata-storm"]),
+        (Link::Partition, &[Id::SlowResponses, Id::SlowFollower, Id::RequestTimeout]),
+        (Link::Client, &[Id::MetadataStorm]),
     ],
+    harm: Harm::Passing,
+    codes: Codes::NONE,
+    proof: Proof::fields("TimeoutMs,MaxWaitMs,Acks,request_api_key").with("pair").examples(3),
 };
 
 /// The silences that are reported, that are a warning, and that are an error if they do not end.
@@ -289,7 +292,7 @@ fn judge(state: &State, writes: &[&Write], report: &mut Report<'_>, pause: &Sile
         .rate(Info, length < LONG && !company.recurs);
     // A quota holds up only its own client.
     if pause.clients.iter().any(|client| Some(client) != pause.clients.first()) {
-        finding.refutes(&["throttled"]);
+        finding.refutes(&[Id::Throttled]);
     }
     let hosts: Vec<_> = pause.clients.iter().map(|client| cluster.client(*client).address).collect();
     let middle = [after(start, SECOND / 2), after(end, -SECOND / 2)];

@@ -16,7 +16,13 @@ pub(super) static KIND: Kind = Kind {
     action: "Check that the broker runs and listens there. If it listens elsewhere, correct \
              bootstrap.servers of the client or advertised.listeners of the broker.",
     reference: "Kafka documentation, bootstrap.servers",
-    explains: &[(Link::Broker, &["reconnect-loop"]), (Link::Host, &["advertised-unused", "metadata-storm"])],
+    explains: &[
+        (Link::Broker, &[Id::ReconnectLoop]),
+        (Link::Host, &[Id::AdvertisedUnused, Id::MetadataStorm]),
+    ],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::EXCHANGE,
 };
 
 /// The attempts, and their duration, that show that a client needs this very broker.

@@ -15,7 +15,10 @@ pub(super) static KIND: Kind = Kind {
     action: "Commit the offset of the last processed record plus one, for each partition. A higher offset loses \
              records at the next start.",
     reference: "Kafka documentation, consumer position",
-    explains: &[(Link::Group, &["records-repeated", "records-skipped", "many-commits"])],
+    explains: &[(Link::Group, &[Id::RecordsRepeated, Id::RecordsSkipped, Id::ManyCommits])],
+    harm: Harm::Records,
+    codes: Codes::NONE,
+    proof: Proof::tables("ledger").and_fields("CommittedOffset,FetchOffset,HighWatermark"),
 };
 
 /// One or two can be a race between threads.

@@ -14,6 +14,9 @@ pub(super) static KIND: Kind = Kind {
              restart repeats the records since the last commit.",
     reference: "KIP-62",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::tables("ledger").and_fields("CommittedOffset,FetchOffset,HighWatermark"),
 };
 
 const RECORDS: u64 = 20;

@@ -12,6 +12,9 @@ pub(super) static KIND: Kind = Kind {
     action: "Create the client once and reuse it, instead of one for each record or web request.",
     reference: "KIP-612",
     explains: &[],
+    harm: Harm::Passing,
+    codes: Codes::NONE,
+    proof: Proof::tables("connection"),
 };
 
 /// The number of short connections of a client that are too many, and their period. Clients open one to each

@@ -15,12 +15,21 @@ pub(super) static KIND: Kind = Kind {
     action: "Look for this time in the settings of the broker, and of each load balancer, proxy and firewall on the way.",
     reference: "KIP-368",
     explains: &[
-        (Link::Route, &["no-response", "reconnect-loop", "idle-connection-dropped"]),
+        (Link::Route, &[Id::NoResponse, Id::ReconnectLoop, Id::IdleConnectionDropped]),
         (
             Link::Client,
-            &["no-response", "connection-churn", "retry-duplicates", "retry-reordered", "metadata-storm"],
+            &[
+                Id::NoResponse,
+                Id::ConnectionChurn,
+                Id::RetryDuplicates,
+                Id::RetryReordered,
+                Id::MetadataStorm,
+            ],
         ),
     ],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::tables("connection").and_fields("SessionLifetimeMs,request_api_key"),
 };
 
 /// Brokers close idle connections after 10 minutes by default, and clients expect that.

@@ -16,7 +16,10 @@ pub(super) static KIND: Kind = Kind {
     action: "Unless it was stopped on purpose, look in the application's log for an error or a blocked thread at \
              that time.",
     reference: "KIP-334",
-    explains: &[(Link::Client, &["growing-lag"]), (Link::Topic, &["records-unread"])],
+    explains: &[(Link::Client, &[Id::GrowingLag]), (Link::Topic, &[Id::RecordsUnread])],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::tables("ledger").and_fields("BaseOffset,HighWatermark,FetchOffset"),
 };
 
 const SILENCE: i64 = 5 * SECOND;

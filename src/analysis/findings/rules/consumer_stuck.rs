@@ -14,9 +14,12 @@ pub(super) static KIND: Kind = Kind {
              offset past the record loses it, so copy it first.",
     reference: "KIP-334",
     explains: &[
-        (Link::Client, &["records-repeated", "records-skipped", "no-commits", "records-late"]),
-        (Link::Client, &["growing-lag", "small-fetches", "connection-churn", "rebalance-loop"]),
+        (Link::Client, &[Id::RecordsRepeated, Id::RecordsSkipped, Id::NoCommits, Id::RecordsLate]),
+        (Link::Client, &[Id::GrowingLag, Id::SmallFetches, Id::ConnectionChurn, Id::RebalanceLoop]),
     ],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("FetchOffset,HighWatermark,baseOffset,recordCount").with("pair"),
 };
 
 const STUCK: i64 = 2 * SECOND;

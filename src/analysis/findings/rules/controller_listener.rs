@@ -15,14 +15,17 @@ pub(super) static KIND: Kind = Kind {
     explains: &[(
         Link::Route,
         &[
-            "sasl-expected",
-            "no-response",
-            "reconnect-loop",
-            "connection-churn",
-            "version-not-offered",
-            "request-timeout",
+            Id::SaslExpected,
+            Id::NoResponse,
+            Id::ReconnectLoop,
+            Id::ConnectionChurn,
+            Id::VersionNotOffered,
+            Id::RequestTimeout,
         ],
     )],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("ApiKey"),
 };
 
 /// The responses of controllers to each client, and whether it went on to use them, as brokers and tools do.

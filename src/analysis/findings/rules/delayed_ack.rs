@@ -13,6 +13,9 @@ pub(super) static KIND: Kind = Kind {
     action: "Set TCP_NODELAY on the socket of the sender.",
     reference: "RFC 1122, sections 4.2.3.2 and 4.2.3.4",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::tables("connection"),
 };
 
 /// A sender can continue right after an acknowledgment by chance.

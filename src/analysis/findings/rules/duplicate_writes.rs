@@ -17,6 +17,9 @@ pub(super) static KIND: Kind = Kind {
              application.",
     reference: "Kafka documentation, enable.idempotence",
     explains: &[],
+    harm: Harm::Records,
+    codes: Codes::NONE,
+    proof: Proof::fields("value,key").examples(2),
 };
 
 const VALUES: u64 = 20;

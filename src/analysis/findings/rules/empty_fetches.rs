@@ -13,6 +13,9 @@ pub(super) static KIND: Kind = Kind {
     action: "Increase fetch.max.wait.ms.",
     reference: "Kafka documentation, fetch.max.wait.ms",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("MaxWaitMs,MinBytes,Records").with("pair").examples(2),
 };
 
 /// By default there are two empty responses per second. A consumer that keeps up with a busy topic gets some.

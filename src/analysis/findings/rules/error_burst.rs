@@ -17,6 +17,9 @@ pub(super) static KIND: Kind = Kind {
     action: "Look at the first message with an error, and at what happened before it.",
     reference: "Kafka protocol guide, error codes",
     explains: &[],
+    harm: Harm::Passing,
+    codes: Codes::NONE,
+    proof: Proof::fields("error").examples(3),
 };
 
 const BURST: Threshold = Threshold::times(20).within(10 * SECOND);
@@ -47,10 +50,10 @@ const OF_A_MOVE: [i16; 12] = [
     UNKNOWN_TOPIC_ID,
 ];
 
-pub(super) struct State(Rows<(ClientKey, ClusterKey), Episodes<Codes>, 512>);
+pub(super) struct State(Rows<(ClientKey, ClusterKey), Episodes<Burst>, 512>);
 
 #[derive(Default)]
-struct Codes {
+struct Burst {
     first: Option<i16>,
     counts: BTreeMap<i16, u64>,
 }

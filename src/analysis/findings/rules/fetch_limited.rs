@@ -13,7 +13,10 @@ pub(super) static KIND: Kind = Kind {
     action: "Increase max.partition.fetch.bytes and fetch.max.bytes. The consumer can need that much memory for each \
              partition and broker.",
     reference: "KIP-74",
-    explains: &[(Link::Client, &["fetch-size"])],
+    explains: &[(Link::Client, &[Id::FetchSize])],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::tables("profile").and_fields("PartitionMaxBytes,MaxBytes"),
 };
 
 /// A consumer that catches up after its start has a few full responses.

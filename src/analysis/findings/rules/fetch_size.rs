@@ -12,6 +12,9 @@ pub(super) static KIND: Kind = Kind {
              memory for each partition.",
     reference: "KIP-74",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("Records,PartitionMaxBytes,MaxBytes").with("pair"),
 };
 
 /// Single large records are unavoidable.

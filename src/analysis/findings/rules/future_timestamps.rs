@@ -12,6 +12,9 @@ pub(super) static KIND: Kind = Kind {
              the application sets.",
     reference: "KIP-937",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("maxTimestamp,baseTimestamp,timestamp").with("pair"),
 };
 
 /// The difference between the clocks of a client and the capturing host that is not reported.

@@ -24,6 +24,9 @@ pub(super) static KIND: Kind = Kind {
     action: "Make processing faster, or add consumers, up to the number of partitions.",
     reference: "Kafka documentation, monitoring, records-lag-max",
     explains: &[],
+    harm: Harm::Passing,
+    codes: Codes::NONE,
+    proof: Proof::tables("ledger").and_fields("HighWatermark,FetchOffset"),
 };
 
 /// A lag below this number of records, in all lagging partitions of a topic, is no finding.

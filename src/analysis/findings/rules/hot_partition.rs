@@ -17,6 +17,9 @@ pub(super) static KIND: Kind = Kind {
              that share a key today are then consumed in any order.",
     reference: "KIP-794",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::tables("partition").and_fields("recordCount"),
 };
 
 const PARTITIONS: usize = 3;

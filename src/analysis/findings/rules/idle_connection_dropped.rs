@@ -18,8 +18,11 @@ pub(super) static KIND: Kind = Kind {
     reference: "RFC 5382, section 5",
     explains: &[(
         Link::Route,
-        &["no-response", "request-timeout", "packet-loss", "black-hole", "slow-responses"],
+        &[Id::NoResponse, Id::RequestTimeout, Id::PacketLoss, Id::BlackHole, Id::SlowResponses],
     )],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("request_api_key").with("pair").examples(3),
 };
 
 /// The silence after which a connection is idle.

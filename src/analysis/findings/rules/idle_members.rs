@@ -17,6 +17,9 @@ pub(super) static KIND: Kind = Kind {
     action: "Compare the members, their subscriptions and their partitions with kafka-consumer-groups.sh --describe --members --verbose.",
     reference: "Kafka documentation, partition.assignment.strategy",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("AssignedPartitions,TopicPartitions,MemberId").with("pair").examples(2),
 };
 
 /// Incremental protocols leave a new member empty for up to two heartbeats.

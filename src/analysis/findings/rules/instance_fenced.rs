@@ -12,12 +12,13 @@ pub(super) static KIND: Kind = Kind {
     action: "Give each member its own group.instance.id, which stays the same across its restarts.",
     reference: "KIP-345",
     explains: &[
-        (Link::Group, &["records-repeated", "records-skipped", "no-commits", "records-late"]),
-        (Link::Group, &["rebalance-loop", "consumer-stuck", "growing-lag"]),
+        (Link::Group, &[Id::RecordsRepeated, Id::RecordsSkipped, Id::NoCommits, Id::RecordsLate]),
+        (Link::Group, &[Id::RebalanceLoop, Id::ConsumerStuck, Id::GrowingLag]),
     ],
+    harm: Harm::Own,
+    codes: Codes::All(&[FENCED_INSTANCE_ID, UNRELEASED_INSTANCE_ID]),
+    proof: Proof::fields("GroupInstanceId,InstanceId,MemberId").with("pair"),
 };
-
-pub(super) const CODES: &[i16] = &[FENCED_INSTANCE_ID, UNRELEASED_INSTANCE_ID];
 
 /// The instance id of each client whose request failed.
 pub(super) struct State(Rows<(ClientKey, GroupKey), String, 256>);
@@ -29,7 +30,7 @@ impl Observer for State {
 
     fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, _: &Cluster) {
         if let Some(id) = member.member.instance_id.as_ref()
-            && exchange.status().code().is_some_and(|code| CODES.contains(&code))
+            && exchange.status().code().is_some_and(|code| KIND.codes.contains(code))
         {
             self.0.set((exchange.client, group), short(id));
         }
@@ -37,7 +38,7 @@ impl Observer for State {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for failure in combined(report.refused(CODES)) {
+    for failure in combined(report.refused(&KIND)) {
         let finding = report.add_failure(&KIND, &failure);
         if let Some(id) = failure.group.and_then(|group| state.0.get((failure.client, group))) {
             finding.and(format!("its instance id is {id}")).fact("instanceId", &**id);

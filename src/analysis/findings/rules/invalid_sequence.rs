@@ -14,10 +14,10 @@ pub(super) static KIND: Kind = Kind {
     action: "Check for an unclean leader election, which loses acknowledged records.",
     reference: "KIP-98 and KIP-360",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::All(&[OUT_OF_ORDER_SEQUENCE_NUMBER, DUPLICATE_SEQUENCE_NUMBER, UNKNOWN_PRODUCER_ID]),
+    proof: Proof::fields("baseSequence,producerId,producerEpoch,recordCount").with("pair,previous:Produce"),
 };
-
-pub(super) const CODES: &[i16] =
-    &[OUT_OF_ORDER_SEQUENCE_NUMBER, DUPLICATE_SEQUENCE_NUMBER, UNKNOWN_PRODUCER_ID];
 
 /// A broker remembers this many batches of a producer in each partition.
 const REMEMBERED: u32 = 5;
@@ -25,10 +25,12 @@ const REMEMBERED: u32 = 5;
 pub(super) fn report(report: &mut Report<'_>) {
     let (coverage, start) = (report.cluster.coverage(), report.cluster.start());
     let mut others: foldhash::HashMap<_, Vec<&Failure>> = Default::default();
-    for other in report.failures.iter().filter(|other| other.api == PRODUCE && !CODES.contains(&other.code)) {
+    for other in
+        report.failures.iter().filter(|other| other.api == PRODUCE && !KIND.codes.contains(other.code))
+    {
         others.entry((other.client, other.topic)).or_default().push(other);
     }
-    for failure in report.refused(CODES) {
+    for failure in report.refused(&KIND) {
         let earlier = others
             .get(&(failure.client, failure.topic))
             .into_iter()

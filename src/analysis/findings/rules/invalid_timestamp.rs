@@ -10,13 +10,14 @@ pub(super) static KIND: Kind = Kind {
     why: "The topic does not accept timestamps that are too far from the clock of the broker.",
     action: "Synchronize the clocks, and check that the application sets timestamps in milliseconds.",
     reference: "KIP-937",
-    explains: &[(Link::Client, &["future-timestamps"])],
+    explains: &[(Link::Client, &[Id::FutureTimestamps])],
+    harm: Harm::Own,
+    codes: Codes::All(&[INVALID_TIMESTAMP]),
+    proof: Proof::fields("maxTimestamp,baseTimestamp,timestamp").with("pair"),
 };
 
-pub(super) const CODES: &[i16] = &[INVALID_TIMESTAMP];
-
 pub(super) fn report(report: &mut Report<'_>) {
-    for failure in report.refused(CODES) {
+    for failure in report.refused(&KIND) {
         let finding = report.add_failure(&KIND, failure);
         let Some((timestamp, sent)) =
             failure.request.timestamp.filter(|time| *time >= 0).zip(failure.request.time)

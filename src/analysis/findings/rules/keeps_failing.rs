@@ -13,11 +13,14 @@ pub(super) static KIND: Kind = Kind {
     why: "Clients retry without telling the application, which only sees a timeout or no progress.",
     action: "See `kdissect errors` for the meaning of the code.",
     reference: "Kafka protocol guide, error codes",
-    explains: &[(Link::Client, &["metadata-storm", "connection-churn", "error-burst"])],
+    explains: &[(Link::Client, &[Id::MetadataStorm, Id::ConnectionChurn, Id::ErrorBurst])],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::EXCHANGE,
 };
 
 pub(super) fn report(report: &mut Report<'_>) {
-    for failure in report.failures.iter().filter(|failure| !super::request_refused::has_own_rule(failure)) {
+    for failure in report.failures.iter().filter(|failure| !failure.has_own_rule()) {
         if failure.meaning != Meaning::Final && failure.is_lasting() {
             let finding = super::request_refused::add(report, &KIND, failure);
             if failure.meaning == Meaning::Step {

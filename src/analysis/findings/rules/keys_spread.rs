@@ -14,6 +14,9 @@ pub(super) static KIND: Kind = Kind {
              catch up first, since the change moves keys.",
     reference: "Kafka documentation, partitioner.class",
     explains: &[],
+    harm: Harm::Records,
+    codes: Codes::NONE,
+    proof: Proof::fields("key").examples(2),
 };
 
 const RECORDS: u64 = 20;

@@ -13,6 +13,9 @@ pub(super) static KIND: Kind = Kind {
              a dead member's partitions unread for longer.",
     reference: "KIP-62 and KIP-735",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("SessionTimeoutMs,MemberId").with("pair,previous:Heartbeat,previous:JoinGroup"),
 };
 
 /// The part of the session timeout after which a heartbeat is late. By default, clients send one after 7 % of it,

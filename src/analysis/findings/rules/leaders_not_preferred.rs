@@ -17,6 +17,9 @@ pub(super) static KIND: Kind = Kind {
              auto.leader.rebalance.enable.",
     reference: "Kafka documentation, balancing leadership",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::tables("leader").and_fields("LeaderId,ReplicaNodes,IsrNodes"),
 };
 
 /// Twice the default of `leader.imbalance.check.interval.seconds`.

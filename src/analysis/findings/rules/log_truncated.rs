@@ -18,12 +18,17 @@ pub(super) static KIND: Kind = Kind {
              without data, or a deleted topic.",
     reference: "KIP-101, KIP-320 and KIP-516",
     explains: &[
-        (Link::Topic, &["records-repeated", "records-skipped", "records-late", "commit-mismatch"]),
+        (Link::Topic, &[Id::RecordsRepeated, Id::RecordsSkipped, Id::RecordsLate, Id::CommitMismatch]),
         (
             Link::Topic,
-            &["offset-out-of-range", "unknown-topic", "invalid-sequence", "acks-one", "unclean-election"],
+            &[Id::OffsetOutOfRange, Id::UnknownTopic, Id::InvalidSequence, Id::AcksOne, Id::UncleanElection],
         ),
     ],
+    harm: Harm::Records,
+    codes: Codes::NONE,
+    proof: Proof::fields("BaseOffset,HighWatermark,EndOffset,Offset,partitionLeaderEpoch,recordCount")
+        .with("pair")
+        .examples(2),
 };
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -14,6 +14,9 @@ pub(super) static KIND: Kind = Kind {
              commit, so processing must tolerate that.",
     reference: "Kafka documentation, auto.commit.interval.ms",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::tables("api"),
 };
 
 const COMMITS: u64 = 500;

@@ -13,6 +13,9 @@ pub(super) static KIND: Kind = Kind {
              metadata instead of asking again.",
     reference: "KIP-580",
     explains: &[],
+    harm: Harm::Passing,
+    codes: Codes::NONE,
+    proof: Proof::tables("api"),
 };
 
 /// The number of Metadata requests of a connection that are too many, and their period. At its start, a client

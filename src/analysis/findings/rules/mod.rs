@@ -3,120 +3,13 @@
 //!
 //! Rules about error codes, leaders, followers and failing connections need no state: they judge the histories in the
 //! [`Report`].
-
-mod aborted_records;
-mod acks_one;
-mod acks_zero;
-mod advertised_differently;
-mod advertised_loopback;
-mod advertised_unreachable;
-mod advertised_unused;
-mod authentication_failed;
-mod behind_fetch;
-mod black_hole;
-mod broker_down;
-mod broker_frozen;
-mod broker_unreachable;
-mod commit_mismatch;
-mod commits_stopped;
-mod connection_churn;
-mod connection_timer;
-mod consumer_stopped;
-mod consumer_stuck;
-mod controller_listener;
-mod delayed_ack;
-mod duplicate_writes;
-mod empty_fetches;
-mod error_burst;
-mod fetch_limited;
-mod fetch_size;
-mod future_timestamps;
-mod growing_lag;
-mod hot_partition;
-mod idle_connection_dropped;
-mod idle_members;
-mod instance_fenced;
-mod invalid_sequence;
-mod invalid_timestamp;
-mod keeps_failing;
-mod keys_spread;
-mod late_heartbeats;
-mod leaders_not_preferred;
-mod log_truncated;
-mod many_commits;
-mod metadata_storm;
-mod no_brokers;
-mod no_commits;
-mod no_common_assignor;
-mod no_coordinator;
-mod no_keys;
-mod no_leader;
-mod no_response;
-mod no_timestamps;
-mod not_authorized;
-mod not_enough_replicas;
-mod offset_out_of_range;
-mod other_protocol;
-mod packet_loss;
-mod partition_paused;
-mod partitioner_mismatch;
-mod password_unencrypted;
-mod poll_interval_exceeded;
-mod producer_fenced;
-mod producer_waits;
-mod proxy_header_refused;
-mod rack_mismatch;
-mod rebalance_loop;
-mod reconnect_loop;
-mod records_deleted;
-mod records_late;
-mod records_repeated;
-mod records_skipped;
-mod records_too_large;
-mod records_unread;
-mod removed_version;
-mod replica_behind;
-mod request_refused;
-mod request_timeout;
-mod retry_duplicates;
-mod retry_reordered;
-mod sasl_expected;
-mod secrets_unencrypted;
-mod separate_groups;
-mod session_expired;
-mod shared_address;
-mod slow_connect;
-mod slow_follower;
-mod slow_rebalance;
-mod slow_responses;
-mod small_batches;
-mod small_fetches;
-mod small_transactions;
-mod stable_offset_stuck;
-mod throttled;
-mod tls_expected;
-mod tls_handshake_failed;
-mod tls_refused;
-mod topic_dropped;
-mod topic_recreated;
-mod transaction_open;
-mod transactions_aborted;
-mod tunnel_refused;
-mod two_clusters;
-mod unclean_election;
-mod uncompressed;
-mod unfinished_work;
-mod unknown_topic;
-mod unsubscribed_assignment;
-mod unsupported_version;
-mod unusual_records;
-mod wrong_broker;
-mod wrong_topic;
-mod zero_window;
+//!
+//! The list at the end of this file declares the modules. `cargo fmt` does not look into macros, so it needs their
+//! names: `cargo fmt -- src/analysis/findings/rules/*.rs`.
 
 /// What most rules use.
 mod prelude {
-    pub(super) use super::{Observer, route};
+    pub(super) use super::{Id, Observer, route};
     pub(super) use crate::analysis::cluster::{
         ClientKey, Cluster, ClusterKey, GroupKey, MemberKey, NodeKey, PartitionKey, Presence, Sender,
         Standing, TopicKey, TransactionKey,
@@ -131,6 +24,7 @@ mod prelude {
     pub(super) use crate::analysis::findings::availability::{address, is_local};
     pub(super) use crate::analysis::findings::diagnosis::{Key, Link};
     pub(super) use crate::analysis::findings::episodes::{End, Episode, Episodes, Threshold};
+    pub(super) use crate::analysis::findings::kind::{Codes, Harm, Proof};
     pub(super) use crate::analysis::findings::report::{Report, Route, counted, listed, node_name};
     pub(super) use crate::analysis::findings::rows::Rows;
     pub(super) use crate::analysis::findings::time::{MILLISECOND, SECOND, Samples, after, between};
@@ -218,12 +112,30 @@ fn route(closed: &Closed<'_>) -> Route {
     (closed.connection.client.address, closed.connection.broker)
 }
 
-/// Defines [`Rules`] with a field for each state. Calls are static, so a rule costs nothing for the events that it
-/// does not observe.
+/// Declares the modules of the rules, and defines [`Id`], and [`Rules`] with a field for each state. Calls are static,
+/// so a rule costs nothing for the events that it does not observe.
 macro_rules! rules {
-    ($($rule:ident $(($state:ident))?,)*) => {
-        /// The kinds of all rules, the more fundamental causes first.
-        pub(super) static KINDS: &[&Kind] = &[$(&$rule::KIND),*];
+    (conformance { $($fault:ident: $kind:ident,)* } $($id:ident: $rule:ident $(($state:ident))?,)*) => {
+        $(mod $rule;)*
+
+        /// A kind of finding, as rules name each other.
+        #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+        pub(crate) enum Id {
+            $($fault,)*
+            $($id,)*
+        }
+
+        impl Id {
+            /// All ids, in the order of the list.
+            pub const ALL: &[Id] = &[$(Id::$fault,)* $(Id::$id,)*];
+
+            pub fn kind(self) -> &'static Kind {
+                match self {
+                    $(Id::$fault => &super::conformance::kinds::$kind,)*
+                    $(Id::$id => &$rule::KIND,)*
+                }
+            }
+        }
 
         /// The states of all rules.
         pub(super) struct Rules {
@@ -265,125 +177,139 @@ macro_rules! rules {
     };
 }
 
+// The more fundamental causes come first.
 rules! {
+    conformance {
+        ResponseOutOfOrder: RESPONSE_OUT_OF_ORDER,
+        WrongCorrelationId: WRONG_CORRELATION_ID,
+        ResponseToAcks0: RESPONSE_TO_ACKS_0,
+        PartitionsDiffer: PARTITIONS_DIFFER,
+        VersionNotOffered: VERSION_NOT_OFFERED,
+        RequestAbandoned: REQUEST_ABANDONED,
+        WrongSize: WRONG_SIZE,
+        MalformedMessage: MALFORMED,
+        InvalidMessage: INVALID,
+        DamagedLog: DAMAGED,
+        LogTransactionOpen: UNFINISHED,
+    }
     // Cannot connect.
-    advertised_loopback(State),
-    advertised_differently(State),
-    advertised_unreachable,
-    no_brokers(State),
-    shared_address(State),
-    two_clusters(State),
-    tunnel_refused(State),
-    proxy_header_refused,
-    tls_handshake_failed,
-    tls_refused,
-    tls_expected,
-    other_protocol,
-    controller_listener(State),
-    sasl_expected,
-    authentication_failed,
-    connection_timer,
-    idle_connection_dropped(State),
+    AdvertisedLoopback: advertised_loopback(State),
+    AdvertisedDifferently: advertised_differently(State),
+    AdvertisedUnreachable: advertised_unreachable,
+    NoBrokers: no_brokers(State),
+    SharedAddress: shared_address(State),
+    TwoClusters: two_clusters(State),
+    TunnelRefused: tunnel_refused(State),
+    ProxyHeaderRefused: proxy_header_refused,
+    TlsHandshakeFailed: tls_handshake_failed,
+    TlsRefused: tls_refused,
+    TlsExpected: tls_expected,
+    OtherProtocol: other_protocol,
+    ControllerListener: controller_listener(State),
+    SaslExpected: sasl_expected,
+    AuthenticationFailed: authentication_failed,
+    ConnectionTimer: connection_timer,
+    IdleConnectionDropped: idle_connection_dropped(State),
     // Refused for a known reason.
-    not_authorized,
-    unsupported_version,
-    records_too_large,
-    not_enough_replicas,
-    invalid_sequence,
-    producer_fenced(State),
-    instance_fenced(State),
-    invalid_timestamp,
-    no_common_assignor(State),
+    NotAuthorized: not_authorized,
+    UnsupportedVersion: unsupported_version,
+    RecordsTooLarge: records_too_large,
+    NotEnoughReplicas: not_enough_replicas,
+    InvalidSequence: invalid_sequence,
+    ProducerFenced: producer_fenced(State),
+    InstanceFenced: instance_fenced(State),
+    InvalidTimestamp: invalid_timestamp,
+    NoCommonAssignor: no_common_assignor(State),
     // Down or slow.
-    broker_down,
-    no_leader,
-    no_coordinator,
-    broker_unreachable(State),
-    advertised_unused(State),
-    black_hole(State),
-    throttled(State),
-    broker_frozen(State),
-    replica_behind,
-    slow_follower(State),
-    slow_connect(State),
+    BrokerDown: broker_down,
+    NoLeader: no_leader,
+    NoCoordinator: no_coordinator,
+    BrokerUnreachable: broker_unreachable(State),
+    AdvertisedUnused: advertised_unused(State),
+    BlackHole: black_hole(State),
+    Throttled: throttled(State),
+    BrokerFrozen: broker_frozen(State),
+    ReplicaBehind: replica_behind,
+    SlowFollower: slow_follower(State),
+    SlowConnect: slow_connect(State),
     // Lost or doubled.
-    topic_recreated(State),
-    log_truncated,
-    unclean_election,
-    records_deleted,
-    offset_out_of_range(State),
-    retry_duplicates(State),
-    retry_reordered(State),
-    partitioner_mismatch(State),
-    keys_spread,
+    TopicRecreated: topic_recreated(State),
+    LogTruncated: log_truncated,
+    UncleanElection: unclean_election,
+    RecordsDeleted: records_deleted,
+    OffsetOutOfRange: offset_out_of_range(State),
+    RetryDuplicates: retry_duplicates(State),
+    RetryReordered: retry_reordered(State),
+    PartitionerMismatch: partitioner_mismatch(State),
+    KeysSpread: keys_spread,
     // Stuck.
-    unsubscribed_assignment(State),
-    poll_interval_exceeded(State),
-    session_expired(State),
-    consumer_stuck(State),
-    consumer_stopped,
-    stable_offset_stuck(State),
+    UnsubscribedAssignment: unsubscribed_assignment(State),
+    PollIntervalExceeded: poll_interval_exceeded(State),
+    SessionExpired: session_expired(State),
+    ConsumerStuck: consumer_stuck(State),
+    ConsumerStopped: consumer_stopped,
+    StableOffsetStuck: stable_offset_stuck(State),
     // Imbalances of the ledger.
-    commit_mismatch(State),
-    wrong_topic,
-    records_unread(State),
-    partition_paused,
-    topic_dropped,
-    aborted_records(State),
-    separate_groups,
-    records_late(State),
-    records_skipped(State),
-    records_repeated(State),
-    commits_stopped(State),
-    duplicate_writes,
-    unusual_records,
+    CommitMismatch: commit_mismatch(State),
+    WrongTopic: wrong_topic,
+    RecordsUnread: records_unread(State),
+    PartitionPaused: partition_paused,
+    TopicDropped: topic_dropped,
+    AbortedRecords: aborted_records(State),
+    SeparateGroups: separate_groups,
+    RecordsLate: records_late(State),
+    RecordsSkipped: records_skipped(State),
+    RecordsRepeated: records_repeated(State),
+    CommitsStopped: commits_stopped(State),
+    DuplicateWrites: duplicate_writes,
+    UnusualRecords: unusual_records,
     // Stuck for other reasons.
-    unknown_topic,
-    slow_rebalance(State),
-    idle_members(State),
-    growing_lag(State),
-    wrong_broker,
+    UnknownTopic: unknown_topic,
+    SlowRebalance: slow_rebalance(State),
+    IdleMembers: idle_members(State),
+    GrowingLag: growing_lag(State),
+    WrongBroker: wrong_broker,
     // The error codes without a rule of their own.
-    request_refused,
-    keeps_failing,
+    RequestRefused: request_refused,
+    KeepsFailing: keeps_failing,
     // Symptoms.
-    no_response(State),
-    slow_responses(State),
-    request_timeout(State),
-    reconnect_loop(State),
-    connection_churn(State),
-    metadata_storm(State),
-    rebalance_loop(State),
-    late_heartbeats(State),
-    transaction_open(State),
-    transactions_aborted(State),
-    error_burst(State),
-    packet_loss(State),
-    zero_window(State),
+    NoResponse: no_response(State),
+    SlowResponses: slow_responses(State),
+    RequestTimeout: request_timeout(State),
+    ReconnectLoop: reconnect_loop(State),
+    ConnectionChurn: connection_churn(State),
+    MetadataStorm: metadata_storm(State),
+    RebalanceLoop: rebalance_loop(State),
+    LateHeartbeats: late_heartbeats(State),
+    TransactionOpen: transaction_open(State),
+    TransactionsAborted: transactions_aborted(State),
+    ErrorBurst: error_burst(State),
+    PacketLoss: packet_loss(State),
+    ZeroWindow: zero_window(State),
     // Risks.
-    rack_mismatch(State),
-    leaders_not_preferred,
-    acks_zero(State),
-    future_timestamps(State),
-    no_timestamps(State),
-    password_unencrypted(State),
-    secrets_unencrypted(State),
-    removed_version(State),
+    RackMismatch: rack_mismatch(State),
+    LeadersNotPreferred: leaders_not_preferred,
+    AcksZero: acks_zero(State),
+    FutureTimestamps: future_timestamps(State),
+    NoTimestamps: no_timestamps(State),
+    PasswordUnencrypted: password_unencrypted(State),
+    SecretsUnencrypted: secrets_unencrypted(State),
+    RemovedVersion: removed_version(State),
     // Efficiency.
-    delayed_ack(State),
-    small_transactions,
-    producer_waits,
-    many_commits,
-    fetch_limited,
-    hot_partition(State),
-    unfinished_work,
-    small_batches(State),
-    uncompressed(State),
-    empty_fetches(State),
-    fetch_size(State),
-    small_fetches(State),
-    no_keys,
-    no_commits,
-    behind_fetch(State),
-    acks_one(State),
+    DelayedAck: delayed_ack(State),
+    SmallTransactions: small_transactions,
+    ProducerWaits: producer_waits,
+    ManyCommits: many_commits,
+    FetchLimited: fetch_limited,
+    HotPartition: hot_partition(State),
+    UnfinishedWork: unfinished_work,
+    SmallBatches: small_batches(State),
+    Uncompressed: uncompressed(State),
+    EmptyFetches: empty_fetches(State),
+    FetchSize: fetch_size(State),
+    SmallFetches: small_fetches(State),
+    NoKeys: no_keys,
+    NoCommits: no_commits,
+    BehindFetch: behind_fetch(State),
+    AcksOne: acks_one(State),
 }

@@ -15,8 +15,11 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-631",
     explains: &[(
         Link::Client,
-        &["metadata-storm", "connection-churn", "no-leader", "unknown-topic", "no-coordinator"],
+        &[Id::MetadataStorm, Id::ConnectionChurn, Id::NoLeader, Id::UnknownTopic, Id::NoCoordinator],
     )],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("Brokers"),
 };
 
 const EMPTY: Threshold = Threshold::times(1);

@@ -13,6 +13,9 @@ pub(super) static KIND: Kind = Kind {
              only the records since the last commit.",
     reference: "Kafka documentation, enable.auto.commit",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::tables("ledger").and_fields("CommittedOffset,FetchOffset,HighWatermark"),
 };
 
 const RECORDS: u64 = 20;

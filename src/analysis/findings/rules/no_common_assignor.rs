@@ -11,10 +11,11 @@ pub(super) static KIND: Kind = Kind {
     why: "It cannot join as long as the other members are in the group.",
     action: "Give all members a common partition.assignment.strategy, and change it in two rolling restarts.",
     reference: "KIP-429",
-    explains: &[(Link::Client, &["connection-churn", "metadata-storm"])],
+    explains: &[(Link::Client, &[Id::ConnectionChurn, Id::MetadataStorm])],
+    harm: Harm::Own,
+    codes: Codes::All(&[INCONSISTENT_GROUP_PROTOCOL, UNSUPPORTED_ASSIGNOR]),
+    proof: Proof::fields("Name,ProtocolType,ServerAssignor").with("pair"),
 };
-
-pub(super) const CODES: &[i16] = &[INCONSISTENT_GROUP_PROTOCOL, UNSUPPORTED_ASSIGNOR];
 
 /// The advice for applications that share a group by mistake.
 pub(super) const OWN_GROUP: &str = "Give each application its own group.id, and copy its offsets first: a new group skips or repeats \
@@ -37,7 +38,7 @@ impl Observer for State {
     }
 
     fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster) {
-        if exchange.status().code().is_some_and(|code| CODES.contains(&code))
+        if exchange.status().code().is_some_and(|code| KIND.codes.contains(code))
             && let Some(mismatch) = self.0.at((group, exchange.client))
         {
             mismatch.own_type = short(&member.protocol_type);
@@ -52,7 +53,7 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
-    for failure in report.refused(CODES) {
+    for failure in report.refused(&KIND) {
         let finding = report.add_failure(&KIND, failure);
         let Some(group) = failure.group else { continue };
         let Some(Mismatch { own_type, offered, group_type, assignor }) = state.0.get((group, failure.client))

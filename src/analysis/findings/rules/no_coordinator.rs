@@ -14,12 +14,13 @@ pub(super) static KIND: Kind = Kind {
              the number of brokers. If not, its replicas are down.",
     reference: "KIP-115",
     explains: &[
-        (Link::Client, &["metadata-storm", "connection-churn", "error-burst", "advertised-unused"]),
-        (Link::Group, &["idle-members"]),
+        (Link::Client, &[Id::MetadataStorm, Id::ConnectionChurn, Id::ErrorBurst, Id::AdvertisedUnused]),
+        (Link::Group, &[Id::IdleMembers]),
     ],
+    harm: Harm::Own,
+    codes: Codes::All(&[COORDINATOR_NOT_AVAILABLE]),
+    proof: Proof::fields("Key,CoordinatorKeys,Brokers").with("pair,previous:Metadata"),
 };
-
-pub(super) const CODES: &[i16] = &[COORDINATOR_NOT_AVAILABLE];
 
 /// The topic in which a coordinator keeps its state, and the configs for it.
 struct Log {
@@ -50,7 +51,7 @@ const TRANSACTION_KEY: i8 = 1;
 const SHARE_KEY: i8 = 2;
 
 pub(super) fn report(report: &mut Report<'_>) {
-    for failure in report.refused(CODES).filter(|failure| failure.is_lasting()) {
+    for failure in report.refused(&KIND).filter(|failure| failure.is_lasting()) {
         let scope = report.cluster.cluster_at(failure.broker);
         let brokers = scope.and_then(|key| report.cluster.listed_count(key)).map(|count| count as i64);
         let Log { topic, replication_factor, min_in_sync } =

@@ -14,6 +14,9 @@ pub(super) static KIND: Kind = Kind {
     action: "If the order matters, give the same key to records that belong together.",
     reference: "KIP-794",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("key").examples(2),
 };
 
 const RECORDS: u64 = 100;

@@ -12,14 +12,16 @@ pub(super) static KIND: Kind = Kind {
     action: "Start the brokers with its replicas, the last in sync first. An unclean election is the last \
              resort: it loses the records that the new leader lacks.",
     reference: "Kafka documentation, replication",
-    explains: &[(Link::Client, &["metadata-storm", "error-burst"]), (Link::Topic, &["wrong-broker"])],
+    explains: &[(Link::Client, &[Id::MetadataStorm, Id::ErrorBurst]), (Link::Topic, &[Id::WrongBroker])],
+    harm: Harm::Own,
+    codes: Codes::All(&[LEADER_NOT_AVAILABLE]),
+    proof: Proof::fields("Acks,LeaderId,ReplicaNodes,IsrNodes,OfflineReplicas")
+        .with("pair,previous:Metadata"),
 };
-
-pub(super) const CODES: &[i16] = &[LEADER_NOT_AVAILABLE];
 
 pub(super) fn report(report: &mut Report<'_>) {
     let cluster = report.cluster;
-    for failure in report.refused(CODES).filter(|failure| failure.is_lasting()) {
+    for failure in report.refused(&KIND).filter(|failure| failure.is_lasting()) {
         let finding = report.add_failure(&KIND, failure);
         if failure.partitions.is_empty() {
             finding.advise(

@@ -17,7 +17,10 @@ pub(super) static KIND: Kind = Kind {
           connections, or shut down.",
     action: "Look at the logs of the broker and of proxies on the way at that time.",
     reference: "Kafka protocol guide, network",
-    explains: &[(Link::Route, &["reconnect-loop", "connection-churn"])],
+    explains: &[(Link::Route, &[Id::ReconnectLoop, Id::ConnectionChurn])],
+    harm: Harm::PassingEvenAsError,
+    codes: Codes::NONE,
+    proof: Proof::fields("request_api_key").with("pair").examples(3),
 };
 
 /// Requests that brokers answer later. They have no response when a broker shuts down.
@@ -154,6 +157,7 @@ fn judge(report: &mut Report<'_>, parts: &[Part<'_>], is_once: bool) {
     );
     let finding = report
         .add(&KIND, route, &evidence, detail)
+        .contrasted()
         .lacks_cause(KIND.action)
         .involves([main].into_iter().chain(parts).map(|part| Key::Client(part.client)))
         .may_begin_at(closed)

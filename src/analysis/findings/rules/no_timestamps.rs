@@ -13,6 +13,9 @@ pub(super) static KIND: Kind = Kind {
              but overwrites the timestamps of all its producers.",
     reference: "KIP-32",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("maxTimestamp,baseTimestamp,timestamp").with("pair"),
 };
 
 pub(super) struct State(Rows<ClientKey, Evidence>);

@@ -13,22 +13,24 @@ pub(super) static KIND: Kind = Kind {
     action: "If the client should have this access, add an ACL with kafka-acls.sh. The broker's authorizer \
              log names the operation.",
     reference: "KIP-11",
-    explains: &[(Link::Client, &["metadata-storm", "connection-churn", "error-burst", "idle-members"])],
+    explains: &[(Link::Client, &[Id::MetadataStorm, Id::ConnectionChurn, Id::ErrorBurst, Id::IdleMembers])],
+    harm: Harm::Own,
+    codes: Codes::All(&AUTHORIZATION_ERRORS),
+    proof: Proof::EXCHANGE,
 };
-
-pub(super) const CODES: &[i16] = &AUTHORIZATION_ERRORS;
 
 pub(super) fn report(report: &mut Report<'_>) {
     let Report { cluster, catalogue, .. } = *report;
     let denied = report.cohorts.gather(|traits| traits.client.filter(|_| traits.fate == Fate::Denied));
     let denied: foldhash::HashMap<_, _> = denied.iter().map(|found| (found.key, found)).collect();
-    for failure in report.refused(CODES) {
+    for failure in report.refused(&KIND) {
         let principal = cluster.principal(failure.client);
         let user = principal.map_or(String::new(), |name| format!(" as {name}"));
         let api = catalogue.api_name(failure.api);
         let may_be_older = report.may_lack_earlier(failure.client, &failure.evidence);
         let finding = report
             .add_failure(&KIND, failure)
+            .contrasted()
             .and(format!("it sent {api}{user}"))
             .known("principal", principal);
         if failure.success.is_some() {

@@ -13,14 +13,16 @@ pub(super) static KIND: Kind = Kind {
     action: "Bring the replicas of the partition back in sync. A lower min.insync.replicas lets writes \
              through, but can lose acknowledged records.",
     reference: "Kafka documentation, min.insync.replicas",
-    explains: &[(Link::Client, &["metadata-storm", "error-burst"]), (Link::Topic, &["invalid-sequence"])],
+    explains: &[(Link::Client, &[Id::MetadataStorm, Id::ErrorBurst]), (Link::Topic, &[Id::InvalidSequence])],
+    harm: Harm::Own,
+    codes: Codes::All(&[NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS_AFTER_APPEND]),
+    proof: Proof::fields("Acks,LeaderId,ReplicaNodes,IsrNodes,OfflineReplicas")
+        .with("pair,previous:Metadata"),
 };
-
-pub(super) const CODES: &[i16] = &[NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS_AFTER_APPEND];
 
 pub(super) fn report(report: &mut Report<'_>) {
     let cluster = report.cluster;
-    for failure in report.refused(CODES) {
+    for failure in report.refused(&KIND) {
         let finding = report.add_failure(&KIND, failure);
         if failure.code == NOT_ENOUGH_REPLICAS_AFTER_APPEND {
             finding.and("the leader has the records, so a retry without idempotence duplicates them");

@@ -1,7 +1,7 @@
 //! Fetch offset out of range.
 
 use super::prelude::*;
-use crate::analysis::findings::failures::{Ending, Meaning, combined, view_since};
+use crate::analysis::findings::failures::{Ending, combined, view_since};
 use crate::analysis::ledger::OffsetRanges;
 
 pub(super) static KIND: Kind = Kind {
@@ -15,12 +15,13 @@ pub(super) static KIND: Kind = Kind {
              was recreated.",
     reference: "Kafka documentation, auto.offset.reset",
     explains: &[
-        (Link::Client, &["records-repeated", "records-skipped", "no-commits", "records-late"]),
-        (Link::Client, &["growing-lag"]),
+        (Link::Client, &[Id::RecordsRepeated, Id::RecordsSkipped, Id::NoCommits, Id::RecordsLate]),
+        (Link::Client, &[Id::GrowingLag]),
     ],
+    harm: Harm::Records,
+    codes: Codes::Retriable(&[OFFSET_OUT_OF_RANGE]),
+    proof: Proof::fields("FetchOffset,Timestamp,Offset").with("pair,next:ListOffsets"),
 };
-
-pub(super) const CODES: &[i16] = &[OFFSET_OUT_OF_RANGE];
 
 pub(super) struct State(Rows<(ClientKey, PartitionKey), Resets, 128>);
 
@@ -117,7 +118,7 @@ impl Observer for State {
         for fetched in &fetch.partitions {
             let Some(from) = fetched.offset else { continue };
             let key = (exchange.client, fetched.partition);
-            if fetched.status.code().is_some_and(|code| CODES.contains(&code)) {
+            if fetched.status.code().is_some_and(|code| KIND.codes.contains(code)) {
                 let Exchange { connection, broker, .. } = *exchange;
                 let reset =
                     Reset { from, to: Target::Pending, time: exchange.last().time, connection, broker };
@@ -152,8 +153,7 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let Report { cluster, ledger, .. } = *report;
-    for mut failure in combined(report.refused(CODES).filter(|failure| failure.meaning == Meaning::Retriable))
-    {
+    for mut failure in combined(report.refused(&KIND)) {
         // A fetch that succeeds after a reset does not bring the records back.
         let ending = std::mem::replace(&mut failure.ending, Ending::Open);
         let finding = report.add_failure(&KIND, &failure);

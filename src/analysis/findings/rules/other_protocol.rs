@@ -11,7 +11,10 @@ pub(super) static KIND: Kind = Kind {
     why: "The client reads the answer as the size of a huge response, and fails or runs out of memory.",
     action: "Compare the port in bootstrap.servers and advertised.listeners with the listeners of the broker.",
     reference: "Kafka documentation, listeners",
-    explains: &[(Link::Route, &["reconnect-loop", "connection-churn", "request-timeout"])],
+    explains: &[(Link::Route, &[Id::ReconnectLoop, Id::ConnectionChurn, Id::RequestTimeout])],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::tables("connection"),
 };
 
 pub(super) fn report(report: &mut Report<'_>) {

@@ -11,7 +11,10 @@ pub(super) static KIND: Kind = Kind {
     why: "These records are not processed, and no other member takes them over.",
     action: "Look for a pause without a resume in the application, or for a partition that it no longer assigns itself.",
     reference: "Kafka documentation, consumption flow control",
-    explains: &[(Link::Partition, &["growing-lag"])],
+    explains: &[(Link::Partition, &[Id::GrowingLag])],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::tables("ledger").and_fields("BaseOffset,HighWatermark,FetchOffset"),
 };
 
 const RECORDS: u64 = 10;

@@ -20,6 +20,9 @@ pub(super) static KIND: Kind = Kind {
              records can overtake older ones.",
     reference: "Kafka documentation, partitioner.class",
     explains: &[],
+    harm: Harm::Records,
+    codes: Codes::NONE,
+    proof: Proof::fields("key").examples(2),
 };
 
 /// The number of keys in a sample of a producer and topic. Reading keys takes decompression.

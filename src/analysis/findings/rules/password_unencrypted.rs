@@ -12,6 +12,9 @@ pub(super) static KIND: Kind = Kind {
              credentials that were exposed.",
     reference: "Kafka documentation, SASL/PLAIN",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("Mechanism,Mechanisms,AuthBytes").with("pair,previous:SaslHandshake"),
 };
 
 /// SASL mechanisms that send a password or a token as it is.

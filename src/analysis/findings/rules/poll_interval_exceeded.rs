@@ -17,20 +17,23 @@ pub(super) static KIND: Kind = Kind {
              partitions for longer.",
     reference: "KIP-62",
     explains: &[
-        (Link::Group, &["records-repeated", "records-skipped", "no-commits", "records-late"]),
+        (Link::Group, &[Id::RecordsRepeated, Id::RecordsSkipped, Id::NoCommits, Id::RecordsLate]),
         (
             Link::Group,
             &[
-                "rebalance-loop",
-                "consumer-stuck",
-                "growing-lag",
-                "keeps-failing",
-                "slow-rebalance",
-                "session-expired",
+                Id::RebalanceLoop,
+                Id::ConsumerStuck,
+                Id::GrowingLag,
+                Id::KeepsFailing,
+                Id::SlowRebalance,
+                Id::SessionExpired,
             ],
         ),
-        (Link::Client, &["error-burst"]),
+        (Link::Client, &[Id::ErrorBurst]),
     ],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("Reason,RebalanceTimeoutMs,MemberId,MemberEpoch").with("previous:JoinGroup"),
 };
 
 /// A member that changes its subscription joins again within this time. It matters if the old one is unknown.

@@ -16,11 +16,13 @@ pub(super) static KIND: Kind = Kind {
     action: "Give each instance its own transactional.id, which stays the same across its restarts, and \
              commit within transaction.timeout.ms.",
     reference: "KIP-98 and KIP-588",
-    explains: &[(Link::Transaction, &["transactions-aborted", "transaction-open", "request-refused"])],
+    explains: &[(Link::Transaction, &[Id::TransactionsAborted, Id::TransactionOpen, Id::RequestRefused])],
+    harm: Harm::Own,
+    codes: Codes::All(&[INVALID_PRODUCER_EPOCH, PRODUCER_FENCED, INVALID_TXN_STATE, TRANSACTION_ABORTABLE]),
+    proof: Proof::fields("ProducerEpoch,ProducerId,TransactionalId,TransactionTimeoutMs")
+        .with("pair,previous:InitProducerId"),
 };
 
-pub(super) const CODES: &[i16] =
-    &[INVALID_PRODUCER_EPOCH, PRODUCER_FENCED, INVALID_TXN_STATE, TRANSACTION_ABORTABLE];
 /// Since KIP-890, these can also be the answer after a timeout. They have other causes too.
 const AMBIGUOUS: [i16; 2] = [INVALID_TXN_STATE, TRANSACTION_ABORTABLE];
 
@@ -144,7 +146,7 @@ impl Observer for State {
     fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
         let Some(id) = exchange.transactional_id else { return };
         let Some(usage) = self.ids.at(id) else { return };
-        match exchange.errors.iter().find(|error| CODES.contains(&error.code)) {
+        match exchange.errors.iter().find(|error| KIND.codes.contains(error.code)) {
             Some(error) => {
                 // The repetition of a commit that took effect would succeed.
                 usage.may_be_committed &= !step(exchange).is_some_and(is_commit);
@@ -157,7 +159,7 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
-    for failure in combined(report.refused(CODES)) {
+    for failure in combined(report.refused(&KIND)) {
         let fencing = match failure
             .transaction
             .and_then(|id| state.refusals.get((id, failure.client, failure.code)))

@@ -15,6 +15,9 @@ pub(super) static KIND: Kind = Kind {
              records are lost. Increase batch.size and linger.ms.",
     reference: "Kafka documentation, max.in.flight.requests.per.connection",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("recordCount,BaseOffset").with("pair").examples(3),
 };
 
 const REQUESTS: u64 = 60;

@@ -13,8 +13,11 @@ pub(super) static KIND: Kind = Kind {
     reference: "HAProxy documentation, the PROXY protocol",
     explains: &[(
         Link::Route,
-        &["no-response", "reconnect-loop", "connection-churn", "tls-refused", "sasl-expected"],
+        &[Id::NoResponse, Id::ReconnectLoop, Id::ConnectionChurn, Id::TlsRefused, Id::SaslExpected],
     )],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::EXCHANGE,
 };
 
 pub(super) fn report(report: &mut Report<'_>) {
@@ -22,7 +25,10 @@ pub(super) fn report(report: &mut Report<'_>) {
         let mut refused = Evidence::default();
         found.cohorts.iter().for_each(|(_, cohort)| refused.merge(&cohort.dropped));
         if refused.count > 0 && !found.cohorts.iter().any(|(_, cohort)| cohort.has_answer) {
-            report.add(&KIND, found.key, &refused, "closed by the broker after a PROXY header").configured();
+            report
+                .add(&KIND, found.key, &refused, "closed by the broker after a PROXY header")
+                .contrasted()
+                .configured();
         }
     }
 }

@@ -15,6 +15,9 @@ pub(super) static KIND: Kind = Kind {
     action: "Set client.rack to exactly the broker.rack of the brokers next to the consumer.",
     reference: "KIP-392",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("RackId,Rack,PreferredReadReplica").with("pair,previous:Metadata"),
 };
 
 /// The responses with records that show where a consumer reads. It is sent to a follower with its first one.

@@ -11,9 +11,12 @@ pub(super) static KIND: Kind = Kind {
     action: "Look for the reason of each rebalance in the coordinator's log.",
     reference: "KIP-345 and KIP-848",
     explains: &[
-        (Link::Group, &["records-repeated", "records-skipped", "no-commits", "records-late"]),
-        (Link::Group, &["growing-lag", "consumer-stuck", "keeps-failing"]),
+        (Link::Group, &[Id::RecordsRepeated, Id::RecordsSkipped, Id::NoCommits, Id::RecordsLate]),
+        (Link::Group, &[Id::GrowingLag, Id::ConsumerStuck, Id::KeepsFailing]),
     ],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("GenerationId,MemberEpoch,Reason").with("pair").examples(3),
 };
 
 /// The number of rebalances that are a loop, and their period. The capture may lack the connections of members that

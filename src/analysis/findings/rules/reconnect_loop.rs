@@ -12,7 +12,10 @@ pub(super) static KIND: Kind = Kind {
     why: "The client connects again and again, and none of its requests succeeds.",
     action: "Compare security.protocol with that of the listener, and look at the log of the broker.",
     reference: "Kafka documentation, reconnect.backoff.max.ms",
-    explains: &[(Link::Route, &["connection-churn"])],
+    explains: &[(Link::Route, &[Id::ConnectionChurn])],
+    harm: Harm::Passing,
+    codes: Codes::NONE,
+    proof: Proof::EXCHANGE,
 };
 
 /// The number of connections in a row without a response.

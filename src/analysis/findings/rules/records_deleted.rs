@@ -14,7 +14,10 @@ pub(super) static KIND: Kind = Kind {
     action: "Unless a client outside of the capture deleted them, increase retention.ms and retention.bytes of the topic \
              to cover the absence of a consumer.",
     reference: "Kafka documentation, retention.ms",
-    explains: &[(Link::Topic, &["offset-out-of-range", "records-skipped"])],
+    explains: &[(Link::Topic, &[Id::OffsetOutOfRange, Id::RecordsSkipped])],
+    harm: Harm::Records,
+    codes: Codes::NONE,
+    proof: Proof::tables("ledger").and_fields("FetchOffset,CommittedOffset,Offset,LogStartOffset"),
 };
 
 /// The advice if DeleteRecords is the cause.

@@ -13,6 +13,9 @@ pub(super) static KIND: Kind = Kind {
     action: "See where the time goes with `kdissect stats --by flow`.",
     reference: "Kafka documentation, linger.ms and fetch.min.bytes",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::tables("flow").and_fields("MinBytes,baseTimestamp"),
 };
 
 /// Above the defaults of linger.ms and fetch.max.wait.ms of most libraries, and just below a setting of a second.

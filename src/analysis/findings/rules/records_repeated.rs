@@ -16,7 +16,10 @@ pub(super) static KIND: Kind = Kind {
     action: "Commit after processing, also before closing and when partitions are revoked. A crash still repeats the \
              records since the last commit.",
     reference: "Kafka documentation, message delivery semantics",
-    explains: &[(Link::Group, &["no-commits"]), (Link::Partition, &["growing-lag", "records-late"])],
+    explains: &[(Link::Group, &[Id::NoCommits]), (Link::Partition, &[Id::GrowingLag, Id::RecordsLate])],
+    harm: Harm::Records,
+    codes: Codes::NONE,
+    proof: Proof::tables("ledger").and_fields("FetchOffset,CommittedOffset,Offset,LogStartOffset"),
 };
 
 /// Every restart and rebalance repeats a few records. They only stand out if the reader got few others.

@@ -12,7 +12,10 @@ pub(super) static KIND: Kind = Kind {
     action: "Look for a seek in the application. To get the records, stop the group and reset its offsets, which \
              repeats all that it has read since.",
     reference: "Kafka documentation, auto.offset.reset",
-    explains: &[(Link::Group, &["no-commits"])],
+    explains: &[(Link::Group, &[Id::NoCommits])],
+    harm: Harm::Records,
+    codes: Codes::NONE,
+    proof: Proof::tables("ledger").and_fields("FetchOffset,CommittedOffset,Offset,LogStartOffset"),
 };
 
 const SKIPPED: u64 = 5;

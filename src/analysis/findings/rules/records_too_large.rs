@@ -14,13 +14,14 @@ pub(super) static KIND: Kind = Kind {
     action: "Make the records smaller, or increase max.message.bytes of the topic, which can stall \
              consumers with a hard limit on the size of a fetch.",
     reference: "KIP-126",
-    explains: &[(Link::Topic, &["invalid-sequence"]), (Link::Transaction, &["transactions-aborted"])],
+    explains: &[(Link::Topic, &[Id::InvalidSequence]), (Link::Transaction, &[Id::TransactionsAborted])],
+    harm: Harm::Own,
+    codes: Codes::All(&[MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE]),
+    proof: Proof::fields("Records,recordCount,compression").with("pair"),
 };
 
-pub(super) const CODES: &[i16] = &[MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE];
-
 pub(super) fn report(report: &mut Report<'_>) {
-    for failure in combined(report.refused(CODES)) {
+    for failure in combined(report.refused(&KIND)) {
         // Only the first part of a split batch is known to have arrived.
         let finding = report.add_failure(&KIND, &failure).rate(Warning, failure.is_transient());
         if let Some(sent) = failure.request.sent.filter(|sent| sent.count > 0) {

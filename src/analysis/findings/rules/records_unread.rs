@@ -17,6 +17,9 @@ pub(super) static KIND: Kind = Kind {
              records that are already there are skipped.",
     reference: "Kafka documentation, metadata.max.age.ms",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::tables("ledger").and_fields("BaseOffset,HighWatermark,FetchOffset"),
 };
 
 const RECORDS: u64 = 10;

@@ -14,7 +14,10 @@ pub(super) static KIND: Kind = Kind {
     why: "Brokers from 4.0 on reject these requests.",
     action: "Upgrade the client before the brokers. Java clients must be 2.1 or newer.",
     reference: "KIP-896",
-    explains: &[(Link::Route, &["no-response", "reconnect-loop", "connection-churn"])],
+    explains: &[(Link::Route, &[Id::NoResponse, Id::ReconnectLoop, Id::ConnectionChurn])],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("request_api_version,request_api_key").with("pair"),
 };
 
 /// The advice if the broker already rejects the version.

@@ -19,7 +19,10 @@ pub(super) static KIND: Kind = Kind {
     action: "Look at the log, the disk and the network of the follower, or capture at the leader, which shows its \
              fetches.",
     reference: "KIP-73",
-    explains: &[(Link::Partition, &["not-enough-replicas", "slow-follower", "slow-responses"])],
+    explains: &[(Link::Partition, &[Id::NotEnoughReplicas, Id::SlowFollower, Id::SlowResponses])],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::tables("follower,leader").and_fields("HighWatermark,FetchOffset,IsrNodes"),
 };
 
 /// A follower that has restarted is behind for a moment.
@@ -261,7 +264,7 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, id: i32, cause: Cause, all: &
     }
     // A follower holds up writes before it is taken out of the ISR, and no longer afterwards.
     if cause != Cause::Flapping {
-        finding.explains_only_earlier(&["slow-follower", "slow-responses"]);
+        finding.explains_only_earlier(&[Id::SlowFollower, Id::SlowResponses]);
     }
     // Followers fall out of the ISR if they cannot reach the leader.
     let leader = cluster.replicas(first.partition).and_then(|replicas| replicas.leader);

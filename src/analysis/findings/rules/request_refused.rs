@@ -17,36 +17,21 @@ pub(super) static KIND: Kind = Kind {
     action: "See `kdissect errors` for the meaning of the code.",
     reference: "Kafka protocol guide, error codes",
     explains: &[
-        (Link::Client, &["connection-churn", "error-burst"]),
-        (Link::Topic, &["invalid-sequence"]),
-        (Link::Transaction, &["transactions-aborted"]),
+        (Link::Client, &[Id::ConnectionChurn, Id::ErrorBurst]),
+        (Link::Topic, &[Id::InvalidSequence]),
+        (Link::Transaction, &[Id::TransactionsAborted]),
     ],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::EXCHANGE,
 };
-
-/// The codes that other rules judge, whatever the request.
-const OF_OTHER_RULES: [&[i16]; 14] = [
-    super::authentication_failed::CODES,
-    super::instance_fenced::CODES,
-    super::invalid_sequence::CODES,
-    super::invalid_timestamp::CODES,
-    super::no_common_assignor::CODES,
-    super::no_coordinator::CODES,
-    super::no_leader::CODES,
-    super::not_authorized::CODES,
-    super::not_enough_replicas::CODES,
-    super::producer_fenced::CODES,
-    super::records_too_large::CODES,
-    super::throttled::CODES,
-    super::unsupported_version::CODES,
-    &super::wrong_broker::CODES,
-];
 
 /// The silence after which a client has given up a request.
 const GIVEN_UP: i64 = 10 * SECOND;
 
 pub(super) fn report(report: &mut Report<'_>) {
     for failure in
-        report.failures.iter().filter(|failure| failure.meaning == Meaning::Final && !has_own_rule(failure))
+        report.failures.iter().filter(|failure| failure.meaning == Meaning::Final && !failure.has_own_rule())
     {
         // Scripts delete what may be left of an earlier run.
         let is_gone = matches!(
@@ -57,7 +42,8 @@ pub(super) fn report(report: &mut Report<'_>) {
         add(report, &KIND, failure).rate(Info, is_gone);
     }
     // Not every admin client repeats a request after a retriable error.
-    for failure in report.failures.iter().filter(|failure| failure.request.is_admin && !has_own_rule(failure))
+    for failure in
+        report.failures.iter().filter(|failure| failure.request.is_admin && !failure.has_own_rule())
     {
         if failure.meaning == Meaning::Retriable
             && failure.ending == Ending::Open
@@ -72,14 +58,6 @@ pub(super) fn report(report: &mut Report<'_>) {
                 .rate(Info, may_be_done);
         }
     }
-}
-
-/// Whether a rule about its error code judges a failure.
-pub(super) fn has_own_rule(failure: &Failure) -> bool {
-    let has_code = |codes: &&[i16]| codes.contains(&failure.code);
-    OF_OTHER_RULES.iter().any(has_code)
-        || failure.meaning == Meaning::Retriable
-            && [super::offset_out_of_range::CODES, super::unknown_topic::CODES].iter().any(has_code)
 }
 
 /// Adds a finding about any error code, with the advice for that code.

@@ -14,7 +14,13 @@ pub(super) static KIND: Kind = Kind {
     action: "Find out why the broker or a proxy on the way does not answer in time. If the time is normal, \
              increase request.timeout.ms.",
     reference: "Kafka documentation, request.timeout.ms",
-    explains: &[(Link::Client, &["connection-churn", "metadata-storm"]), (Link::Route, &["reconnect-loop"])],
+    explains: &[
+        (Link::Client, &[Id::ConnectionChurn, Id::MetadataStorm]),
+        (Link::Route, &[Id::ReconnectLoop]),
+    ],
+    harm: Harm::Passing,
+    codes: Codes::NONE,
+    proof: Proof::fields("TimeoutMs,MaxWaitMs,Acks,request_api_key").with("pair").examples(3),
 };
 
 const OVERDUE: i64 = SECOND;

@@ -23,6 +23,9 @@ pub(super) static KIND: Kind = Kind {
     action: "Set enable.idempotence=true and acks=all, and find out why the first attempt was not acknowledged in time.",
     reference: "KIP-98",
     explains: &[],
+    harm: Harm::Records,
+    codes: Codes::NONE,
+    proof: Proof::fields("crc,producerId,recordCount,BaseOffset").with("pair").examples(2),
 };
 
 /// The number of batches that can wait for a retry, for each producer and partition. Five are in flight by default.

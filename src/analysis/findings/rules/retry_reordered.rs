@@ -15,6 +15,9 @@ pub(super) static KIND: Kind = Kind {
              the throughput.",
     reference: "Kafka documentation, max.in.flight.requests.per.connection",
     explains: &[],
+    harm: Harm::Records,
+    codes: Codes::NONE,
+    proof: Proof::fields("crc,BaseOffset").with("pair").examples(3),
 };
 
 /// The number of failed batches that are kept for each producer and partition.

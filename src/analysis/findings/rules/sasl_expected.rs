@@ -13,7 +13,10 @@ pub(super) static KIND: Kind = Kind {
     action: "Set sasl.mechanism, the credentials, and security.protocol=SASL_SSL, or SASL_PLAINTEXT if the \
              listener has no TLS, which leaves the login unencrypted.",
     reference: "KIP-43",
-    explains: &[(Link::Route, &["no-response", "reconnect-loop", "connection-churn"])],
+    explains: &[(Link::Route, &[Id::NoResponse, Id::ReconnectLoop, Id::ConnectionChurn])],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("request_api_key").with("pair").examples(3),
 };
 
 /// The number of connections. A single one can have met a broker that was stopping.
@@ -54,6 +57,7 @@ pub(super) fn report(report: &mut Report<'_>) {
             report
                 .add(&KIND, route, evidence, detail)
                 .involves([Key::Client(client)])
+                .contrasted()
                 .configured()
                 .advise(action)
                 .fact("clientId", name);

@@ -12,6 +12,9 @@ pub(super) static KIND: Kind = Kind {
     action: "Use a listener with TLS for administration. Then replace the secrets that were exposed.",
     reference: "Kafka documentation, security.protocol",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::EXCHANGE,
 };
 
 /// The messages of each client, and the API key of the first. Also whether others are in a log that does not show TLS.

@@ -15,6 +15,9 @@ pub(super) static KIND: Kind = Kind {
              applications that share an id lose records to each other.",
     reference: "Kafka documentation, group.id",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::tables("ledger").and_fields("BaseOffset,HighWatermark,FetchOffset"),
 };
 
 const RECORDS: u64 = 10;

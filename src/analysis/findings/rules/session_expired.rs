@@ -17,13 +17,16 @@ pub(super) static KIND: Kind = Kind {
     action: "Look for a pause of the client, or processing that blocks its heartbeats.",
     reference: "KIP-62",
     explains: &[
-        (Link::Group, &["records-repeated", "records-skipped", "no-commits", "records-late"]),
+        (Link::Group, &[Id::RecordsRepeated, Id::RecordsSkipped, Id::NoCommits, Id::RecordsLate]),
         (
             Link::Group,
-            &["rebalance-loop", "consumer-stuck", "growing-lag", "keeps-failing", "slow-rebalance"],
+            &[Id::RebalanceLoop, Id::ConsumerStuck, Id::GrowingLag, Id::KeepsFailing, Id::SlowRebalance],
         ),
-        (Link::Client, &["late-heartbeats", "error-burst"]),
+        (Link::Client, &[Id::LateHeartbeats, Id::ErrorBurst]),
     ],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("SessionTimeoutMs,MemberId").with("pair,previous:Heartbeat,previous:JoinGroup"),
 };
 
 pub(super) struct State {

@@ -15,7 +15,10 @@ pub(super) static KIND: Kind = Kind {
     action: "Give each broker its own host or port in advertised.listeners, and use the load balancer only \
              in bootstrap.servers.",
     reference: "Kafka documentation, advertised.listeners",
-    explains: &[(Link::Broker, &["wrong-broker", "metadata-storm", "connection-churn", "error-burst"])],
+    explains: &[(Link::Broker, &[Id::WrongBroker, Id::MetadataStorm, Id::ConnectionChurn, Id::ErrorBurst])],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("Host,Port,NodeId,BrokerId"),
 };
 
 /// More errors than a change of leaders brings.
@@ -44,7 +47,8 @@ impl Observer for State {
 
     fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
         let mut codes = exchange.errors.iter().map(|error| error.code);
-        if let Some(name) = codes.find(|code| super::wrong_broker::CODES.contains(code)).and_then(error_name)
+        if let Some(name) =
+            codes.find(|code| super::wrong_broker::KIND.codes.contains(*code)).and_then(error_name)
         {
             let key = (exchange.cluster, exchange.broker, exchange.client);
             self.misrouted.update(key, |episodes| *episodes.add(exchange.last(), &MISROUTED) = name);

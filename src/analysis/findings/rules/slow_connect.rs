@@ -13,7 +13,10 @@ pub(super) static KIND: Kind = Kind {
     why: "Each new connection waits for that, and clients give up after their timeout for connecting.",
     action: "Look at the load of the broker, and at the network on the way.",
     reference: "KIP-601",
-    explains: &[(Link::Route, &["request-timeout", "reconnect-loop", "connection-churn", "tls-refused"])],
+    explains: &[(Link::Route, &[Id::RequestTimeout, Id::ReconnectLoop, Id::ConnectionChurn, Id::TlsRefused])],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::tables("connection"),
 };
 
 /// Clients wait 10 s for a connection by default, and need several in a row to start.

@@ -16,11 +16,15 @@ pub(super) static KIND: Kind = Kind {
     action: "Look at the follower, not at the leader: its garbage collection, its disk, and its network.",
     reference: "Kafka documentation, replica.lag.time.max.ms",
     explains: &[
-        (Link::Partition, &["slow-responses", "request-timeout"]),
-        (Link::Replica, &["slow-responses"]),
-        (Link::Client, &["producer-waits"]),
-        (Link::Topic, &["keeps-failing"]),
+        (Link::Partition, &[Id::SlowResponses, Id::RequestTimeout]),
+        (Link::Replica, &[Id::SlowResponses]),
+        (Link::Client, &[Id::ProducerWaits]),
+        (Link::Topic, &[Id::KeepsFailing]),
     ],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("Acks,LeaderId,ReplicaNodes,IsrNodes,OfflineReplicas")
+        .with("pair,previous:Metadata"),
 };
 
 /// A write with acks=all takes milliseconds while all followers fetch.

@@ -20,7 +20,10 @@ pub(super) static KIND: Kind = Kind {
     action: "Look for a member that is busy and must poll sooner, or one that stopped without leaving the \
              group and holds it up until its session expires.",
     reference: "KIP-62 and KIP-848",
-    explains: &[(Link::Group, &["growing-lag", "keeps-failing", "idle-members"])],
+    explains: &[(Link::Group, &[Id::GrowingLag, Id::KeepsFailing, Id::IdleMembers])],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("RebalanceTimeoutMs,SessionTimeoutMs,MemberId").with("pair"),
 };
 
 /// Members learn of a rebalance by their next heartbeat, and a new group waits a few times 3 s for more of them.

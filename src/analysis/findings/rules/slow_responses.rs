@@ -17,7 +17,10 @@ pub(super) static KIND: Kind = Kind {
     why: "Later requests of the connection wait too, and clients time out.",
     action: "Look at the load of the broker or of a proxy on the way, and at the network between them and the client.",
     reference: "Kafka documentation, monitoring, TotalTimeMs",
-    explains: &[(Link::Broker, &["request-timeout", "producer-waits"])],
+    explains: &[(Link::Broker, &[Id::RequestTimeout, Id::ProducerWaits])],
+    harm: Harm::Passing,
+    codes: Codes::NONE,
+    proof: Proof::fields("TimeoutMs,MaxWaitMs,Acks,request_api_key").with("pair").examples(3),
 };
 
 /// A healthy broker answers within milliseconds, and pauses for less than this to collect garbage.
@@ -29,7 +32,7 @@ const TRANSFERS: u64 = 2;
 /// A capture without any message for longer than the usual interval of heartbeats can have been interrupted.
 const SILENCE: i64 = 4 * SECOND;
 /// The causes of a late first byte, which cannot delay the packets of the network.
-const AT_BROKER: &[&str] = &["throttled", "small-batches"];
+const AT_BROKER: &[Id] = &[Id::Throttled, Id::SmallBatches];
 /// The delay of a single response that is reported.
 const VERY_SLOW: i64 = 2 * SECOND;
 /// The total delays that are reported, and that are a warning.

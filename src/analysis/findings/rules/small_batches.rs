@@ -14,7 +14,10 @@ pub(super) static KIND: Kind = Kind {
     action: "Increase linger.ms, and wait for flush() only before exiting: records that wait in the producer are \
              lost with it.",
     reference: "Kafka documentation, linger.ms",
-    explains: &[(Link::Route, &["zero-window", "request-timeout", "slow-responses"])],
+    explains: &[(Link::Route, &[Id::ZeroWindow, Id::RequestTimeout, Id::SlowResponses])],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::tables("topic").and_fields("compression,recordCount"),
 };
 
 /// Batches, each of which is weighed against its records. At lower rates a batch for each record costs little.

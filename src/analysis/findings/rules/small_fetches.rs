@@ -13,6 +13,9 @@ pub(super) static KIND: Kind = Kind {
     action: "Increase fetch.min.bytes. Latency grows by at most fetch.max.wait.ms.",
     reference: "Kafka documentation, fetch.min.bytes",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("MaxWaitMs,MinBytes,Records").with("pair").examples(2),
 };
 
 /// Responses with records, each of which is weighed against its bytes.

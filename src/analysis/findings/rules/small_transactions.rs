@@ -13,7 +13,10 @@ pub(super) static KIND: Kind = Kind {
     action: "Put more records into each transaction. They are then aborted together, and read_committed consumers \
              see them later.",
     reference: "KIP-98",
-    explains: &[(Link::Client, &["small-batches"])],
+    explains: &[(Link::Client, &[Id::SmallBatches])],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::tables("profile"),
 };
 
 const TRANSACTIONS: u64 = 40;

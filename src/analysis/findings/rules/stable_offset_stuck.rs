@@ -16,7 +16,12 @@ pub(super) static KIND: Kind = Kind {
     action: "Find out why the producer does not commit. Abort a transaction only if `kafka-transactions.sh \
              find-hanging` lists it, since that discards its records.",
     reference: "KIP-98 and KIP-664",
-    explains: &[(Link::Topic, &["growing-lag"]), (Link::Transaction, &["transaction-open"])],
+    explains: &[(Link::Topic, &[Id::GrowingLag]), (Link::Transaction, &[Id::TransactionOpen])],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("LastStableOffset,HighWatermark,IsolationLevel,FetchOffset")
+        .with("pair")
+        .examples(2),
 };
 
 const STUCK: i64 = 8 * SECOND;

@@ -13,16 +13,17 @@ pub(super) static KIND: Kind = Kind {
              other clients.",
     reference: "KIP-13 and KIP-219",
     explains: &[
-        (Link::Client, &["records-late"]),
+        (Link::Client, &[Id::RecordsLate]),
         (
             Link::Client,
-            &["slow-responses", "request-timeout", "broker-frozen", "growing-lag", "producer-waits"],
+            &[Id::SlowResponses, Id::RequestTimeout, Id::BrokerFrozen, Id::GrowingLag, Id::ProducerWaits],
         ),
-        (Link::Broker, &["zero-window"]),
+        (Link::Broker, &[Id::ZeroWindow]),
     ],
+    harm: Harm::Own,
+    codes: Codes::All(&[THROTTLING_QUOTA_EXCEEDED]),
+    proof: Proof::fields("ThrottleTimeMs").examples(3),
 };
-
-pub(super) const CODES: &[i16] = &[THROTTLING_QUOTA_EXCEEDED];
 
 const THROTTLED: Threshold = Threshold::times(1).pause(60 * SECOND);
 
@@ -84,7 +85,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .episode((cluster, quota), i64::from(*longest_ms))
             .fact("throttleMs", *longest_ms);
     }
-    for failure in report.refused(CODES) {
+    for failure in report.refused(&KIND) {
         if failure.success.is_none() || state.0.current((failure.client, failure.cluster)).is_none() {
             report.add_failure(&KIND, failure).advise(
                 "Repeat the request after the throttle time, or increase the quota controller_mutation_rate.",

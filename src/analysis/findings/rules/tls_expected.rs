@@ -12,7 +12,10 @@ pub(super) static KIND: Kind = Kind {
           connection.",
     action: "Set security.protocol=SSL, or SASL_SSL if the listener also needs a login.",
     reference: "Kafka documentation, security.protocol",
-    explains: &[(Link::Route, &["reconnect-loop", "connection-churn", "request-timeout"])],
+    explains: &[(Link::Route, &[Id::ReconnectLoop, Id::ConnectionChurn, Id::RequestTimeout])],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::EXCHANGE,
 };
 
 pub(super) fn report(report: &mut Report<'_>) {
@@ -21,6 +24,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         report
             .add(&KIND, found.key, &found.evidence, "TLS alert to a request")
             .involves(found.clients().map(Key::Client))
+            .contrasted()
             .standing();
     }
 }

@@ -15,7 +15,10 @@ pub(super) static KIND: Kind = Kind {
     action: "Look at the log of the side that sent the alert. Check the issuer, the host names and the \
              validity period of the certificates.",
     reference: "RFC 8446, section 6.2",
-    explains: &[(Link::Route, &["reconnect-loop", "connection-churn", "no-response", "tls-refused"])],
+    explains: &[(Link::Route, &[Id::ReconnectLoop, Id::ConnectionChurn, Id::NoResponse, Id::TlsRefused])],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::EXCHANGE,
 };
 
 /// Clients try again within this time. A later success can be that of another process.
@@ -38,8 +41,9 @@ pub(super) fn report(report: &mut Report<'_>) {
         let (side, by_client) = (by.word(), by == Side::Client);
         let expiry = found.cohorts.iter().find_map(|(_, cohort)| cohort.expiry);
         let name = alert.map_or("an encrypted alert".to_owned(), |name| format!("the alert {name}"));
-        let finding =
-            report.add(&KIND, route, evidence, format!("the {side} ends the handshake with {name}"));
+        let finding = report
+            .add(&KIND, route, evidence, format!("the {side} ends the handshake with {name}"))
+            .contrasted();
         let expired = expiry.filter(|expiry| Some(*expiry) < evidence.last());
         let expired = expired
             .and_then(|time| jiff::Timestamp::from_second(time.0 / SECOND).ok())

@@ -12,7 +12,10 @@ pub(super) static KIND: Kind = Kind {
           TLS.",
     action: "Compare security.protocol of the client with listener.security.protocol.map of the broker.",
     reference: "Kafka documentation, listener.security.protocol.map",
-    explains: &[(Link::Route, &["reconnect-loop", "connection-churn"])],
+    explains: &[(Link::Route, &[Id::ReconnectLoop, Id::ConnectionChurn])],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::EXCHANGE,
 };
 
 /// The advice if a ClientHello that failed had no server name.
@@ -40,7 +43,7 @@ pub(super) fn report(report: &mut Report<'_>) {
             && report.availability.at(route.1).is_some_and(|uptime| uptime.outages.is_empty())
             && found.lacks_server_name()
             && evidence.duration() >= LASTING;
-        let finding = report.add(&KIND, route, evidence, "ClientHello without a response");
+        let finding = report.add(&KIND, route, evidence, "ClientHello without a response").contrasted();
         // If other handshakes are answered, the silence can have a cause that begins during the capture.
         if !has_tls {
             finding.configured();

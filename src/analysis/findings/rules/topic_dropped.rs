@@ -12,6 +12,9 @@ pub(super) static KIND: Kind = Kind {
     action: "If the topic is still needed, subscribe to all topics in one call.",
     reference: "Kafka documentation, subscribe() of KafkaConsumer",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::tables("ledger").and_fields("CommittedOffset,FetchOffset,HighWatermark"),
 };
 
 const RECORDS: u64 = 10;

@@ -17,20 +17,23 @@ pub(super) static KIND: Kind = Kind {
              of the new topic; the latest would skip records.",
     reference: "KIP-516",
     explains: &[
-        (Link::Topic, &["records-repeated", "records-skipped", "no-commits", "records-late"]),
+        (Link::Topic, &[Id::RecordsRepeated, Id::RecordsSkipped, Id::NoCommits, Id::RecordsLate]),
         (
             Link::Topic,
             &[
-                "unknown-topic",
-                "offset-out-of-range",
-                "log-truncated",
-                "invalid-sequence",
-                "wrong-broker",
-                "keeps-failing",
-                "error-burst",
+                Id::UnknownTopic,
+                Id::OffsetOutOfRange,
+                Id::LogTruncated,
+                Id::InvalidSequence,
+                Id::WrongBroker,
+                Id::KeepsFailing,
+                Id::ErrorBurst,
             ],
         ),
     ],
+    harm: Harm::Records,
+    codes: Codes::NONE,
+    proof: Proof::fields("TopicId,FetchOffset").with("pair,previous:Metadata").examples(3),
 };
 
 pub(super) struct State {

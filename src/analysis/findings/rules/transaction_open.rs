@@ -15,6 +15,9 @@ pub(super) static KIND: Kind = Kind {
              transaction.timeout.ms, which blocks consumers longer after a crash.",
     reference: "KIP-98 and KIP-664",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::tables("transactional-id"),
 };
 
 /// The default of transaction.timeout.ms.

@@ -12,6 +12,9 @@ pub(super) static KIND: Kind = Kind {
     action: "Look at the errors before the EndTxn requests, and at the log of the application.",
     reference: "KIP-98",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("Committed,TransactionalId").examples(3),
 };
 
 /// Applications abort a few transactions after errors.

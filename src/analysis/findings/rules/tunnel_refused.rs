@@ -14,6 +14,9 @@ pub(super) static KIND: Kind = Kind {
     action: "Check that the broker is running, and that the proxy can resolve and reach this address.",
     reference: "RFC 1928, section 6; RFC 9110, section 9.3.6",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::EXCHANGE,
 };
 
 /// The tunnels of a host through a proxy to a server.

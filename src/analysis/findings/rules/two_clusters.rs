@@ -20,9 +20,12 @@ pub(super) static KIND: Kind = Kind {
              one cluster.",
     reference: "KIP-78",
     explains: &[
-        (Link::Client, &["metadata-storm"]),
-        (Link::Topic, &["wrong-broker", "unknown-topic", "log-truncated", "offset-out-of-range"]),
+        (Link::Client, &[Id::MetadataStorm]),
+        (Link::Topic, &[Id::WrongBroker, Id::UnknownTopic, Id::LogTruncated, Id::OffsetOutOfRange]),
     ],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("ClusterId").examples(3),
 };
 
 pub(super) struct State {

@@ -16,7 +16,10 @@ pub(super) static KIND: Kind = Kind {
     action: "Compare the topic with the source of its records. Turn off unclean.leader.election.enable; a partition \
              without an in-sync replica is then offline.",
     reference: "Kafka documentation, unclean leader election",
-    explains: &[(Link::Partition, &["offset-out-of-range", "invalid-sequence", "records-repeated"])],
+    explains: &[(Link::Partition, &[Id::OffsetOutOfRange, Id::InvalidSequence, Id::RecordsRepeated])],
+    harm: Harm::Records,
+    codes: Codes::NONE,
+    proof: Proof::fields("LeaderId,LeaderEpoch,IsrNodes,Isr").examples(2),
 };
 
 pub(super) fn report(report: &mut Report<'_>) {

@@ -13,6 +13,9 @@ pub(super) static KIND: Kind = Kind {
              first such batch. Values that are compressed already gain nothing.",
     reference: "Kafka documentation, compression.type",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::tables("topic").and_fields("compression,recordCount"),
 };
 
 /// The size of all batches from which on compression is worth it, and the size of one that compresses well.

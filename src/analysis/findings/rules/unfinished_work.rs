@@ -15,6 +15,9 @@ pub(super) static KIND: Kind = Kind {
     action: "Wait for flush() before the application closes a producer or exits, and check the result of each send.",
     reference: "Kafka documentation, flush() of KafkaProducer and poll() of KafkaConsumer",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::tables("profile"),
 };
 
 const IDLE: i64 = 10 * SECOND;

@@ -1,7 +1,6 @@
 //! Requests for a topic that does not exist.
 
 use super::prelude::*;
-use crate::analysis::findings::failures::Meaning;
 
 pub(super) static KIND: Kind = Kind {
     id: "unknown-topic",
@@ -13,16 +12,18 @@ pub(super) static KIND: Kind = Kind {
     action: "Create the topic or correct its name. Brokers only create topics if auto.create.topics.enable \
              is set.",
     reference: "Kafka documentation, auto.create.topics.enable",
-    explains: &[(Link::Client, &["metadata-storm", "error-burst", "idle-members", "connection-churn"])],
+    explains: &[(Link::Client, &[Id::MetadataStorm, Id::ErrorBurst, Id::IdleMembers, Id::ConnectionChurn])],
+    harm: Harm::Own,
+    codes: Codes::Retriable(&[UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID]),
+    proof: Proof::EXCHANGE,
 };
 
-pub(super) const CODES: &[i16] = &[UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID];
 /// Clients ask for a new topic several times until it exists.
 const REPEATED: u64 = 10;
 
 pub(super) fn report(report: &mut Report<'_>) {
     let cluster = report.cluster;
-    for failure in report.refused(CODES).filter(|failure| failure.meaning == Meaning::Retriable) {
+    for failure in report.refused(&KIND) {
         let is_repeated = failure.evidence.count >= REPEATED && failure.evidence.duration() >= SECOND;
         if !is_repeated && !failure.is_lasting() {
             continue;

@@ -11,7 +11,10 @@ pub(super) static KIND: Kind = Kind {
           look at the topics of the leader.",
     action: "Let all members of a group subscribe to the same topics.",
     reference: "Kafka documentation, group.id",
-    explains: &[(Link::Group, &["rebalance-loop", "idle-members", "unfinished-work"])],
+    explains: &[(Link::Group, &[Id::RebalanceLoop, Id::IdleMembers, Id::UnfinishedWork])],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("AssignedPartitions,Topics").with("previous:JoinGroup"),
 };
 
 pub(super) struct State {

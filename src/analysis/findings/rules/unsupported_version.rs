@@ -13,14 +13,15 @@ pub(super) static KIND: Kind = Kind {
     why: "The broker rejects the request, and the client cannot use the API.",
     action: "Upgrade the client or the broker. Clients that send ApiVersions first select a common version.",
     reference: "KIP-35",
-    explains: &[(Link::Client, &["connection-churn"])],
+    explains: &[(Link::Client, &[Id::ConnectionChurn])],
+    harm: Harm::Own,
+    codes: Codes::All(&[UNSUPPORTED_VERSION]),
+    proof: Proof::fields("request_api_version,request_api_key").with("pair"),
 };
-
-pub(super) const CODES: &[i16] = &[UNSUPPORTED_VERSION];
 
 pub(super) fn report(report: &mut Report<'_>) {
     let catalogue = report.catalogue;
-    for failure in report.refused(CODES) {
+    for failure in report.refused(&KIND) {
         let request = format!("it sent {} v{}", catalogue.api_name(failure.api), failure.request.version);
         let finding = report.add_failure(&KIND, failure).and(request);
         if let Some(protocol) = failure.request.protocol.filter(|protocol| *protocol != Protocol::Classic) {

@@ -13,6 +13,9 @@ pub(super) static KIND: Kind = Kind {
     action: "Check how the application sets the values and the timestamps of its records.",
     reference: "Kafka documentation, message format",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::fields("value,key,baseTimestamp,timestampDelta"),
 };
 
 const NULLS: u64 = 50;

@@ -15,11 +15,12 @@ pub(super) static KIND: Kind = Kind {
     action: "Check that clients reach every broker at its advertised.listeners, and that leaders do not \
              change often.",
     reference: "KIP-951",
-    explains: &[(Link::Client, &["metadata-storm", "connection-churn", "error-burst"])],
+    explains: &[(Link::Client, &[Id::MetadataStorm, Id::ConnectionChurn, Id::ErrorBurst])],
+    harm: Harm::Passing,
+    codes: Codes::All(&[NOT_LEADER_OR_FOLLOWER, NOT_COORDINATOR, FENCED_LEADER_EPOCH, REBOOTSTRAP_REQUIRED]),
+    proof: Proof::EXCHANGE,
 };
 
-pub(super) const CODES: [i16; 4] =
-    [NOT_LEADER_OR_FOLLOWER, NOT_COORDINATOR, FENCED_LEADER_EPOCH, REBOOTSTRAP_REQUIRED];
 /// Clients learn of a new leader or coordinator by one such error for each connection, and need a metadata
 /// update, which takes less than a second.
 const REPEATED: u64 = 5;
@@ -27,7 +28,7 @@ const REPEATED: u64 = 5;
 pub(super) fn report(report: &mut Report<'_>) {
     let is_repeated = |evidence: &Evidence| evidence.count >= REPEATED && evidence.duration() >= SECOND;
     // The last attempt of a client can fail just before it stops, or loses the partition to another member.
-    let (harmful, passing): (Vec<_>, Vec<_>) = report.refused(&CODES).partition(|failure| {
+    let (harmful, passing): (Vec<_>, Vec<_>) = report.refused(&KIND).partition(|failure| {
         failure.is_lasting()
             || failure.ending == Ending::Open
                 && failure.attempts >= REPEATED

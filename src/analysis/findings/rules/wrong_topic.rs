@@ -16,6 +16,9 @@ pub(super) static KIND: Kind = Kind {
              wrong name an error, but breaks clients that rely on it.",
     reference: "Kafka documentation, auto.create.topics.enable",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::tables("topic"),
 };
 
 const RECORDS: u64 = 5;

@@ -12,6 +12,9 @@ pub(super) static KIND: Kind = Kind {
     action: "Find out why the receiver does not read. A larger receive buffer only helps with short bursts.",
     reference: "RFC 9293, section 3.8.6",
     explains: &[],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::tables("connection"),
 };
 
 const FULL: Threshold = Threshold::times(5).within(60 * SECOND);

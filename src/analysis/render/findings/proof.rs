@@ -1,9 +1,6 @@
-//! What proves a finding: fields of its messages, or rows of a table. `proofs.json` has that for each id.
+//! What proves a finding: fields of its messages, or rows of a table. Its kind says which.
 
 use std::net::SocketAddr;
-use std::sync::LazyLock;
-
-use serde::Deserialize;
 
 use crate::analysis::findings::{Fact, Finding, Subject};
 use crate::support::escape;
@@ -15,44 +12,17 @@ const AROUND: usize = 3;
 /// The maximum number of partitions that a command names. They are examples, like the messages.
 const PARTITIONS: usize = 3;
 
-static PROOFS: LazyLock<Vec<Proof>> = LazyLock::new(|| {
-    serde_json::from_str(include_str!("proofs.json")).expect("a test reads the embedded table")
-});
-
-/// For findings that the table lacks: all of an exchange.
-static DEFAULT: Proof =
-    Proof { ids: Vec::new(), fields: Some("body"), with: Some("pair"), examples: None, tables: None };
-
-/// The proof of some kinds of findings.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Proof {
-    ids: Vec<&'static str>,
-    /// The names for `--fields`. Links in reports open at the first one that a message has.
-    fields: Option<&'static str>,
-    /// The value of `--with`.
-    with: Option<&'static str>,
-    /// The number of messages of the evidence to show, if one is not enough.
-    examples: Option<usize>,
-    /// The value of `stats --by`, if the proof is a sum over many messages.
-    tables: Option<&'static str>,
-}
-
-fn proof(finding: &Finding) -> &'static Proof {
-    PROOFS.iter().find(|proof| proof.ids.contains(&finding.kind.id)).unwrap_or(&DEFAULT)
-}
-
 /// The arguments that show the proof of a finding, without the inputs.
 pub(super) fn arguments(finding: &Finding, has_dates: bool) -> Vec<String> {
-    let (proof, messages) = (proof(finding), &finding.evidence.messages);
+    let proof = finding.kind.proof;
+    let messages = &finding.evidence.messages;
     if matches!(finding.subject, Subject::File(_)) {
         return option("--fields", fields(finding));
     }
     if proof.tables.is_some() || messages.is_empty() {
         return rows(finding, proof.tables.unwrap_or_else(|| default_tables(finding)));
     }
-    let numbers: Vec<String> =
-        messages.iter().take(proof.examples.unwrap_or(1)).map(u64::to_string).collect();
+    let numbers: Vec<String> = messages.iter().take(proof.examples).map(u64::to_string).collect();
     let relations = proof.with.iter().flat_map(|list| list.split(','));
     let related: usize = relations.map(|relation| if relation == "pair" { numbers.len() } else { 2 }).sum();
     let mut words = option("--message", numbers.join(","));
@@ -71,7 +41,7 @@ pub fn fields(finding: &Finding) -> String {
     if let Some(offset) = finding.record {
         items.push(format!("offset={offset},value,key,offsetDelta"));
     }
-    items.extend(proof(finding).fields.or(DEFAULT.fields).map(str::to_owned));
+    items.push(finding.kind.proof.fields.to_owned());
     if let Some(topic) = topic(finding).filter(|name| is_typable(name) && !name.contains([',', ' '])) {
         items.push(format!("topic={topic}"));
         items.extend(partitions(finding).iter().take(PARTITIONS).map(|index| format!("partition={index}")));
@@ -167,19 +137,14 @@ pub(in crate::analysis::render) fn partitions(finding: &Finding) -> Vec<i64> {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::HashSet;
 
     use super::*;
     use crate::analysis::findings::Kind;
     use crate::render::message::outline::Selection;
 
     #[test]
-    fn the_table_has_known_ids_once_and_valid_fields() {
-        let mut seen = HashSet::new();
-        let ids = PROOFS.iter().flat_map(|proof| &proof.ids);
-        let wrong: Vec<_> = ids.filter(|id| Kind::find(id).is_none() || !seen.insert(**id)).collect();
-        assert!(wrong.is_empty(), "{wrong:?}");
-        for fields in PROOFS.iter().filter_map(|proof| proof.fields) {
+    fn the_fields_of_all_kinds_are_valid() {
+        for fields in Kind::all().map(|kind| kind.proof.fields) {
             assert!(fields.parse::<Selection>().is_ok(), "{fields}");
         }
     }
