@@ -1,6 +1,8 @@
 //! The meaning of an error code for its client, which also depends on the request.
 
-use crate::protocol::api_keys::{API_VERSIONS, GET_TELEMETRY_SUBSCRIPTIONS, HEARTBEAT, METADATA};
+use crate::protocol::api_keys::{
+    API_VERSIONS, CONSUMER_GROUP_DESCRIBE, GET_TELEMETRY_SUBSCRIPTIONS, HEARTBEAT, METADATA,
+};
 use crate::protocol::error_codes::{
     DELEGATION_TOKEN_AUTH_DISABLED, DELEGATION_TOKEN_REQUEST_NOT_ALLOWED, ELECTION_NOT_NEEDED,
     ELIGIBLE_LEADERS_NOT_AVAILABLE, FENCED_MEMBER_EPOCH, GROUP_ID_NOT_FOUND, ILLEGAL_GENERATION,
@@ -11,6 +13,7 @@ use crate::protocol::error_codes::{
     UNKNOWN_MEMBER_ID, UNKNOWN_SUBSCRIPTION_ID, UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION,
     UNSUPPORTED_VERSION,
 };
+use crate::protocol::schema::Effect;
 use crate::protocol::schema::error_codes::ErrorCode;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -39,40 +42,10 @@ pub enum Purpose {
     Other,
 }
 
-/// The APIs with which administrators change something, by their keys.
-const CHANGES: [(i16, &str); 24] = [
-    (19, "CreateTopics"),
-    (20, "DeleteTopics"),
-    (21, "DeleteRecords"),
-    (30, "CreateAcls"),
-    (31, "DeleteAcls"),
-    (33, "AlterConfigs"),
-    (34, "AlterReplicaLogDirs"),
-    (37, "CreatePartitions"),
-    (38, "CreateDelegationToken"),
-    (39, "RenewDelegationToken"),
-    (40, "ExpireDelegationToken"),
-    (42, "DeleteGroups"),
-    (43, "ElectLeaders"),
-    (44, "IncrementalAlterConfigs"),
-    (45, "AlterPartitionReassignments"),
-    (47, "OffsetDelete"),
-    (49, "AlterClientQuotas"),
-    (51, "AlterUserScramCredentials"),
-    (57, "UpdateFeatures"),
-    (64, "UnregisterBroker"),
-    (80, "AddRaftVoter"),
-    (81, "RemoveRaftVoter"),
-    (91, "AlterShareGroupOffsets"),
-    (92, "DeleteShareGroupOffsets"),
-];
-/// Admin clients try this first, and fall back to DescribeGroups.
-const CONSUMER_GROUP_DESCRIBE: i16 = 69;
-
 impl Meaning {
     /// The meaning of an error code in a response of which only the API is known.
     pub fn of_response(api: i16, code: i16) -> Meaning {
-        Meaning::of_code(api, code, Purpose::Unknown, changes_cluster(api))
+        Meaning::of_code(api, code, Purpose::Unknown, Effect::of_key(api) == Effect::Administers)
     }
 
     /// The meaning of an error code for a request. `is_admin` is whether that changes the cluster, or a group from outside.
@@ -100,6 +73,7 @@ impl Meaning {
             UNSUPPORTED_VERSION => match api {
                 // The broker names its versions, and the client continues with one of them.
                 API_VERSIONS => Meaning::Step,
+                // Clients do without telemetry, and admin clients fall back to DescribeGroups.
                 GET_TELEMETRY_SUBSCRIPTIONS | CONSUMER_GROUP_DESCRIBE => Meaning::Answer,
                 _ => Meaning::Final,
             },
@@ -137,26 +111,7 @@ impl Meaning {
     }
 }
 
-/// Whether administrators change something with an API.
-pub fn changes_cluster(api: i16) -> bool {
-    CHANGES.iter().any(|(key, _)| *key == api)
-}
-
 /// The description of an error code, if it is known.
 pub fn described(code: i16) -> Option<&'static ErrorCode> {
     ErrorCode::all().iter().find(|known| known.code == code)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::protocol::layout::Catalogue;
-
-    #[test]
-    fn keys_have_the_names_of_their_apis() {
-        let catalogue = Catalogue::embedded();
-        for (key, name) in CHANGES.into_iter().chain([(CONSUMER_GROUP_DESCRIBE, "ConsumerGroupDescribe")]) {
-            assert_eq!(catalogue.api_name(key), name);
-        }
-    }
 }

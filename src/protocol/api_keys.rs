@@ -33,6 +33,7 @@ pub(crate) const DESCRIBE_CLUSTER: i16 = 60;
 pub(crate) const DESCRIBE_PRODUCERS: i16 = 61;
 pub(crate) const BROKER_REGISTRATION: i16 = 62;
 pub(crate) const CONSUMER_GROUP_HEARTBEAT: i16 = 68;
+pub(crate) const CONSUMER_GROUP_DESCRIBE: i16 = 69;
 pub(crate) const GET_TELEMETRY_SUBSCRIPTIONS: i16 = 71;
 pub(crate) const PUSH_TELEMETRY: i16 = 72;
 pub(crate) const DESCRIBE_TOPIC_PARTITIONS: i16 = 75;
@@ -82,6 +83,7 @@ mod tests {
             (super::DESCRIBE_PRODUCERS, "DescribeProducers"),
             (super::BROKER_REGISTRATION, "BrokerRegistration"),
             (super::CONSUMER_GROUP_HEARTBEAT, "ConsumerGroupHeartbeat"),
+            (super::CONSUMER_GROUP_DESCRIBE, "ConsumerGroupDescribe"),
             (super::GET_TELEMETRY_SUBSCRIPTIONS, "GetTelemetrySubscriptions"),
             (super::PUSH_TELEMETRY, "PushTelemetry"),
             (super::DESCRIBE_TOPIC_PARTITIONS, "DescribeTopicPartitions"),

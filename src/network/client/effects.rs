@@ -5,20 +5,9 @@ use crate::protocol::api_keys::{FETCH, METADATA};
 use crate::protocol::codec::{frame, primitive};
 use crate::protocol::decode::{Decoder, Frame};
 use crate::protocol::layout::{Catalogue, Kind};
+use crate::protocol::schema::Effect;
+use crate::protocol::schema::definitions::embedded_api_name;
 use crate::protocol::tree::{DiagnosticKind, Tree};
-
-/// The APIs that only read, besides those whose names have `Describe` or begin with `List`.
-const READING: [&str; 9] = [
-    "ApiVersions",
-    "Fetch",
-    "FetchSnapshot",
-    "FindCoordinator",
-    "Metadata",
-    "OffsetFetch",
-    "OffsetForLeaderEpoch",
-    "ReadShareGroupStateSummary",
-    "SaslHandshake",
-];
 
 /// Says how the frame at the start of `bytes` can change a cluster; `None` if it cannot.
 pub fn effect(catalogue: &Catalogue, bytes: &[u8]) -> Option<String> {
@@ -28,7 +17,11 @@ pub fn effect(catalogue: &Catalogue, bytes: &[u8]) -> Option<String> {
         return Some(format!("API key {} is unknown, so the request may change the cluster", header.api_key));
     };
     let name = &*api.name;
-    if !(READING.contains(&name) || name.contains("Describe") || name.starts_with("List")) {
+    // A user's definitions can add an API, or give the key of a built-in one another meaning.
+    if embedded_api_name(api.key) != Some(name) {
+        return Some(format!("{name} is not a built-in API, so it may change the cluster"));
+    }
+    if Effect::of_key(api.key) != Effect::Reads {
         return Some(format!("{name} can change the cluster"));
     }
     if !matches!(api.key, METADATA | FETCH) {
@@ -65,4 +58,60 @@ pub fn effect(catalogue: &Catalogue, bytes: &[u8]) -> Option<String> {
     may_create.then(|| {
         "Metadata can create the topics that it names, unless AllowAutoTopicCreation is false".to_owned()
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::protocol::schema::Definitions;
+
+    /// A request of version 0 with an empty body.
+    fn request(key: i16) -> Vec<u8> {
+        [&[0, 0, 0, 10][..], &key.to_be_bytes(), &[0, 0, 0, 0, 0, 7, 0xff, 0xff]].concat()
+    }
+
+    /// `docs/proxy.md` lists these APIs for users.
+    #[test]
+    fn only_the_documented_apis_count_as_reading() {
+        let others = [
+            "ApiVersions",
+            "Fetch",
+            "FetchSnapshot",
+            "FindCoordinator",
+            "Metadata",
+            "OffsetFetch",
+            "OffsetForLeaderEpoch",
+            "ReadShareGroupStateSummary",
+            "SaslHandshake",
+        ];
+        for api in Definitions::embedded().apis() {
+            let name = api.name.as_str();
+            let is_documented =
+                name.contains("Describe") || name.starts_with("List") || others.contains(&name);
+            assert_eq!(Effect::of_key(api.key) == Effect::Reads, is_documented, "{name}");
+        }
+    }
+
+    #[test]
+    fn an_api_of_a_users_definitions_may_change_the_cluster() {
+        let effect_of = |key: i16, name: &str| {
+            let text = format!(
+                r#"{{ "apiKey": {key}, "type": "request", "name": "{name}Request", "validVersions": "0",
+                "flexibleVersions": "none", "fields": [] }}"#
+            );
+            let mut definitions = Definitions::embedded();
+            definitions.overlay(&[(format!("{name}Request.json"), text)]).unwrap();
+            effect(&Catalogue::from(definitions), &request(key))
+        };
+        // A new key, the key of DeleteTopics, and that of ListGroups.
+        for (key, name) in
+            [(1000, "DescribeWidgets"), (1000, "ListGroups"), (20, "ListGroups"), (16, "Pulse")]
+        {
+            let expected = format!("{name} is not a built-in API, so it may change the cluster");
+            assert_eq!(effect_of(key, name), Some(expected));
+        }
+        // The definitions of another release repeat the built-in APIs.
+        assert_eq!(effect_of(16, "ListGroups"), None);
+        assert_eq!(effect_of(20, "DeleteTopics").as_deref(), Some("DeleteTopics can change the cluster"));
+    }
 }

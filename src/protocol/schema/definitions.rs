@@ -276,6 +276,12 @@ impl Definitions {
     }
 }
 
+/// The name of the embedded API with this key, whatever an overlay calls it.
+pub(crate) fn embedded_api_name(key: i16) -> Option<&'static str> {
+    let request = EMBEDDED.iter().find(|file| file.api_key == Some(key) && file.kind == "request")?;
+    request.name.strip_suffix("Request")
+}
+
 /// The smallest range that contains both ranges.
 fn span(a: Versions, b: Versions) -> Versions {
     match (a.is_empty(), b.is_empty()) {

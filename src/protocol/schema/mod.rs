@@ -28,7 +28,7 @@ pub(crate) use bindings::{Bindings, Format, Secrecy, Slot};
 pub use definition::{CommonStruct, FieldDefault, FieldDefinition, FieldType, Message, MessageKind};
 pub use definitions::{Api, Definition, Definitions, Direction};
 pub use error_codes::ErrorCode;
-pub(crate) use exchanges::Exchange;
+pub(crate) use exchanges::{Effect, Exchange};
 pub(crate) use history::History;
 pub use meanings::Meanings;
 pub(crate) use meanings::{Absence, Meaning, MeaningKind, NameRule, Named};

@@ -1,9 +1,10 @@
 //! The meaning of an error code in an exchange.
 
 use crate::analysis::events::{Details, Exchange, MemberAction, Refusal};
+use crate::inspect::error_meaning::Purpose;
 pub(in crate::analysis::findings) use crate::inspect::error_meaning::{Meaning, described};
-use crate::inspect::error_meaning::{Purpose, changes_cluster};
 use crate::protocol::api_keys::{LEAVE_GROUP, OFFSET_COMMIT};
+use crate::protocol::schema::Effect;
 
 impl Meaning {
     /// Whether an error code is an [answer](Meaning::Answer).
@@ -32,6 +33,6 @@ pub(super) fn is_admin(exchange: &Exchange) -> bool {
         Details::Membership(member) if exchange.api == LEAVE_GROUP => {
             member.members.iter().take(1).any(|one| one.id.is_empty() && one.instance_id.is_some())
         }
-        _ => changes_cluster(exchange.api),
+        _ => Effect::of_key(exchange.api) == Effect::Administers,
     }
 }
