@@ -90,6 +90,18 @@ mod tests {
     }
 
     #[test]
+    fn a_change_that_only_admin_clients_request_is_administration() {
+        for (api, exchange) in Exchange::all() {
+            if exchange.from == "admin clients" {
+                assert_ne!(exchange.effect, Effect::Writes, "{api}");
+            }
+            if exchange.effect == Effect::Administers {
+                assert!(exchange.from.contains("admin clients"), "{api}");
+            }
+        }
+    }
+
+    #[test]
     fn effects_are_found_by_key() {
         for api in Definitions::embedded().apis() {
             assert_eq!(Effect::of_key(api.key), Exchange::of(&api.name).unwrap().effect, "{}", api.name);

@@ -36,3 +36,26 @@ pub(super) fn is_admin(exchange: &Exchange) -> bool {
         _ => Effect::of_key(exchange.api) == Effect::Administers,
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::analysis::findings::testing::*;
+
+    #[test]
+    fn a_refused_unregister_controller_is_a_finding() {
+        const NOT_CONTROLLER: i16 = 41;
+        let causes = |api, is_repeated| {
+            let mut talk = refused((api, 0), "ErrorCode", NOT_CONTROLLER.into(), 1, 100);
+            if is_repeated {
+                talk.exchange(50000, (api, 0), 1, &[], &[]);
+            }
+            talk.wait(30_000);
+            talk.ping(50000);
+            talk.causes()
+        };
+        assert_eq!(causes("UnregisterController", false), [("request-refused", Warning)]);
+        assert_eq!(causes("UnregisterController", true), []);
+        // A controller repeats its registration by itself.
+        assert_eq!(causes("ControllerRegistration", false), []);
+    }
+}
