@@ -2,6 +2,8 @@
 //!
 //! The parts `analysis` and `learn` add the methods for what they show.
 
+mod form;
+
 use std::io::{self, BufWriter, IntoInnerError, Write};
 
 use super::message::asciidoc::{self, write_asciidoc};
@@ -29,64 +31,9 @@ use crate::protocol::schema::{ErrorCode, Overview, WireType};
 use crate::protocol::tree::Tree;
 use crate::support::budget::Budget;
 
-/// An output format.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Form {
-    /// Text; messages with title, byte layout and object tree.
-    Page,
-    /// Text; messages as object tree only.
-    Tree,
-    /// Text; messages as byte layout only.
-    Bytes,
-    /// JSON, one object per message.
-    Json,
-    /// HTML, as a self-contained file.
-    Html,
-    /// Markdown: messages as a table of fields.
-    Markdown,
-    /// AsciiDoc: messages as a table of fields.
-    AsciiDoc,
-    /// SVG: a message as a picture.
-    Svg,
-    /// JSON, one object per node.
-    Nodes,
-    /// The bytes themselves.
-    Raw,
-}
-
-/// A form with the name by which `--format` selects it.
-#[derive(Clone, Copy, Debug)]
-pub struct Format {
-    /// The name.
-    pub name: &'static str,
-    /// The description in the help.
-    pub about: &'static str,
-    /// The form.
-    pub form: Form,
-}
-
-const TEXT: Format = Format { name: "text", about: "Text for the terminal", form: Form::Page };
-const JSON: Format = Format { name: "json", about: "JSON, for other programs", form: Form::Json };
-const HTML: Format = Format { name: "html", about: "Self-contained HTML file", form: Form::Html };
-const MARKDOWN: Format =
-    Format { name: "markdown", about: "Markdown with a table of the fields", form: Form::Markdown };
-const ASCIIDOC: Format =
-    Format { name: "asciidoc", about: "AsciiDoc with a table of the fields", form: Form::AsciiDoc };
-const SVG: Format = Format { name: "svg", about: "Picture of one message", form: Form::Svg };
-
-const RAW: Format =
-    Format { name: "raw", about: "Exact bytes of the messages, or of the field at --at", form: Form::Raw };
-const NODES: Format =
-    Format { name: "nodes", about: "JSON, one object per node and line", form: Form::Nodes };
-
-/// The formats of comparisons and the catalogue.
-pub const FORMATS: &[Format] = &[TEXT, JSON];
-/// The formats of statistics and findings.
-pub const REPORT_FORMATS: &[Format] = &[TEXT, JSON, HTML];
-/// The formats of messages and log files.
-pub const MESSAGE_FORMATS: &[Format] = &[TEXT, JSON, NODES, HTML, MARKDOWN, ASCIIDOC, SVG, RAW];
-/// The formats of API pages.
-pub const PAGE_FORMATS: &[Format] = &[TEXT, HTML];
+pub use self::form::{
+    FORMATS, Form, Format, ListForm, MESSAGE_FORMATS, PAGE_FORMATS, PageForm, REPORT_FORMATS, ReportForm,
+};
 
 /// The size in bytes of a message from which on a buffer of its own is worth it.
 const LARGE: usize = 4096;
@@ -148,8 +95,9 @@ impl<'p> Printer<'p> {
 
     /// Shows bytes beside their fields. In Markdown and AsciiDoc, the whole output is one block of such text.
     pub fn annotated(mut self) -> Printer<'p> {
-        if matches!(self.form, Form::Markdown | Form::AsciiDoc) {
-            (self.theme, self.options.fit) = (Theme::plain(), false);
+        if self.form.has_dump() && !self.form.is_plain_text() {
+            self.theme = Theme::plain();
+            self.options.fit = false;
         }
         // The view breaks its own lines, so that they remain comments.
         Printer { is_annotated: true, theme: self.theme.fitted(None), ..self }
@@ -157,7 +105,7 @@ impl<'p> Printer<'p> {
 
     /// Whether the output is the text of the annotated view.
     pub(crate) fn is_dump(&self) -> bool {
-        self.is_annotated && matches!(self.form, Form::Page | Form::Markdown | Form::AsciiDoc)
+        self.is_annotated && self.form.has_dump()
     }
 
     /// Writes the annotated rows of a message, or of a piece of a log file.
@@ -180,7 +128,7 @@ impl<'p> Printer<'p> {
 
     /// Whether the format is text, with or without markup.
     pub fn is_text(&self) -> bool {
-        !matches!(self.form, Form::Json | Form::Html | Form::Nodes | Form::Raw)
+        self.form.is_text()
     }
 
     /// Creates the view of a message for renderers.
@@ -200,7 +148,15 @@ impl<'p> Printer<'p> {
             Form::Html => self.document.begin(out, title, self.is_annotated, &self.budget),
             Form::Markdown if self.is_annotated => out.write_all(b"```text\n"),
             Form::AsciiDoc if self.is_annotated => out.write_all(b"[listing]\n----\n"),
-            _ => Ok(()),
+            Form::Page
+            | Form::Tree
+            | Form::Bytes
+            | Form::Json
+            | Form::Markdown
+            | Form::AsciiDoc
+            | Form::Svg
+            | Form::Nodes
+            | Form::Raw => Ok(()),
         }
     }
 
@@ -210,7 +166,15 @@ impl<'p> Printer<'p> {
             Form::Html => self.document.finish(out),
             Form::Markdown if self.is_annotated => out.write_all(b"```\n"),
             Form::AsciiDoc if self.is_annotated => out.write_all(b"----\n"),
-            _ => Ok(()),
+            Form::Page
+            | Form::Tree
+            | Form::Bytes
+            | Form::Json
+            | Form::Markdown
+            | Form::AsciiDoc
+            | Form::Svg
+            | Form::Nodes
+            | Form::Raw => Ok(()),
         }
     }
 
@@ -228,20 +192,17 @@ impl<'p> Printer<'p> {
     /// Writes a frame with the information about it.
     pub fn frame(&self, out: &mut dyn Write, view: View<'_>, about: &AboutFrame) -> io::Result<()> {
         match self.form {
-            Form::Raw => return write_raw(out, view, None),
-            Form::Nodes => return write_nodes(out, view),
-            Form::Html => return self.entry(out, Entry::of_frame(view, about), view, None),
-            _ => {}
-        }
-        if !self.is_text() {
-            if view.frame.bytes.len() < LARGE {
-                return write_json_with_hints(out, view, &about.alternatives, &about.hints);
+            Form::Raw => write_raw(out, view, None),
+            Form::Nodes => write_nodes(out, view),
+            Form::Html => self.entry(out, Entry::of_frame(view, about), view, None),
+            Form::Json => write_json_frame(out, view, about),
+            Form::Page | Form::Tree | Form::Bytes | Form::Markdown | Form::AsciiDoc | Form::Svg => {
+                self.text_frame(out, view, about)
             }
-            // Each value is a small write, which takes longer if the type of the output is unknown.
-            let mut buffered = BufWriter::new(out);
-            write_json_with_hints(&mut buffered, view, &about.alternatives, &about.hints)?;
-            return buffered.into_inner().map(drop).map_err(IntoInnerError::into_error);
         }
+    }
+
+    fn text_frame(&self, out: &mut dyn Write, view: View<'_>, about: &AboutFrame) -> io::Result<()> {
         // The legend is about the page, so it follows a diagnosis.
         let block = self.block(view);
         let is_legend_late = about.is_first && block.is_some();
@@ -255,7 +216,19 @@ impl<'p> Printer<'p> {
         if is_legend_late {
             self.begin_input(out, true)?;
         }
-        if self.form == Form::Bytes || self.outline.is_some() {
+        let lacks_title = match self.form {
+            Form::Bytes => true,
+            Form::Page
+            | Form::Tree
+            | Form::Json
+            | Form::Html
+            | Form::Markdown
+            | Form::AsciiDoc
+            | Form::Svg
+            | Form::Nodes
+            | Form::Raw => self.outline.is_some(),
+        };
+        if lacks_title {
             write_title(out, view, &self.theme)?;
         }
         self.message(out, view)
@@ -263,23 +236,28 @@ impl<'p> Printer<'p> {
 
     /// The diagnosis with which a message opens, if it has one. Only text for the terminal has a place for it.
     pub fn block<'v>(&self, view: View<'v>) -> Option<Block<'v>> {
-        let block = Block::of(view)?;
-        (matches!(self.form, Form::Page | Form::Tree | Form::Bytes) && !self.is_annotated).then_some(block)
+        if self.form.is_plain_text() && !self.is_annotated { Block::of(view) } else { None }
     }
 
     /// Writes the separator before each frame or file: the legend, or an empty line.
     pub fn begin_input(&self, out: &mut dyn Write, is_first: bool) -> io::Result<()> {
-        match (is_first, self.form) {
-            (_, Form::Json | Form::Html | Form::Nodes | Form::Raw) => Ok(()),
-            (false, Form::Svg) => Err(io::Error::new(
+        match self.form {
+            Form::Json | Form::Html | Form::Nodes | Form::Raw => Ok(()),
+            Form::Svg if is_first => Ok(()),
+            Form::Svg => Err(io::Error::new(
                 io::ErrorKind::Unsupported,
                 "--format svg shows one message, but the input has more; select one, for example with --first 1",
             )),
-            (false, _) => out.write_all(b"\n"),
-            (true, Form::Page) if !self.is_annotated && self.outline.is_none() => {
+            Form::Page if is_first && !self.is_annotated && self.outline.is_none() => {
                 out.write_all(&legend(&self.theme))
             }
-            (true, _) => Ok(()),
+            Form::Page | Form::Tree | Form::Bytes | Form::Markdown | Form::AsciiDoc => {
+                if is_first {
+                    Ok(())
+                } else {
+                    out.write_all(b"\n")
+                }
+            }
         }
     }
 
@@ -288,11 +266,11 @@ impl<'p> Printer<'p> {
         if let Some(outline) = &self.outline {
             return outline.write(out, view, None, &self.options, &self.theme);
         }
+        if self.is_dump() {
+            self.comments(out, Role::Heading, &title(view))?;
+            return self.dump(out, view, None);
+        }
         match self.form {
-            _ if self.is_dump() => {
-                self.comments(out, Role::Heading, &title(view))?;
-                self.dump(out, view, None)
-            }
             Form::Tree => write_tree(out, view, &self.options, &self.theme),
             Form::Bytes => write_byte_layout(out, view, &self.options, &self.theme),
             Form::Markdown => write_markdown(out, view, &self.options),
@@ -312,68 +290,95 @@ impl<'p> Printer<'p> {
         index: usize,
         about: &AboutFrame,
     ) -> io::Result<()> {
-        if self.form == Form::Raw {
-            return write_raw(out, view, Some(index));
-        }
-        if self.is_text() {
-            if !about.is_first {
+        match self.form {
+            Form::Raw => write_raw(out, view, Some(index)),
+            Form::Json | Form::Html | Form::Nodes => {
+                let Some(line) = line_of(view, index, false) else { return Ok(()) };
+                write_explained(out, view, &line, &view.explainer().explain(index))
+            }
+            Form::Page | Form::Tree | Form::Bytes | Form::Markdown | Form::AsciiDoc | Form::Svg => {
+                if !about.is_first {
+                    out.write_all(b"\n")?;
+                }
+                about.notes.iter().try_for_each(|note| self.note(out, note))?;
+                match &about.title {
+                    Some(title) => writeln!(out, "{title}")?,
+                    None => write_title(out, view, &self.theme)?,
+                }
                 out.write_all(b"\n")?;
+                write_explanation(out, view, index, &self.options, &self.theme)
             }
-            about.notes.iter().try_for_each(|note| self.note(out, note))?;
-            match &about.title {
-                Some(title) => writeln!(out, "{title}")?,
-                None => write_title(out, view, &self.theme)?,
-            }
-            out.write_all(b"\n")?;
-            return write_explanation(out, view, index, &self.options, &self.theme);
         }
-        let Some(line) = line_of(view, index, false) else { return Ok(()) };
-        write_explained(out, view, &line, &view.explainer().explain(index))
     }
 
     /// Whether the output of a message continues with its further [sections](Tree::section).
     pub fn has_sections(&self) -> bool {
-        self.options.by_section
-            && (matches!(self.form, Form::Page | Form::Tree | Form::Nodes) || self.is_dump())
+        self.options.by_section && (self.form.has_sections() || self.is_dump())
     }
 
     /// Writes a further section of a message.
     pub fn section(&self, out: &mut dyn Write, view: View<'_>) -> io::Result<()> {
         match self.form {
             Form::Nodes => write_nodes(out, view),
-            _ if self.is_dump() => self.dump(out, view, None),
-            _ => write_tree(out, view, &self.options, &self.theme),
+            Form::Page
+            | Form::Tree
+            | Form::Bytes
+            | Form::Json
+            | Form::Html
+            | Form::Markdown
+            | Form::AsciiDoc
+            | Form::Svg
+            | Form::Raw => {
+                if self.is_dump() {
+                    self.dump(out, view, None)
+                } else {
+                    write_tree(out, view, &self.options, &self.theme)
+                }
+            }
         }
     }
 
     /// Whether the text of a message can be written in [pieces](Printer::append).
     pub fn has_pieces(&self) -> bool {
-        self.form == Form::Tree && self.options.show_all()
+        self.form.has_pieces() && self.options.show_all()
     }
 
     /// Appends the text of a message. If it has pieces, only the nodes from a place up to, but not including,
     /// the one at `end` are written.
     pub fn append(&self, text: &mut Vec<u8>, view: View<'_>, from: &Place, end: usize) -> io::Result<()> {
-        if self.form == Form::Tree {
-            append_tree(text, view, &self.options, &self.theme, from, end);
-            return Ok(());
+        match self.form {
+            Form::Tree => {
+                append_tree(text, view, &self.options, &self.theme, from, end);
+                Ok(())
+            }
+            Form::Page
+            | Form::Bytes
+            | Form::Json
+            | Form::Html
+            | Form::Markdown
+            | Form::AsciiDoc
+            | Form::Svg
+            | Form::Nodes
+            | Form::Raw => self.message(text, view),
         }
-        self.message(text, view)
     }
 
     /// Writes a line that is not part of a message.
     pub fn note(&self, out: &mut dyn Write, text: &str) -> io::Result<()> {
-        match self.form {
-            _ if self.is_dump() => {
-                return self.comments(out, Role::Note, &crate::support::escape::line(text));
-            }
-            Form::Html => return self.document.note(out, text),
-            Form::Markdown => return markdown::write_note(out, text),
-            Form::AsciiDoc => return asciidoc::write_note(out, text),
-            // These have the message only.
-            Form::Svg | Form::Raw => return Ok(()),
-            _ => {}
+        if self.is_dump() {
+            return self.comments(out, Role::Note, &crate::support::escape::line(text));
         }
+        match self.form {
+            Form::Html => self.document.note(out, text),
+            Form::Markdown => markdown::write_note(out, text),
+            Form::AsciiDoc => asciidoc::write_note(out, text),
+            // These have the message only.
+            Form::Svg | Form::Raw => Ok(()),
+            Form::Page | Form::Tree | Form::Bytes | Form::Json | Form::Nodes => self.plain_note(out, text),
+        }
+    }
+
+    fn plain_note(&self, out: &mut dyn Write, text: &str) -> io::Result<()> {
         let mut line = Text::new();
         line.reserve(text.len() + 1);
         self.theme.paint(&mut line, Role::Note, text);
@@ -383,57 +388,57 @@ impl<'p> Printer<'p> {
 
     /// Writes the list of APIs.
     pub fn apis(&self, out: &mut dyn Write, apis: &[Overview]) -> io::Result<()> {
-        match self.is_text() {
-            true => catalogue::text::write_apis(out, apis, &self.theme),
-            false => catalogue::json::write_list(out, apis),
+        match self.form.for_lists() {
+            ListForm::Text => catalogue::text::write_apis(out, apis, &self.theme),
+            ListForm::Json => catalogue::json::write_list(out, apis),
         }
     }
 
     /// Writes the versions of an API.
     pub fn api(&self, out: &mut dyn Write, api: &Overview) -> io::Result<()> {
-        match self.is_text() {
-            true => catalogue::text::write_api(out, api, self.options.width, &self.theme),
-            false => catalogue::json::write_one(out, api),
+        match self.form.for_lists() {
+            ListForm::Text => catalogue::text::write_api(out, api, self.options.width, &self.theme),
+            ListForm::Json => catalogue::json::write_one(out, api),
         }
     }
 
     /// Writes the list of error codes.
     pub fn errors(&self, out: &mut dyn Write, errors: &[ErrorCode]) -> io::Result<()> {
-        match self.is_text() {
-            true => catalogue::errors::write_errors(out, errors, &self.theme),
-            false => catalogue::json::write_list(out, errors),
+        match self.form.for_lists() {
+            ListForm::Text => catalogue::errors::write_errors(out, errors, &self.theme),
+            ListForm::Json => catalogue::json::write_list(out, errors),
         }
     }
 
     /// Writes an error code.
     pub fn error(&self, out: &mut dyn Write, error: &ErrorCode) -> io::Result<()> {
-        match self.is_text() {
-            true => catalogue::errors::write_error(out, error, self.options.width, &self.theme),
-            false => catalogue::json::write_one(out, error),
+        match self.form.for_lists() {
+            ListForm::Text => catalogue::errors::write_error(out, error, self.options.width, &self.theme),
+            ListForm::Json => catalogue::json::write_one(out, error),
         }
     }
 
     /// Writes the list of types.
     pub fn types(&self, out: &mut dyn Write, types: &[WireType]) -> io::Result<()> {
-        match self.is_text() {
-            true => catalogue::types::write_types(out, types, &self.theme),
-            false => catalogue::json::write_list(out, types),
+        match self.form.for_lists() {
+            ListForm::Text => catalogue::types::write_types(out, types, &self.theme),
+            ListForm::Json => catalogue::json::write_list(out, types),
         }
     }
 
     /// Writes a type with its examples.
     pub fn wire_type(&self, out: &mut dyn Write, wire_type: &WireType) -> io::Result<()> {
-        match self.is_text() {
-            true => catalogue::types::write_type(out, wire_type, self.options.width, &self.theme),
-            false => catalogue::json::write_one(out, wire_type),
+        match self.form.for_lists() {
+            ListForm::Text => catalogue::types::write_type(out, wire_type, self.options.width, &self.theme),
+            ListForm::Json => catalogue::json::write_one(out, wire_type),
         }
     }
 
     /// Writes the page of an API or a structure.
     pub fn page(&self, out: &mut dyn Write, page: &dyn Documented) -> io::Result<()> {
-        match self.form {
-            Form::Html => write_html(out, page),
-            _ => page::write_text(out, page, &self.options, &self.theme),
+        match self.form.for_pages() {
+            PageForm::Html => write_html(out, page),
+            PageForm::Text => page::write_text(out, page, &self.options, &self.theme),
         }
     }
 
@@ -447,10 +452,22 @@ impl<'p> Printer<'p> {
         notes: &[String],
     ) -> io::Result<()> {
         let full_values = self.options.full_values;
-        if !self.is_text() {
-            return diff::json::write_diff(out, a, b, comparison, notes, full_values);
+        match self.form.for_lists() {
+            ListForm::Text => {
+                notes.iter().try_for_each(|note| self.note(out, &format!("note: {note}")))?;
+                diff::text::write_diff(out, a, b, comparison, full_values, &self.theme)
+            }
+            ListForm::Json => diff::json::write_diff(out, a, b, comparison, notes, full_values),
         }
-        notes.iter().try_for_each(|note| self.note(out, &format!("note: {note}")))?;
-        diff::text::write_diff(out, a, b, comparison, full_values, &self.theme)
     }
+}
+
+fn write_json_frame(out: &mut dyn Write, view: View<'_>, about: &AboutFrame) -> io::Result<()> {
+    if view.frame.bytes.len() < LARGE {
+        return write_json_with_hints(out, view, &about.alternatives, &about.hints);
+    }
+    // Each value is a small write, which takes longer if the type of the output is unknown.
+    let mut buffered = BufWriter::new(out);
+    write_json_with_hints(&mut buffered, view, &about.alternatives, &about.hints)?;
+    buffered.into_inner().map(drop).map_err(IntoInnerError::into_error)
 }

@@ -8,7 +8,7 @@ use crate::analysis::Table;
 use crate::analysis::story::Event;
 use crate::analysis::timeline::OverTime;
 use crate::capture::Time;
-use crate::render::printer::Printer;
+use crate::render::printer::{ListForm, Printer};
 
 impl Printer<'_> {
     /// Writes statistics about messages.
@@ -19,16 +19,26 @@ impl Printer<'_> {
         over_time: Option<&OverTime>,
         is_lower_bound: bool,
     ) -> io::Result<()> {
-        if !self.is_text() {
-            return json::write_statistics(
+        match self.form.for_lists() {
+            ListForm::Text => self.statistics_as_text(out, tables, over_time, is_lower_bound),
+            ListForm::Json => json::write_statistics(
                 out,
                 tables,
                 over_time,
                 is_lower_bound,
                 &self.budget.incomplete(),
                 self.catalogue,
-            );
+            ),
         }
+    }
+
+    fn statistics_as_text(
+        &self,
+        out: &mut dyn Write,
+        tables: &[Table],
+        over_time: Option<&OverTime>,
+        is_lower_bound: bool,
+    ) -> io::Result<()> {
         if let Some(over_time) = over_time {
             timeline::write_text(out, over_time, self.catalogue, self.options.width, &self.theme)?;
             if tables.iter().any(|table| !table.is_empty()) {
@@ -50,9 +60,9 @@ impl Printer<'_> {
 
     /// Writes an event of a story. Times are relative to `start`.
     pub fn event(&self, out: &mut dyn Write, event: &Event, start: Option<Time>) -> io::Result<()> {
-        match self.is_text() {
-            true => story::write_text(out, event, start, self.options.width, &self.theme),
-            false => story::write_json(out, event),
+        match self.form.for_lists() {
+            ListForm::Text => story::write_text(out, event, start, self.options.width, &self.theme),
+            ListForm::Json => story::write_json(out, event),
         }
     }
 }

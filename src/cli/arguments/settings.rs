@@ -180,18 +180,24 @@ pub fn options(output: &OutputArgs) -> Options {
 
 /// The printer for the chosen format and view.
 pub fn printer<'a>(output: &OutputArgs, theme: Theme, catalogue: &'a Catalogue) -> Printer<'a> {
-    let form = match (output.format, output.view) {
-        (Form::Page, ViewArg::Page) => Form::Page,
-        (Form::Page, ViewArg::Tree) => Form::Tree,
-        (Form::Page, ViewArg::Bytes) => Form::Bytes,
-        (form, _) => form,
+    let form = match output.view {
+        ViewArg::Tree if output.format.is_plain_text() => Form::Tree,
+        ViewArg::Bytes if output.format.is_plain_text() => Form::Bytes,
+        _ => output.format,
     };
     let options = match form {
         // Every node is written.
         Form::Nodes => Options { by_section: true, ..Options::default() },
         // The page can fold what is not wanted.
         Form::Html => Options { full_values: output.full_values, ..Options::default() },
-        _ => options(output),
+        Form::Page
+        | Form::Tree
+        | Form::Bytes
+        | Form::Json
+        | Form::Markdown
+        | Form::AsciiDoc
+        | Form::Svg
+        | Form::Raw => options(output),
     };
     let max_lines = output.max_lines.unwrap_or(usize::MAX);
     let outline = output.fields.clone().map(|selection| Outline { selection, max_lines });
@@ -200,7 +206,7 @@ pub fn printer<'a>(output: &OutputArgs, theme: Theme, catalogue: &'a Catalogue) 
 
 /// Limits for decoding: elements that are not shown need not be decoded.
 pub fn limits(output: &OutputArgs) -> Limits {
-    let is_whole = matches!(output.format, Form::Json | Form::Nodes | Form::Html) || output.at.is_some();
+    let is_whole = output.format.is_complete() || output.at.is_some();
     let is_tree = !is_whole && output.view != ViewArg::Bytes;
     Limits {
         nodes: output.max_nodes,

@@ -25,7 +25,7 @@ use kdissect::analysis::findings::{Check, Findings, Kind, Listener, Severity};
 use kdissect::analysis::render::findings::{WORDING, json, text, write_explanation};
 use kdissect::protocol::schema::conformance::Rule;
 use kdissect::render::capture::clock::TimeForm;
-use kdissect::render::printer::{Form, REPORT_FORMATS};
+use kdissect::render::printer::{Form, ListForm, REPORT_FORMATS, ReportForm};
 
 const FILES: &str = "Captures, or frames, pasted text, log files and log directories; - for standard input";
 
@@ -121,8 +121,8 @@ pub fn run(args: &CheckArgs) -> Result<Outcome, Error> {
     if let Some(name) = &args.show {
         return evidence::show(name, inputs, args);
     }
-    let (findings, outcome) = match args.format {
-        Form::Html => html_report::write_of(
+    let (findings, outcome) = match args.format.for_reports() {
+        ReportForm::Html => html_report::write_of(
             inputs,
             definitions(&args.capture)?,
             &args.ignore,
@@ -131,7 +131,7 @@ pub fn run(args: &CheckArgs) -> Result<Outcome, Error> {
             (&TableArg::kinds(&[]), MAX_ROWS),
             None,
         )?,
-        _ => write(inputs, args)?,
+        ReportForm::List(form) => write(inputs, form, args)?,
     };
     // If there is no message, the reason has already been reported.
     let is_reported = findings.messages == 0
@@ -146,15 +146,15 @@ pub fn run(args: &CheckArgs) -> Result<Outcome, Error> {
 }
 
 /// Writes the findings.
-fn write(inputs: Inputs, args: &CheckArgs) -> Result<(Findings, Outcome), Error> {
+fn write(inputs: Inputs, form: ListForm, args: &CheckArgs) -> Result<(Findings, Outcome), Error> {
     let (catalogue, filter) = definitions(&args.capture)?;
     let mut check = Check::new(catalogue, &filter, budget::get(), WORDING, Notes);
     check.ignored.clone_from(&args.ignore);
     let (outcome, origin) = inputs.read(&args.capture, (catalogue, &filter), &mut check)?;
     let findings = check.findings();
-    args.report.write(!args.capture.color.no_pager, |out| match args.format {
-        Form::Json => json::write(out, &findings, &origin),
-        _ => {
+    args.report.write(!args.capture.color.no_pager, |out| match form {
+        ListForm::Json => json::write(out, &findings, &origin),
+        ListForm::Text => {
             let (width, theme) = (settings::width(), args.report.theme(&args.capture));
             text::write(out, &findings, &origin, width, &theme)?;
             let has_summary =

@@ -19,7 +19,7 @@ use kdissect::render::capture::about::write_row;
 use kdissect::render::capture::clock::Clock;
 use kdissect::render::capture::list::{Column, List};
 use kdissect::render::message::repair::{Diagnosis, Hints};
-use kdissect::render::printer::{FORMATS, Form};
+use kdissect::render::printer::{FORMATS, Form, ListForm};
 use kdissect::support::escape;
 use kdissect::{Note, Sink};
 
@@ -116,12 +116,13 @@ pub fn show(
     report: &ReportArgs,
     hints: Option<Hints>,
 ) -> Result<Outcome, Error> {
+    let is_json = match args.format.for_lists() {
+        ListForm::Text => false,
+        ListForm::Json => true,
+    };
     let mut source = match source {
         RowSource::Captures(source) if !args.records.is_wanted() => source,
-        source => {
-            let is_json = args.format == Form::Json;
-            return args.records.run(source, capture, (catalogue, filter), report, is_json);
-        }
+        source => return args.records.run(source, capture, (catalogue, filter), report, is_json),
     };
     source.product = Product::Messages;
     let failed = |path, error| Error(format!("{}: {error}", escape::file_name(path)));
@@ -131,7 +132,7 @@ pub fn show(
     let list = list.with_matches(filter.query.clone());
     let mut lines = Lines {
         hints: hints.map(|hints| (catalogue, hints)),
-        json: (args.format == Form::Json).then_some((catalogue, clock)),
+        json: is_json.then_some((catalogue, clock)),
         list: if source.has_packets() { list } else { list.without_packets() },
         out: match report.file() {
             Some(path) => Output::File(output_files::create(path).map_err(|error| failed(path, error))?),

@@ -15,7 +15,7 @@ use kdissect::analysis::render::timeline::length;
 use kdissect::analysis::timeline::{OverTime, Timeline};
 use kdissect::analysis::{Statistics, TableKind};
 use kdissect::render::Options;
-use kdissect::render::printer::{Form, Printer, REPORT_FORMATS};
+use kdissect::render::printer::{Form, Printer, REPORT_FORMATS, ReportForm};
 use kdissect::support::budget::Share;
 
 const EXAMPLES: &str = "\
@@ -148,11 +148,17 @@ impl TableArg {
 /// # Errors
 /// If an input cannot be read or is not a capture, or an argument is invalid.
 pub fn run(args: &StatsArgs) -> Result<Outcome, Error> {
-    if args.format == Form::Html {
-        let kinds = TableArg::kinds(&args.by);
-        let written = html_report::write(&args.capture, &args.report, (&kinds, args.top), args.interval);
-        return written.map(|(_, outcome)| outcome);
+    match args.format.for_reports() {
+        ReportForm::Html => {
+            let kinds = TableArg::kinds(&args.by);
+            let written = html_report::write(&args.capture, &args.report, (&kinds, args.top), args.interval);
+            written.map(|(_, outcome)| outcome)
+        }
+        ReportForm::List(_) => write_tables(args),
     }
+}
+
+fn write_tables(args: &StatsArgs) -> Result<Outcome, Error> {
     let (catalogue, filter) = definitions(&args.capture)?;
     let source = Source::open(&args.capture, catalogue)?;
     if args.interval.is_some() && !source.has_packets() {

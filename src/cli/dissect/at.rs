@@ -32,8 +32,17 @@ impl At {
     /// If the output format has no form for it.
     pub fn new(output: &OutputArgs) -> Result<Option<At>, Error> {
         let Some(argument) = &output.at else { return Ok(None) };
-        if output.format == Form::Html {
-            return Err(Error("--at cannot be used with --format html".to_owned()));
+        match output.format {
+            Form::Html => return Err(Error("--at cannot be used with --format html".to_owned())),
+            Form::Page
+            | Form::Tree
+            | Form::Bytes
+            | Form::Json
+            | Form::Markdown
+            | Form::AsciiDoc
+            | Form::Svg
+            | Form::Nodes
+            | Form::Raw => {}
         }
         let place = Place::parse(argument);
         if let Some(note) = note_on_decimal(argument) {

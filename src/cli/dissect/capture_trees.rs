@@ -79,7 +79,7 @@ impl Dissector<'_> {
         let reader = if is_live { reader.stop_on(signals::stop_flag()) } else { reader };
         let is_whole =
             !is_live && filter == Filter::default() && args.filter.first.is_none() && self.at.is_none();
-        if is_whole && args.output.format == Form::Page && self.out.get_ref().is_terminal() {
+        if is_whole && args.output.format.is_plain_text() && self.out.get_ref().is_terminal() {
             self.printer.note(
                 &mut self.out,
                 "hint: for an overview, use kdissect list, kdissect check or kdissect explore",
@@ -143,7 +143,7 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
         flaw: Option<Flaw>,
     ) -> io::Result<()> {
         let printer = self.dissector.printer;
-        if printer.form == Form::Html {
+        if printer.form.is_document() {
             // Names and docs are written once for all messages, so that these cannot be written by threads.
             let view = printer.view(message.tree, message.frame, message.heading).with_names(names);
             let entry = entry(message, printer.catalogue, &mut self.clock, hint);
@@ -203,7 +203,7 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
         flaw: Option<Flaw>,
     ) -> io::Result<()> {
         let printer = self.dissector.printer;
-        if printer.form == Form::Raw {
+        if printer.form.is_binary() {
             // The bytes have no place for this.
             let (place, there) = (format!("message {}", message.number), message.frame.bytes.len());
             if (there as u64) < message.size {
@@ -216,7 +216,7 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
         if self.dissector.at.is_some() {
             return self.explain(message, names);
         }
-        if printer.form == Form::Raw {
+        if printer.form.is_binary() {
             let view = printer.view(message.tree, message.frame, message.heading).with_number(message.number);
             return printer.message(&mut self.dissector.out, view);
         }
@@ -276,16 +276,18 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
 
     /// Shows a note between the messages.
     fn show_note(&mut self, note: &str) -> io::Result<()> {
-        if self.dissector.printer.form == Form::Html {
-            return self.dissector.printer.note(&mut self.dissector.out, note);
+        match self.dissector.printer.form {
+            Form::Html => self.dissector.printer.note(&mut self.dissector.out, note),
+            // These have no place for notes.
+            Form::Json | Form::Nodes | Form::Svg | Form::Raw => {
+                say(note);
+                Ok(())
+            }
+            Form::Page | Form::Tree | Form::Bytes | Form::Markdown | Form::AsciiDoc => {
+                let about = About::Line { text: format!("-- {note}"), is_first: self.dissector.is_first() };
+                self.add(Part { about, piece: None })
+            }
         }
-        if !self.dissector.printer.is_text() || self.dissector.printer.form == Form::Svg {
-            // JSON and SVG have no form for notes.
-            say(note);
-            return Ok(());
-        }
-        let about = About::Line { text: format!("-- {note}"), is_first: self.dissector.is_first() };
-        self.add(Part { about, piece: None })
     }
 
     /// Writes all pending text.
@@ -308,13 +310,13 @@ impl<'scope, 'a: 'scope> Sink for Trees<'_, 'scope, '_, 'a> {
         if self.dissector.args.output.repair.is_some() {
             return self.present_repaired(message, names);
         }
-        let has_hints = self.dissector.at.is_none() && self.dissector.printer.form != Form::Raw;
+        let has_hints = self.dissector.at.is_none() && !self.dissector.printer.form.is_binary();
         let diagnosis = match message.suspect() {
             Some(suspect) if has_hints => self.dissector.hints.diagnose(self.dissector.catalogue, &suspect),
             _ => None,
         };
         // The reader of a page has no command line to which an option could be added.
-        let is_page = self.dissector.printer.form == Form::Html;
+        let is_page = self.dissector.printer.form.is_document();
         let hint = diagnosis.as_ref().and_then(if is_page { Diagnosis::words } else { Diagnosis::advice });
         self.present(message, names, hint, diagnosis.map(Box::new).map(Flaw::Diagnosed))
     }
@@ -324,7 +326,7 @@ impl<'scope, 'a: 'scope> Sink for Trees<'_, 'scope, '_, 'a> {
             self.dissector.set_malformed();
         }
         let Some(name) = &note.failed_input else { return self.show_note(&note.text) };
-        if self.dissector.printer.form == Form::Html {
+        if self.dissector.printer.form.is_document() {
             self.show_note(&note.to_string())?;
         }
         self.finish()?;

@@ -51,7 +51,15 @@ pub(super) fn check_format(args: &OutputArgs, inputs: &[Source]) -> Result<(), E
         Form::Raw if args.at.is_none() && args.repair.is_none() => {
             Err(Error("--format raw: select a field of a log file with --at".to_owned()))
         }
-        _ => Ok(()),
+        Form::Page
+        | Form::Tree
+        | Form::Bytes
+        | Form::Json
+        | Form::Html
+        | Form::Markdown
+        | Form::AsciiDoc
+        | Form::Nodes
+        | Form::Raw => Ok(()),
     }
 }
 

@@ -27,7 +27,15 @@ impl Dissector<'_> {
         let option = match self.printer.form {
             _ if self.at.is_some() => Some("--at"),
             Form::Nodes => Some("--format nodes"),
-            _ => None,
+            Form::Page
+            | Form::Tree
+            | Form::Bytes
+            | Form::Json
+            | Form::Html
+            | Form::Markdown
+            | Form::AsciiDoc
+            | Form::Svg
+            | Form::Raw => None,
         };
         if let (LogFileKind::Text(_), Some(option)) = (input.file.kind, option) {
             let name = &input.name;
@@ -38,7 +46,7 @@ impl Dissector<'_> {
             // It has no records.
             return Ok(());
         }
-        if !is_segment && self.printer.form == Form::Raw && self.at.is_none() {
+        if !is_segment && self.printer.form.is_binary() && self.at.is_none() {
             let name = &input.name;
             return Err(RunError::Input(Error(format!("{name}: --repair takes only files of batches"))));
         }

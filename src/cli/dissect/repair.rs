@@ -20,7 +20,6 @@ use kdissect::protocol::tree::Tree;
 use kdissect::render::View;
 use kdissect::render::message::marks::ByteMarks;
 use kdissect::render::message::repair::{Diagnosis, Repair};
-use kdissect::render::printer::Form;
 
 /// The maximum size of a file of batches in which a mistake is searched.
 const MAX_BATCHES: usize = 16 << 20;
@@ -114,7 +113,7 @@ impl Dissector<'_> {
     }
 
     fn gives_bytes(&self) -> bool {
-        self.printer.form == Form::Raw || self.args.output.literal.is_some()
+        self.printer.form.is_binary() || self.args.output.literal.is_some()
     }
 
     /// The batches of a file as the content of a records field.

@@ -21,7 +21,7 @@ use kdissect::protocol::tree::{Limits, Tree};
 use kdissect::render::log::LogPrinter;
 use kdissect::render::log::text::{HEADING, Progress};
 use kdissect::render::message::diagnostics::malformed_texts;
-use kdissect::render::printer::{Form, Printer};
+use kdissect::render::printer::Printer;
 
 /// The number of bytes in batches that is worth passing to a thread.
 const WORTHWHILE: usize = 32 << 10;
@@ -58,7 +58,7 @@ impl Dissector<'_> {
         // The metadata log has the names of topics that later batches refer to, and an HTML file has each name
         // and documentation once.
         while self.at.is_some()
-            || self.printer.form == Form::Html
+            || self.printer.form.is_document()
             || self.decoder.topic == Some(Topic::ClusterMetadata)
             || segment.is_nameless()
             || is_sequential

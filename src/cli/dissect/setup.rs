@@ -13,7 +13,7 @@ use kdissect::inspect::query::Query;
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::render::Theme;
-use kdissect::render::printer::{Form, Printer};
+use kdissect::render::printer::Printer;
 use kdissect::support::escape;
 
 /// Opens the file of `-o` or standard output, and chooses the theme for it.
@@ -30,7 +30,7 @@ pub(super) fn open_output(args: &Args) -> Result<(Output, Theme), Error> {
             (Output::File(file), theme)
         }
     };
-    if args.output.format == Form::Raw && out.is_terminal() {
+    if args.output.format.is_binary() && out.is_terminal() {
         return Err(Error("refusing to write binary data to a terminal; use -o FILE or a pipe".to_owned()));
     }
     Ok((out, theme))
@@ -59,7 +59,7 @@ pub(super) fn printer<'a>(
 /// Whether the format shows only the first section of a message. Text continues with the next section, or leaves out
 /// what the user has asked it to.
 pub(super) fn is_undivided(args: &OutputArgs, printer: &Printer<'_>) -> bool {
-    printer.outline.is_some() || !printer.has_sections() && args.format != Form::Page && args.at.is_none()
+    printer.outline.is_some() || !printer.has_sections() && !args.format.is_plain_text() && args.at.is_none()
 }
 
 /// The decoder, with limits that leave in all that the output needs.
@@ -72,7 +72,7 @@ pub(super) fn decoder<'a>(
     let mut decoder = Decoder::new(catalogue);
     decoder.limits = settings::limits(args);
     // Secrets and mistakes in records are found by decoding them.
-    decoder.limits.records |= args.format == Form::Raw || args.repair.is_some();
+    decoder.limits.records |= args.format.is_binary() || args.repair.is_some();
     if query.is_some_and(Query::selects_records) {
         // The first records may not be those that match.
         decoder.limits.elements = usize::MAX;

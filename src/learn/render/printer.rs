@@ -8,7 +8,7 @@ use crate::learn::encodings::Encoding;
 use crate::learn::glossary::Term;
 use crate::learn::tour::{Entry, Tour};
 use crate::render::catalogue::json;
-use crate::render::printer::{Form, Printer};
+use crate::render::printer::{ListForm, PageForm, Printer};
 
 impl Printer<'_> {
     /// Writes the list of tours.
@@ -18,34 +18,36 @@ impl Printer<'_> {
 
     /// Writes the whole glossary.
     pub fn glossary(&self, out: &mut dyn Write) -> io::Result<()> {
-        if !self.is_text() {
-            return json::write_list(out, Term::all());
+        match self.form.for_lists() {
+            ListForm::Text => reference::write_terms(out, Term::all(), self.options.width, &self.theme),
+            ListForm::Json => json::write_list(out, Term::all()),
         }
-        reference::write_terms(out, Term::all(), self.options.width, &self.theme)
     }
 
     /// Writes a term of the glossary.
     pub fn term(&self, out: &mut dyn Write, term: &Term) -> io::Result<()> {
-        if !self.is_text() {
-            return json::write_one(out, term);
+        match self.form.for_lists() {
+            ListForm::Text => {
+                reference::write_terms(out, std::slice::from_ref(term), self.options.width, &self.theme)
+            }
+            ListForm::Json => json::write_one(out, term),
         }
-        reference::write_terms(out, std::slice::from_ref(term), self.options.width, &self.theme)
     }
 
     /// Writes the encodings of a value.
     pub fn encodings(&self, out: &mut dyn Write, encodings: &[Encoding]) -> io::Result<()> {
-        if !self.is_text() {
-            return json::write_list(out, encodings);
+        match self.form.for_lists() {
+            ListForm::Text => reference::write_encodings(out, encodings, &self.theme),
+            ListForm::Json => json::write_list(out, encodings),
         }
-        reference::write_encodings(out, encodings, &self.theme)
     }
 
     /// Writes a tour.
     pub fn tour(&self, out: &mut dyn Write, tour: &Tour) -> io::Result<()> {
         let view = TourView { tour, catalogue: self.catalogue, show_secrets: self.show_secrets };
-        match self.form {
-            Form::Html => tour::html::write_html(out, view),
-            _ => tour::text::write_tour(out, view, self.options.width, &self.theme),
+        match self.form.for_pages() {
+            PageForm::Html => tour::html::write_html(out, view),
+            PageForm::Text => tour::text::write_tour(out, view, self.options.width, &self.theme),
         }
     }
 }

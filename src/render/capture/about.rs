@@ -41,18 +41,16 @@ impl About {
         is_first: bool,
         hint: Option<String>,
     ) -> About {
-        if printer.form == Form::Nodes {
-            return About::Nothing;
-        }
-        match printer.is_text() {
-            true => {
+        match printer.form {
+            Form::Nodes => About::Nothing,
+            Form::Page | Form::Tree | Form::Bytes | Form::Markdown | Form::AsciiDoc | Form::Svg => {
                 let text = string(|out| {
                     out.extend_from_slice(b"-- ");
                     write_heading_line(out, message, printer.catalogue, clock);
                 });
                 About::Line { text, is_first }
             }
-            false => About::Facts(Facts { hint, ..Facts::of(message) }),
+            Form::Json | Form::Html | Form::Raw => About::Facts(Facts { hint, ..Facts::of(message) }),
         }
     }
 

@@ -36,15 +36,20 @@ enum Writer<'p> {
 impl<'p> LogPrinter<'p> {
     /// Creates a printer for a file. `name` is the file name as given by the user.
     pub fn new(printer: &'p Printer<'p>, name: &'p str, file: &'p LogFile) -> LogPrinter<'p> {
+        static PLAIN: Theme = Theme::plain();
+        let theme = if printer.is_dump() { &PLAIN } else { &printer.theme };
+        let text = |is_bytes| Writer::Text(LogWriter::new(&printer.options, theme, is_bytes, file.kind));
         let writer = match printer.form {
             Form::Json => Writer::Json,
             Form::Nodes => Writer::Nodes,
-            form => {
-                static PLAIN: Theme = Theme::plain();
-                let theme = if printer.is_dump() { &PLAIN } else { &printer.theme };
-                let is_bytes = form == Form::Bytes;
-                Writer::Text(LogWriter::new(&printer.options, theme, is_bytes, file.kind))
-            }
+            Form::Bytes => text(true),
+            Form::Page
+            | Form::Tree
+            | Form::Html
+            | Form::Markdown
+            | Form::AsciiDoc
+            | Form::Svg
+            | Form::Raw => text(false),
         };
         LogPrinter { printer, name, file, writer }
     }
@@ -89,7 +94,7 @@ impl<'p> LogPrinter<'p> {
                 text.progress.shown += text::entries_in(view.tree);
                 self.printer.dump(out, view, Some(piece))
             }
-            (Writer::Text(text), _) if self.printer.form == Form::Html && part.kind == PartKind::Tree => {
+            (Writer::Text(text), _) if self.printer.form.is_document() && part.kind == PartKind::Tree => {
                 let piece = Piece { elements: text.progress.shown as usize, base_offset, is_last: false };
                 text.progress.shown += text::entries_in(view.tree);
                 self.printer.entry(out, html::entry(part, view, piece), view, Some(piece))
@@ -176,7 +181,7 @@ fn write_note(
     out: &mut dyn Write,
     write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
 ) -> io::Result<()> {
-    if printer.form != Form::Html && !printer.is_dump() {
+    if !printer.form.is_document() && !printer.is_dump() {
         return write(out);
     }
     let mut text = Vec::new();
