@@ -26,8 +26,9 @@ mod tests;
 use self::cells::Notation;
 use self::margin::Margin;
 use self::row::Row;
+use self::section::{Beginning, Section};
 pub(super) use self::shown::is_picture;
-use self::table::{MIN_ADDRESS, Table};
+use self::table::{Chunk, MIN_ADDRESS, Table};
 use super::decoded::Found;
 use super::directions::Directions;
 use super::limits::TextLimits;
@@ -124,11 +125,11 @@ fn sections(table: Table) -> Vec<Found> {
 fn interleaved(text: &str, table: &Table) -> Vec<Found> {
     let mut directions = Directions::default();
     let mut done = vec![0; table.sections.len()];
-    for (section, length) in &table.chunks {
-        let bytes = &table.sections[*section].bytes[done[*section]..][..*length];
-        done[*section] += length;
-        if table.sections[*section].is_usable() {
-            directions.push(*section, bytes);
+    for &Chunk { section, length } in &table.chunks {
+        let bytes = &table.sections[section].bytes[done[section]..][..length];
+        done[section] += length;
+        if table.sections[section].is_usable() {
+            directions.push(section, bytes);
         }
     }
     Found::of_directions(text, &directions)
@@ -137,7 +138,8 @@ fn interleaved(text: &str, table: &Table) -> Vec<Found> {
 /// Replaces the dumps of a text with spaces, so that all positions remain the same.
 fn without_rows(text: &str, table: &Table) -> String {
     let mut rest = String::with_capacity(text.len());
-    for section in table.sections.iter().filter(|section| section.is_usable() || section.follows_omission) {
+    let is_dump = |section: &&Section| section.is_usable() || section.beginning == Beginning::AfterOmission;
+    for section in table.sections.iter().filter(is_dump) {
         let start = section.at.max(rest.len());
         rest.push_str(&text[rest.len()..start]);
         if section.end > start {

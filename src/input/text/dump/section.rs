@@ -24,20 +24,56 @@ pub struct Section {
     pub(super) words: Option<Words>,
     /// The position at which the text omits the rest.
     pub(super) cut: Option<usize>,
-    /// Whether the bytes follow an omission, so that their context is unknown.
-    pub(super) follows_omission: bool,
-    /// Whether the first offset may be part of a label, as in `part 100: 00 12`.
-    pub(super) is_labelled: bool,
-    /// Whether consecutive offsets or other evidence confirm the rows.
-    pub(super) proven: bool,
-    /// The first column in which characters were found after the bytes.
-    pub(super) shown: Option<usize>,
-    /// Whether any row has no characters after its bytes.
-    pub(super) bare: bool,
+    pub(super) beginning: Beginning,
+    pub(super) certainty: Certainty,
+    pub(super) characters: CharacterColumn,
     /// The end of the first row of characters that lacks spaces for which its offsets ask.
     pub(super) restored: Option<usize>,
     /// Whether any row of characters [is untrimmed](Row::is_untrimmed).
     pub(super) is_untrimmed: bool,
+}
+
+/// The way in which a dump begins.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Beginning {
+    /// With a row that stands on its own.
+    Plain,
+    /// After an omission, so that the context of its bytes is unknown.
+    AfterOmission,
+    /// With a number that may be part of a label, as in `part 100: 00 12`, until the next offset refutes that.
+    MaybeLabel,
+}
+
+/// Whether lines that look like rows are a dump.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Certainty {
+    /// They may be numbers in other text.
+    Doubtful,
+    /// The first row or consecutive offsets confirm them.
+    Confirmed,
+}
+
+/// The column of characters after the bytes, as far as the complete rows show it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum CharacterColumn {
+    /// No row is complete yet.
+    Unknown,
+    /// No row has characters.
+    Absent,
+    /// The first column in which any row has them.
+    At(usize),
+}
+
+impl CharacterColumn {
+    /// Takes a further row into account, which has characters from `column` on, or none.
+    pub(super) fn with_row(self, column: Option<usize>) -> CharacterColumn {
+        match (self, column) {
+            (CharacterColumn::At(known), Some(column)) => CharacterColumn::At(known.min(column)),
+            (CharacterColumn::At(_), None) => self,
+            (_, Some(column)) => CharacterColumn::At(column),
+            (_, None) => CharacterColumn::Absent,
+        }
+    }
 }
 
 /// What is known about the byte order of cells with several bytes.
@@ -76,11 +112,9 @@ impl Section {
             },
             words: has_words.then_some(words),
             cut: None,
-            follows_omission: false,
-            is_labelled: false,
-            proven: false,
-            shown: None,
-            bare: false,
+            beginning: Beginning::Plain,
+            certainty: Certainty::Doubtful,
+            characters: CharacterColumn::Unknown,
             restored: None,
             is_untrimmed: false,
         }
@@ -88,7 +122,7 @@ impl Section {
 
     /// Whether the dump is confirmed and complete from its first byte.
     pub(super) fn is_usable(&self) -> bool {
-        self.proven && !self.follows_omission && !self.is_labelled
+        self.certainty == Certainty::Confirmed && self.beginning == Beginning::Plain
     }
 
     /// Appends `length` bytes by repeating the last `count`.

@@ -8,7 +8,7 @@ use super::cells::Notation;
 use super::format::{Format, PlacedRow, first_row};
 use super::margin::MAX_PREFIX;
 use super::row::{Row, Shape};
-use super::section::{Section, choose_byte_orders};
+use super::section::{Beginning, Certainty, CharacterColumn, Section, choose_byte_orders};
 use super::shown::{alone, fills_characters, has_characters, order, stranger};
 use crate::input::text::REPEAT_LIMIT;
 use crate::input::text::limits::TextLimits;
@@ -21,14 +21,29 @@ pub(super) const MIN_ADDRESS: u64 = 1 << 20;
 /// The numbers in labels do not advance by the bytes of rows this long.
 const UNLIKE_LABELS: u64 = 8;
 
+/// An offset at this distance from the end of a dump belongs to something else. A nearer one shows a missing row.
+const FAR: u64 = 1 << 16;
+
+/// The minimum number of digits that sets an offset apart from a count or an index in other text.
+const MIN_OFFSET_DIGITS: usize = 4;
+
 /// All dumps of a text.
 #[derive(Debug, Default)]
 pub struct Table {
     pub(super) sections: Vec<Section>,
-    /// The section and the number of bytes of each chunk, in text order.
-    pub(super) chunks: Vec<(usize, usize)>,
+    /// The chunks in text order.
+    pub(super) chunks: Vec<Chunk>,
     /// The number of bytes of the text that belong to rows.
     pub(super) covered: usize,
+}
+
+/// Rows of one dump without those of another in between.
+#[derive(Debug)]
+pub(super) struct Chunk {
+    /// The index of the dump.
+    pub section: usize,
+    /// The number of bytes.
+    pub length: usize,
 }
 
 /// Finds the dumps in a text. Returns `None` if there are none.
@@ -100,18 +115,61 @@ struct Gap {
     elision: Option<usize>,
     /// The position of an offset of 0 in a line that is not a row.
     start: Option<usize>,
-    /// Whether there is a command prompt.
-    prompt: bool,
-    /// Whether there are any lines.
-    any: bool,
+    lines: GapLines,
+}
+
+/// The lines between two rows. The greatest of them counts.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
+enum GapLines {
+    /// The rows are adjacent.
+    #[default]
+    None,
+    /// Any lines, even empty ones.
+    Text,
+    /// A line with a command prompt.
+    Prompt,
+}
+
+impl Gap {
+    /// Whether a row at `offset` after this gap shows another variable in a debugger than the dump that ends at `end`.
+    fn precedes_other_variable(&self, offset: u64, end: u64) -> bool {
+        offset >= MIN_ADDRESS
+            && match self.lines {
+                GapLines::None => false,
+                // A missing row cannot explain a lower address.
+                GapLines::Text => offset < end,
+                GapLines::Prompt => true,
+            }
+    }
+}
+
+/// The look of a first row, by which a short dump is recognized after a long one.
+#[derive(Clone, Copy, PartialEq)]
+struct RowStyle {
+    shape: Shape,
+    offset_digits: usize,
+}
+
+impl RowStyle {
+    fn of(row: &Row<'_>) -> RowStyle {
+        RowStyle { shape: row.shape(), offset_digits: row.margin.width() }
+    }
+}
+
+/// The offset of a row that does not continue the dump above it.
+#[derive(Clone, Copy)]
+struct NextOffset {
+    value: u64,
+    /// Its position in the text.
+    at: usize,
 }
 
 #[derive(Default)]
 struct Reader<'a> {
     /// The number of bytes added by `*` lines.
     repeated: u64,
-    /// The shape and the width of the offset in the first row of the last confirmed dump.
-    form: Option<(Shape, usize)>,
+    /// The style of the last dump whose first row is unmistakable.
+    style: Option<RowStyle>,
     table: Table,
     streams: Vec<Stream<'a>>,
     gap: Gap,
@@ -146,7 +204,7 @@ impl<'a> Reader<'a> {
             if first.is_none() && offset == 0 {
                 return self.other(line);
             }
-            self.close(index, Some((offset, row.margin.offset)))?;
+            self.close(index, Some(NextOffset { value: offset, at: row.margin.offset.at }))?;
             first = first.or(Some(next));
         }
         let Some(first) = first else { return self.other(line) };
@@ -181,7 +239,7 @@ impl<'a> Reader<'a> {
     /// Returns an error at the final offset of a dump if rows are missing before it.
     fn check_end(&mut self, index: usize, row: &Row<'a>, offset: u64) -> Result<(), PlacedError> {
         let end = self.streams[index].offset.saturating_add(self.last_count(index) as u64);
-        let near = (1..1 << 16).contains(&offset.saturating_sub(end)) && self.gap.elision.is_none();
+        let near = (1..FAR).contains(&offset.saturating_sub(end)) && self.gap.elision.is_none();
         let same = row.margin.width() == self.streams[index].row.margin.width();
         if row.most > 0 || !near || !same || self.streams[index].star.is_some() {
             return Ok(());
@@ -194,7 +252,7 @@ impl<'a> Reader<'a> {
 
     fn other(&mut self, line: Piece<'a>) -> Result<(), PlacedError> {
         let trimmed = line.trim();
-        self.gap.any = true;
+        self.gap.lines = self.gap.lines.max(GapLines::Text);
         if let Some(stream) = self.streams.last_mut()
             && let Some(star) = stream.row.margin.star_in(line)
         {
@@ -205,7 +263,9 @@ impl<'a> Reader<'a> {
             self.gap.elision.get_or_insert(trimmed.at);
         } else if !trimmed.text.is_empty() {
             self.broken_row(trimmed)?;
-            self.gap.prompt |= trimmed.text.starts_with(['(', '$', '>', '#']) || trimmed.text.contains("> ");
+            if trimmed.text.starts_with(['(', '$', '>', '#']) || trimmed.text.contains("> ") {
+                self.gap.lines = GapLines::Prompt;
+            }
             self.gap.time = self.gap.time.or_else(|| time(trimmed));
         }
         Ok(())
@@ -216,7 +276,7 @@ impl<'a> Reader<'a> {
         // An offset at the end of a line is the end of the dump.
         for word in line.words().take(MAX_PREFIX).filter(|word| word.end() < line.end()) {
             let digits = word.text.trim_matches(['|', '│', ':']).trim_start_matches("0x");
-            if digits.len() < 4 {
+            if digits.len() < MIN_OFFSET_DIGITS {
                 continue;
             }
             for index in 0..self.streams.len() {
@@ -279,7 +339,7 @@ impl<'a> Reader<'a> {
         self.settle(index, count, None);
         let stream = &self.streams[index];
         self.table.sections[stream.section].repeat(count, missing as usize);
-        self.table.chunks[stream.chunk].1 += missing as usize;
+        self.table.chunks[stream.chunk].length += missing as usize;
         self.advance(index, *row, offset);
         Ok(true)
     }
@@ -287,11 +347,16 @@ impl<'a> Reader<'a> {
     /// Makes a row the open row of its stream.
     fn advance(&mut self, index: usize, row: Row<'a>, offset: u64) {
         let section = self.streams[index].section;
-        // Rows of one byte are the elements of an array in a debugger, with their indices.
         let step = offset - self.streams[index].offset;
-        self.table.sections[section].proven |= step > 1;
-        self.table.sections[section].is_labelled &= step < UNLIKE_LABELS;
-        self.table.sections[section].end = row.body.end();
+        let dump = &mut self.table.sections[section];
+        // Rows of one byte are the elements of an array in a debugger, with their indices.
+        if step > 1 {
+            dump.certainty = Certainty::Confirmed;
+        }
+        if step >= UNLIKE_LABELS && dump.beginning == Beginning::MaybeLabel {
+            dump.beginning = Beginning::Plain;
+        }
+        dump.end = row.body.end();
         let chunk = self.chunk(section);
         let format = self.streams[index].format;
         self.streams[index] = Stream { section, chunk, row, offset, format, star: None, count: None };
@@ -299,89 +364,90 @@ impl<'a> Reader<'a> {
 
     /// Returns the index of the last chunk if it belongs to the section, or else of a new one.
     fn chunk(&mut self, section: usize) -> usize {
-        if self.table.chunks.last().is_none_or(|(owner, _)| *owner != section) {
-            self.table.chunks.push((section, 0));
+        if self.table.chunks.last().is_none_or(|last| last.section != section) {
+            self.table.chunks.push(Chunk { section, length: 0 });
         }
         self.table.chunks.len() - 1
     }
 
-    fn open(&mut self, PlacedRow { row, offset, format }: PlacedRow<'a>) {
-        let gap = std::mem::take(&mut self.gap);
-        // An offset of 0 or an address, followed by several bytes, is rare in other text.
-        let is_long = row.most >= 4
-            && row.is_set_off()
-            && (offset == 0 || offset >= MIN_ADDRESS || has_characters(&row));
-        // A shorter dump counts if it has the form of an earlier one, or the characters of its bytes.
-        let form = (row.shape(), row.margin.width());
-        let has_dots = row.body.text.trim_end_matches([' ', '|']).ends_with(&".".repeat(row.most));
-        let proven = is_long
-            || format.notation.is_some()
-            || fills_characters(&row)
-            || (offset == 0 && form.1 >= 4 && (self.form == Some(form) || has_dots));
-        if is_long {
-            self.form = Some(form);
-        }
+    /// Adds a dump with its first row.
+    fn open(&mut self, first: PlacedRow<'a>) {
+        let PlacedRow { row, offset, format } = first;
         let section = self.table.sections.len();
         self.table.sections.push(Section {
-            time: gap.time,
-            proven,
-            follows_omission: gap.elision.is_some() && offset != 0 && section > 0,
-            is_labelled: row.margin.is_behind
-                && (1..MIN_ADDRESS).contains(&offset)
-                && !fills_characters(&row),
+            time: self.gap.time,
+            certainty: self.certainty(&first),
+            beginning: self.beginning(&first),
             ..Section::new(&row, offset, format)
         });
+        if is_unmistakable(&first) {
+            self.style = Some(RowStyle::of(&row));
+        }
+        self.gap = Gap::default();
         let chunk = self.chunk(section);
         self.streams.push(Stream { section, chunk, row, offset, format, star: None, count: None });
     }
 
+    /// Whether a first row alone confirms its dump.
+    fn certainty(&self, first: &PlacedRow<'a>) -> Certainty {
+        let PlacedRow { row, offset, format } = first;
+        if is_unmistakable(first) || format.notation.is_some() || fills_characters(row) {
+            return Certainty::Confirmed;
+        }
+        // A shorter dump counts if it has the style of an earlier one, or a dot for each of its bytes.
+        let has_known_style = self.style == Some(RowStyle::of(row));
+        let has_dots = row.body.text.trim_end_matches([' ', '|']).ends_with(&".".repeat(row.most));
+        if *offset == 0 && row.margin.width() >= MIN_OFFSET_DIGITS && (has_known_style || has_dots) {
+            Certainty::Confirmed
+        } else {
+            Certainty::Doubtful
+        }
+    }
+
+    fn beginning(&self, PlacedRow { row, offset, .. }: &PlacedRow<'a>) -> Beginning {
+        if self.gap.elision.is_some() && *offset != 0 && !self.table.sections.is_empty() {
+            Beginning::AfterOmission
+        } else if row.margin.is_behind && (1..MIN_ADDRESS).contains(offset) && !fills_characters(row) {
+            Beginning::MaybeLabel
+        } else {
+            Beginning::Plain
+        }
+    }
+
     /// Ends the stream if the next row does not continue it. Returns an error if that row shows that another
     /// one is missing.
-    fn close(&mut self, index: usize, next: Option<(u64, Piece<'a>)>) -> Result<(), PlacedError> {
+    fn close(&mut self, index: usize, next: Option<NextOffset>) -> Result<(), PlacedError> {
         let count = self.last_count(index);
         self.settle(index, count, None);
         let stream = self.streams.remove(index);
         let section = &mut self.table.sections[stream.section];
         let end = stream.offset.saturating_add(count as u64);
-        let is_first = stream.offset == 0 && stream.row.margin.width() >= 4 && stream.row.is_set_off();
-        let is_row = section.proven || is_first;
-        if let Some(at) = stranger(&stream.row, count).filter(|_| is_row) {
+        let is_first =
+            stream.offset == 0 && stream.row.margin.width() >= MIN_OFFSET_DIGITS && stream.row.is_set_off();
+        let is_confirmed = section.certainty == Certainty::Confirmed;
+        if (is_confirmed || is_first)
+            && let Some(at) = stranger(&stream.row, count)
+        {
             return Err(PlacedError::new(at, "expected a byte in hex"));
         }
         if let Some(at) = stream.star {
             section.cut = Some(at);
         }
-        let Some((found, at)) = next else {
+        // An offset of 0 begins another dump, and says as little about this one as the end of the text.
+        let Some(next) = next.filter(|next| next.value != 0) else {
             section.cut = section.cut.or(self.gap.elision);
             return Ok(());
         };
-        if found == 0 {
-            section.cut = section.cut.or(self.gap.elision);
-            return Ok(());
-        }
         if let Some(elision) = self.gap.elision {
             section.cut = Some(elision);
             return Ok(());
         }
-        // The address of another variable in a debugger is far away, or follows a command.
-        let is_address = found >= MIN_ADDRESS && (self.gap.prompt || (found < end && self.gap.any));
-        let far = found.abs_diff(end) > 1 << 16 || is_address;
-        if far || !section.proven {
-            return Ok(());
+        let is_unrelated =
+            next.value.abs_diff(end) > FAR || self.gap.precedes_other_variable(next.value, end);
+        if is_confirmed && !is_unrelated {
+            return Err(unexpected_offset(next, end, stream.format));
         }
-        let guess = if found > end {
-            "is a line missing?"
-        } else {
-            "is there a duplicate line, or one with too many bytes?"
-        };
-        let show = |offset: u64| match stream.format.base {
-            8 => format!("{offset:04o}"),
-            10 => format!("{offset:04}"),
-            _ => format!("{offset:04x}"),
-        };
-        let (end, found) = (show(end), show(found));
-        let message = format!("expected offset {end}, the end of the previous row, found {found}; {guess}");
-        Err(PlacedError::new(at.at, message))
+        Ok(())
     }
 
     /// Appends the first `count` bytes of the open row.
@@ -400,33 +466,28 @@ impl<'a> Reader<'a> {
             stream.row.push(count, true, &mut words.turned);
             words.order += order(&stream.row, count, &section.bytes[before..]);
         }
-        self.table.chunks[stream.chunk].1 += count;
+        self.table.chunks[stream.chunk].length += count;
         let Some(end) = end else { return };
-        let row = stream.row;
-        match row.after(end).trim_start() {
-            shown if shown.text.is_empty() => section.bare = true,
-            shown => {
-                let column = shown.at - row.body.at;
-                section.shown = Some(section.shown.map_or(column, |before| before.min(column)));
-            }
-        }
+        let shown = stream.row.after(end).trim_start();
+        let column = if shown.text.is_empty() { None } else { Some(shown.at - stream.row.body.at) };
+        section.characters = section.characters.with_row(column);
     }
 
     /// The number of bytes in the open row if no offset follows.
     fn last_count(&mut self, index: usize) -> usize {
         let stream = &mut self.streams[index];
         let (row, section) = (stream.row, &self.table.sections[stream.section]);
-        *stream.count.get_or_insert_with(|| match section.shown {
+        *stream.count.get_or_insert_with(|| match section.characters {
             _ if row.notation == Notation::Characters => row.most,
-            Some(column) => {
+            CharacterColumn::At(column) => {
                 // The column of characters may begin with a space, so the bytes must end well before it.
                 let ends = row.ends().take_while(|(_, end)| *end < column);
                 let (count, end) = ends.last().unwrap_or((0, 0));
                 let padded = count > 0 && !row.after(end).text.trim().is_empty();
                 if padded { count } else { alone(&row) }
             }
-            None if section.bare => row.most,
-            None => alone(&row),
+            CharacterColumn::Absent => row.most,
+            CharacterColumn::Unknown => alone(&row),
         })
     }
 
@@ -435,6 +496,28 @@ impl<'a> Reader<'a> {
         let Stream { row, format, .. } = self.streams[index];
         if row.notation == Notation::Characters { format.full_length(&row) } else { self.last_count(index) }
     }
+}
+
+/// Whether a first row has an offset of 0, an address or characters, and several bytes. That is rare in other text.
+fn is_unmistakable(PlacedRow { row, offset, .. }: &PlacedRow<'_>) -> bool {
+    row.most >= 4 && row.is_set_off() && (*offset == 0 || *offset >= MIN_ADDRESS || has_characters(row))
+}
+
+/// The error for a row that does not begin at `end`, where the previous one ends.
+fn unexpected_offset(next: NextOffset, end: u64, format: Format) -> PlacedError {
+    let guess = if next.value > end {
+        "is a line missing?"
+    } else {
+        "is there a duplicate line, or one with too many bytes?"
+    };
+    let show = |offset: u64| match format.base {
+        8 => format!("{offset:04o}"),
+        10 => format!("{offset:04}"),
+        _ => format!("{offset:04x}"),
+    };
+    let (end, found) = (show(end), show(next.value));
+    let message = format!("expected offset {end}, the end of the previous row, found {found}; {guess}");
+    PlacedError::new(next.at, message)
 }
 
 /// Whether a line marks an omission.
@@ -456,7 +539,11 @@ mod tests {
     fn dumps(text: &str) -> Vec<Vec<u8>> {
         let table = read(text).unwrap_or_else(|error| panic!("{text}\n{error:?}"));
         let sections = table.map(|table| table.sections).unwrap_or_default();
-        sections.into_iter().filter(|section| section.proven).map(|section| section.bytes).collect()
+        sections
+            .into_iter()
+            .filter(|section| section.certainty == Certainty::Confirmed)
+            .map(|section| section.bytes)
+            .collect()
     }
 
     #[test]
