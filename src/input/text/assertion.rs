@@ -19,6 +19,28 @@ pub(super) struct Assertion {
     pub next: Option<usize>,
 }
 
+/// The role of a value in an assertion.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Operand {
+    Expected,
+    Actual,
+    /// The first of two values, if the runner does not say which is expected.
+    Left,
+    Right,
+}
+
+impl Operand {
+    /// The word by which the value is named to the user.
+    pub(super) fn label(self) -> &'static str {
+        match self {
+            Operand::Expected => "expected",
+            Operand::Actual => "actual",
+            Operand::Left => "left",
+            Operand::Right => "right",
+        }
+    }
+}
+
 /// Finds the first assertion about bytes.
 ///
 /// # Errors
@@ -40,12 +62,17 @@ pub(super) fn read(text: &str) -> Result<Option<Assertion>, PlacedError> {
 }
 
 /// The bytes of a text that is one value. They need not be a frame, since their context confirms them.
-fn value(text: &str, at: usize, label: &'static str) -> Option<Found> {
+fn value(text: &str, at: usize, role: Operand) -> Option<Found> {
     /// Shorter values are counts or codes.
     const SHORTEST: usize = 5;
     let [mut only] = <[Found; 1]>::try_from(super::reading::find_in(text, TextLimits::NONE).ok()?).ok()?;
     only.relocate(|position| at + position);
-    (only.bytes.len() >= SHORTEST).then_some(Found { at, label: Some(label), may_continue: false, ..only })
+    (only.bytes.len() >= SHORTEST).then_some(Found {
+        at,
+        label: Some(role.label()),
+        may_continue: false,
+        ..only
+    })
 }
 
 /// The error for values that a test runner has shortened.

@@ -1,7 +1,7 @@
 //! Decides what kind of text an input is: a log, the output of a test, or bytes among other text.
 
 use super::assertion::changes::{self, Side};
-use super::assertion::{self, Assertion};
+use super::assertion::{self, Assertion, Operand};
 use super::decoded::{Content, Decoded, Dump, Found};
 use super::dump::{self, listing, table};
 use super::limits::{TextLimits, is_limit};
@@ -171,7 +171,7 @@ fn of_assertion(Assertion { values, next }: Assertion, mut all: Vec<Found>) -> V
 
 fn find(text: &str, limits: TextLimits) -> Result<Vec<Found>, PlacedError> {
     let Some(sides) = changes::sides(text) else { return find_in(text, limits) };
-    let labels = text.contains("--- Expected").then_some(["expected", "actual"]);
+    let roles = text.contains("--- Expected").then_some([Operand::Expected, Operand::Actual]);
     let mut all = Vec::new();
     for (index, Side { text, changed_at }) in sides.into_iter().enumerate() {
         let mut found = find_in(&text, limits)?;
@@ -182,7 +182,7 @@ fn find(text: &str, limits: TextLimits) -> Result<Vec<Found>, PlacedError> {
         // Both sides can begin with the same line.
         if let [only] = &mut found[..] {
             only.at = changed_at;
-            only.label = labels.map(|labels| labels[index]);
+            only.label = roles.map(|roles| roles[index].label());
         }
         all.extend(found);
     }

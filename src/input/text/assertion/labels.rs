@@ -4,15 +4,14 @@ use std::sync::LazyLock;
 
 use regex::bytes::Regex;
 
-use super::{PRINT, depth, has_dots_in_middle, shortened, value};
+use super::{Operand, PRINT, depth, has_dots_in_middle, shortened, value};
 use crate::input::text::decoded::Found;
 use crate::input::text::place::{Piece, PlacedError};
 
 /// A label in the text, and the text from there to the next label.
 struct Labelled<'a> {
     at: usize,
-    /// `expected`, `actual`, `left` or `right`.
-    role: &'static str,
+    role: Operand,
     side: Piece<'a>,
 }
 
@@ -21,8 +20,7 @@ pub(super) fn pairs(text: &str) -> Result<Vec<[Found; 2]>, PlacedError> {
     let labels = labels(text);
     let (mut pairs, mut error, mut rest) = (Vec::new(), None, &labels[..]);
     while let [first, second, ..] = rest {
-        let roles = [first.role, second.role];
-        let is_pair = matches!(roles, ["expected", "actual"] | ["actual", "expected"] | ["left", "right"]);
+        let is_pair = are_pair(first.role, second.role);
         if is_pair && (is_shortened(first.side.text) || is_shortened(second.side.text)) {
             error.get_or_insert(shortened(first.at, "the test runner", PRINT));
         } else if is_pair && let Some(pair) = first.value().and_then(|one| Some([one, second.value()?])) {
@@ -48,6 +46,33 @@ pub(super) fn pairs(text: &str) -> Result<Vec<[Found; 2]>, PlacedError> {
     error.filter(|_| pairs.is_empty()).map_or(Ok(pairs), Err)
 }
 
+/// Whether two labels in a row are those of one assertion.
+fn are_pair(first: Operand, second: Operand) -> bool {
+    match first {
+        Operand::Expected => second == Operand::Actual,
+        Operand::Actual => second == Operand::Expected,
+        Operand::Left => second == Operand::Right,
+        // No runner prints the right value first.
+        Operand::Right => false,
+    }
+}
+
+/// The role of the value after a label, which is given in lower case. It is empty after a call, as in `f(x) = …`.
+fn role_after(label: &str) -> Operand {
+    match label {
+        "expected" | "exp" | "wanted" | "want" => Operand::Expected,
+        _ if is_verb(label) => Operand::Expected,
+        "left" => Operand::Left,
+        "right" => Operand::Right,
+        _ => Operand::Actual,
+    }
+}
+
+/// Whether a label is a verb between the two values, such as `to equal`.
+fn is_verb(label: &str) -> bool {
+    label.starts_with("to ")
+}
+
 fn labels(text: &str) -> Vec<Labelled<'_>> {
     static LABEL: LazyLock<Regex> = LazyLock::new(|| {
         let word = "expected|expecting|actual|left|right|wanted|want|but got|got|but:? was|but found|\
@@ -68,18 +93,11 @@ fn labels(text: &str) -> Vec<Labelled<'_>> {
     for found in LABEL.captures_iter(text.as_bytes()) {
         let whole = found.get(0).expect("a match has a whole").range();
         let word = found.get(1).or(found.get(4)).map_or("", |word| &text[word.range()]).to_ascii_lowercase();
-        let is_verb = word.starts_with("to ");
-        let role = match word.as_str() {
-            _ if is_verb => "expected",
-            "expected" | "exp" | "wanted" | "want" => "expected",
-            "left" => "left",
-            "right" => "right",
-            _ => "actual",
-        };
+        let role = role_after(&word);
         if let Some(last) = labels.last_mut() {
             // In `expected A to equal B`, A is the actual value.
-            if is_verb && last.role == "expected" {
-                last.role = "actual";
+            if is_verb(&word) && last.role == Operand::Expected {
+                last.role = Operand::Actual;
             }
             last.side = last.side.split(whole.start.saturating_sub(last.side.at)).0;
         }

@@ -1,24 +1,23 @@
 //! One value with the differences of the other, in lines that are marked with `-` and `+`, as go-cmp, Jest and
 //! Node print them.
 
-use super::{PRINT, depth, shortened, value};
+use super::{Operand, PRINT, depth, shortened, value};
 use crate::input::text::decoded::Found;
 use crate::input::text::place::{Piece, PlacedError};
 
-/// The headings, with the labels of the values that have the lines with `-` and with `+`.
-const HEADINGS: [(&str, [&str; 2]); 6] = [
-    ("-want +got", ["expected", "actual"]),
-    ("-want, +got", ["expected", "actual"]),
-    ("-got +want", ["actual", "expected"]),
-    ("-expected +actual", ["expected", "actual"]),
-    ("+ Received  +", ["expected", "actual"]),
-    ("+ actual - expected", ["expected", "actual"]),
+/// The headings, with the roles of the values that have the lines with `-` and with `+`.
+const HEADINGS: [(&str, [Operand; 2]); 6] = [
+    ("-want +got", [Operand::Expected, Operand::Actual]),
+    ("-want, +got", [Operand::Expected, Operand::Actual]),
+    ("-got +want", [Operand::Actual, Operand::Expected]),
+    ("-expected +actual", [Operand::Expected, Operand::Actual]),
+    ("+ Received  +", [Operand::Expected, Operand::Actual]),
+    ("+ actual - expected", [Operand::Expected, Operand::Actual]),
 ];
 
 /// Returns the values of the first such diff.
 pub(super) fn pair(text: &str) -> Result<Option<[Found; 2]>, PlacedError> {
-    let Some((at, labels)) =
-        HEADINGS.iter().find_map(|(heading, labels)| Some((text.find(heading)?, labels)))
+    let Some((at, roles)) = HEADINGS.iter().find_map(|(heading, roles)| Some((text.find(heading)?, roles)))
     else {
         return Ok(None);
     };
@@ -47,7 +46,7 @@ pub(super) fn pair(text: &str) -> Result<Option<[Found; 2]>, PlacedError> {
         }
     }
     let [old, new] = sides(&lines);
-    Ok(value(&old, at, labels[0]).zip(value(&new, at, labels[1])).map(Into::into))
+    Ok(value(&old, at, roles[0]).zip(value(&new, at, roles[1])).map(Into::into))
 }
 
 /// Returns the text without the lines with `+`, and the text without those with `-`.

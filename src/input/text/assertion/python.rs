@@ -1,6 +1,6 @@
 //! The comparisons of pytest and unittest: `assert b'…' == b'…'` and `AssertionError: b'…' != b'…'`.
 
-use super::{PRINT, has_dots_in_middle, marked, shortened, value};
+use super::{Operand, PRINT, has_dots_in_middle, marked, shortened, value};
 use crate::input::text::decoded::Found;
 use crate::input::text::lex::quoted::{Quoted, quoted};
 use crate::input::text::place::{Piece, PlacedError};
@@ -11,16 +11,16 @@ pub(super) fn pairs(text: &str) -> Result<Vec<[Found; 2]>, PlacedError> {
         return Ok(Vec::new());
     }
     let lines: Vec<Piece<'_>> = Piece::whole(text).lines().collect();
-    let (mut pairs, mut error, mut labels) = (Vec::new(), None, ["left", "right"]);
+    let (mut pairs, mut error, mut roles) = (Vec::new(), None, [Operand::Left, Operand::Right]);
     for (index, line) in lines.iter().enumerate() {
         if let Some((_, source)) = line.text.split_once('>').and_then(|(_, rest)| rest.split_once("assert "))
         {
-            labels = labels_in(source);
+            roles = roles_in(source);
         }
         let Some((start, is_pytest, operands)) = comparison(line.text) else { continue };
         let at = line.at + start;
         let values =
-            |[left, right]: [&str; 2]| Some([value(left, at, labels[0])?, value(right, at, labels[1])?]);
+            |[left, right]: [&str; 2]| Some([value(left, at, roles[0])?, value(right, at, roles[1])?]);
         if !operands.into_iter().any(is_shortened) {
             pairs.extend(values(operands));
         } else if let Some([right, left]) = full_diff(line.text, &lines[index + 1..]).filter(|_| is_pytest) {
@@ -38,14 +38,14 @@ pub(super) fn pairs(text: &str) -> Result<Vec<[Found; 2]>, PlacedError> {
     error.filter(|_| pairs.is_empty()).map_or(Ok(pairs), Err)
 }
 
-/// The labels of the operands in a line of source code.
-fn labels_in(source: &str) -> [&'static str; 2] {
+/// The roles of the operands in a line of source code.
+fn roles_in(source: &str) -> [Operand; 2] {
     let is_expected =
         |operand: &str| ["expected", "want"].iter().any(|word| operand.to_lowercase().contains(word));
     match source.split_once("==").map(|(left, right)| (is_expected(left), is_expected(right))) {
-        Some((true, false)) => ["expected", "actual"],
-        Some((false, true)) => ["actual", "expected"],
-        _ => ["left", "right"],
+        Some((true, false)) => [Operand::Expected, Operand::Actual],
+        Some((false, true)) => [Operand::Actual, Operand::Expected],
+        _ => [Operand::Left, Operand::Right],
     }
 }
 
