@@ -1,4 +1,8 @@
 //! The readings of bytes as record batches or messages of the old formats. Both are called entries.
+//!
+//! The scorer weighs few of their fields, since a valid checksum says more. Without one, entries must still compete
+//! with readings whose values all count, and the weights here make up for that. They are estimates, not measurements:
+//! each names the weight in `evidence` that it is comparable to. `tests/decoding/fragments.rs` shows their effect.
 
 use std::borrow::Cow;
 
@@ -15,15 +19,28 @@ use crate::protocol::layout::Catalogue;
 
 /// The numbers of bytes that are cut off an entry: up to its length, after that, up to its magic byte, and after that.
 const LACKING: [usize; 4] = [SIZE_OFFSET, LOG_OVERHEAD, MAGIC_OFFSET, MAGIC_OFFSET + 1];
-/// The evidence from a key and a value that fill their message. Their lengths are not weighed as values.
+/// The number of bytes from the magic byte to the end of the key's length, in a message of magic 0.
+const MAGIC_TO_KEY: usize = 1 + 1 + 4;
+
+/// The evidence from a key and a value that fill their message. That takes three int32 lengths that agree, of the
+/// message, the key and the value, and `length_bits` gives such a length up to 30 bits.
 const KEY_AND_VALUE: i32 = 88 * BIT;
-/// The maximum number of bytes of a compressed value that count as evidence.
+/// The evidence from each byte of a compressed message. Its value is not weighed as text, while another reading gets up
+/// to 2.75 bits for each of these bytes from `letter`.
+const COMPRESSED_BYTE: i32 = 3 * BIT;
+/// The maximum number of such bytes that count, since the scorer limits the letters of a text too.
 const MAX_COMPRESSED: usize = 256;
-/// The evidence from a batch that is as long as it says. Its times and its records are hardly weighed as values.
+/// The evidence from a batch that is as long as it says. It stands for the two timestamps of its header, to each of
+/// which `number_bits` would give 34 bits in a message.
 const WHOLE_BATCH: i32 = 64 * BIT;
-/// The evidence against other data around entries.
+/// The evidence against other data around entries. Their place is not explained, so it costs about what `length_bits`
+/// gives the int32 length of a short field, which would explain it.
 const AMONG: i32 = 22 * BIT;
-/// The evidence without zeros that entries need if no checksum is valid.
+/// The evidence against each byte that is made up for an entry without its beginning. These are mostly an offset of 0
+/// and an epoch of -1, for which `number_bits` gives a little over 7 bits per byte, so this takes that back.
+const MADE_UP_BYTE: i32 = 7 * BIT;
+/// The evidence without zeros that a batch needs beyond a significant fit, if neither its checksum nor its length
+/// confirms it. It is that of a few likely numbers, like `FEW_VALUES` in `reading`.
 const MIN_STRUCTURE: i32 = 28 * BIT;
 
 impl EntryStart {
@@ -111,7 +128,7 @@ fn reading(catalogue: &Catalogue, input: &[u8], start: EntryStart) -> Option<Rea
     let mut fit = entries_fit(catalogue, bytes)?;
     let is_old = bytes[MAGIC_OFFSET] < 2;
     // Hardly any message has an empty key. With one, it has the layout of a SyncGroup response without an error.
-    let has_content = bytes[MAGIC_OFFSET..].iter().take(6).any(|byte| *byte != 0);
+    let has_content = bytes[MAGIC_OFFSET..].iter().take(MAGIC_TO_KEY).any(|byte| *byte != 0);
     let is_filled = is_old && has_content && has_key_and_value(bytes);
     // The magic byte is the only sign of a batch without a valid checksum, so it must not be made up.
     let has_magic = !matches!(start, EntryStart::Before(MAGIC_OFFSET..));
@@ -121,9 +138,8 @@ fn reading(catalogue: &Catalogue, input: &[u8], start: EntryStart) -> Option<Rea
     // Entries among other bytes must not outweigh a body that has the same entries, and explains those bytes too.
     if is_filled && !matches!(start, EntryStart::Among(_)) {
         fit.evidence += KEY_AND_VALUE;
-        // Such a value is not weighed as text, while other readings count its bytes.
         if Compression::of(bytes[MAGIC_OFFSET + 1].into()) != Compression::None {
-            fit.evidence += bytes.len().min(MAX_COMPRESSED) as i32 * 3 * BIT;
+            fit.evidence += bytes.len().min(MAX_COMPRESSED) as i32 * COMPRESSED_BYTE;
         }
     } else if !is_old && whole > 0 {
         fit.evidence += WHOLE_BATCH;
@@ -132,7 +148,7 @@ fn reading(catalogue: &Catalogue, input: &[u8], start: EntryStart) -> Option<Rea
         EntryStart::First => 0,
         EntryStart::AfterLength(len) => len as i32 * LENGTH,
         EntryStart::Among(_) => -AMONG,
-        EntryStart::Before(lacking) => -(lacking as i32) * 7 * BIT,
+        EntryStart::Before(lacking) => -(lacking as i32) * MADE_UP_BYTE,
     };
     let flaw = match bytes.len() - whole {
         0 if fit.is_verified => Flaw::None,
