@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use kdissect::protocol::compression::Codec;
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::decode::records::Ending;
-use kdissect::protocol::encode::record_values::{Batch, Entry, Record, Records};
+use kdissect::protocol::encode::record_values::{Batch, Record, Records, RecordsEntry};
 use kdissect::protocol::encode::records::encode;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::tree::Tree;
@@ -96,7 +96,7 @@ fn segment(codec: Option<Codec>) -> Vec<u8> {
             record_count: None,
             records: Records::Values(records.into_iter().enumerate().map(numbered).collect()),
         };
-        encode(&Entry::Batch(batch), &mut segment).unwrap();
+        encode(&RecordsEntry::Batch(batch), &mut segment).unwrap();
         offset += RECORDS as i64;
     }
     segment

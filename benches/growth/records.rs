@@ -1,7 +1,7 @@
 //! Batches, records and message sets.
 
 use kdissect::protocol::encode::record_values::{
-    Batch, Entry, Header, Message, MessageValue, Record, Records,
+    Batch, Header, Message, MessageValue, Record, Records, RecordsEntry,
 };
 use kdissect::protocol::encode::records::encode;
 
@@ -10,8 +10,8 @@ use super::messages::{array, request, string};
 use crate::batches;
 
 /// Returns a batch with records, compressed according to the attributes.
-pub fn batch(base_offset: i64, attributes: i16, records: Vec<Record>) -> Entry {
-    Entry::Batch(Batch { base_offset, attributes, ..batches::batch(records) })
+pub fn batch(base_offset: i64, attributes: i16, records: Vec<Record>) -> RecordsEntry {
+    RecordsEntry::Batch(Batch { base_offset, attributes, ..batches::batch(records) })
 }
 
 /// Returns records with ascending offsets and short values.
@@ -22,14 +22,14 @@ pub fn small_records(count: usize) -> Vec<Record> {
 }
 
 /// Returns the bytes of entries.
-pub fn bytes(entries: impl IntoIterator<Item = Entry>) -> Vec<u8> {
+pub fn bytes(entries: impl IntoIterator<Item = RecordsEntry>) -> Vec<u8> {
     let mut bytes = Vec::new();
     entries.into_iter().for_each(|entry| encode(&entry, &mut bytes).unwrap());
     bytes
 }
 
 /// Returns a Produce request v3 with entries for one partition.
-fn produce(entries: impl IntoIterator<Item = Entry>) -> Vec<u8> {
+fn produce(entries: impl IntoIterator<Item = RecordsEntry>) -> Vec<u8> {
     produce_bytes(&bytes(entries))
 }
 
@@ -40,12 +40,19 @@ fn produce_bytes(records: &[u8]) -> Vec<u8> {
     request(0, 3, 7, false, &[vec![0xff, 0xff, 0, 1, 0, 0, 0, 9], topics].concat())
 }
 
-fn message(offset: usize, attributes: i8, value: MessageValue) -> Entry {
+fn message(offset: usize, attributes: i8, value: MessageValue) -> RecordsEntry {
     let timestamp = Some(1_700_000_000_000);
-    Entry::Message(Message { offset: offset as i64, crc: None, attributes, timestamp, key: None, value })
+    RecordsEntry::Message(Message {
+        offset: offset as i64,
+        crc: None,
+        attributes,
+        timestamp,
+        key: None,
+        value,
+    })
 }
 
-fn small_message(offset: usize) -> Entry {
+fn small_message(offset: usize) -> RecordsEntry {
     message(offset, 0, MessageValue::Bytes(Some(b"value".to_vec())))
 }
 
@@ -55,9 +62,9 @@ fn message_set(count: usize) -> Vec<u8> {
 
 /// Returns a zstd batch whose records are zeros, each of which is malformed.
 fn zeros(count: usize) -> Vec<u8> {
-    let Entry::Batch(batch) = batch(0, 4, Vec::new()) else { unreachable!() };
+    let RecordsEntry::Batch(batch) = batch(0, 4, Vec::new()) else { unreachable!() };
     let records = Records::Compressed(zstd::encode_all(&vec![0; count][..], 1).unwrap());
-    produce([Entry::Batch(Batch { records, record_count: Some(count as i32), ..batch })])
+    produce([RecordsEntry::Batch(Batch { records, record_count: Some(count as i32), ..batch })])
 }
 
 fn headers(count: usize) -> Vec<u8> {

@@ -30,7 +30,7 @@ use std::io::{BufWriter, Write};
 
 use fastrand::Rng;
 use kdissect::protocol::compression::Codec;
-use kdissect::protocol::encode::record_values::{Batch, Entry, Record, Records};
+use kdissect::protocol::encode::record_values::{Batch, Record, Records, RecordsEntry};
 use kdissect::protocol::encode::records::encode;
 
 const START: u64 = 1_700_000_000_000_000_000;
@@ -537,7 +537,7 @@ fn encode_batch(codec: Option<Codec>, records: Vec<Record>) -> Vec<u8> {
         records: Records::Values(records),
     };
     let mut bytes = Vec::new();
-    encode(&Entry::Batch(batch), &mut bytes).expect("a small batch can be encoded");
+    encode(&RecordsEntry::Batch(batch), &mut bytes).expect("a small batch can be encoded");
     bytes
 }
 

@@ -8,7 +8,7 @@ use super::{Statistics, Table, TableKind};
 use crate::capture::{Filter, KeptSummaries, Packet, Session, Settings, Sink, Time};
 use crate::protocol::decode::{Decoder, Frame};
 use crate::protocol::encode::frame::{HeaderValues, assemble};
-use crate::protocol::encode::record_values::{Batch, Entry, Record, Records};
+use crate::protocol::encode::record_values::{Batch, Record, Records, RecordsEntry};
 use crate::protocol::encode::records::encode;
 use crate::protocol::encode::sample::smallest;
 use crate::protocol::layout::compiled::{Body, Op};
@@ -409,7 +409,7 @@ pub fn records(count: usize, size: usize, change: impl Fn(&mut Batch)) -> Value 
     };
     change(&mut batch);
     let mut bytes = Vec::new();
-    encode(&Entry::Batch(batch), &mut bytes).unwrap();
+    encode(&RecordsEntry::Batch(batch), &mut bytes).unwrap();
     Value::Bytes(bytes)
 }
 

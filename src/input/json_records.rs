@@ -8,7 +8,7 @@ use super::json_object::{Object, Path};
 use super::json_value::{JsonError, base64};
 use crate::protocol::compression::{Codec, Compression};
 use crate::protocol::encode::record_values::{
-    Batch, Entry, Message, MessageValue, Records, TIMESTAMP_TYPES, known_bits,
+    Batch, Message, MessageValue, Records, RecordsEntry, TIMESTAMP_TYPES, known_bits,
 };
 use crate::protocol::encode::records::encode;
 use crate::protocol::layout::builtin;
@@ -73,25 +73,27 @@ pub fn records_from_json(json: &Json, path: &str) -> Result<(Vec<u8>, bool), Jso
 ///
 /// # Errors
 /// As [`records_from_json`].
-pub fn entry_from_json(json: &Json, path: &str) -> Result<Entry, JsonError> {
+pub fn entry_from_json(json: &Json, path: &str) -> Result<RecordsEntry, JsonError> {
     entry(Path::Root(path), json)
 }
 
-fn entry(path: Path<'_>, json: &Json) -> Result<Entry, JsonError> {
+fn entry(path: Path<'_>, json: &Json) -> Result<RecordsEntry, JsonError> {
     if let Json::String(_) = json {
-        return base64(json).map(Entry::Bytes).ok_or_else(|| path.expected("an entry in base64", json));
+        return base64(json)
+            .map(RecordsEntry::Bytes)
+            .ok_or_else(|| path.expected("an entry in base64", json));
     }
     let object = Object::new(path, json, "a batch, a message, or its bytes in base64")?;
     match object.int::<i8>("magic", "int8")? {
-        Some(magic @ (0 | 1)) => message(&object, magic as u8).map(Entry::Message),
-        Some(2) | None => batch(&object).map(Entry::Batch),
+        Some(magic @ (0 | 1)) => message(&object, magic as u8).map(RecordsEntry::Message),
+        Some(2) | None => batch(&object).map(RecordsEntry::Batch),
         Some(magic) => Err(object.error("magic", format!("unknown magic {magic}, expected 0, 1 or 2"))),
     }
 }
 
 /// Converts an entry of a compressed message set. Readers do not decompress a compressed message within the
 /// set, so its bytes are in `compressed` and are copied.
-fn entry_of_set(path: Path<'_>, json: &Json) -> Result<Entry, JsonError> {
+fn entry_of_set(path: Path<'_>, json: &Json) -> Result<RecordsEntry, JsonError> {
     let entry = entry(path, json)?;
     if entry.will_compress() {
         return Err(path.error("an entry of a compressed message set cannot be compressed itself"));

@@ -9,7 +9,7 @@ use std::io::{self, BufWriter, IntoInnerError, Write};
 use super::message::asciidoc::{self, write_asciidoc};
 use super::message::byte_layout::write_byte_layout;
 use super::message::explanation::{line_of, write_explanation};
-use super::message::html::{Document, Entry};
+use super::message::html::{Document, ListedMessage};
 use super::message::json::write_json_with_hints;
 use super::message::markdown::{self, write_markdown};
 use super::message::nodes::{write_explained, write_nodes};
@@ -182,7 +182,7 @@ impl<'p> Printer<'p> {
     pub fn entry(
         &self,
         out: &mut dyn Write,
-        entry: Entry,
+        entry: ListedMessage,
         view: View<'_>,
         piece: Option<Piece>,
     ) -> io::Result<()> {
@@ -194,7 +194,7 @@ impl<'p> Printer<'p> {
         match self.form {
             Form::Raw => write_raw(out, view, None),
             Form::Nodes => write_nodes(out, view),
-            Form::Html => self.entry(out, Entry::of_frame(view, about), view, None),
+            Form::Html => self.entry(out, ListedMessage::of_frame(view, about), view, None),
             Form::Json => write_json_frame(out, view, about),
             Form::Page | Form::Tree | Form::Bytes | Form::Markdown | Form::AsciiDoc | Form::Svg => {
                 self.text_frame(out, view, about)

@@ -3,7 +3,7 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use kdissect::capture::{Settings, Side};
-use kdissect::protocol::encode::record_values::{Entry, Record};
+use kdissect::protocol::encode::record_values::{Record, RecordsEntry};
 use kdissect::protocol::encode::records::encode;
 use kdissect::protocol::tree::Limits;
 use kdissect::support::budget::Budget;
@@ -41,7 +41,7 @@ fn summaries_do_not_depend_on_sections() {
 fn a_large_response_without_its_request_has_the_records_of_its_complete_batches() {
     let mut entry = Vec::new();
     encode(
-        &Entry::Batch(batch(vec![Record { value: Some(vec![b'v'; 10_000]), ..Record::default() }])),
+        &RecordsEntry::Batch(batch(vec![Record { value: Some(vec![b'v'; 10_000]), ..Record::default() }])),
         &mut entry,
     )
     .unwrap();

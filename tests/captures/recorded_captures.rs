@@ -16,7 +16,7 @@ use kdissect::capture::{
     Session, Settings, Sink, TopicNames,
 };
 use kdissect::protocol::decode::Frame;
-use kdissect::protocol::encode::record_values::{Entry, Record};
+use kdissect::protocol::encode::record_values::{Record, RecordsEntry};
 use kdissect::protocol::encode::records::encode;
 use kdissect::protocol::layout::{Catalogue, Kind};
 use kdissect::protocol::tree::{Limits, Tree};
@@ -237,7 +237,7 @@ fn large_messages_are_only_recorded_without_their_records() {
 fn produce_request(correlation_id: i32, size: usize) -> Vec<u8> {
     let record = Record { value: Some(vec![b'v'; size / 2]), ..Record::default() };
     let mut records = Vec::new();
-    encode(&Entry::Batch(batch(vec![record])), &mut records).unwrap();
+    encode(&RecordsEntry::Batch(batch(vec![record])), &mut records).unwrap();
     let mut request = vec![0, 0, 0, 3];
     request.extend(correlation_id.to_be_bytes());
     request.extend(b"\0\x02me");

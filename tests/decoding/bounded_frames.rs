@@ -13,7 +13,7 @@ use common::batches;
 use common::limited::{LIST, TREES, piped};
 use common::program::{Run, kdissect};
 use kdissect::protocol::encode::frame::{HeaderValues, assemble};
-use kdissect::protocol::encode::record_values::{Batch, Entry, Record};
+use kdissect::protocol::encode::record_values::{Batch, Record, RecordsEntry};
 use kdissect::protocol::encode::records::encode;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::layout::value::{Struct, Value};
@@ -26,7 +26,7 @@ const SECONDS: u32 = 60;
 
 /// Encodes a Produce request with one batch. `codec` is the number of the codec.
 fn produce(codec: i16, records: Vec<Record>) -> Vec<u8> {
-    let entry = Entry::Batch(Batch { attributes: codec, ..batches::batch(records) });
+    let entry = RecordsEntry::Batch(Batch { attributes: codec, ..batches::batch(records) });
     let mut batch = Vec::new();
     encode(&entry, &mut batch).unwrap();
     let catalogue = Catalogue::embedded();

@@ -3,7 +3,7 @@
 use crate::common::program::{Run, kdissect};
 use crate::common::{batches, catalogue};
 use kdissect::protocol::decode::{Decoder, Frame};
-use kdissect::protocol::encode::record_values::{Batch, Entry, Record};
+use kdissect::protocol::encode::record_values::{Batch, Record, RecordsEntry};
 use kdissect::protocol::encode::records::encode;
 use kdissect::protocol::layout::Kind;
 use kdissect::protocol::tree::{Limits, Tree};
@@ -12,7 +12,8 @@ use kdissect::support::budget::Budget;
 /// A zstd batch with one record of zeros.
 fn zeros(len: usize) -> Vec<u8> {
     let (record, mut bytes) = (Record { value: Some(vec![0; len]), ..Record::default() }, Vec::new());
-    encode(&Entry::Batch(Batch { attributes: 4, ..batches::batch(vec![record]) }), &mut bytes).unwrap();
+    encode(&RecordsEntry::Batch(Batch { attributes: 4, ..batches::batch(vec![record]) }), &mut bytes)
+        .unwrap();
     bytes
 }
 

@@ -7,7 +7,7 @@ use super::log_files::{TIME, batch, message, read};
 use crate::common::program::{Run, kdissect};
 use crate::common::{batches, catalogue};
 use kdissect::input::log::{Check, Found, LogFile, Part, PartKind, files_in};
-use kdissect::protocol::encode::record_values::{Batch, Entry, Record};
+use kdissect::protocol::encode::record_values::{Batch, Record, RecordsEntry};
 use kdissect::protocol::encode::records::encode;
 use kdissect::protocol::tree::DiagnosticKind::{Damaged, WrongBatchLength};
 use tempfile::TempDir;
@@ -37,7 +37,7 @@ fn directory(files: &[(i64, &str, &[u8])]) -> TempDir {
 fn of_producer(producer_id: i64, base_offset: i64, attributes: i16, value: Vec<u8>) -> Vec<u8> {
     let (records, mut bytes) = (vec![Record { value: Some(value), ..Record::default() }], Vec::new());
     encode(
-        &Entry::Batch(Batch { base_offset, producer_id, attributes, ..batches::batch(records) }),
+        &RecordsEntry::Batch(Batch { base_offset, producer_id, attributes, ..batches::batch(records) }),
         &mut bytes,
     )
     .unwrap();

@@ -16,7 +16,7 @@ use kdissect::input::log::{
     EntryFacts, Index, LogFile, LogFileKind, Part, PartKind, Segment, Summary, TextKind,
 };
 use kdissect::protocol::decode::{Decoder, Frame};
-use kdissect::protocol::encode::record_values::{Batch, Entry, Record, Records};
+use kdissect::protocol::encode::record_values::{Batch, Record, Records, RecordsEntry};
 use kdissect::protocol::encode::records::encode;
 use kdissect::protocol::layout::{Catalogue, Kind, builtin};
 use kdissect::protocol::schema::Topic;
@@ -779,7 +779,7 @@ fn the_metadata_log_is_known_by_its_records() {
             records: Records::Values(values.iter().map(record).collect()),
         };
         let mut bytes = Vec::new();
-        encode(&Entry::Batch(batch), &mut bytes).unwrap();
+        encode(&RecordsEntry::Batch(batch), &mut bytes).unwrap();
         let (mut decoder, mut tree) = (Decoder::new(common::catalogue()), Tree::new());
         let file = LogFile {
             topic: (!is_nameless).then(|| "orders".to_owned()),

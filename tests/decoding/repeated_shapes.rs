@@ -10,7 +10,7 @@ use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::decode::cursor::{Cursor, Scope};
 use kdissect::protocol::decode::fields::{FieldDecoder, Route};
 use kdissect::protocol::decode::receiver::Receiver;
-use kdissect::protocol::encode::record_values::{Batch, Entry, Record};
+use kdissect::protocol::encode::record_values::{Batch, Record, RecordsEntry};
 use kdissect::protocol::encode::records::encode;
 use kdissect::protocol::encode::sample;
 use kdissect::protocol::layout::value::{Struct, TaggedValue, Value};
@@ -147,7 +147,7 @@ fn usual_batch_headers_are_as_if_each_field_had_been_read() {
         let record = Record { key: Some(b"key".to_vec()), ..Record::default() };
         let batch = Batch { attributes, ..batch(vec![record]) };
         let mut records = Vec::new();
-        encode(&Entry::Batch(batch), &mut records).unwrap();
+        encode(&RecordsEntry::Batch(batch), &mut records).unwrap();
         // Complete, truncated, followed by another one, and with each byte changed.
         let mut all = vec![records.clone(), records[..50].to_vec(), records.repeat(2)];
         all.extend((0..records.len()).map(|place| {

@@ -14,7 +14,7 @@ use common::batches;
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::encode::frame::{HeaderValues, assemble};
 use kdissect::protocol::encode::record_values::{
-    Batch, Entry, Header, Message, MessageValue, Record, Records,
+    Batch, Header, Message, MessageValue, Record, Records, RecordsEntry,
 };
 use kdissect::protocol::encode::records::encode;
 use kdissect::protocol::encode::sample;
@@ -154,7 +154,7 @@ fn produce(decoder: &mut Decoder<'_>, version: i16, records: Vec<u8>) -> Vec<u8>
     assemble(header, layout, &HeaderValues::new(1, "me"), &Struct::from(fields)).unwrap()
 }
 
-fn batch(attributes: i16, count: usize) -> Entry {
+fn batch(attributes: i16, count: usize) -> RecordsEntry {
     let records = (0..count).map(|index| Record {
         offset_delta: index as i32,
         timestamp_delta: index as i64,
@@ -162,7 +162,7 @@ fn batch(attributes: i16, count: usize) -> Entry {
         headers: vec![Header { key: b"k".to_vec(), value: None }; index % 3],
         ..Record::default()
     });
-    Entry::Batch(Batch {
+    RecordsEntry::Batch(Batch {
         base_offset: 7,
         attributes,
         // Less than that of the last record, so that some records have a diagnostic.
@@ -171,10 +171,10 @@ fn batch(attributes: i16, count: usize) -> Entry {
     })
 }
 
-fn message_set(magic: i64, codec: i8, count: i64) -> Entry {
+fn message_set(magic: i64, codec: i8, count: i64) -> RecordsEntry {
     let message = |offset: i64, attributes, value| {
         let timestamp = (magic == 1).then_some(1_700_000_000_000);
-        Entry::Message(Message { offset, crc: None, attributes, timestamp, key: None, value })
+        RecordsEntry::Message(Message { offset, crc: None, attributes, timestamp, key: None, value })
     };
     let inner = (0..count).map(|offset| message(offset, 0, MessageValue::Bytes(Some(vec![b'm'; 3]))));
     message(41, codec, MessageValue::Set(inner.collect()))
@@ -233,7 +233,7 @@ fn a_run_of_malformed_records_ends_in_the_same_place_in_any_section() {
             ..batches::batch(vec![])
         };
         let mut records = Vec::new();
-        for entry in [batch(4, 3), Entry::Batch(damaged), batch(1, 3)] {
+        for entry in [batch(4, 3), RecordsEntry::Batch(damaged), batch(1, 3)] {
             encode(&entry, &mut records).unwrap();
         }
         let frame = produce(&mut decoder, 9, records);
@@ -266,7 +266,7 @@ fn a_run_of_malformed_records_costs_no_sound_record_before_it_or_in_the_next_bat
             ..batches::batch(vec![])
         };
         let mut records = Vec::new();
-        for entry in [Entry::Batch(damaged), batch(0, 1100)] {
+        for entry in [RecordsEntry::Batch(damaged), batch(0, 1100)] {
             encode(&entry, &mut records).unwrap();
         }
         let frame = produce(&mut decoder, 9, records);
@@ -293,7 +293,7 @@ fn transactions(commits: [bool; 2]) -> Vec<u8> {
             attributes |= CONTROL;
         }
         let batch = Batch { base_offset, attributes, producer_id: 5, ..batches::batch(vec![record]) };
-        encode(&Entry::Batch(batch), &mut records).unwrap();
+        encode(&RecordsEntry::Batch(batch), &mut records).unwrap();
     }
     records
 }

@@ -12,7 +12,7 @@ use kdissect::input::log::{LogFile, PartKind, Segment};
 use kdissect::inspect::query::Query;
 use kdissect::protocol::compression::Codec;
 use kdissect::protocol::decode::{Decoder, Frame};
-use kdissect::protocol::encode::record_values::{Batch, Entry, Record, Records};
+use kdissect::protocol::encode::record_values::{Batch, Record, Records, RecordsEntry};
 use kdissect::protocol::encode::records::encode;
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
@@ -46,7 +46,7 @@ fn batch(base_offset: i64, codec: Option<Codec>, values: impl Iterator<Item = Ve
         records: Records::Values(records),
     };
     let mut out = Vec::new();
-    encode(&Entry::Batch(batch), &mut out).unwrap();
+    encode(&RecordsEntry::Batch(batch), &mut out).unwrap();
     out
 }
 

@@ -4,7 +4,7 @@ use std::fs;
 use std::process::Stdio;
 
 use fastrand::Rng;
-use kdissect::protocol::encode::record_values::{Batch, Entry, Record};
+use kdissect::protocol::encode::record_values::{Batch, Record, RecordsEntry};
 use kdissect::protocol::encode::records::encode;
 use serde_json::{Value as Json, json};
 
@@ -31,8 +31,11 @@ fn encoded(base_offset: i64, producer_id: i64, attributes: i16, keys: &[&[u8]]) 
     };
     let records = keys.iter().zip(0..).map(record).collect();
     let mut bytes = Vec::new();
-    encode(&Entry::Batch(Batch { base_offset, producer_id, attributes, ..batch(records) }), &mut bytes)
-        .unwrap();
+    encode(
+        &RecordsEntry::Batch(Batch { base_offset, producer_id, attributes, ..batch(records) }),
+        &mut bytes,
+    )
+    .unwrap();
     bytes
 }
 

@@ -6,7 +6,7 @@ use fastrand::Rng;
 use kdissect::capture::Summary;
 use kdissect::inspect::query::{Known, Query, Search};
 use kdissect::protocol::compression::Codec;
-use kdissect::protocol::decode::records::Entry;
+use kdissect::protocol::decode::records::DecodedRecord;
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::encode::record_values::{self, Batch, Header, Record};
 use kdissect::protocol::encode::records::encode;
@@ -34,7 +34,7 @@ fn record(number: usize, [key, value, name, header]: [Vec<u8>; 4]) -> Record {
 /// A Produce request (v3) with one batch.
 fn request(records: Vec<Record>, attributes: i16) -> Vec<u8> {
     let mut bytes = Vec::new();
-    encode(&record_values::Entry::Batch(Batch { attributes, ..batch(records) }), &mut bytes).unwrap();
+    encode(&record_values::RecordsEntry::Batch(Batch { attributes, ..batch(records) }), &mut bytes).unwrap();
     let content = [&b"\0\0\0\x03\0\0\0\x07\xff\xff"[..], &produce_body(&bytes)].concat();
     [&(content.len() as u32).to_be_bytes(), &content[..]].concat()
 }
@@ -62,7 +62,7 @@ fn grep(text: &str, request: &[u8], limits: Limits) -> (bool, Vec<i64>) {
     let matches = query.matches(&known, frame, &tree);
     let first = query.first_match(&query.search().unwrap(), frame, &heading, &tree, &[]);
     assert_eq!(first.is_some(), matches, "{text}");
-    let records = Entry::within(&tree, tree.data(request), 0..tree.nodes.len());
+    let records = DecodedRecord::within(&tree, tree.data(request), 0..tree.nodes.len());
     let shown = records.filter(|record| query.shows(record, Direction::Request));
     (matches, shown.map(|record| record.offset().unwrap()).collect())
 }

@@ -11,7 +11,7 @@ use kdissect::protocol::compression::Codec;
 use kdissect::protocol::decode::records::Ending;
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::encode::record_values::{
-    Batch, Entry, Header, Message, MessageValue, Record, Records,
+    Batch, Header, Message, MessageValue, Record, Records, RecordsEntry,
 };
 use kdissect::protocol::encode::records::encode;
 use kdissect::protocol::encode::sample::{self, EMPTY_BATCH};
@@ -58,7 +58,7 @@ fn plain(value: &[u8]) -> MessageValue {
     MessageValue::Bytes(Some(value.to_vec()))
 }
 
-fn bytes_of(entries: &[Entry]) -> Vec<u8> {
+fn bytes_of(entries: &[RecordsEntry]) -> Vec<u8> {
     let mut out = Vec::new();
     entries.iter().for_each(|entry| encode(entry, &mut out).unwrap());
     out
@@ -106,7 +106,7 @@ fn a_batch_is_written_as_values() {
         ..record(Some(b"order-1"), None)
     };
     let second = Record { timestamp_delta: 12, offset_delta: 2, ..record(Some(b""), Some(b"\xff")) };
-    let entry = Entry::Batch(batch(0, vec![first, second]));
+    let entry = RecordsEntry::Batch(batch(0, vec![first, second]));
     let data = bytes_of(std::slice::from_ref(&entry));
     let json = json_of(&data);
     assert_eq!(
@@ -138,14 +138,14 @@ fn a_batch_is_written_as_values() {
 #[test]
 fn messages_are_written_as_values() {
     let set = vec![
-        Entry::Message(message(1, 0, plain(b"a"))),
-        Entry::Message(message(1, 0, MessageValue::Bytes(None))),
+        RecordsEntry::Message(message(1, 0, plain(b"a"))),
+        RecordsEntry::Message(message(1, 0, MessageValue::Bytes(None))),
     ];
     let entries = [
-        Entry::Message(message(0, 0, plain(b""))),
-        Entry::Message(message(1, 8, plain(b"\xff"))),
-        Entry::Message(message(1, 3, MessageValue::Set(set))),
-        Entry::Message(message(1, 3, plain(b"no frame"))),
+        RecordsEntry::Message(message(0, 0, plain(b""))),
+        RecordsEntry::Message(message(1, 8, plain(b"\xff"))),
+        RecordsEntry::Message(message(1, 3, MessageValue::Set(set))),
+        RecordsEntry::Message(message(1, 3, plain(b"no frame"))),
     ];
     let json = json_of(&bytes_of(&entries));
     let one = |attributes: Json, value: Json| {
@@ -177,18 +177,18 @@ fn messages_are_written_as_values() {
 #[test]
 fn every_bit_of_the_attributes_survives() {
     for attributes in (0..=u16::MAX).step_by(7).map(|bits| bits as i16 & !7) {
-        let data = bytes_of(&[Entry::Batch(batch(attributes, Vec::new()))]);
+        let data = bytes_of(&[RecordsEntry::Batch(batch(attributes, Vec::new()))]);
         let json = json_of(&data);
         assert!(json[0].is_object());
         assert_eq!(records_from_json(&json.into(), ""), Ok(data));
     }
-    let json = json_of(&bytes_of(&[Entry::Batch(batch(0x80 | 0x18, Vec::new()))]));
+    let json = json_of(&bytes_of(&[RecordsEntry::Batch(batch(0x80 | 0x18, Vec::new()))]));
     let expected =
         attributes(json!({ "timestampType": "logAppendTime", "isTransactional": true, "otherBits": 128 }));
     assert_eq!(json[0]["attributes"], expected);
     for magic in [0, 1] {
         for attributes in (0..=u8::MAX).map(|bits| bits as i8 & !7) {
-            let data = bytes_of(&[Entry::Message(message(magic, attributes, plain(b"x")))]);
+            let data = bytes_of(&[RecordsEntry::Message(message(magic, attributes, plain(b"x")))]);
             let json = json_of(&data);
             assert!(json[0].is_object());
             assert_eq!(records_from_json(&json.into(), ""), Ok(data));
@@ -199,7 +199,10 @@ fn every_bit_of_the_attributes_survives() {
 #[test]
 fn values_that_an_encoder_would_not_compute_are_written() {
     let wrong = Batch { crc: Some(7), record_count: Some(9), ..batch(0, vec![record(None, None)]) };
-    let wrong = [Entry::Batch(wrong), Entry::Message(Message { crc: Some(8), ..message(0, 0, plain(b"")) })];
+    let wrong = [
+        RecordsEntry::Batch(wrong),
+        RecordsEntry::Message(Message { crc: Some(8), ..message(0, 0, plain(b"")) }),
+    ];
     let data = bytes_of(&wrong);
     let json = json_of(&data);
     assert_eq!(
@@ -207,13 +210,13 @@ fn values_that_an_encoder_would_not_compute_are_written() {
         (&json!(7), &json!(9), &json!(8))
     );
     assert_eq!(records_from_json(&json.into(), ""), Ok(data));
-    let sound = json_of(&bytes_of(&[Entry::Batch(batch(0, vec![record(None, None)]))]));
+    let sound = json_of(&bytes_of(&[RecordsEntry::Batch(batch(0, vec![record(None, None)]))]));
     assert_eq!((sound[0].get("crc"), sound[0].get("recordCount")), (None, None));
 }
 
 #[test]
 fn what_values_do_not_tell_is_bytes() {
-    let sound = bytes_of(&[Entry::Batch(batch(0, vec![record(None, None)]))]);
+    let sound = bytes_of(&[RecordsEntry::Batch(batch(0, vec![record(None, None)]))]);
     // The varints of a record: its length, and after the attributes the two deltas, and the lengths of key,
     // value and headers.
     for at in [61, 63, 64, 65, 66, 67] {
@@ -249,7 +252,7 @@ fn compressed_records_are_values() {
     for codec in Codec::ALL {
         let records =
             vec![record(Some(b"a"), Some(&[b'b'; 500])), Record { offset_delta: 1, ..record(None, None) }];
-        let entry = Entry::Batch(batch(codec.number().into(), records));
+        let entry = RecordsEntry::Batch(batch(codec.number().into(), records));
         let mut data = bytes_of(std::slice::from_ref(&entry));
         let json = json_of(&data);
         assert_eq!(json[0]["attributes"], attributes(json!({ "compression": codec.name() })));
@@ -265,7 +268,8 @@ fn compressed_records_are_values() {
     }
     for (attributes, compression) in [(5, json!(5)), (1, json!("gzip"))] {
         let records = Records::Compressed(b"?".to_vec());
-        let entry = Entry::Batch(Batch { records, record_count: Some(4), ..batch(attributes, Vec::new()) });
+        let entry =
+            RecordsEntry::Batch(Batch { records, record_count: Some(4), ..batch(attributes, Vec::new()) });
         let json = json_of(&bytes_of(std::slice::from_ref(&entry)));
         assert_eq!(
             (&json[0]["attributes"]["compression"], &json[0]["compressed"]),
@@ -282,7 +286,7 @@ fn control_records_have_their_bytes_and_their_type() {
         [(0, json!("ABORT")), (1, json!("COMMIT")), (6, json!("KRAFT_VOTERS")), (77, json!(77))]
     {
         let key = [0, 0, 0, number];
-        let entry = Entry::Batch(batch(0x20, vec![record(Some(&key), Some(b"\0\0\0\0\0\xff"))]));
+        let entry = RecordsEntry::Batch(batch(0x20, vec![record(Some(&key), Some(b"\0\0\0\0\0\xff"))]));
         let json = json_of(&bytes_of(std::slice::from_ref(&entry)));
         let record = &json[0]["records"][0];
         assert_eq!((&record["controlType"], &record["key"]), (&name, &json!(String::from_utf8_lossy(&key))));
@@ -309,11 +313,11 @@ fn what_is_left_out_is_worked_out() {
         )
     };
     let by_offsets = json!({ "records": [{ "key": "a", "offset": 10, "timestamp": 500 }, { "offset": 13, "timestamp": 900 }] });
-    assert_eq!(read(by_offsets), Entry::Batch(expected.clone()));
+    assert_eq!(read(by_offsets), RecordsEntry::Batch(expected.clone()));
     let by_deltas = json!({ "baseOffset": 10, "baseTimestamp": 500, "magic": 2,
         "records": [{ "key": "a" }, { "offsetDelta": 3, "timestampDelta": 400, "offset": null }] });
-    assert_eq!(read(by_deltas), Entry::Batch(expected));
-    let Entry::Batch(by_position) = read(json!({ "records": [{}, {}, {}] })) else { panic!() };
+    assert_eq!(read(by_deltas), RecordsEntry::Batch(expected));
+    let RecordsEntry::Batch(by_position) = read(json!({ "records": [{}, {}, {}] })) else { panic!() };
     let Records::Values(records) = by_position.records else { panic!() };
     assert_eq!(records.iter().map(|record| record.offset_delta).collect::<Vec<_>>(), [0, 1, 2]);
     let times = (
@@ -325,9 +329,9 @@ fn what_is_left_out_is_worked_out() {
     assert_eq!(times, (0, 2, -1, -1));
     let append =
         json!({ "attributes": { "timestampType": "logAppendTime" }, "records": [{ "timestamp": 5 }] });
-    let Entry::Batch(append) = read(append) else { panic!() };
+    let RecordsEntry::Batch(append) = read(append) else { panic!() };
     assert_eq!((append.attributes, append.max_timestamp), (8, 5));
-    let Entry::Message(message) = read(json!({ "magic": 1, "value": "x" })) else { panic!() };
+    let RecordsEntry::Message(message) = read(json!({ "magic": 1, "value": "x" })) else { panic!() };
     assert_eq!((message.timestamp, message.key, message.value), (Some(-1), None, plain(b"x")));
 }
 
@@ -466,7 +470,7 @@ fn secrets_in_records_are_hidden() {
     let records = vec![record(Some(b"key"), Some(b"value"))];
     let zipped = batch(1, records.clone());
     for (attributes, records) in [(0, Records::Values(records)), (1, zipped.records.clone())] {
-        let data = bytes_of(&[Entry::Batch(Batch { records, ..batch(attributes, Vec::new()) })]);
+        let data = bytes_of(&[RecordsEntry::Batch(Batch { records, ..batch(attributes, Vec::new()) })]);
         let mut tree = Tree::new();
         common::entries(&data, Ending::Whole, &mut tree);
         let sound = json_of_tree(&tree, &data, false);
@@ -481,7 +485,7 @@ fn secrets_in_records_are_hidden() {
     }
     // A batch that can only be written in base64.
     let mut data =
-        [&bytes_of(&[Entry::Batch(batch(0, vec![record(None, Some(b"value"))]))])[..], b"?"].concat();
+        [&bytes_of(&[RecordsEntry::Batch(batch(0, vec![record(None, Some(b"value"))]))])[..], b"?"].concat();
     data[11] += 1;
     let mut tree = Tree::new();
     common::entries(&data, Ending::Whole, &mut tree);
@@ -492,7 +496,7 @@ fn secrets_in_records_are_hidden() {
     let error = records_from_json(&json.into(), "records").unwrap_err().to_string();
     assert_eq!(error, format!("records[0]: {HIDDEN}"));
     // Compressed bytes that cannot be fully decompressed contain the secret as well.
-    let mut data = bytes_of(&[Entry::Batch(batch(1, vec![record(None, Some(b"value"))]))]);
+    let mut data = bytes_of(&[RecordsEntry::Batch(batch(1, vec![record(None, Some(b"value"))]))]);
     let len = data.len();
     data[len - 1] ^= 1;
     let mut tree = Tree::new();
@@ -579,12 +583,12 @@ fn with_payload(tree: &mut Tree, index: usize, data: &[u8], length: NodeType) {
 fn keys_and_values_that_were_decoded_have_their_bytes() {
     for (entry, kind, length) in [
         (
-            Entry::Batch(batch(0, vec![record(Some(b"key"), Some(b"value"))])),
+            RecordsEntry::Batch(batch(0, vec![record(Some(b"key"), Some(b"value"))])),
             Kind::VarintBytes,
             NodeType::new(Kind::Varint, Flags::empty(), builtin::VARINT_LENGTH),
         ),
         (
-            Entry::Message(message(1, 0, plain(b"value"))),
+            RecordsEntry::Message(message(1, 0, plain(b"value"))),
             Kind::Bytes,
             NodeType::new(Kind::Length, Flags::empty(), builtin::INT32_LENGTH),
         ),
@@ -647,15 +651,15 @@ impl Maker {
         }
     }
 
-    fn entry(&mut self, depth: u8) -> Entry {
+    fn entry(&mut self, depth: u8) -> RecordsEntry {
         let codec = if self.0.u8(..3) == 0 { self.0.i8(0..5) } else { 0 };
         match self.0.u8(..9) {
-            0 => Entry::Bytes(self.bytes()),
+            0 => RecordsEntry::Bytes(self.bytes()),
             1..6 => {
                 let other = if self.0.bool() { 0 } else { self.0.i16(..) & !7 };
                 let records = (0..self.0.usize(..4)).map(|_| self.record()).collect();
                 let batch = batch(other | i16::from(codec), records);
-                Entry::Batch(Batch {
+                RecordsEntry::Batch(Batch {
                     base_offset: self.number(),
                     base_timestamp: self.number(),
                     max_timestamp: self.number(),
@@ -673,7 +677,7 @@ impl Maker {
                     _ => MessageValue::Bytes(self.optional()),
                 };
                 let message = message(self.0.i8(0..2), other | codec, value);
-                Entry::Message(Message { offset: self.number(), key: self.optional(), ..message })
+                RecordsEntry::Message(Message { offset: self.number(), key: self.optional(), ..message })
             }
         }
     }
@@ -776,7 +780,7 @@ sweep_tests!(any_records_survive);
 fn the_old_form_is_taken_too() {
     let catalogue = Catalogue::embedded();
     let mut decoder = Decoder::new(&catalogue);
-    let records = bytes_of(&[Entry::Batch(batch(0, vec![record(None, None)]))]);
+    let records = bytes_of(&[RecordsEntry::Batch(batch(0, vec![record(None, None)]))]);
     let frame = fetch(&mut decoder, records.clone());
     let mut json = fetch_json(&mut decoder, &frame);
     let field = &mut json["body"]["responses"][0]["partitions"][0]["records"];

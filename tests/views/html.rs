@@ -36,7 +36,7 @@ fn page(arguments: &[&str]) -> String {
 }
 
 /// A message or a remark of a page.
-struct Entry {
+struct PageItem {
     facts: Value,
     data: Value,
     explanations: Value,
@@ -68,7 +68,7 @@ fn unpacked(html: &str) -> String {
 }
 
 /// The entries of a page, and all its words.
-fn entries(html: &str) -> (Vec<Entry>, Vec<Value>) {
+fn entries(html: &str) -> (Vec<PageItem>, Vec<Value>) {
     let (mut entries, mut words) = (Vec::new(), Vec::new());
     for script in unpacked(html).split(DATA).skip(1) {
         let json: Vec<&str> = script.split_once("</script>").unwrap().0.split('\n').collect();
@@ -76,13 +76,13 @@ fn entries(html: &str) -> (Vec<Entry>, Vec<Value>) {
         let parse = |text: &str| serde_json::from_str(if text.is_empty() { "null" } else { text }).unwrap();
         let Value::Array(new) = parse(new) else { panic!("no words") };
         words.extend(new);
-        entries.push(Entry { facts: parse(facts), data: parse(data), explanations: parse(explanations) });
+        entries.push(PageItem { facts: parse(facts), data: parse(data), explanations: parse(explanations) });
     }
     (entries, words)
 }
 
 /// The bytes of each space.
-fn spaces(entry: &Entry) -> Vec<(String, u64, Vec<u8>)> {
+fn spaces(entry: &PageItem) -> Vec<(String, u64, Vec<u8>)> {
     let spaces = entry.data["spaces"].as_array().unwrap().iter();
     spaces
         .map(|space| {
@@ -92,7 +92,7 @@ fn spaces(entry: &Entry) -> Vec<(String, u64, Vec<u8>)> {
         .collect()
 }
 
-fn lines(entry: &Entry, words: &[Value]) -> Vec<Line> {
+fn lines(entry: &PageItem, words: &[Value]) -> Vec<Line> {
     let spaces = spaces(entry);
     let mut next = vec![0];
     let lines = entry.data["lines"].as_array().unwrap().iter();
@@ -131,7 +131,7 @@ fn lines(entry: &Entry, words: &[Value]) -> Vec<Line> {
 }
 
 /// Checks that each byte belongs to exactly one line without lines below it that cover it.
-fn check_leaves(entry: &Entry, lines: &[Line]) {
+fn check_leaves(entry: &PageItem, lines: &[Line]) {
     let mut owners = vec![0; spaces(entry).iter().map(|space| space.2.len()).sum()];
     for (index, line) in lines.iter().enumerate() {
         let below = lines[index + 1..].iter().take_while(|below| below.depth > line.depth);
@@ -206,7 +206,7 @@ fn each_line_of_the_tree_and_each_byte_is_in_the_page() {
 }
 
 /// Whether a search of the page finds a text in lower case in the values of a message.
-fn has_text(entry: &Entry, words: &[Value], text: &str) -> bool {
+fn has_text(entry: &PageItem, words: &[Value], text: &str) -> bool {
     let bytes = Vec::from_iter(spaces(entry).into_iter().flat_map(|space| space.2));
     let (lines, searched) = (lines(entry, words), entry.data["searched"].as_array().unwrap());
     assert_eq!(searched.len(), lines.len());
@@ -258,7 +258,7 @@ pub fn embedded_bytes(html: &str) -> Vec<Vec<u8>> {
             panic!("no words")
         };
         words.extend(new);
-        let entry = Entry { facts: Value::Null, data, explanations };
+        let entry = PageItem { facts: Value::Null, data, explanations };
         let lines = lines(&entry, &words);
         check_leaves(&entry, &lines);
         assert_eq!(entry.explanations.as_array().unwrap().len(), lines.len());

@@ -14,7 +14,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use common::folded;
 use kdissect::learn::playground::link;
 use kdissect::learn::render::site::{Site, grammar};
-use kdissect::learn::tour::{Entry, TOURS};
+use kdissect::learn::tour::{BuiltinTour, TOURS};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::Direction;
 use kdissect::render::message::region::Region;
@@ -266,7 +266,7 @@ fn the_page_of_an_api_is_that_of_its_newest_stable_version() {
 #[test]
 fn the_front_page_has_a_recorded_frame() {
     let page = file(&Site::new(common::catalogue()), "index.html");
-    let tour = Entry::find("first-messages").unwrap().tour(common::catalogue()).unwrap();
+    let tour = BuiltinTour::find("first-messages").unwrap().tour(common::catalogue()).unwrap();
     let frames = embedded_bytes(&page);
     assert_eq!(frames.len(), 1);
     assert!(tour.messages.iter().any(|message| message.bytes == frames[0]));

@@ -12,7 +12,7 @@ use common::{folded, samples};
 use kdissect::capture::PacketReader;
 use kdissect::learn::render::site::Site;
 use kdissect::learn::render::tour::{TourView, html, text};
-use kdissect::learn::tour::{Entry, Part, Span, TOURS, Tour};
+use kdissect::learn::tour::{BuiltinTour, Part, Span, TOURS, Tour};
 use kdissect::render::Theme;
 
 /// The samples from which `examples/cut_tour_captures.rs` makes the captures.
@@ -38,14 +38,14 @@ fn printed(arguments: &[&str]) -> String {
 
 /// All tours. A reference without a value and a check that fails are errors.
 fn tours() -> Vec<Tour> {
-    let tour = |entry: &Entry| {
+    let tour = |entry: &BuiltinTour| {
         entry.tour(common::catalogue()).unwrap_or_else(|error| panic!("{}: {error}", entry.name))
     };
     TOURS.iter().map(tour).collect()
 }
 
 fn tour(name: &str) -> Tour {
-    Entry::find(name).unwrap().tour(common::catalogue()).unwrap()
+    BuiltinTour::find(name).unwrap().tour(common::catalogue()).unwrap()
 }
 
 fn view(tour: &Tour) -> TourView<'_> {

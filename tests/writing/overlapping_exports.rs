@@ -62,7 +62,7 @@ sweep_tests!(excerpts_and_rotated_files_leave_each_row_once);
 
 #[test]
 fn segments_have_a_row_for_each_record_even_if_they_grow() {
-    use kdissect::protocol::encode::record_values::{Batch, Entry, Record, Records};
+    use kdissect::protocol::encode::record_values::{Batch, Record, Records, RecordsEntry};
     let batch = |base_offset: i64| {
         let record = |delta| Record {
             offset_delta: delta,
@@ -84,7 +84,7 @@ fn segments_have_a_row_for_each_record_even_if_they_grow() {
             records: Records::Values(vec![record(0), record(1)]),
         };
         let mut bytes = Vec::new();
-        kdissect::protocol::encode::records::encode(&Entry::Batch(batch), &mut bytes).unwrap();
+        kdissect::protocol::encode::records::encode(&RecordsEntry::Batch(batch), &mut bytes).unwrap();
         bytes
     };
     let folder = tempfile::tempdir().unwrap();

@@ -2,7 +2,7 @@
 
 use std::sync::Once;
 
-use super::Entry;
+use super::FuzzedFunction;
 use super::system::{cpu_time, limit_memory};
 
 /// The maximum address space in bytes, in addition to what the process has at the start.
@@ -14,7 +14,7 @@ const SECONDS_PER_BYTE: f64 = 100e-6;
 
 /// Runs an entry on an input. Panics if it exceeds the CPU time for the length of the input. The process
 /// aborts if it exceeds the memory limit.
-pub fn check(entry: Entry, input: &[u8]) {
+pub fn check(entry: FuzzedFunction, input: &[u8]) {
     static BEGIN: Once = Once::new();
     BEGIN.call_once(|| {
         // Initializes everything that is compiled on first use.
@@ -34,7 +34,7 @@ pub fn check(entry: Entry, input: &[u8]) {
     }
 }
 
-fn time(entry: Entry, input: &[u8]) -> f64 {
+fn time(entry: FuzzedFunction, input: &[u8]) -> f64 {
     let before = cpu_time();
     entry(input);
     cpu_time() - before

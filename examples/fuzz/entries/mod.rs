@@ -32,10 +32,10 @@ use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::layout::Catalogue;
 
 /// A function to fuzz.
-pub type Entry = fn(&[u8]);
+pub type FuzzedFunction = fn(&[u8]);
 
 /// All functions by name.
-pub const ENTRIES: &[(&str, Entry)] = &[
+pub const ENTRIES: &[(&str, FuzzedFunction)] = &[
     ("analysis", analysis::check),
     ("captures", captures::check),
     #[cfg(feature = "network")]

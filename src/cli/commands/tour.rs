@@ -9,7 +9,7 @@ use crate::cli::arguments::similar_names::did_you_mean;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, written};
-use kdissect::learn::tour::{Entry, TOURS, Tour};
+use kdissect::learn::tour::{BuiltinTour, TOURS, Tour};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::render::printer::{Form, PAGE_FORMATS, Printer};
 use kdissect::render::{Options, Theme};
@@ -84,8 +84,8 @@ pub fn run(args: &TourArgs) -> Result<Outcome, Error> {
     Ok(Outcome::Fine)
 }
 
-fn entry(name: &str) -> Result<&'static Entry, Error> {
-    Entry::find(name).ok_or_else(|| {
+fn entry(name: &str) -> Result<&'static BuiltinTour, Error> {
+    BuiltinTour::find(name).ok_or_else(|| {
         let suggestion = did_you_mean(name, TOURS.iter().map(|tour| tour.name));
         Error(format!("unknown tour {}{suggestion} (see `kdissect tour`)", escape::quoted(name)))
     })

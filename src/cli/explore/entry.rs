@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 /// A message, or a part of a log file.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub struct Entry {
+pub struct IndexedMessage {
     /// The number of the connection; 0 outside of captures.
     pub connection: u64,
     /// The sender and the receiver.
@@ -105,15 +105,15 @@ pub struct BytesPlace {
     pub len: usize,
 }
 
-/// The maximum length of [`Entry::following`].
+/// The maximum length of [`IndexedMessage::following`].
 const MAX_FOLLOWING: usize = 1 << 10;
 
 /// The endpoint of messages outside of captures.
 const NOWHERE: Endpoint = Endpoint { address: IpAddr::V4(Ipv4Addr::UNSPECIFIED), port: 0 };
 
-impl Entry {
+impl IndexedMessage {
     /// Creates the entry of a captured message.
-    pub fn of_message(message: &Message<'_>) -> Entry {
+    pub fn of_message(message: &Message<'_>) -> IndexedMessage {
         let identified = match message.identity {
             Identity::Request => Identified::Request,
             Identity::Response(_) => Identified::Response,
@@ -121,7 +121,7 @@ impl Entry {
             Identity::Token => Identified::Token,
             Identity::Unidentified => Identified::Nothing,
         };
-        Entry {
+        IndexedMessage {
             connection: message.connection,
             ends: [message.from, message.to],
             direction: message.direction,
@@ -137,7 +137,13 @@ impl Entry {
             client_id: message.client_id.map(str::to_owned),
             latency: message.latency,
             is_malformed: message.is_malformed(),
-            ..Entry::of_frame(message.frame, message.input, message.heading, message.tree, message.summary)
+            ..IndexedMessage::of_frame(
+                message.frame,
+                message.input,
+                message.heading,
+                message.tree,
+                message.summary,
+            )
         }
     }
 
@@ -148,11 +154,11 @@ impl Entry {
         heading: &Heading,
         tree: &Tree,
         summary: &Summary,
-    ) -> Entry {
+    ) -> IndexedMessage {
         let interpretation = Interpretation::of(frame, heading, tree);
         let client_id = heading.client_id.clone().and_then(|range| frame.bytes.get(range));
         let following = input.get(frame.bytes.len()..).unwrap_or_default();
-        Entry {
+        IndexedMessage {
             following: if tree.is_sound() || following.len() > MAX_FOLLOWING {
                 Vec::new()
             } else {
@@ -160,7 +166,7 @@ impl Entry {
             },
             client_id: client_id.map(|bytes| String::from_utf8_lossy(bytes).into_owned()),
             is_malformed: !tree.is_sound(),
-            ..Entry::new(
+            ..IndexedMessage::new(
                 Form::Frame { interpretation, is_sized: frame.sized },
                 heading,
                 summary.clone(),
@@ -170,8 +176,8 @@ impl Entry {
     }
 
     /// Creates an entry outside of captures.
-    pub fn new(form: Form, heading: &Heading, summary: Summary, size: u64) -> Entry {
-        Entry {
+    pub fn new(form: Form, heading: &Heading, summary: Summary, size: u64) -> IndexedMessage {
+        IndexedMessage {
             connection: 0,
             ends: [NOWHERE; 2],
             direction: heading.direction,
@@ -226,7 +232,7 @@ impl Messages {
     /// Like [`Messages::with`], for a message with its bytes and fields. Parts of log files have none.
     pub fn with_fields<T>(
         &mut self,
-        entry: &Entry,
+        entry: &IndexedMessage,
         bytes: &[u8],
         number: u64,
         work: impl FnOnce(&Message<'_>) -> T,
@@ -243,7 +249,7 @@ impl Messages {
     /// Passes an entry to `work` as a message without its bytes. `other` is the number of its request.
     pub fn with<T>(
         &mut self,
-        entry: &Entry,
+        entry: &IndexedMessage,
         number: u64,
         other: Option<u64>,
         work: impl FnOnce(&Message<'_>) -> T,
@@ -256,7 +262,7 @@ impl Messages {
 
 /// Passes an entry to `work` as a message with the given bytes and fields.
 fn with_tree<T>(
-    entry: &Entry,
+    entry: &IndexedMessage,
     frame: Frame<'_>,
     tree: &mut Tree,
     (number, other): (u64, Option<u64>),

@@ -1,4 +1,4 @@
-//! The index of all messages: an [`Entry`] for each, its bytes, and which request a response answers.
+//! The index of all messages: an [`IndexedMessage`] for each, its bytes, and which request a response answers.
 //!
 //! Entries and bytes are in [spools](Spool). In memory there are only 12 bytes for each message.
 
@@ -7,7 +7,7 @@ use std::io::{self, Read, Seek, SeekFrom};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use super::entry::{BytesPlace, Entry};
+use super::entry::{BytesPlace, IndexedMessage};
 use super::spool::Spool;
 use crate::cli::budget;
 use kdissect::capture::{Time, TopicNames};
@@ -104,7 +104,12 @@ impl Index {
     ///
     /// # Errors
     /// If the temporary file cannot be written, or there are too many messages.
-    pub fn add(&mut self, entry: &mut Entry, bytes: &[u8], request: Option<usize>) -> io::Result<()> {
+    pub fn add(
+        &mut self,
+        entry: &mut IndexedMessage,
+        bytes: &[u8],
+        request: Option<usize>,
+    ) -> io::Result<()> {
         let Some(number) = u32::try_from(self.len()).ok().filter(|number| *number != NONE) else {
             return Err(io::Error::other("too many messages"));
         };
@@ -128,7 +133,7 @@ impl Index {
     ///
     /// # Errors
     /// If there is none, or the temporary file cannot be read.
-    pub fn entry(&mut self, index: usize) -> io::Result<Entry> {
+    pub fn entry(&mut self, index: usize) -> io::Result<IndexedMessage> {
         let at = *self.offsets.get(index).ok_or(io::ErrorKind::NotFound)?;
         let end = self.offsets.get(index + 1).copied().unwrap_or_else(|| self.entries.len());
         let encoded = self.entries.short(at, (end - at) as usize)?;

@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use super::entry::{Entry, Form, Messages};
+use super::entry::{Form, IndexedMessage, Messages};
 use super::index::{Index, Shared};
 use kdissect::capture::Filter;
 use kdissect::capture::reader::Sieve;
@@ -246,7 +246,7 @@ impl List {
                     heading_line(message, catalogue, &mut clock)
                 })
             }
-            Ok(Entry { form: Form::Part { file, .. }, .. }) => {
+            Ok(IndexedMessage { form: Form::Part { file, .. }, .. }) => {
                 let log = index.files.get(file).and_then(|file| file.log.as_ref());
                 log.map_or_else(String::new, file_heading)
             }

@@ -5,7 +5,7 @@ use std::io::{self, Cursor};
 use std::ops::Range;
 
 use super::bytes::secrets;
-use super::entry::{Entry, Form, Identified};
+use super::entry::{Form, Identified, IndexedMessage};
 use super::index::{Index, Shared};
 use super::read::logs::ENTRIES;
 use kdissect::capture::TopicNames;
@@ -13,7 +13,7 @@ use kdissect::input::log::{Index as LogIndex, LogFileKind, Segment};
 use kdissect::inspect::explain;
 use kdissect::inspect::matching::repair::{Suspect, is_flawed};
 use kdissect::inspect::query::Search;
-use kdissect::protocol::decode::records::Entry as Record;
+use kdissect::protocol::decode::records::DecodedRecord;
 use kdissect::protocol::decode::{Decoder, Frame, Heading};
 use kdissect::protocol::layout::{Flags, Kind};
 use kdissect::protocol::tree::{Severity, Tree};
@@ -37,7 +37,7 @@ pub struct Opened {
     /// Its index among all messages.
     pub index: usize,
     /// What is known without decoding it.
-    pub entry: Entry,
+    pub entry: IndexedMessage,
     /// Its bytes.
     pub bytes: Vec<u8>,
     /// Its nodes.
@@ -125,7 +125,13 @@ impl Opener {
         opened.diagnosis = diagnosis;
     }
 
-    fn decode(&mut self, known: &Index, entry: &Entry, bytes: &[u8], tree: &mut Tree) -> io::Result<Heading> {
+    fn decode(
+        &mut self,
+        known: &Index,
+        entry: &IndexedMessage,
+        bytes: &[u8],
+        tree: &mut Tree,
+    ) -> io::Result<Heading> {
         tree.origin = 0;
         let (file, start, before) = match &entry.form {
             Form::Frame { interpretation, is_sized } => {
@@ -247,7 +253,7 @@ impl Opened {
         let data = self.tree.data(&self.bytes);
         let has_name =
             |id: &[u8]| self.names.name(id).is_some_and(|name| !search.places(name.as_bytes()).is_empty());
-        let records = Record::within(&self.tree, data, 0..self.tree.nodes.len());
+        let records = DecodedRecord::within(&self.tree, data, 0..self.tree.nodes.len());
         let records = records.filter(|record| search.in_position(record, &self.heading).is_some());
         let records = Vec::from_iter(records.map(|record| record.index));
         let mut found = nodes.filter(|index| {

@@ -15,7 +15,7 @@ use super::text::{any_in_position, any_text, has_offsets};
 use super::types::Type;
 use super::{Query, QueryError, is_null};
 use crate::inspect::matching::Part;
-use crate::protocol::decode::records::Entry;
+use crate::protocol::decode::records::DecodedRecord;
 use crate::protocol::decode::{Decoder, Frame, Heading, Interpretation};
 use crate::protocol::layout::{Catalogue, Layout};
 use crate::protocol::schema::Meanings;
@@ -126,7 +126,7 @@ impl Condition {
                         let (data, nodes) = (tree.data(frame.bytes), 0..tree.nodes.len());
                         let accept: &mut dyn FnMut(Datum<'_>) -> bool = &mut |datum| test.accepts(datum);
                         result = any_text(tree, data, nodes.clone(), &test.observed, accept)
-                            || Entry::within(tree, data, nodes)
+                            || DecodedRecord::within(tree, data, nodes)
                                 .any(|record| any_in_position(&record, has_offsets(known.heading), accept));
                         result
                     });

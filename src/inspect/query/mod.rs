@@ -45,7 +45,7 @@ use self::condition::Condition;
 use self::record::{Joining, RecordTest};
 use self::syntax::{Expr, Literal, Value};
 use crate::protocol::decode::Frame;
-use crate::protocol::decode::records::Entry;
+use crate::protocol::decode::records::DecodedRecord;
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
@@ -130,7 +130,7 @@ impl Query {
     pub fn matches_batch(&self, tree: &Tree, batch: &[u8]) -> bool {
         tree.report_limits(&self.budget);
         let data = tree.data(batch);
-        let records = || Entry::within(tree, data, 0..tree.nodes.len());
+        let records = || DecodedRecord::within(tree, data, 0..tree.nodes.len());
         // A text can also be in the header of the batch, which is all that comes before its first record.
         let header = records().next().map_or(tree.nodes.len(), |first| first.index);
         if let Some(each) = &self.each {

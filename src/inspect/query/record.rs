@@ -8,7 +8,7 @@ use super::syntax::{Comparison, Expr, Part, Path};
 use super::text::{TEXT, any_in_position, any_text};
 use super::types::{Type, Unit, bare};
 use super::{QueryError, holds};
-use crate::protocol::decode::records::Entry;
+use crate::protocol::decode::records::DecodedRecord;
 use crate::protocol::layout::{Catalogue, builtin};
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Data, Tree};
@@ -124,7 +124,7 @@ impl RecordCondition {
     /// Evaluates the condition for the records in a tree, and sets `result`. Returns whether further records cannot
     /// change it.
     pub fn see(&self, tree: &Tree, data: Data<'_>, direction: Direction, result: &mut bool) -> bool {
-        let mut records = Entry::within(tree, data, 0..tree.nodes.len());
+        let mut records = DecodedRecord::within(tree, data, 0..tree.nodes.len());
         match self {
             RecordCondition::Any(expr) => {
                 *result = records.any(|record| expr.is_true_for(&record, direction));
@@ -142,7 +142,7 @@ impl RecordCondition {
 
 impl Expr<RecordTest> {
     /// Whether it is true for a record.
-    pub fn is_true_for(&self, record: &Entry<'_>, direction: Direction) -> bool {
+    pub fn is_true_for(&self, record: &DecodedRecord<'_>, direction: Direction) -> bool {
         holds(self, &|test| test.is_true(record, direction))
     }
 }
@@ -157,7 +157,7 @@ impl RecordTest {
         Ok(RecordTest { part: RecordPart::Text, matchers, observed: Observed::new(TEXT.to_owned()) })
     }
 
-    pub fn is_true(&self, record: &Entry<'_>, direction: Direction) -> bool {
+    pub fn is_true(&self, record: &DecodedRecord<'_>, direction: Direction) -> bool {
         self.any(record, direction, &mut |datum| self.accepts(datum))
     }
 
@@ -212,11 +212,11 @@ impl RecordTest {
     /// Calls `accept` for each value of the part until it returns `true`.
     fn any(
         &self,
-        record: &Entry<'_>,
+        record: &DecodedRecord<'_>,
         direction: Direction,
         accept: &mut dyn FnMut(Datum<'_>) -> bool,
     ) -> bool {
-        let Entry { tree, data, .. } = *record;
+        let DecodedRecord { tree, data, .. } = *record;
         let observed = &self.observed;
         observed.add(Fact::Evaluated);
         let accept = &mut |datum: Datum<'_>| {

@@ -14,7 +14,7 @@ use super::route::{Route, any_in_header};
 use super::syntax::Expr;
 use super::{Captured, Known, Query, holds};
 use crate::protocol::decode::Frame;
-use crate::protocol::decode::records::Entry;
+use crate::protocol::decode::records::DecodedRecord;
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Data, Tree};
 
@@ -133,7 +133,7 @@ impl<'q> RowQuery<'q> {
     }
 
     /// Whether it is true for a record, or for a row without one.
-    pub fn is_true(&self, data: Data<'_>, record: Option<&Entry<'_>>) -> bool {
+    pub fn is_true(&self, data: Data<'_>, record: Option<&DecodedRecord<'_>>) -> bool {
         holds(&self.expr, &|test| match test {
             RowTest::Is(result)
             | RowTest::Topic { of_message: result, .. }

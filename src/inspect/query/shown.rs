@@ -4,7 +4,7 @@ use super::Query;
 use super::condition::Condition;
 use super::record::{RecordCondition, RecordTest};
 use super::syntax::Expr;
-use crate::protocol::decode::records::Entry;
+use crate::protocol::decode::records::DecodedRecord;
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
 
@@ -15,7 +15,7 @@ impl Query {
     }
 
     /// Whether a record of a matching message is shown.
-    pub fn shows(&self, record: &Entry<'_>, direction: Direction) -> bool {
+    pub fn shows(&self, record: &DecodedRecord<'_>, direction: Direction) -> bool {
         self.shown.as_ref().is_none_or(|shown| shown.is_true_for(record, direction))
     }
 
@@ -33,7 +33,7 @@ impl Query {
     pub fn keep_records_of_batch(&self, tree: &mut Tree, batch: &[u8]) {
         let Some(shown) = self.each.as_ref().or(self.shown.as_ref()) else { return };
         let is_for_header = self.has(&|condition| matches!(condition, Condition::Text(_)))
-            && !Entry::within(tree, tree.data(batch), 0..tree.nodes.len())
+            && !DecodedRecord::within(tree, tree.data(batch), 0..tree.nodes.len())
                 .any(|record| shown.is_true_for(&record, Direction::Response))
             && self.matches_batch(tree, batch);
         if !is_for_header {
@@ -44,7 +44,7 @@ impl Query {
 
 fn keep(shown: &Expr<RecordTest>, tree: &mut Tree, bytes: &[u8], direction: Direction) {
     if tree.limits().records {
-        let records = Entry::within(tree, tree.data(bytes), 0..tree.nodes.len());
+        let records = DecodedRecord::within(tree, tree.data(bytes), 0..tree.nodes.len());
         let matching = records.filter(|record| shown.is_true_for(record, direction));
         let matching = matching.map(|record| record.index).collect();
         tree.keep_records(matching);
@@ -92,7 +92,7 @@ mod tests {
         assert!(
             tree.diagnostics.iter().all(|diagnostic| tree.diagnostic(diagnostic.node as usize).is_some())
         );
-        let records = Entry::within(&tree, tree.data(bytes), 0..tree.nodes.len());
+        let records = DecodedRecord::within(&tree, tree.data(bytes), 0..tree.nodes.len());
         records.map(|record| record.offset().unwrap()).collect()
     }
 
@@ -149,7 +149,7 @@ mod tests {
             let query = Query::parse(expression, &*CATALOGUE).unwrap();
             assert_eq!(query.matches_batch(&tree, &batch), !expected.is_empty(), "{expression}");
             query.keep_records_of_batch(&mut tree, &batch);
-            let records = Entry::within(&tree, tree.data(&batch), 0..tree.nodes.len());
+            let records = DecodedRecord::within(&tree, tree.data(&batch), 0..tree.nodes.len());
             let offsets: Vec<i64> = records.map(|record| record.offset().unwrap()).collect();
             assert_eq!(offsets, expected, "{expression}");
         }
@@ -159,7 +159,14 @@ mod tests {
     fn offsets_in_message_sets_stay_the_same() {
         let message = |offset, attributes, value| {
             let (timestamp, key) = (Some(0), None);
-            record_values::Entry::Message(Message { offset, crc: None, attributes, timestamp, key, value })
+            record_values::RecordsEntry::Message(Message {
+                offset,
+                crc: None,
+                attributes,
+                timestamp,
+                key,
+                value,
+            })
         };
         let inner = (0..5).map(|offset| message(offset, 0, MessageValue::Bytes(None))).collect();
         let mut bytes = Vec::new();

@@ -14,7 +14,7 @@ use super::observed::{Fact, Observed};
 use super::syntax::Expr;
 use crate::protocol::codec::scalar::Scalar;
 use crate::protocol::compression::Codec;
-use crate::protocol::decode::records::Entry;
+use crate::protocol::decode::records::DecodedRecord;
 use crate::protocol::decode::{Frame, Heading};
 use crate::protocol::layout::{Kind, LayoutId, builtin};
 use crate::protocol::schema::Direction;
@@ -93,7 +93,7 @@ impl Search {
     }
 
     /// The first match in the offset or the timestamp of a record in the message with this heading.
-    pub fn in_position(&self, record: &Entry<'_>, heading: &Heading) -> Option<TextMatch> {
+    pub fn in_position(&self, record: &DecodedRecord<'_>, heading: &Heading) -> Option<TextMatch> {
         let mut numbers = position(record, has_offsets(heading));
         numbers.find_map(|(name, number)| self.in_text(name, itoa::Buffer::new().format(number).as_bytes()))
     }
@@ -167,7 +167,7 @@ impl Query {
             let data = tree.data(frame.bytes);
             found = (0..tree.nodes.len()).find_map(|index| search.in_node(tree, data, index));
             if found.is_none() {
-                let mut records = Entry::within(tree, data, 0..tree.nodes.len());
+                let mut records = DecodedRecord::within(tree, data, 0..tree.nodes.len());
                 found = records.find_map(|record| search.in_position(&record, heading));
             }
             found.is_some()
@@ -217,7 +217,7 @@ pub(crate) fn has_offsets(heading: &Heading) -> bool {
 
 /// The offset and the timestamp of a record, with their names. Its nodes have only the deltas.
 pub(crate) fn position(
-    record: &Entry<'_>,
+    record: &DecodedRecord<'_>,
     has_offset: bool,
 ) -> impl Iterator<Item = (&'static str, i64)> + use<> {
     let offset = record.offset().filter(|_| has_offset).map(|offset| ("offset", offset));
@@ -226,7 +226,7 @@ pub(crate) fn position(
 
 /// Calls `accept` for the texts of [`position`], until it returns `true`.
 pub(super) fn any_in_position(
-    record: &Entry<'_>,
+    record: &DecodedRecord<'_>,
     has_offset: bool,
     accept: &mut dyn FnMut(Datum<'_>) -> bool,
 ) -> bool {

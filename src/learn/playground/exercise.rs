@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::edit::length_of;
 use super::{Decoded, Draft, Edit, catalogue};
 use crate::inspect::query::{Known, Query};
-use crate::learn::tour::Entry;
+use crate::learn::tour::BuiltinTour;
 use crate::protocol::layout::builtin;
 
 macro_rules! files {
@@ -147,7 +147,7 @@ impl Exercise {
 
     fn drafts(&self) -> Result<&[Draft; 2], String> {
         let make = || {
-            let entry = Entry::find(self.tour).ok_or("The exercise has no tour.")?;
+            let entry = BuiltinTour::find(self.tour).ok_or("The exercise has no tour.")?;
             let tour = entry.tour(catalogue()).map_err(|error| error.to_string())?;
             let message =
                 tour.messages.get(self.message.wrapping_sub(1)).ok_or("The tour has no such message.")?;

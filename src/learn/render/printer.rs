@@ -6,13 +6,13 @@ use super::reference;
 use super::tour::{self, TourView};
 use crate::learn::encodings::Encoding;
 use crate::learn::glossary::Term;
-use crate::learn::tour::{Entry, Tour};
+use crate::learn::tour::{BuiltinTour, Tour};
 use crate::render::catalogue::json;
 use crate::render::printer::{ListForm, PageForm, Printer};
 
 impl Printer<'_> {
     /// Writes the list of tours.
-    pub fn tours(&self, out: &mut dyn Write, tours: &[Entry]) -> io::Result<()> {
+    pub fn tours(&self, out: &mut dyn Write, tours: &[BuiltinTour]) -> io::Result<()> {
         tour::text::write_list(out, tours, self.options.width, &self.theme)
     }
 

@@ -4,7 +4,7 @@ use std::io::{self, Write};
 
 use crate::learn::encodings::Encoding;
 use crate::learn::glossary::Term;
-use crate::learn::tour::Entry;
+use crate::learn::tour::BuiltinTour;
 use crate::protocol::schema::WireType;
 use crate::render::theme::{Role, Theme};
 use crate::support::escape;
@@ -33,7 +33,7 @@ pub fn write_terms(out: &mut dyn Write, terms: &[Term], width: usize, theme: &Th
 
 /// The command that shows a tour, a type, an API or a structure.
 fn command_for(name: &str) -> &'static str {
-    if Entry::find(name).is_some() {
+    if BuiltinTour::find(name).is_some() {
         "tour"
     } else if WireType::all().iter().any(|known| known.name == name) {
         "types"

@@ -22,7 +22,7 @@ use script::Script;
 
 /// A tour that the program has.
 #[derive(Clone, Copy, Debug)]
-pub struct Entry {
+pub struct BuiltinTour {
     /// Its name on the command line.
     pub name: &'static str,
     script: &'static str,
@@ -33,7 +33,7 @@ pub struct Entry {
 macro_rules! tours {
     ($($name:literal, $script:literal, $capture:literal;)*) => {
         /// All tours, in the order in which to read them.
-        pub const TOURS: &[Entry] = &[$(Entry {
+        pub const TOURS: &[BuiltinTour] = &[$(BuiltinTour {
             name: $name,
             script: include_str!(concat!("scripts/", $script, ".txt")),
             capture: include_bytes!(concat!("captures/", $capture, ".pcap")),
@@ -132,9 +132,9 @@ pub struct Field {
     pub name: String,
 }
 
-impl Entry {
+impl BuiltinTour {
     /// Finds a tour by name.
-    pub fn find(name: &str) -> Option<&'static Entry> {
+    pub fn find(name: &str) -> Option<&'static BuiltinTour> {
         TOURS.iter().find(|tour| tour.name == name)
     }
 
@@ -204,7 +204,7 @@ mod tests {
 
     #[test]
     fn secrets_are_not_for_prose() {
-        let scram = Entry::find("sasl-scram").unwrap();
+        let scram = BuiltinTour::find("sasl-scram").unwrap();
         let script =
             "title: A\nabout: B\n\n## Step\n> second = SaslAuthenticate request 2\n\n{AuthBytes.token.proof}";
         let tour = Tour::new("test", script, scram.capture, &Catalogue::embedded());

@@ -7,7 +7,7 @@ use crate::protocol::layout::builtin;
 
 /// An entry of a records field.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Entry {
+pub enum RecordsEntry {
     /// A batch (magic 2).
     Batch(Batch),
     /// A message (magic 0 or 1).
@@ -16,16 +16,16 @@ pub enum Entry {
     Bytes(Vec<u8>),
 }
 
-impl Entry {
+impl RecordsEntry {
     /// Whether encoding the entry compresses data. The size of the result may then differ from that of other
     /// encoders.
     pub(crate) fn will_compress(&self) -> bool {
         match self {
-            Entry::Batch(Batch { records: Records::Values(records), attributes, .. }) => {
+            RecordsEntry::Batch(Batch { records: Records::Values(records), attributes, .. }) => {
                 !records.is_empty() && Compression::of(*attributes) != Compression::None
             }
-            Entry::Message(message) => matches!(message.value, MessageValue::Set(_)),
-            Entry::Batch(_) | Entry::Bytes(_) => false,
+            RecordsEntry::Message(message) => matches!(message.value, MessageValue::Set(_)),
+            RecordsEntry::Batch(_) | RecordsEntry::Bytes(_) => false,
         }
     }
 }
@@ -125,7 +125,7 @@ pub enum MessageValue {
     /// Bytes; `None` for null.
     Bytes(Option<Vec<u8>>),
     /// A message set, which is compressed with the codec in the attributes.
-    Set(Vec<Entry>),
+    Set(Vec<RecordsEntry>),
 }
 
 /// The names of the timestamp types, indexed by the bit in the attributes.

@@ -2,7 +2,7 @@
 
 use thiserror::Error;
 
-use super::record_values::{Batch, Entry, Message, MessageValue, Record, Records};
+use super::record_values::{Batch, Message, MessageValue, Record, Records, RecordsEntry};
 use crate::protocol::compression::Compression;
 
 /// An error while encoding an entry.
@@ -20,11 +20,11 @@ pub enum EncodeError {
 ///
 /// # Errors
 /// Returns an error if something is too long, or if it needs to be compressed with an unknown codec.
-pub fn encode(entry: &Entry, out: &mut Vec<u8>) -> Result<(), EncodeError> {
+pub fn encode(entry: &RecordsEntry, out: &mut Vec<u8>) -> Result<(), EncodeError> {
     match entry {
-        Entry::Batch(entry) => batch(entry, out),
-        Entry::Message(entry) => message(entry, out),
-        Entry::Bytes(bytes) => {
+        RecordsEntry::Batch(entry) => batch(entry, out),
+        RecordsEntry::Message(entry) => message(entry, out),
+        RecordsEntry::Bytes(bytes) => {
             out.extend(bytes);
             Ok(())
         }

@@ -59,7 +59,7 @@ pub struct ErrorCode {
 /// An entry of `errors.json`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Entry {
+struct ErrorDescription {
     retriable: bool,
     about: String,
     action: String,
@@ -68,7 +68,7 @@ struct Entry {
 impl ErrorCode {
     /// Returns all error codes by number.
     pub fn all() -> &'static [ErrorCode] {
-        static ENTRIES: OnceLock<HashMap<String, Entry>> = OnceLock::new();
+        static ENTRIES: OnceLock<HashMap<String, ErrorDescription>> = OnceLock::new();
         static CODES: OnceLock<Vec<ErrorCode>> = OnceLock::new();
         CODES.get_or_init(|| {
             let entries = ENTRIES.get_or_init(|| {

@@ -7,17 +7,22 @@ use crate::capture::Message;
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
 use crate::render::Theme;
-use crate::render::message::html::Entry;
+use crate::render::message::html::ListedMessage;
 
 /// The entry of a message.
-pub fn entry(message: &Message<'_>, catalogue: &Catalogue, clock: &mut Clock, hint: Option<String>) -> Entry {
+pub fn entry(
+    message: &Message<'_>,
+    catalogue: &Catalogue,
+    clock: &mut Clock,
+    hint: Option<String>,
+) -> ListedMessage {
     // The heading has the time too, and takes it from the same clock.
     let time = clock.clone().text(message.first.time);
     let heading = message.heading;
     let is_response = message.direction == Direction::Response;
     let mut about = Vec::new();
     write_details(&mut about, message, catalogue, &Theme::plain());
-    Entry {
+    ListedMessage {
         number: message.number,
         name: api_and_version(message, catalogue),
         title: heading_line(message, catalogue, clock),

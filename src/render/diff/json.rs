@@ -32,7 +32,7 @@ struct Json<'j> {
     /// The first offset at which the frames differ; null if they are equal to the last byte.
     first_differing_offset: Option<usize>,
     /// The differences.
-    differences: Vec<Entry<'j>>,
+    differences: Vec<JsonDifference<'j>>,
 }
 
 /// One of the messages.
@@ -58,7 +58,7 @@ struct Message<'j> {
 /// A difference.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Entry<'j> {
+struct JsonDifference<'j> {
     /// The path of the field.
     path: &'j str,
     /// `changed`, `order`, `onlyInA` or `onlyInB`.
@@ -130,7 +130,7 @@ fn message(side: Side<'_>) -> Message<'_> {
     }
 }
 
-fn entry<'j>(difference: &'j Difference, a: View<'_>, b: View<'_>, full: bool) -> Entry<'j> {
+fn entry<'j>(difference: &'j Difference, a: View<'_>, b: View<'_>, full: bool) -> JsonDifference<'j> {
     let place = |view: View<'_>, index: usize| {
         let node = &view.tree.nodes[index];
         let buffer = view.tree.buffer_at(node.start());
@@ -145,5 +145,5 @@ fn entry<'j>(difference: &'j Difference, a: View<'_>, b: View<'_>, full: bool) -
         Change::OnlyB(y) => ("onlyInB", None, place(b, y)),
     };
     let note = note_text(difference, a, b);
-    Entry { path: &difference.path, change, a: a_place, b: b_place, note }
+    JsonDifference { path: &difference.path, change, a: a_place, b: b_place, note }
 }

@@ -7,7 +7,7 @@ use super::table::{Cell, Header, RECORDS};
 use crate::capture::walk::Place;
 use crate::protocol::compression::Compression;
 use crate::protocol::decode::Decoder;
-use crate::protocol::decode::records::{Ending, Entry};
+use crate::protocol::decode::records::{DecodedRecord, Ending};
 use crate::protocol::layout::{Catalogue, Kind, LayoutId, Node, builtin};
 use crate::protocol::schema::{Direction, Payload};
 use crate::protocol::tree::{Data, Tree};
@@ -63,12 +63,12 @@ impl<'t> Records<'t> {
         &self,
         field: usize,
         place: &Place<'_>,
-        is_wanted: &mut dyn FnMut(&Entry<'_>, Option<bool>) -> bool,
+        is_wanted: &mut dyn FnMut(&DecodedRecord<'_>, Option<bool>) -> bool,
         receive: &mut dyn FnMut(&Cells<'_>) -> io::Result<()>,
     ) -> io::Result<()> {
         let section = self.tree.section();
         let (mut batch, mut headers) = (Batch::default(), Vec::new());
-        let entries = Entry::within(self.tree, self.data, field + 1..self.tree.end(field));
+        let entries = DecodedRecord::within(self.tree, self.data, field + 1..self.tree.end(field));
         for entry in entries.filter(|entry| section.contains(&entry.index)) {
             let Some(node) = entry.batch else {
                 if is_wanted(&entry, Some(false)) {
@@ -137,13 +137,13 @@ impl<'t> Records<'t> {
     /// A record of magic 2.
     fn record(
         &self,
-        entry: &Entry<'t>,
+        entry: &DecodedRecord<'t>,
         place: &Place<'_>,
         batch: &Batch,
         headers: &mut Vec<Header<'t>>,
         receive: &mut dyn FnMut(&Cells<'_>) -> io::Result<()>,
     ) -> io::Result<()> {
-        let Entry { tree, data, index, .. } = *entry;
+        let DecodedRecord { tree, data, index, .. } = *entry;
         // Length, attributes, timestampDelta, offsetDelta, key, value and headers.
         let mut parts = [None; 7];
         for (part, found) in parts.iter_mut().zip(tree.parts(index)) {
@@ -225,7 +225,12 @@ impl<'t> Records<'t> {
     }
 
     /// A message of magic 0 or 1. `json` has the key and the value as JSON.
-    fn message<'c>(&self, entry: &Entry<'t>, place: &'c Place<'_>, json: &'c [Option<String>; 2]) -> Cells<'c>
+    fn message<'c>(
+        &self,
+        entry: &DecodedRecord<'t>,
+        place: &'c Place<'_>,
+        json: &'c [Option<String>; 2],
+    ) -> Cells<'c>
     where
         't: 'c,
     {

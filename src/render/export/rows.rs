@@ -11,7 +11,7 @@ use super::selection::{MessageFilter, RowCounts, RowSelection};
 use super::table::{COMMON, Cell, ERRORS, MESSAGES, Table};
 use crate::capture::walk::{Found, Place, Places, Walk};
 use crate::capture::{Identity, Message, Time, TopicNames};
-use crate::protocol::decode::records::Entry;
+use crate::protocol::decode::records::DecodedRecord;
 use crate::protocol::decode::{Decoder, Interpretation};
 use crate::protocol::layout::{Catalogue, Kind, Marks};
 use crate::protocol::schema::Direction;
@@ -383,7 +383,7 @@ impl Converter<'_, '_, '_> {
         let Converter { tree, data, show_secrets, catalogue, selection, filter, budget, .. } = *self;
         let (matches, direction) = (filter.at(tree, data, field, place), self.rows.message.direction);
         if self.wanted.by_records {
-            for record in Entry::within(tree, data, field..tree.end(field)) {
+            for record in DecodedRecord::within(tree, data, field..tree.end(field)) {
                 let has_match = self.by_records.entry(tree.nodes[place.structure].start()).or_default();
                 *has_match = *has_match || matches(Some(&record));
             }
@@ -391,7 +391,7 @@ impl Converter<'_, '_, '_> {
         }
         // Conditions for the parts of records always apply to each of them.
         let query = selection.filter.query.as_ref().filter(|_| !selection.is_strict);
-        let mut is_wanted = |record: &Entry<'_>, is_aborted| {
+        let mut is_wanted = |record: &DecodedRecord<'_>, is_aborted| {
             let is_shown = query.is_none_or(|query| query.shows(record, direction));
             self.counts.rejected += u64::from(!is_shown);
             is_shown && self.counts.admit(selection, matches(Some(record)), is_aborted)

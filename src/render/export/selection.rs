@@ -3,7 +3,7 @@
 use crate::capture::walk::Place;
 use crate::capture::{Filter, Message, Summary};
 use crate::inspect::query::RowQuery;
-use crate::protocol::decode::records::Entry;
+use crate::protocol::decode::records::DecodedRecord;
 use crate::protocol::tree::{Data, Tree};
 
 /// Options that select rows.
@@ -82,7 +82,7 @@ impl<'f> MessageFilter<'f> {
         data: Data<'_>,
         node: usize,
         place: &Place<'_>,
-    ) -> impl Fn(Option<&Entry<'_>>) -> bool {
+    ) -> impl Fn(Option<&DecodedRecord<'_>>) -> bool {
         let topic = place.topic.as_deref();
         // An error without a topic applies to all topics of the message.
         let has_topic =

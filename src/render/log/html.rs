@@ -4,13 +4,13 @@ use crate::input::log::{EntryFacts, Part};
 use crate::protocol::compression::Codec;
 use crate::protocol::layout::Kind;
 use crate::render::View;
-use crate::render::message::html::Entry;
+use crate::render::message::html::ListedMessage;
 use crate::render::message::tree::Piece;
 use crate::render::message::tree::parts::Lines;
 use crate::render::{Options, text::bytes_counted};
 
 /// The entry of a part of a segment or an index. `piece` says where it is in the file.
-pub fn entry(part: Part, view: View<'_>, piece: Piece) -> Entry {
+pub fn entry(part: Part, view: View<'_>, piece: Piece) -> ListedMessage {
     let tree = view.tree;
     let structures = tree.children(0).filter(|child| tree.nodes[*child].kind() == Kind::Struct).count();
     let name = if structures > 1 {
@@ -23,13 +23,13 @@ pub fn entry(part: Part, view: View<'_>, piece: Piece) -> Entry {
     let mut about = facts.map(|facts| about(&facts)).unwrap_or_default();
     let is_malformed = !tree.is_sound();
     about.extend(is_malformed.then(|| "malformed".to_owned()));
-    Entry {
+    ListedMessage {
         title: format!("{name} at {:#06x}, {}", part.start, bytes_counted(part.len)),
         name,
         size: part.len,
         about: about.join(", "),
         error: is_malformed,
-        ..Entry::default()
+        ..ListedMessage::default()
     }
 }
 

@@ -36,10 +36,10 @@ pub fn compare(path: &Path, bytes: &[u8], dump: &str) -> Counts {
 }
 
 /// The fields of an entry by name.
-type Entry = HashMap<String, i64>;
+type IndexEntry = HashMap<String, i64>;
 
 /// Returns the entries of a file. All bytes must be decoded, without any diagnostics.
-fn entries(kind: LogFileKind, bytes: &[u8]) -> Vec<Entry> {
+fn entries(kind: LogFileKind, bytes: &[u8]) -> Vec<IndexEntry> {
     let catalogue = Catalogue::embedded();
     let mut index = Index::new(bytes, kind, &catalogue).unwrap();
     let (mut tree, mut found, mut next) = (Tree::new(), Vec::new(), 0);
@@ -56,13 +56,13 @@ fn entries(kind: LogFileKind, bytes: &[u8]) -> Vec<Entry> {
     found
 }
 
-fn entry(tree: &Tree, index: usize, data: Data<'_>) -> Entry {
+fn entry(tree: &Tree, index: usize, data: Data<'_>) -> IndexEntry {
     let fields = tree.children(index).map(|field| &tree.nodes[field]);
     fields.map(|field| (tree.field_of(field).name.to_string(), field.int(data))).collect()
 }
 
 /// Formats an entry as the tool does, given the offset in the file's name.
-type Line = fn(&Entry, i64) -> String;
+type Line = fn(&IndexEntry, i64) -> String;
 
 fn line_of(kind: LogFileKind) -> Option<Line> {
     Some(match kind {
@@ -87,7 +87,7 @@ fn line_of(kind: LogFileKind) -> Option<Line> {
     })
 }
 
-fn producer(entry: &Entry) -> String {
+fn producer(entry: &IndexEntry) -> String {
     let field = |name: &str| entry[name];
     let first_offset = match field("CurrentTxnFirstOffset") {
         -1 => "OptionalLong.empty".to_owned(),

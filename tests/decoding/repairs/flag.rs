@@ -354,9 +354,9 @@ fn a_flaw_lowers_a_reading_and_does_not_remove_it() {
 
 #[test]
 fn the_offsets_in_a_compressed_message_must_count_up() {
-    use kdissect::protocol::encode::record_values::{Entry, Message, MessageValue};
+    use kdissect::protocol::encode::record_values::{Message, MessageValue, RecordsEntry};
     let message = |offset, attributes, value| {
-        Entry::Message(Message {
+        RecordsEntry::Message(Message {
             offset,
             crc: None,
             attributes,

@@ -2,7 +2,7 @@
 
 use kdissect::learn::glossary::Term;
 use kdissect::learn::playground::{Draft, Edit, Exercise, Verdict, link};
-use kdissect::learn::tour::{Entry, Part, Span, TOURS};
+use kdissect::learn::tour::{BuiltinTour, Part, Span, TOURS};
 use kdissect::render::message::diagnostics::malformed_texts;
 
 use super::{after, bytes, sample, value};
@@ -28,7 +28,7 @@ fn each_tour_has_two_about_messages_that_it_shows() {
         );
     }
     for exercise in Exercise::all() {
-        let tour = Entry::find(exercise.tour).unwrap().tour(common::catalogue()).unwrap();
+        let tour = BuiltinTour::find(exercise.tour).unwrap().tour(common::catalogue()).unwrap();
         let mut parts = tour.steps.iter().flat_map(|step| &step.parts);
         let is_it =
             |part: &Part| matches!(part, Part::Excerpt(excerpt) if excerpt.message + 1 == exercise.message);

@@ -4,7 +4,7 @@ use kdissect::input::log::{LogFile, LogFileKind, Segment};
 use kdissect::inspect::query::Query;
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::encode::message::encode;
-use kdissect::protocol::encode::record_values::{Batch, Entry, Message, MessageValue, Record};
+use kdissect::protocol::encode::record_values::{Batch, Message, MessageValue, Record, RecordsEntry};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::layout::compile::compile;
 use kdissect::protocol::schema::{Direction, Topic};
@@ -82,7 +82,7 @@ impl Planted {
             ..Record::default()
         };
         let records = self.records.iter().enumerate().map(record).collect();
-        let batch = Entry::Batch(Batch { attributes: codec, ..batches::batch(records) });
+        let batch = RecordsEntry::Batch(Batch { attributes: codec, ..batches::batch(records) });
         let mut bytes = Vec::new();
         kdissect::protocol::encode::records::encode(&batch, &mut bytes).unwrap();
         bytes
@@ -92,7 +92,7 @@ impl Planted {
     pub fn messages(&self) -> Vec<u8> {
         let mut bytes = Vec::new();
         for (offset, (key, value)) in self.records.iter().enumerate() {
-            let message = Entry::Message(Message {
+            let message = RecordsEntry::Message(Message {
                 offset: offset as i64,
                 crc: None,
                 attributes: 0,

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use super::super::entry::Entry;
+use super::super::entry::IndexedMessage;
 use super::super::index::Shared;
 use super::{Reader, add, failed};
 use crate::cli::exit::Error;
@@ -34,7 +34,7 @@ struct Recorder<'r> {
 impl Sink for Recorder<'_> {
     fn message(&mut self, message: &mut Message<'_>, _: &TopicNames) -> io::Result<()> {
         let request = message.response_to.map(|number| self.before + number as usize - 1);
-        add(self.shared, message, Entry::of_message(message), request)
+        add(self.shared, message, IndexedMessage::of_message(message), request)
     }
 
     fn note(&mut self, note: &Note) -> io::Result<()> {

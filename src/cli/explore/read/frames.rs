@@ -3,7 +3,7 @@
 use std::io::{self, Read};
 use std::path::Path;
 
-use super::super::entry::{BytesPlace, Entry, Identified};
+use super::super::entry::{BytesPlace, Identified, IndexedMessage};
 use super::super::index::InputFile;
 use super::{Reader, add, failed};
 use crate::cli::exit::Error;
@@ -42,7 +42,7 @@ impl Reader<'_> {
     ) -> Result<(), Error> {
         let Reader { shared, frame_indexes, .. } = self;
         let read = self.frames.read(frames, |message, _, found, offset| {
-            let mut entry = Entry::of_frame(
+            let mut entry = IndexedMessage::of_frame(
                 message.frame,
                 found.following,
                 message.heading,

@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::io::Read;
 
-use super::super::entry::{BytesPlace, Entry, Form};
+use super::super::entry::{BytesPlace, Form, IndexedMessage};
 use super::super::index::InputFile;
 use super::{Reader, failed};
 use crate::cli::exit::Error;
@@ -99,7 +99,7 @@ impl Reader<'_> {
         Ok(())
     }
 
-    fn part(&self, name: &str, mut entry: Entry, bytes: &[u8]) -> Result<(), Error> {
+    fn part(&self, name: &str, mut entry: IndexedMessage, bytes: &[u8]) -> Result<(), Error> {
         self.shared.lock().add(&mut entry, bytes, None).map_err(|error| failed(name, &error))
     }
 }
@@ -114,10 +114,16 @@ struct Parts {
 }
 
 impl Parts {
-    fn entry(&self, part: Part, before: Option<i64>, texts: [String; 2], is_malformed: bool) -> Entry {
+    fn entry(
+        &self,
+        part: Part,
+        before: Option<i64>,
+        texts: [String; 2],
+        is_malformed: bool,
+    ) -> IndexedMessage {
         let Part { kind, start, len } = part;
         let form = Form::Part { file: self.file, start, before, texts };
-        let mut entry = Entry::new(form, &HEADING, self.summary.clone(), len);
+        let mut entry = IndexedMessage::new(form, &HEADING, self.summary.clone(), len);
         entry.is_malformed = is_malformed;
         if !self.is_copied {
             let shown = if kind == PartKind::Tree { len } else { len.min(MOST_UNDECODED) };

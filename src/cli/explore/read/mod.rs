@@ -7,7 +7,7 @@ pub mod logs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::entry::Entry;
+use super::entry::IndexedMessage;
 use super::index::{InputFile, Shared};
 use crate::cli::arguments::options::InputArgs;
 use crate::cli::budget;
@@ -101,7 +101,12 @@ impl Reader<'_> {
 }
 
 /// Adds the entry of a message. `request` is the index of the message that it answers.
-fn add(shared: &Shared, message: &Message<'_>, mut entry: Entry, request: Option<usize>) -> io::Result<()> {
+fn add(
+    shared: &Shared,
+    message: &Message<'_>,
+    mut entry: IndexedMessage,
+    request: Option<usize>,
+) -> io::Result<()> {
     let (mut index, bytes) = (shared.lock(), message.frame.bytes);
     if message.direction == Direction::Response && message.tree.names_topics() {
         index.names.learn(message.tree, message.tree.data(bytes));

@@ -6,7 +6,7 @@ use maud::{Markup, html};
 
 use super::frame::{Frame, table};
 use super::{Page, Site, documentation};
-use crate::learn::tour::Entry;
+use crate::learn::tour::BuiltinTour;
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Exchange;
 use crate::render::View;
@@ -61,7 +61,8 @@ fn recorded_frame(site: &Site<'_>) -> io::Result<Markup> {
     // The tour names fields, which a user's definitions may lack.
     let catalogue = Catalogue::embedded();
     let missing = || io::Error::other(format!("found no Produce request in the tour {RECORDING}"));
-    let tour = Entry::find(RECORDING).ok_or_else(missing)?.tour(&catalogue).map_err(io::Error::other)?;
+    let tour =
+        BuiltinTour::find(RECORDING).ok_or_else(missing)?.tour(&catalogue).map_err(io::Error::other)?;
     let message = tour.messages.iter().find(|message| message.api == "Produce").ok_or_else(missing)?;
     let view = View {
         has_all_docs: true,

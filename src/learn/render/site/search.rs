@@ -13,11 +13,11 @@ use crate::render::page::Documented;
 use crate::support::escape;
 
 /// A name, what kind of thing it is, its address, and what the site says about it.
-type Entry = [String; 4];
+type SearchEntry = [String; 4];
 
 /// Returns the script. Of entries that match equally well, the earlier one is shown first.
 pub fn index(site: &Site<'_>) -> io::Result<String> {
-    let mut entries: Vec<Entry> = Vec::new();
+    let mut entries: Vec<SearchEntry> = Vec::new();
     for term in Term::all() {
         entries.push(entry(&term.name, "glossary", &term.address(), &term.about));
     }
@@ -41,16 +41,16 @@ pub fn index(site: &Site<'_>) -> io::Result<String> {
         entries.push(entry(&format!("KIP-{number}"), "KIP", &format!("kips.html#kip-{number}"), ""));
     }
     entries.extend([versions(site), fields_of_apis(site), fields_of_structures(site)].concat());
-    let line = |entry: &Entry| escape::json(&serde_json::json!(entry).to_string()).into_owned();
+    let line = |entry: &SearchEntry| escape::json(&serde_json::json!(entry).to_string()).into_owned();
     Ok(format!("const ENTRIES = [\n{}\n];\n", entries.iter().map(line).collect::<Vec<_>>().join(",\n")))
 }
 
-fn entry(name: &str, kind: &str, address: &str, text: &str) -> Entry {
+fn entry(name: &str, kind: &str, address: &str, text: &str) -> SearchEntry {
     [name, kind, address, text].map(str::to_owned)
 }
 
 /// The tours and each of their steps.
-fn tours(site: &Site<'_>) -> io::Result<Vec<Entry>> {
+fn tours(site: &Site<'_>) -> io::Result<Vec<SearchEntry>> {
     let (catalogue, mut entries) = (Catalogue::embedded(), Vec::new());
     for (index, tour) in TOURS.iter().enumerate() {
         let (tour, page) = (tour.tour(&catalogue).map_err(io::Error::other)?, site.path(Page::Tour(index)));
@@ -76,7 +76,7 @@ fn prose(step: &Step) -> String {
 }
 
 /// The versions of APIs, the newest first, each with its change.
-fn versions(site: &Site<'_>) -> Vec<Entry> {
+fn versions(site: &Site<'_>) -> Vec<SearchEntry> {
     let mut entries = Vec::new();
     for (index, api) in site.apis.iter().enumerate() {
         for (number, version) in api.versions.iter().enumerate().rev() {
@@ -91,7 +91,7 @@ fn versions(site: &Site<'_>) -> Vec<Entry> {
 
 /// The fields of requests and responses, each in the newest version that has it. Of several with one name in a
 /// message, the address leads to the first.
-fn fields_of_apis(site: &Site<'_>) -> Vec<Entry> {
+fn fields_of_apis(site: &Site<'_>) -> Vec<SearchEntry> {
     let mut found = BTreeMap::new();
     for (index, api) in site.apis.iter().enumerate() {
         for (number, version) in api.versions.iter().enumerate().rev() {
@@ -119,7 +119,7 @@ fn fields_of_apis(site: &Site<'_>) -> Vec<Entry> {
     found.into_values().filter(|[name, ..]| !name.is_empty()).collect()
 }
 
-fn fields_of_structures(site: &Site<'_>) -> Vec<Entry> {
+fn fields_of_structures(site: &Site<'_>) -> Vec<SearchEntry> {
     let mut entries = Vec::new();
     for (index, structure) in site.structures.iter().enumerate() {
         let (kind, address) = (format!("field of {}", structure.name), site.path(Page::Structure(index)));

@@ -4,7 +4,7 @@ use std::io::{self, Write};
 
 use super::excerpt::{Row, region};
 use super::{Caption, TourView};
-use crate::learn::tour::{Entry, Excerpt, Part, Span};
+use crate::learn::tour::{BuiltinTour, Excerpt, Part, Span};
 use crate::render::message::value::split_encoding;
 use crate::render::text::hex_byte;
 use crate::render::theme::{Role, Theme};
@@ -26,7 +26,7 @@ const NO_BREAK: &str = "\u{a0}";
 /// If `out` cannot be written to.
 pub(crate) fn write_list(
     out: &mut dyn Write,
-    tours: &[Entry],
+    tours: &[BuiltinTour],
     width: usize,
     theme: &Theme,
 ) -> io::Result<()> {

@@ -14,7 +14,7 @@ use pkcs5::der::{AnyRef, Decode};
 use rustls::pki_types::CertificateDer;
 use sha1::{Digest, Sha1};
 
-use super::{Entry, Fault, Key};
+use super::{Fault, Key, StoreEntry};
 
 pub(super) const MAGIC: &[u8] = b"\xfe\xed\xfe\xed";
 /// The first bytes of a related format, whose keys have another cipher.
@@ -29,7 +29,7 @@ const DIGEST_LENGTH: usize = 20;
 
 /// Reads the entries. Certificates are not encrypted, so without a password they are read unchecked, as in
 /// Java.
-pub(super) fn entries(bytes: &[u8], password: Option<&str>) -> Result<Vec<Entry>, Fault> {
+pub(super) fn entries(bytes: &[u8], password: Option<&str>) -> Result<Vec<StoreEntry>, Fault> {
     let damaged = |rest: &[u8], expected: &str| {
         let offset = bytes.len() - rest.len();
         Fault::Invalid(format!("this JKS store is damaged: expected {expected} at byte {offset}"))
@@ -70,17 +70,17 @@ pub(super) fn decrypt_key(encrypted: &[u8], password: Option<&str>) -> Result<Ve
     Ok(key)
 }
 
-fn entry(bytes: &[u8]) -> IResult<&[u8], Entry> {
+fn entry(bytes: &[u8]) -> IResult<&[u8], StoreEntry> {
     let (rest, (kind, _alias, _created)) = (be_u32, length_data(be_u16), be_u64).parse(bytes)?;
     match kind {
         PRIVATE_KEY => {
             let (rest, (key, chain)) =
                 (length_data(be_u32), length_count(be_u32, certificate)).parse(rest)?;
-            Ok((rest, Entry { chain, key: Some(Key::Jks(key.to_vec())) }))
+            Ok((rest, StoreEntry { chain, key: Some(Key::Jks(key.to_vec())) }))
         }
         TRUSTED_CERTIFICATE => {
             let (rest, trusted) = certificate(rest)?;
-            Ok((rest, Entry { chain: vec![trusted], key: None }))
+            Ok((rest, StoreEntry { chain: vec![trusted], key: None }))
         }
         _ => fail().parse(bytes),
     }

@@ -25,7 +25,7 @@ pub type Chain = Vec<CertificateDer<'static>>;
 pub struct Store {
     location: StoreLocation,
     format: Format,
-    entries: Vec<Entry>,
+    entries: Vec<StoreEntry>,
 }
 
 /// The use of a store, which determines its password and the advice in errors.
@@ -58,7 +58,7 @@ enum Format {
 
 /// A certificate to trust, or a key with its chain, as in `java.security.KeyStore`.
 #[derive(Default)]
-struct Entry {
+struct StoreEntry {
     chain: Chain,
     key: Option<Key>,
 }

@@ -4,15 +4,15 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD_PAD_INDIFFERENT;
 
-use super::{Conversion, Entry, Fault, Key};
+use super::{Conversion, Fault, Key, StoreEntry};
 
 pub(super) const BEGIN: &str = "-----BEGIN ";
 const END: &str = "-----END ";
 const DASHES: &str = "-----";
 
 /// Makes an entry of each certificate. The first entry also has the key, and all certificates as its chain.
-pub(super) fn entries(text: &str) -> Result<Vec<Entry>, Fault> {
-    let mut first = Entry::default();
+pub(super) fn entries(text: &str) -> Result<Vec<StoreEntry>, Fault> {
+    let mut first = StoreEntry::default();
     for (index, section) in text.split(BEGIN).skip(1).enumerate() {
         // No error quotes the text, which can be a key.
         let invalid =
@@ -41,7 +41,7 @@ pub(super) fn entries(text: &str) -> Result<Vec<Entry>, Fault> {
         let reason = "a TRUSTED CERTIFICATE can restrict or deny trust, which is not supported and which a conversion drops";
         return Err(Fault::Convertible(reason.to_owned(), Conversion::OpensslCertificates));
     }
-    let others = first.chain.iter().skip(1).map(|other| Entry { chain: vec![other.clone()], key: None });
+    let others = first.chain.iter().skip(1).map(|other| StoreEntry { chain: vec![other.clone()], key: None });
     let mut entries = Vec::from_iter(others);
     entries.insert(0, first);
     Ok(entries)

@@ -5,7 +5,7 @@ use p12_keystore::{KeyStore, KeyStoreEntry, Pkcs12Archive, Pkcs12ImportPolicy};
 use pkcs5::der::{self, AnyRef, Decode, Encode, Tag, TagNumber};
 use pkcs5::{EncryptionScheme, ObjectIdentifier};
 
-use super::{Conversion, Entry, Fault, Key, der_element};
+use super::{Conversion, Fault, Key, StoreEntry, der_element};
 
 const VERSION: u8 = 3;
 const DATA: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.2.840.113549.1.7.1");
@@ -19,7 +19,7 @@ pub(super) fn is_pfx(bytes: &[u8]) -> bool {
 }
 
 /// The keys with their chains, and the certificates that Java has marked as trusted.
-pub(super) fn entries(bytes: &[u8], password: Option<&str>) -> Result<Vec<Entry>, Fault> {
+pub(super) fn entries(bytes: &[u8], password: Option<&str>) -> Result<Vec<StoreEntry>, Fault> {
     let read = |bytes: &[u8]| {
         KeyStore::from_pkcs12(bytes, password.unwrap_or_default(), Pkcs12ImportPolicy::Relaxed)
     };
@@ -54,7 +54,7 @@ pub(super) fn entries(bytes: &[u8], password: Option<&str>) -> Result<Vec<Entry>
             KeyStoreEntry::Secret(_) => continue,
         };
         let chain = certificates.iter().map(|certificate| certificate.as_der().to_vec().into()).collect();
-        entries.push(Entry { chain, key });
+        entries.push(StoreEntry { chain, key });
     }
     Ok(entries)
 }

@@ -8,7 +8,7 @@ use crate::protocol::tree::{Data, Tree};
 
 /// A record of a batch, or a message of magic 0 or 1.
 #[derive(Clone, Copy)]
-pub struct Entry<'t> {
+pub struct DecodedRecord<'t> {
     /// The tree that it is in.
     pub tree: &'t Tree,
     /// The bytes that it consists of.
@@ -23,10 +23,14 @@ pub struct Entry<'t> {
     pub set: Option<(usize, SetBase)>,
 }
 
-impl<'t> Entry<'t> {
+impl<'t> DecodedRecord<'t> {
     /// Returns the records and messages in a range of nodes. Those that contain a compressed message set are not
     /// returned themselves.
-    pub fn within(tree: &'t Tree, data: Data<'t>, nodes: Range<usize>) -> impl Iterator<Item = Entry<'t>> {
+    pub fn within(
+        tree: &'t Tree,
+        data: Data<'t>,
+        nodes: Range<usize>,
+    ) -> impl Iterator<Item = DecodedRecord<'t>> {
         let (mut next, end) = (nodes.start, nodes.end);
         let (mut batch, mut base, mut set) = (None, None, None::<(usize, SetBase)>);
         std::iter::from_fn(move || {
@@ -44,14 +48,21 @@ impl<'t> Entry<'t> {
                                 next = tree.end(index);
                                 let set = set.filter(|(wrapper, _)| index < tree.end(*wrapper));
                                 let data = data.near(node.start());
-                                return Some(Entry { tree, data, index, batch: None, base: None, set });
+                                return Some(DecodedRecord {
+                                    tree,
+                                    data,
+                                    index,
+                                    batch: None,
+                                    base: None,
+                                    set,
+                                });
                             }
                         }
                     }
                     Kind::Record => {
                         next = tree.end(index);
                         let data = data.near(node.start());
-                        return Some(Entry { tree, data, index, batch, base, set: None });
+                        return Some(DecodedRecord { tree, data, index, batch, base, set: None });
                     }
                     _ => {}
                 }

@@ -20,7 +20,7 @@ pub use base::{RecordBase, SetBase};
 pub(crate) use checksum::is_miscalculated;
 pub(crate) use compressed::compressed;
 pub(crate) use count::messages_in;
-pub use entry::Entry;
+pub use entry::DecodedRecord;
 pub(crate) use extent::length_by_checksum;
 
 use super::cursor::{Cursor, Stopped};

@@ -5,7 +5,9 @@ use serde_json::Value as Json;
 
 use super::Maker;
 use super::values::Values;
-use crate::protocol::encode::record_values::{Batch, Entry, Header, Message, MessageValue, Record, Records};
+use crate::protocol::encode::record_values::{
+    Batch, Header, Message, MessageValue, Record, Records, RecordsEntry,
+};
 use crate::protocol::encode::records::encode;
 use crate::protocol::layout::builtin;
 
@@ -58,7 +60,7 @@ pub(super) fn records(maker: &mut Maker<'_>, value: &RecordsValue) -> Vec<u8> {
         // A producer with a transactional id writes to topics. The metadata log has no producers.
         let is_transactional = value.metadata.is_empty();
         let of_producer = |value: &Json| if is_transactional { integer(value) } else { -1 };
-        vec![Entry::Batch(Batch {
+        vec![RecordsEntry::Batch(Batch {
             base_offset: if value.metadata.is_empty() { base_offset } else { 0 },
             partition_leader_epoch: if value.sent { -1 } else { integer(&batch.leader_epoch) as i32 },
             crc: None,
@@ -74,7 +76,7 @@ pub(super) fn records(maker: &mut Maker<'_>, value: &RecordsValue) -> Vec<u8> {
         })]
     } else {
         let message = |record: Record| {
-            Entry::Message(Message {
+            RecordsEntry::Message(Message {
                 offset: base_offset + i64::from(record.offset_delta),
                 crc: None,
                 attributes: 0,

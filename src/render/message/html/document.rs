@@ -7,7 +7,7 @@ use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 use super::class;
 use super::data::write_data;
-use super::entry::Entry;
+use super::entry::ListedMessage;
 use super::escape::Escaped;
 use super::pack::Pack;
 use super::words::Words;
@@ -160,7 +160,7 @@ impl Document {
     pub fn message(
         &self,
         out: &mut dyn Write,
-        mut entry: Entry,
+        mut entry: ListedMessage,
         view: View<'_>,
         options: &Options,
         piece: Option<Piece>,

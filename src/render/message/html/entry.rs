@@ -12,7 +12,7 @@ use crate::render::printer::AboutFrame;
 /// A message in the list. Columns that no message has a value for are not shown.
 #[derive(Clone, PartialEq, Default, Serialize, Debug)]
 #[serde(rename_all = "camelCase")]
-pub struct Entry {
+pub struct ListedMessage {
     /// The number, from 1. 0 for the next one of the document.
     pub number: u64,
     /// The API and version.
@@ -59,9 +59,9 @@ pub struct Entry {
     pub routine: bool,
 }
 
-impl Entry {
+impl ListedMessage {
     /// The entry of a frame that is not from a capture.
-    pub fn of_frame(view: View<'_>, about: &AboutFrame) -> Entry {
+    pub fn of_frame(view: View<'_>, about: &AboutFrame) -> ListedMessage {
         let heading = view.heading;
         let mut summary = Summary::default();
         summary.take(view.tree, view.data(), view.names.unwrap_or(&TopicNames::default()));
@@ -79,7 +79,7 @@ impl Entry {
         let title = title(view);
         let api = heading.api_key.map(|key| view.catalogue.api_name(key).to_string());
         let name = api.as_ref().zip(heading.api_version).map(|(api, version)| format!("{api} v{version}"));
-        Entry {
+        ListedMessage {
             name: name.unwrap_or_else(|| title.split(", ").next().unwrap_or_default().to_owned()),
             title,
             notes,
@@ -91,7 +91,7 @@ impl Entry {
             error: is_malformed || summary.error.is_some(),
             routine: !is_malformed && summary.error.is_some() && !summary.has_failure(heading.api_key),
             error_name: summary.error.and_then(|error| error.name),
-            ..Entry::default()
+            ..ListedMessage::default()
         }
     }
 }

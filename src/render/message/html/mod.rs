@@ -21,7 +21,7 @@ pub(crate) use document::{
     Document, Head, PANES_SCRIPT, SHARED_STYLE, VIEWER_STYLE, shared_meta, write_viewer,
 };
 pub use document::{incomplete, legend};
-pub use entry::Entry;
+pub use entry::ListedMessage;
 pub(crate) use words::Words;
 
 use super::region::Region;

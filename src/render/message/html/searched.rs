@@ -7,7 +7,7 @@ use std::io::{self, Write};
 use std::iter::Peekable;
 
 use crate::inspect::query::{any_in_node, has_offsets, position};
-use crate::protocol::decode::records::Entry;
+use crate::protocol::decode::records::DecodedRecord;
 use crate::protocol::layout::Kind;
 use crate::render::View;
 use crate::render::message::tree::parts::Line;
@@ -17,7 +17,7 @@ use crate::support::escape::write_json;
 pub struct Searched<'s> {
     view: View<'s>,
     /// The records whose lines are still to come.
-    records: Peekable<Box<dyn Iterator<Item = Entry<'s>> + 's>>,
+    records: Peekable<Box<dyn Iterator<Item = DecodedRecord<'s>> + 's>>,
     json: Vec<u8>,
 }
 
@@ -30,8 +30,9 @@ enum Text {
 
 impl<'s> Searched<'s> {
     pub fn new(view: View<'s>) -> Searched<'s> {
-        let records = Entry::within(view.tree, view.tree.data(view.frame.bytes), 0..view.tree.nodes.len());
-        let records: Box<dyn Iterator<Item = Entry<'s>> + 's> = Box::new(records);
+        let records =
+            DecodedRecord::within(view.tree, view.tree.data(view.frame.bytes), 0..view.tree.nodes.len());
+        let records: Box<dyn Iterator<Item = DecodedRecord<'s>> + 's> = Box::new(records);
         Searched { view, records: records.peekable(), json: Vec::new() }
     }
 

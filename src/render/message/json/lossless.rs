@@ -42,7 +42,7 @@ const ATTRIBUTES_OF_BATCH: usize = 5;
 const ATTRIBUTES_OF_MESSAGE: usize = 4;
 
 /// The parts of an entry, as indices of nodes.
-pub struct Entry {
+pub struct EntryParts {
     /// The fields before the records, or before the key of a message.
     pub fields: Vec<usize>,
     /// The key of a message.
@@ -75,7 +75,7 @@ pub struct LosslessCheck<'t> {
 impl<'t> LosslessCheck<'t> {
     /// Returns the parts of the batch or message at `index`, or `None` if its values do not determine all of
     /// its bytes.
-    pub fn entry(self, index: usize) -> Option<Entry> {
+    pub fn entry(self, index: usize) -> Option<EntryParts> {
         let entry = match self.tree.nodes[index].is_builtin(builtin::BATCH) {
             true => self.batch(index)?,
             false => self.message(index)?,
@@ -114,7 +114,7 @@ impl<'t> LosslessCheck<'t> {
         self.kind(index).covers_bytes()
     }
 
-    fn batch(self, index: usize) -> Option<Entry> {
+    fn batch(self, index: usize) -> Option<EntryParts> {
         let mut parts = self.tree.parts(index);
         let mut fields = Vec::with_capacity(BATCH_FIELDS.len());
         for field in BATCH_FIELDS {
@@ -124,7 +124,7 @@ impl<'t> LosslessCheck<'t> {
         let field = match compression {
             Compression::None => {
                 let content = Content::Records { parent: index, count: self.records(parts)? };
-                return Some(Entry { fields, key: None, content });
+                return Some(EntryParts { fields, key: None, content });
             }
             Compression::With(codec) => builtin::compressed_by(codec),
             Compression::Unknown(_) => builtin::COMPRESSED,
@@ -143,7 +143,7 @@ impl<'t> LosslessCheck<'t> {
             }
             (bytes, _) => Content::Compressed(bytes),
         };
-        Some(Entry { fields, key: None, content })
+        Some(EntryParts { fields, key: None, content })
     }
 
     /// Whether the compressed bytes were decompressed in full and without errors.
@@ -225,7 +225,7 @@ impl<'t> LosslessCheck<'t> {
         }
     }
 
-    fn message(self, index: usize) -> Option<Entry> {
+    fn message(self, index: usize) -> Option<EntryParts> {
         let mut parts = self.tree.parts(index);
         let mut fields = Vec::with_capacity(MESSAGE_FIELDS.len());
         for field in MESSAGE_FIELDS {
@@ -253,7 +253,7 @@ impl<'t> LosslessCheck<'t> {
                 }
             }
         };
-        Some(Entry { fields, key: Some(key), content })
+        Some(EntryParts { fields, key: Some(key), content })
     }
 
     /// Whether the int32 length before some bytes matches their number.

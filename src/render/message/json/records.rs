@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use super::lossless::{self, Content, Entry, LosslessCheck};
+use super::lossless::{self, Content, EntryParts, LosslessCheck};
 use super::payload;
 use super::schema_value::SchemaValue;
 use crate::protocol::codec::primitive::unsigned_of;
@@ -118,7 +118,7 @@ impl<'r, W: Write> RecordsJson<'r, W> {
 
     /// Writes the fields before the records or the value. Fields that an encoder computes are omitted unless
     /// the result would differ.
-    fn fields(&mut self, index: usize, parts: &Entry) -> io::Result<()> {
+    fn fields(&mut self, index: usize, parts: &EntryParts) -> io::Result<()> {
         let tree = self.tree;
         let magic = tree.nodes[parts.fields[lossless::MAGIC]].int(self.data) as u8;
         for field in &parts.fields {
@@ -183,7 +183,7 @@ impl<'r, W: Write> RecordsJson<'r, W> {
     }
 
     /// Writes the records below `parent`, and the stated number of records if it differs from `count`.
-    fn records(&mut self, batch: usize, parts: &Entry, parent: usize, count: usize) -> io::Result<()> {
+    fn records(&mut self, batch: usize, parts: &EntryParts, parent: usize, count: usize) -> io::Result<()> {
         let (tree, data) = (self.tree, self.data);
         let stated = tree.nodes[parts.fields[parts.fields.len() - 1]].int(data);
         if stated != count as i64 {

@@ -2,7 +2,7 @@
 
 use super::Selection;
 use crate::inspect::explain::Subjects;
-use crate::protocol::decode::records::Entry;
+use crate::protocol::decode::records::DecodedRecord;
 use crate::protocol::layout::compiled::Entity;
 use crate::protocol::layout::{Flags, Kind, builtin};
 use crate::protocol::schema::Role;
@@ -29,9 +29,10 @@ pub(super) enum Reason {
 
 /// The rows of a message, in the order of the tree.
 pub(super) fn rows(view: View<'_>, selection: &Selection) -> Vec<Row> {
-    let is_wanted = |record: &Entry<'_>| record.offset().is_some_and(|at| selection.offsets.contains(&at));
+    let is_wanted =
+        |record: &DecodedRecord<'_>| record.offset().is_some_and(|at| selection.offsets.contains(&at));
     let records = (!selection.offsets.is_empty()).then(|| {
-        let all = Entry::within(view.tree, view.data(), 0..view.tree.nodes.len());
+        let all = DecodedRecord::within(view.tree, view.data(), 0..view.tree.nodes.len());
         all.filter(is_wanted).map(|record| record.index).collect()
     });
     let mut rows = Vec::new();

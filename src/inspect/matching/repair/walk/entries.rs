@@ -47,7 +47,7 @@ bitflags! {
 
 /// What has been read of a batch or message.
 #[derive(Clone, Copy, Default)]
-pub struct Entry<'b> {
+pub struct PartialEntry<'b> {
     /// Its bytes, and those after it in its field.
     bytes: &'b [u8],
     magic: i64,
@@ -75,7 +75,7 @@ pub struct Entry<'b> {
     pub key: &'b [u8],
 }
 
-impl Entry<'_> {
+impl PartialEntry<'_> {
     /// Hashes what decides how the rest of the entry is read.
     pub(super) fn hash_format(&self, hasher: &mut impl Hasher) {
         (self.magic, self.checksum, self.packing, self.count, self.last_offset_delta).hash(hasher);
@@ -160,7 +160,7 @@ impl<'l, 'b> Walk<'l, 'b> {
     }
 
     fn enter_entry(&mut self, site: Site<'l>, bytes: &'b [u8]) {
-        self.entry = Entry { bytes, ..Entry::default() };
+        self.entry = PartialEntry { bytes, ..PartialEntry::default() };
         self.enter(site.inner(0, SiteKind::End), &site.layout.bodies[0]);
     }
 
@@ -404,7 +404,7 @@ impl<'l, 'b> Walk<'l, 'b> {
 
     /// Compares the fields of a batch with its records.
     pub(super) fn end_of_batch(&mut self) -> Read<'b> {
-        let Entry { records, last_delta, latest_delta, .. } = self.entry;
+        let PartialEntry { records, last_delta, latest_delta, .. } = self.entry;
         if self.entry.is_opaque {
             return Read::NOTHING;
         }

@@ -39,7 +39,7 @@ use crate::protocol::decode::payload::Context;
 use crate::protocol::layout::Layout;
 use crate::protocol::layout::compiled::{Body, Op};
 use crate::protocol::schema::{MessageKind, Payload};
-use entries::{Doubts, Entry};
+use entries::{Doubts, PartialEntry};
 use extents::Extent;
 use surroundings::{Earlier, SAME_NUMBER};
 
@@ -210,7 +210,7 @@ pub struct Walk<'l, 'b> {
     earlier: Earlier,
     context: Context<'b>,
     /// The batch or message that was begun last.
-    entry: Entry<'b>,
+    entry: PartialEntry<'b>,
     open: Vec<Open<'l, 'b>>,
 }
 
@@ -239,7 +239,7 @@ impl<'l, 'b> Walk<'l, 'b> {
             doubts: Doubts::empty(),
             earlier: Earlier::default(),
             context: Context::default(),
-            entry: Entry::default(),
+            entry: PartialEntry::default(),
             open: Vec::new(),
         };
         match subject.root {
