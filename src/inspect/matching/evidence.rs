@@ -7,6 +7,7 @@
 
 use std::ops::Range;
 
+use crate::protocol::codec::record_batch::LIKELY_TIMES;
 use crate::protocol::decode::cursor::{Cursor, Scope};
 use crate::protocol::decode::fields::{FieldDecoder, Route};
 use crate::protocol::decode::frame::Frame;
@@ -190,9 +191,6 @@ pub(super) const COUNTED: usize = 64;
 /// The maximum number of bytes that are counted in all texts of a message, since any text can be decoded as
 /// many short ones.
 const COUNTED_IN_ALL: usize = 1024;
-
-/// 2000-01-01 to 2100-01-01 in milliseconds. Timestamps outside this range are unlikely.
-const LIKELY_TIMES: std::ops::Range<i64> = 946_684_800_000..4_102_444_800_000;
 
 /// Arrays that are never empty in the messages of a working client or broker.
 const NEVER_EMPTY: [(&str, &str); 5] = [

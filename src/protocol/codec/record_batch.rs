@@ -101,14 +101,16 @@ pub fn has_valid_checksum(input: &[u8]) -> Option<bool> {
     }
 }
 
+/// 2000-01-01 to 2100-01-01 in milliseconds. Timestamps outside this range are unlikely.
+pub(crate) const LIKELY_TIMES: std::ops::Range<i64> = 946_684_800_000..4_102_444_800_000;
+
 /// Whether a timestampDelta is itself a time since 1970, so that its record lies decades after the `max_timestamp` of
 /// its batch. A smaller excess does no harm, since a broker calculates that field anew.
 pub(crate) fn is_absolute_timestamp(base_timestamp: i64, max_timestamp: i64, delta: i64) -> bool {
-    /// The start of 2000, in milliseconds since 1970.
-    const RECENT: i64 = 946_684_800_000;
-    base_timestamp >= RECENT
-        && delta >= RECENT
-        && base_timestamp.saturating_add(delta - RECENT) >= max_timestamp
+    let earliest = LIKELY_TIMES.start;
+    base_timestamp >= earliest
+        && delta >= earliest
+        && base_timestamp.saturating_add(delta - earliest) >= max_timestamp
 }
 
 /// The length (int32) of an entry in any format: the number of bytes after this field.
