@@ -25,6 +25,10 @@ pub struct Rule {
     /// Whether correct clients violate it too, for a moment after they have lost their membership in a group.
     #[serde(default)]
     pub is_transient: bool,
+    /// Whether a wrong encoding of a batch breaks it, or a wrong number that follows from the records. A mistake is then
+    /// searched, as in a malformed message.
+    #[serde(default)]
+    pub is_of_encoding: bool,
     /// The fields that it applies to.
     #[serde(default)]
     pub checks: Vec<Check>,

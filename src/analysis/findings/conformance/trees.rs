@@ -124,7 +124,7 @@ impl Conformance<'_> {
             tree.violations().filter(|(_, found)| !(is_captured && found.rule.is_transient))
         {
             let severity = if violation.rule.is_tolerated { Severity::Warning } else { Severity::Error };
-            let is_flaw = repair::is_of_encoding(violation.rule);
+            let is_flaw = violation.rule.is_of_encoding;
             let text = || if is_flaw { with_hint(node) } else { text(node) };
             self.add(place, invalid, severity, FaultDetail::Rule(&violation.rule.id), text);
         }

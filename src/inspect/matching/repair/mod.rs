@@ -50,7 +50,6 @@ pub(crate) use formats::Duty;
 pub(crate) use mistake::{Consequence, Miscount, Mistake, Shown};
 pub use mistake::{Explanation, OtherVersion};
 pub use proof::is_flawed;
-pub(crate) use proof::is_of_encoding;
 pub use repaired::Repaired;
 pub(crate) use site::{Code, Encoding, Place, Site, SiteKind};
 pub use size::WrongSize;

@@ -13,27 +13,10 @@ use crate::protocol::decode::Decoder;
 use crate::protocol::encode::convert::Losses;
 use crate::protocol::layout::Node;
 use crate::protocol::schema::Form;
-use crate::protocol::schema::conformance::Rule;
 use crate::protocol::tree::Tree;
 
 /// The work of writing a site, in steps of the search.
 const REWRITE_WORK: usize = 4;
-
-/// Whether a rule is one for batches that a wrong encoding breaks, or a number that follows from the records.
-pub(crate) fn is_of_encoding(rule: &Rule) -> bool {
-    matches!(
-        &*rule.id,
-        "record-format"
-            | "compressed-data"
-            | "lz4-header"
-            | "lz4-frames"
-            | "last-offset-delta"
-            | "offset-delta"
-            | "compressed-offset-delta"
-            | "fetched-offsets"
-            | "timestamp-delta"
-    )
-}
 
 /// Whether a message has something that a sender's mistake in encoding can explain. That is more than being malformed:
 /// a payload that does not fit its definition only gets a note, and so do numbers in a batch that contradict others.
@@ -41,7 +24,7 @@ pub fn is_flawed(tree: &Tree) -> bool {
     if tree.diagnostics.is_empty() {
         return !tree.is_sound();
     }
-    is_unreadable(tree) || tree.violations().any(|(_, found)| is_of_encoding(found.rule))
+    is_unreadable(tree) || tree.violations().any(|(_, found)| found.rule.is_of_encoding)
 }
 
 pub(super) fn is_unreadable(tree: &Tree) -> bool {

@@ -18,7 +18,7 @@ use super::diagnostics::DiagnosticTexts;
 use super::marks::ByteMarks;
 use crate::capture::file::is_capture;
 use crate::inspect::matching::instead::instead;
-use crate::inspect::matching::repair::{Explanation, Repairer, Suspect, Verdict, is_flawed, is_of_encoding};
+use crate::inspect::matching::repair::{Explanation, Repairer, Suspect, Verdict, is_flawed};
 use crate::protocol::decode::{Frame, Heading};
 use crate::protocol::layout::{Catalogue, Kind, Node};
 use crate::protocol::schema::Direction;
@@ -62,7 +62,7 @@ pub struct Symptom {
 
 impl Symptom {
     fn of(tree: &Tree) -> Option<Symptom> {
-        let is_about_encoding = |(_, found): &(usize, &Violation)| is_of_encoding(found.rule);
+        let is_about_encoding = |(_, found): &(usize, &Violation)| found.rule.is_of_encoding;
         let malformed = tree.diagnostics.iter().find(|found| found.severity() == Severity::Malformed);
         let first = malformed
             .or_else(|| tree.payload_misfits().first().copied())
