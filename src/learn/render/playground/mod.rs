@@ -43,9 +43,7 @@ pub fn answer(request: &[u8], samples: Samples<'_>) -> Result<String, String> {
         Request::Edit { draft, edit } => text(&edit.apply(&draft)?),
         Request::Repair { draft } => {
             let decoded = draft.decode()?;
-            let suspect = Suspect::certain(decoded.frame(), &decoded.heading, &decoded.tree);
-            let found =
-                Hints::default().diagnose(catalogue(), &suspect).ok_or("The frame has no mistake.")?;
+            let found = diagnose(&decoded).ok_or("The frame has no mistake.")?;
             let repair = found.repair.map_err(|reason| format!("There is no repair: {reason}."))?;
             let mut edited = Edited::of_repair(&decoded, repair.repaired)?;
             if !repair.is_sure {
@@ -115,8 +113,7 @@ fn view(
     let has_secrets = !tree.secret_ranges(frame.bytes).is_empty();
     // A hint would solve an exercise, and could quote what only an earlier draft showed to be secret.
     let may_hint = exercise.is_none() && (secrets || !has_secrets);
-    let suspect = Suspect::certain(frame, &decoded.heading, tree);
-    let diagnosis = if may_hint { Hints::default().diagnose(catalogue(), &suspect) } else { None };
+    let diagnosis = if may_hint { diagnose(decoded) } else { None };
     let view = view.with_diagnosis(diagnosis.as_ref());
     let (mut data, mut words, mut explanations) = (Vec::new(), Words::default(), Vec::new());
     write_data(&mut data, view, &Options::default(), None, &mut words, &mut explanations, EXPLAINED)
@@ -136,4 +133,10 @@ fn view(
         "versions": decoded.versions(),
         "verdict": exercise.map(|exercise| exercise.check(decoded)).transpose()?,
     }))
+}
+
+/// Searches the mistake in a draft, if it has one.
+fn diagnose(decoded: &Decoded<'_>) -> Option<Diagnosis> {
+    let suspect = Suspect::certain(decoded.frame(), &decoded.heading, &decoded.tree);
+    Hints::default().diagnose(catalogue(), &suspect)
 }
