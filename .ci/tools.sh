@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Installs the programs that `cargo test -- --ignored` needs, as far as the user may. To be sourced at the top of the
-# repository. Sets `unavailable` to those that are still missing, in the words of the tests' `#[ignore]`.
+# repository. Sets `known` to all needs that it checks and `unavailable` to those that are still missing, both in the
+# words of the tests' `#[ignore]`.
 
 # The word in `#[ignore]`, a command that it provides, and its packages in Debian.
 tools=(
@@ -12,6 +13,9 @@ tools=(
     "Node.js node nodejs"
     "Go go golang-go"
     "Python pip3 python3-pip"
+    "rustc rustc rustc"
+    "od od coreutils"
+    "base64 base64 coreutils"
     "xxd xxd xxd"
     "hexdump hexdump bsdextrautils"
     "hexyl hexyl hexyl"
@@ -26,6 +30,9 @@ tools=(
     "WebAssembly clang clang"
     "C++ c++ g++"
 )
+python_modules=(DuckDB fastavro protobuf grpcio-tools confluent-kafka)
+# Every machine that can build the tests has the memory and the disk space.
+known=("${python_modules[@]}" Kafka ../shared Linux memory disk)
 unavailable=()
 
 apt_install() { # PACKAGE...
@@ -42,6 +49,7 @@ apt_install() { # PACKAGE...
 
 for tool in "${tools[@]}"; do
     read -r word program package <<<"$tool"
+    known+=("$word")
     command -v "$program" >/dev/null || apt_install "$package" || unavailable+=("$word")
 done
 
@@ -54,7 +62,7 @@ packages="${XDG_CACHE_HOME:-$HOME/.cache}/kdissect/python"
 export PYTHONPATH="$packages${PYTHONPATH:+:$PYTHONPATH}"
 python3 -c "import duckdb, fastavro, grpc_tools, confluent_kafka.schema_registry.protobuf" 2>/dev/null ||
     timeout 600 python3 -m pip install -q --upgrade --target "$packages" duckdb fastavro protobuf grpcio-tools \
-        'confluent-kafka[avro,protobuf,schemaregistry]' || unavailable+=(DuckDB fastavro)
+        'confluent-kafka[avro,protobuf,schemaregistry]' || unavailable+=("${python_modules[@]}")
 
 if KAFKA_CLASSPATH=$(timeout 600 tests/kafka/classpath.sh); then
     export KAFKA_CLASSPATH
@@ -64,3 +72,5 @@ fi
 
 # Captures of other people, which are not part of the repository.
 [ -d ../shared/corpus ] || unavailable+=(../shared)
+
+[ "$(uname)" = Linux ] || unavailable+=(Linux)

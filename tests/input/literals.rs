@@ -48,7 +48,7 @@ fn a_secret_is_neither_shown_nor_replaced_by_other_bytes() {
 }
 
 #[test]
-#[ignore = "needs rustc, go, java and python"]
+#[ignore = "needs rustc, Go, Java and Python"]
 fn a_literal_compiles_to_the_same_bytes() {
     let programs = [
         (

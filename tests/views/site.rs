@@ -347,7 +347,7 @@ fn definitions_of_a_user_are_only_text() {
 
 /// Kafka's own generator of the protocol guide, where there is a JDK and the jar.
 #[test]
-#[ignore = "needs Java and Kafka's jars"]
+#[ignore = "needs Java and the jars of Kafka"]
 fn the_grammar_is_that_of_the_protocol_guide() {
     let repository = PathBuf::from(std::env::var_os("HOME").unwrap_or_default()).join(".m2/repository");
     let clients = repository.join("org/apache/kafka/kafka-clients/4.4.0/kafka-clients-4.4.0.jar");

@@ -116,7 +116,7 @@ fn od() {
 }
 
 #[test]
-#[ignore = "needs python"]
+#[ignore = "needs Python"]
 fn python() {
     let print = |expression: &str| format!("import sys; b = sys.stdin.buffer.read(); print({expression})");
     for expression in [
@@ -139,7 +139,7 @@ fn python() {
 }
 
 #[test]
-#[ignore = "needs node"]
+#[ignore = "needs Node.js"]
 fn node() {
     let log = |expression: &str| {
         format!(
@@ -162,7 +162,7 @@ fn node() {
 }
 
 #[test]
-#[ignore = "needs node"]
+#[ignore = "needs Node.js"]
 fn node_cuts_long_buffers_short() {
     for expression in ["b", "new Uint8Array(b)"] {
         let script = format!("const b = Buffer.alloc(200, 7); console.log({expression})");
@@ -173,7 +173,7 @@ fn node_cuts_long_buffers_short() {
 }
 
 #[test]
-#[ignore = "needs go"]
+#[ignore = "needs Go"]
 fn go() {
     const PROGRAM: &str = r#"package main
 

@@ -92,7 +92,7 @@ fn a_sample_of_bugs_is_named_and_repaired() {
 }
 
 #[test]
-#[ignore = "takes long"]
+#[ignore = "slow"]
 fn all_bugs_are_named_and_repaired() {
     bugs_are_named_and_repaired(20, "repairs/bugs_inside");
 }
