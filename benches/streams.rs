@@ -14,7 +14,7 @@ use kdissect::capture::tcp::{
     Beginning, CloseReason, ConnectionId, GapReason, Limits, Opening, PacketRef, Receiver, StreamPosition,
     Tcp,
 };
-use kdissect::capture::{Endpoint, Segment, Stretch, Time};
+use kdissect::capture::{Endpoint, Period, Segment, Time};
 
 const ROUNDS: usize = 3;
 
@@ -40,7 +40,7 @@ impl Receiver for Count {
     fn data(&mut self, _: StreamPosition, bytes: &[u8], _: PacketRef) {
         self.0 += bytes.len() as u64;
     }
-    fn gap(&mut self, _: StreamPosition, _: u64, _: GapReason, _: Stretch) {}
+    fn gap(&mut self, _: StreamPosition, _: u64, _: GapReason, _: Period) {}
     fn close(&mut self, _: ConnectionId, _: CloseReason) {}
 }
 

@@ -8,7 +8,7 @@ use fastrand::Rng;
 use kdissect::capture::tcp::{
     CloseReason, ConnectionId, GapReason, Limits, Opening, PacketRef, Receiver, StreamPosition, Tcp,
 };
-use kdissect::capture::{Layers, PacketReader, Stretch};
+use kdissect::capture::{Layers, PacketReader, Period};
 use kdissect::input::conversation::{Conversation, Wanted};
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::encode::frame::{HeaderValues, assemble};
@@ -197,7 +197,7 @@ impl Receiver for Segments {
         }
     }
 
-    fn gap(&mut self, _: StreamPosition, _: u64, _: GapReason, _: Stretch) {}
+    fn gap(&mut self, _: StreamPosition, _: u64, _: GapReason, _: Period) {}
 
     fn close(&mut self, _: ConnectionId, _: CloseReason) {}
 }

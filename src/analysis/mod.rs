@@ -24,10 +24,10 @@ mod latencies;
 pub mod ledger;
 mod names;
 mod omissions;
-mod periods;
+
 mod pipeline;
 mod profiles;
-mod ranges;
+
 mod rebalances;
 pub mod render;
 mod rows;

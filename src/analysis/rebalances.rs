@@ -2,7 +2,7 @@
 
 use super::Protocol;
 use super::events::{Exchange, MemberAction, Membership, Status};
-use crate::capture::Time;
+use crate::capture::{Period, Time};
 use crate::protocol::error_codes::{MEMBER_ID_REQUIRED, REBALANCE_IN_PROGRESS};
 
 /// The rebalances of a group.
@@ -34,15 +34,9 @@ pub struct Rebalances {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Rebalance {
     /// The times of its first request and of its last response.
-    pub times: [Time; 2],
+    pub times: Period,
     /// Its generation, or its epoch since KIP-848.
     pub generation: i64,
-}
-
-impl Rebalance {
-    fn duration(&self) -> i64 {
-        self.times[1].0.saturating_sub(self.times[0].0)
-    }
 }
 
 impl Rebalances {
@@ -51,8 +45,8 @@ impl Rebalances {
         let Some(times) = exchange.times() else { return false };
         let (count, generation) = (self.count, member.generation.unwrap_or(0).into());
         match (exchange.status(), member.action) {
-            (Status::Refused(MEMBER_ID_REQUIRED), _) => self.expect(times[0]),
-            (Status::Refused(REBALANCE_IN_PROGRESS), _) => self.call(times[0]),
+            (Status::Refused(MEMBER_ID_REQUIRED), _) => self.expect(times.start),
+            (Status::Refused(REBALANCE_IN_PROGRESS), _) => self.call(times.start),
             (Status::Refused(_) | Status::Unknown, _) => {}
             // Static members leave with -2, and return without a rebalance.
             _ if generation == -2 => {}
@@ -62,16 +56,16 @@ impl Rebalances {
             // The group is stable. Brokers before 2.7 also ask members to join again if they send a heartbeat
             // between JoinGroup and SyncGroup (KAFKA-10134).
             (_, MemberAction::Heartbeat) => self.next = None,
-            (_, MemberAction::Leaves) => self.leave(times[0]),
+            (_, MemberAction::Leaves) => self.leave(times.start),
         }
         self.count > count
     }
 
     /// A member has joined a generation of the classic protocol.
-    fn joined(&mut self, generation: i64, times: [Time; 2]) {
+    fn joined(&mut self, generation: i64, times: Period) {
         if self.generations.is_none_or(|[_, last]| generation > last) {
             self.begin(generation, times);
-        } else if Some(times[0]) <= self.began {
+        } else if Some(times.start) <= self.began {
             self.extend(times);
         } else {
             // A static member, or one that did not get the first response.
@@ -80,29 +74,29 @@ impl Rebalances {
     }
 
     /// A member has its assignment in the classic protocol.
-    fn assigned(&mut self, times: [Time; 2]) {
+    fn assigned(&mut self, times: Period) {
         match self.returned.checked_sub(1) {
             Some(returned) => self.returned = returned,
-            None => self.extend([times[1]; 2]),
+            None => self.extend(Period::at(times.end)),
         }
     }
 
     /// A member has an epoch, and possibly other partitions than before.
-    fn moved(&mut self, epoch: i64, moved: Moved, times: [Time; 2]) {
+    fn moved(&mut self, epoch: i64, moved: Moved, times: Period) {
         let known = self.generations.map(|[_, last]| last);
         match moved {
-            Moved::Left => self.leave(times[0]),
+            Moved::Left => self.leave(times.start),
             Moved::Joined | Moved::Waits if epoch > known.unwrap_or(0) => self.begin(epoch, times),
             Moved::Joined => {}
             // The epoch of the group changes later.
-            Moved::Waits => self.expect(times[0]),
+            Moved::Waits => self.expect(times.start),
             _ if known.is_some_and(|known| epoch > known) || known.is_none() && self.next.is_some() => {
-                self.call(times[0]);
+                self.call(times.start);
                 self.begin(epoch, times);
             }
             // Members keep their epoch until they have given up partitions.
-            Moved::Revoked if known == Some(epoch) => self.call(times[0]),
-            Moved::Revoked | Moved::Assigned => self.extend([times[1]; 2]),
+            Moved::Revoked if known == Some(epoch) => self.call(times.start),
+            Moved::Revoked | Moved::Assigned => self.extend(Period::at(times.end)),
             Moved::Nothing => self.generations = self.generations.or(Some([epoch; 2])),
         }
     }
@@ -110,7 +104,7 @@ impl Rebalances {
     /// A member leaves. Others can learn of it before it gets its response.
     fn leave(&mut self, time: Time) {
         if Some(time) <= self.began {
-            self.extend([time; 2]);
+            self.extend(Period::at(time));
         } else {
             self.left = self.left.or(Some(time));
         }
@@ -127,23 +121,23 @@ impl Rebalances {
         self.expect(left.min(time));
     }
 
-    fn begin(&mut self, generation: i64, [start, end]: [Time; 2]) {
+    fn begin(&mut self, generation: i64, Period { start, end }: Period) {
         self.expect(start);
         let [first, _] = self.generations.unwrap_or([generation; 2]);
         self.generations = Some([first, generation]);
         self.count += 1;
-        self.last = self.next.take().map(|start| Rebalance { times: [start; 2], generation });
+        self.last = self.next.take().map(|start| Rebalance { times: Period::at(start), generation });
         (self.began, self.left, self.returned) = (Some(end), None, 0);
-        self.extend([start, end]);
+        self.extend(Period { start, end });
     }
 
     /// Adds a request and its response to the last rebalance.
-    fn extend(&mut self, [start, end]: [Time; 2]) {
+    fn extend(&mut self, times: Period) {
         let Some(last) = &mut self.last else { return };
-        let before = last.duration();
-        last.times = [last.times[0].min(start), last.times[1].max(end)];
-        self.total = self.total.saturating_add(last.duration() - before);
-        self.longest = self.longest.max(last.duration());
+        let before = last.times.duration().as_nanos();
+        last.times = last.times.hull(times);
+        self.total = self.total.saturating_add(last.times.duration().as_nanos() - before);
+        self.longest = self.longest.max(last.times.duration().as_nanos());
     }
 
     pub(super) fn merge(&mut self, other: &Rebalances) {
@@ -190,8 +184,9 @@ impl Moved {
 mod tests {
     use super::*;
 
-    fn at(times: [i64; 2]) -> [Time; 2] {
-        times.map(Time)
+    fn at(times: [i64; 2]) -> Period {
+        let [start, end] = times.map(Time);
+        Period { start, end }
     }
 
     /// The number, the total duration and the longest one.

@@ -1,41 +1,14 @@
 //! What a capture lacks, and when.
 
-use super::{Endpoint, Side, Time};
-
-/// A stretch of time, including both ends.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Stretch {
-    /// The start.
-    pub from: Time,
-    /// The end.
-    pub to: Time,
-}
-
-impl Stretch {
-    /// The stretch between two times, in either order. It is open at an end whose time is unknown.
-    pub fn new(from: Option<Time>, to: Option<Time>) -> Stretch {
-        let (from, to) = (from.unwrap_or(Time(i64::MIN)), to.unwrap_or(Time(i64::MAX)));
-        Stretch { from: from.min(to), to: from.max(to) }
-    }
-
-    /// A single moment.
-    pub fn at(time: Option<Time>) -> Stretch {
-        Stretch::new(time, time)
-    }
-
-    /// The length in nanoseconds.
-    pub fn length(self) -> i64 {
-        self.to.0.saturating_sub(self.from.0)
-    }
-}
+use super::{Endpoint, Period, Side};
 
 /// Data of a connection that the capture lacks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Gap {
     /// What is missing.
     pub kind: GapKind,
-    /// The data was sent at some time in this stretch.
-    pub stretch: Stretch,
+    /// The data was sent at some time in this period.
+    pub period: Period,
     /// The number of the connection.
     pub connection: u64,
     /// The client. It is a guess unless the connection is known to be Kafka's.

@@ -1,24 +1,11 @@
-//! TCP segments, endpoints and times.
+//! TCP segments and endpoints.
 
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 
+use super::Time;
 use crate::input::made_up::TlsMark;
 use serde::{Deserialize, Serialize};
-
-/// A point in time, in nanoseconds since 1970-01-01T00:00:00Z.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub struct Time(pub i64);
-
-/// Formats a duration with a suitable unit: `850 us`, `1.2 ms`, `3.45 s`.
-pub fn duration(nanoseconds: i64) -> String {
-    let nanoseconds = nanoseconds.max(0) as f64;
-    match nanoseconds {
-        ..1e6 => format!("{:.0} us", nanoseconds / 1e3),
-        ..1e9 => format!("{:.1} ms", nanoseconds / 1e6),
-        _ => format!("{:.2} s", nanoseconds / 1e9),
-    }
-}
 
 /// An endpoint of a connection.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]

@@ -6,11 +6,9 @@ use std::path::Path;
 use crate::common::files_below;
 
 /// The lower parts in their order. None may use a later one, or a part that is not listed.
-const LOWER: [&str; 14] = [
+const LOWER: [&str; 12] = [
     "names",
     "intervals",
-    "periods",
-    "ranges",
     "keys",
     "terms",
     "api_versions",

@@ -7,7 +7,7 @@ use crate::analysis::cluster::{ClientKey, Cluster};
 use crate::analysis::events::Closed;
 use crate::analysis::names::short;
 use crate::capture::tcp::EndFlag;
-use crate::capture::{Endpoint, Side, Time};
+use crate::capture::{Duration, Endpoint, Period, Side};
 use crate::support::budget::{Account, Budget, Table};
 use crate::support::sort::IndexSort;
 
@@ -35,7 +35,7 @@ pub struct Connection {
     /// Its number.
     pub number: u64,
     /// The times of its first packet and of its end, or that of the capture.
-    pub times: [Time; 2],
+    pub times: Period,
     /// The side that ended it, if it ended.
     pub ended_by: Option<Side>,
     /// Whether it ended by a reset.
@@ -61,11 +61,11 @@ impl Connections {
         };
         *count += 1;
         if connections.len() < MAX_CONNECTIONS && self.account.take(size_of::<Connection>()) {
-            let duration = closed.duration(cluster.times().map(|[_, last]| last)).unwrap_or(0);
+            let duration = closed.duration(cluster.last_packet()).unwrap_or(0);
             connections.reserve_exact(1);
             connections.push(Connection {
                 number: closed.number,
-                times: [start, Time(start.0.saturating_add(duration))],
+                times: Period::new(start, start + Duration::from_nanos(duration)),
                 ended_by: closed.end.map(|end| end.by),
                 is_reset: closed.end.is_some_and(|end| end.flag == EndFlag::Reset),
             });

@@ -6,7 +6,7 @@ use crate::analysis::cluster::{Cluster, GroupKey};
 use crate::analysis::events::{self, Details, MemberAction, error_text};
 use crate::analysis::names::short;
 use crate::analysis::rebalances::{self, Rebalances};
-use crate::capture::Time;
+use crate::capture::{Duration, Period};
 use crate::support::budget::{Account, Budget, Table};
 use crate::support::sort::IndexSort;
 
@@ -48,7 +48,7 @@ pub struct Member {
     /// The connection to the coordinator.
     pub connection: u64,
     /// The times of its first and its last message about the group.
-    pub times: [Time; 2],
+    pub times: Period,
     /// Whether it has left.
     pub has_left: bool,
 }
@@ -57,7 +57,7 @@ pub struct Member {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Rebalance {
     /// The times of the first request and of the last response.
-    pub times: [Time; 2],
+    pub times: Period,
     /// The generation or epoch that began.
     pub generation: i64,
     /// Its first requests, if it is the longest rebalance of the group.
@@ -74,15 +74,15 @@ pub struct Exchange {
     /// The message numbers of the request and of the response.
     pub messages: [u64; 2],
     /// The times of the last byte of the request and of the response.
-    pub times: [Time; 2],
+    pub times: Period,
     /// The name or number of the error code, if the response has one.
     pub error: Option<String>,
 }
 
 impl Rebalance {
     /// The duration, in nanoseconds.
-    pub fn duration(&self) -> i64 {
-        self.times[1].0.saturating_sub(self.times[0].0)
+    pub fn duration(&self) -> Duration {
+        self.times.duration()
     }
 }
 
@@ -151,10 +151,10 @@ impl Groups {
 
 impl Group {
     /// The place of the member that has the connection of an exchange, if it is drawn.
-    fn member(&mut self, exchange: &events::Exchange, times: [Time; 2], cluster: &Cluster) -> Option<usize> {
+    fn member(&mut self, exchange: &events::Exchange, times: Period, cluster: &Cluster) -> Option<usize> {
         let connection = exchange.connection;
         if let Some(place) = self.members.iter().position(|member| member.connection == connection) {
-            self.members[place].times[1] = self.members[place].times[1].max(times[1]);
+            self.members[place].times.end = self.members[place].times.end.max(times.end);
             return Some(place);
         }
         if self.members.len() >= MAX_MEMBERS {
@@ -170,7 +170,7 @@ impl Group {
         let Some(rebalances::Rebalance { times, generation }) = self.found.last else { return };
         if begins {
             self.keep_longest();
-            self.recent.retain(|exchange| exchange.times[0] >= times[0]);
+            self.recent.retain(|exchange| exchange.times.start >= times.start);
             if self.rebalances.len() < MAX_REBALANCES {
                 self.rebalances.push(Rebalance { times, generation, exchanges: Vec::new() });
             } else {
@@ -202,7 +202,8 @@ impl Group {
         if let Some(longest) = longest {
             longest.exchanges = Vec::new();
         }
-        let is_part = |one: &&Exchange| last.times[0] <= one.times[0] && one.times[1] <= last.times[1];
+        let is_part =
+            |one: &&Exchange| last.times.start <= one.times.start && one.times.end <= last.times.end;
         last.exchanges = self.recent.iter().filter(is_part).take(MAX_EXCHANGES).cloned().collect();
         self.longest = Some(before.len());
     }
@@ -269,7 +270,7 @@ mod tests {
         send(&mut talk, 50001, ("LeaveGroup", 3), 1, &[]);
         let [group] = &talk.finish().groups(10)[..] else { panic!("one group") };
         assert_eq!(group.name, "billing");
-        let milliseconds = |rebalance: &Rebalance| rebalance.duration() / 1_000_000;
+        let milliseconds = |rebalance: &Rebalance| rebalance.duration().as_millis();
         let found: Vec<_> = group.rebalances.iter().map(|one| (one.generation, milliseconds(one))).collect();
         assert_eq!(found, [(1, 120), (2, 320), (3, 220)]);
         // Only the longest one has its requests.
@@ -290,7 +291,7 @@ mod tests {
             talk.wait(60_000);
         }
         let groups = talk.finish().groups(10);
-        let found = groups[0].rebalances.iter().map(|one| (one.generation, one.duration() / 1_000_000));
+        let found = groups[0].rebalances.iter().map(|one| (one.generation, one.duration().as_millis()));
         assert_eq!(found.collect::<Vec<_>>(), [(1, 20), (2, 20)]);
     }
 }

@@ -14,10 +14,10 @@ pub(crate) use offsets::{Level, Progress};
 pub(crate) use topics::Throughput;
 
 use super::cluster::Cluster;
-use super::events::{Event, extend};
+use super::events::Event;
 use super::ledger::Ledger;
 use super::timeline::{OverTime, Timeline, Track};
-use crate::capture::Time;
+use crate::capture::Period;
 use crate::support::budget::{Account, Budget, Share};
 use connections::Connections;
 use groups::Groups;
@@ -36,13 +36,13 @@ pub struct Charts {
     offsets: Offsets,
     groups: Groups,
     connections: Connections,
-    times: Option<[Time; 2]>,
+    times: Option<Period>,
 }
 
 /// What the charts of a report show.
 pub struct ChartData {
     /// The times of the first and the last byte.
-    pub times: Option<[Time; 2]>,
+    pub times: Option<Period>,
     /// The messages, in total and by API.
     pub over_time: OverTime,
     /// The topics with the most data.
@@ -77,8 +77,8 @@ impl Charts {
     pub fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
         match event {
             Event::Sent(sent) if sent.stamp.is_selected => {
-                extend(&mut self.times, sent.began);
-                extend(&mut self.times, sent.stamp.time);
+                Period::extend(&mut self.times, sent.began);
+                Period::extend(&mut self.times, sent.stamp.time);
                 self.timeline.event(event);
             }
             Event::Completed(exchange, _) | Event::Unmatched(exchange, _) if exchange.is_selected() => {

@@ -9,8 +9,8 @@ use foldhash::HashSet;
 
 use super::{Cluster, ClusterKey, NodeKey, PartitionKey, account, replace, table};
 use crate::analysis::events::{Details, Exchange, Metadata, Node, Status};
+use crate::analysis::intervals::Periods;
 use crate::analysis::names::short;
-use crate::analysis::periods::Periods;
 use crate::capture::{Endpoint, Time};
 use crate::support::budget::{Account, Budget, HeapSize, Table};
 

@@ -8,15 +8,16 @@ use super::{
 use crate::analysis::Protocol;
 use crate::analysis::events::{Details, Exchange, MemberAction, MemberFacts, Membership, Outcome, Status};
 use crate::analysis::names::short;
-use crate::capture::Time;
+use crate::capture::{Duration, Time, elapsed};
 use crate::protocol::error_codes::{FENCED_INSTANCE_ID, REBALANCE_IN_PROGRESS, UNKNOWN_MEMBER_ID};
 use crate::support::budget::{Account, HeapSize, Table};
 
-const SECOND: i64 = 1_000_000_000;
+/// The time between two searches for members whose session has expired.
+const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
 /// The default of `session.timeout.ms`, and of the broker's timeouts for the newer protocols.
 const SESSION_TIMEOUT_MS: i32 = 45_000;
 /// The age from which on a high watermark is old. Consumers that keep up get one twice a second.
-const OLD: i64 = 10 * SECOND;
+const OLD: Duration = Duration::from_secs(10);
 /// Without Metadata, an index up to this is taken as proof that the partitions before it exist.
 const MAX_INDEX: u32 = 10_000;
 /// The answers to someone who is not a member.
@@ -88,8 +89,8 @@ impl ListedMember {
     }
 
     fn is_expired(&self, now: Option<Time>) -> bool {
-        let timeout = i64::from(self.session_timeout_ms.unwrap_or(SESSION_TIMEOUT_MS)) * 1_000_000;
-        self.seen.zip(now).is_some_and(|(seen, now)| now.0.saturating_sub(seen.0) > timeout)
+        let timeout = Duration::from_millis(self.session_timeout_ms.unwrap_or(SESSION_TIMEOUT_MS).into());
+        elapsed(self.seen, now).is_some_and(|silence| silence > timeout)
     }
 }
 
@@ -192,7 +193,7 @@ impl Group {
         member.rebalance_timeout_ms = facts.rebalance_timeout_ms.or(member.rebalance_timeout_ms);
         let before = member.assigned;
         member.assigned = facts.assigned().or(before).or(facts.is_new.then_some(0));
-        let is_due = now.zip(self.checked).is_none_or(|(now, last)| now.0.saturating_sub(last.0) >= SECOND);
+        let is_due = elapsed(self.checked, now).is_none_or(|age| age >= SWEEP_INTERVAL);
         if self.members.len() > count && is_due && now.is_some() {
             self.checked = now;
             self.remove_if(account, |_, member| member.is_expired(now));
@@ -251,9 +252,10 @@ impl Cluster {
     /// The lag of an offset in a partition.
     pub fn lag_at(&self, partition: PartitionKey, offset: i64) -> Option<Lag> {
         let end = self.high_watermark(partition)?;
-        let age = self.now.zip(end.time).map(|(now, seen)| now.0.saturating_sub(seen.0));
+        let age = elapsed(end.time, self.now);
         let records = end.value.saturating_sub(offset).max(0) as u64;
-        Some(Lag { records, age, is_old: age > Some(OLD) || offset > end.value, partitions: 1, uncovered: 0 })
+        let is_old = age.is_some_and(|age| age > OLD) || offset > end.value;
+        Some(Lag { records, age: age.map(Duration::as_nanos), is_old, partitions: 1, uncovered: 0 })
     }
 
     pub(in crate::analysis) fn group_named(&mut self, cluster: ClusterKey, name: &str) -> GroupKey {

@@ -11,15 +11,14 @@ use hashbrown::Equivalent;
 use super::{ClientKey, Cluster, GroupKey, table};
 use crate::analysis::Protocol;
 use crate::analysis::events::{Details, Exchange, MemberAction, Membership, Stamp};
-use crate::analysis::periods::{SECOND, between};
-use crate::capture::Time;
+use crate::capture::{Duration, Period, Time, elapsed};
 use crate::protocol::error_codes::{REBALANCE_IN_PROGRESS, UNKNOWN_MEMBER_ID};
 use crate::support::budget::{Budget, HeapSize, Table};
 
 /// Members that vanish without leaving are what a slow rebalance waits for, so they are kept unless there are this many.
 const CROWD: usize = 1024;
 /// Twice the longest session that brokers allow by default.
-const VANISHED: i64 = 3600 * SECOND;
+const VANISHED: Duration = Duration::from_secs(3600);
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct MemberKey {
@@ -68,7 +67,7 @@ pub struct Presence {
     /// The time of its last request as a member, which need not have its outcome yet.
     pub asked: Option<Time>,
     /// The longest time without a message that one of its requests has ended since its last response.
-    pub silence: Option<[Time; 2]>,
+    pub silence: Option<Period>,
     /// Only members of the classic protocol state it.
     pub session_timeout_ms: Option<i32>,
     /// Whether it has an instance id, with which it stays a member after it is closed (KIP-345).
@@ -183,7 +182,7 @@ impl Members {
         if self.all.len() < self.crowd {
             return;
         }
-        self.all.retain(|_, member| between(member.until, now) < VANISHED);
+        self.all.retain(|_, member| elapsed(member.until, now).is_none_or(|silence| silence < VANISHED));
         self.by_id.retain(|_, key| self.all.get(key).is_some());
         self.crowd = CROWD.max(2 * self.all.len());
     }
@@ -279,10 +278,10 @@ impl Members {
 
 impl Presence {
     /// The longest time without a message since its last response, up to a request.
-    pub fn longest_silence(&self, request: Option<Time>) -> Option<[Time; 2]> {
-        let latest = self.seen.time.max(self.asked).zip(request).map(<[Time; 2]>::from);
+    pub fn longest_silence(&self, request: Option<Time>) -> Option<Period> {
+        let latest = self.seen.time.max(self.asked).zip(request).map(|(start, end)| Period { start, end });
         let all = [self.silence, latest].into_iter().flatten();
-        all.filter(|[start, end]| start < end).max_by_key(|[start, end]| between(*start, *end))
+        all.filter(|silence| silence.start < silence.end).max_by_key(|silence| silence.duration())
     }
 }
 

@@ -25,8 +25,8 @@ pub use brokers::{AddressSource, Advertised};
 pub(super) use clusters::Clusters;
 pub use groups::{Group, Lag};
 pub use history::{
-    Behind, Change, Fetcher, FetcherKey, Follower, LeaderChange, PartitionHistory, Period, Reassignment,
-    Sign, Truncation, Verdict,
+    Behind, Change, Fetcher, FetcherKey, Follower, LeaderChange, LeaderPeriod, PartitionHistory,
+    Reassignment, Sign, Truncation, Verdict,
 };
 pub use members::{MemberKey, Presence, Sender, Standing};
 pub(super) use naming::NameOfId;
@@ -39,7 +39,7 @@ use super::events::{Details, Exchange, Stamp};
 use super::names::short;
 use super::terms::ClientRef;
 use super::{Client, Software};
-use crate::capture::Time;
+use crate::capture::{Period, Time};
 use crate::support::budget::{Account, Budget, HeapSize, Share, Table};
 
 /// A fact, and when it was last seen.
@@ -116,8 +116,13 @@ impl Cluster {
     }
 
     /// The times of the first and of the last packet so far.
-    pub fn times(&self) -> Option<[Time; 2]> {
+    pub fn times(&self) -> Option<Period> {
         self.coverage.times()
+    }
+
+    /// The time of the last packet so far.
+    pub fn last_packet(&self) -> Option<Time> {
+        self.times().map(|times| times.end)
     }
 
     /// When each connection was observed completely.
@@ -153,10 +158,10 @@ impl Cluster {
 
     /// Sets the times of the first and of the last packet so far.
     #[inline]
-    pub(super) fn advance(&mut self, times: Option<[Time; 2]>) {
-        if let Some([first, last]) = times {
-            self.coverage.advance(Some(first));
-            self.coverage.advance(Some(last));
+    pub(super) fn advance(&mut self, times: Option<Period>) {
+        if let Some(times) = times {
+            self.coverage.advance(Some(times.start));
+            self.coverage.advance(Some(times.end));
         }
     }
 

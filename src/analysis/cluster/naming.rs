@@ -100,7 +100,7 @@ impl Cluster {
             return key;
         }
         let named = self.topic_named(cluster, name);
-        let now = self.times().map_or(Time(i64::MAX), |[_, now]| now);
+        let now = self.last_packet().unwrap_or(Time(i64::MAX));
         if let Some(topic) = self.topics.named.get_mut(named.0) {
             topic.mixed_until = Some(now);
             topic.former = if had_name { topic.former } else { Some(key) };

@@ -96,7 +96,7 @@ impl Transaction {
         else {
             return false;
         };
-        time.0.saturating_sub(began.0) / 1_000_000 >= timeout_ms.into()
+        (time - began).as_millis() >= timeout_ms.into()
             && !self.is_ending
             && cluster.coverage().has_all_messages(self.last_write.client, began, time)
     }

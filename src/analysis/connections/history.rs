@@ -4,8 +4,7 @@ use super::{Login, OpenConnection, Unanswered, is_greeting};
 use crate::analysis::api_versions::is_removed;
 use crate::analysis::cluster::Cluster;
 use crate::analysis::events::{ClientCertificate, Closed, Details, Exchange, ForeignAnswer, WrongNonce};
-use crate::analysis::periods::between;
-use crate::capture::{Side, Time};
+use crate::capture::{Duration, Side, Time, elapsed};
 use crate::protocol::api_keys::{FETCH, PRODUCE};
 use crate::support::budget::HeapSize;
 
@@ -99,8 +98,8 @@ pub(in crate::analysis) struct ConnectionHistory<'e> {
     pub most_in_flight: u32,
     pub unanswered: Option<Unanswered>,
     /// The time from its last message to its end, and the longest time between two messages.
-    pub final_silence: Option<i64>,
-    pub longest_silence: i64,
+    pub final_silence: Option<Duration>,
+    pub longest_silence: Duration,
     /// Whether the capture has all of its messages, from its start if it has that.
     pub is_observed: bool,
     timers: [i32; Timer::NAMES.len()],
@@ -152,7 +151,7 @@ impl HeapSize for ConnectionIdentity {
 impl<'e> ConnectionHistory<'e> {
     pub(super) fn new(closed: &'e Closed<'e>, open: OpenConnection, cluster: &Cluster) -> Self {
         let connection = closed.connection;
-        let end = closed.time().or(cluster.times().map(|[_, last]| last));
+        let end = closed.time().or(cluster.last_packet());
         // Without keys, a request shows as data of the client. The broker's last data can be its farewell.
         let last_activity = if connection.is_kafka { open.last_message } else { closed.flows[0].last_data };
         let mut history = ConnectionHistory {
@@ -167,10 +166,7 @@ impl<'e> ConnectionHistory<'e> {
             requests: open.requests,
             most_in_flight: open.most_in_flight,
             unanswered: open.unanswered.as_deref().copied(),
-            final_silence: last_activity
-                .zip(end)
-                .map(|(last, end)| between(last, end))
-                .filter(|time| *time >= 0),
+            final_silence: elapsed(last_activity, end).filter(|time| *time >= Duration::ZERO),
             longest_silence: open.longest_silence,
             is_observed: connection.missing == 0
                 && cluster.coverage().has_all_messages(connection.number, connection.first.time, end),
@@ -185,9 +181,9 @@ impl<'e> ConnectionHistory<'e> {
     }
 
     /// The time from the first SYN to the end of the connection.
-    pub fn age(&self) -> Option<i64> {
+    pub fn age(&self) -> Option<Duration> {
         let connection = self.closed.connection;
-        if connection.has_handshake { connection.end?.after } else { None }
+        if connection.has_handshake { connection.end?.after.map(Duration::from_nanos) } else { None }
     }
 
     pub fn is_ended_by(&self, side: Side) -> bool {
@@ -206,12 +202,11 @@ impl<'e> ConnectionHistory<'e> {
     fn add_phases(&mut self, open: &OpenConnection, end: Option<Time>) {
         let Closed { connection, flows, greeting, .. } = self.closed;
         let first = connection.first.time;
-        let phase = |start: Option<Time>, done: Option<Time>, at_broker: Option<i64>| {
-            let length = between(start?, done.or(end)?).max(0);
+        let phase = |start: Option<Time>, done: Option<Time>, at_broker: Option<Duration>| {
             Some(Phase {
-                start: between(first?, start).max(0),
-                length,
-                at_broker,
+                start: elapsed(first, start)?.as_nanos().max(0),
+                length: elapsed(start, done.or(end))?.as_nanos().max(0),
+                at_broker: at_broker.map(Duration::as_nanos),
                 is_complete: done.is_some(),
             })
         };
@@ -219,14 +214,14 @@ impl<'e> ConnectionHistory<'e> {
             self.tcp = phase(first, flows[0].established, None);
         }
         let hello_wait =
-            greeting.client_hello.zip(greeting.server_hello).map(|(from, to)| between(from, to).max(0));
+            elapsed(greeting.client_hello, greeting.server_hello).map(|wait| wait.max(Duration::ZERO));
         let has_failed = self.closed.failed_handshake().is_some() || greeting.is_hello_unanswered;
         // Without keys, the end of a handshake looks like any other data. Its first round trip is most of it.
         let secured = if has_failed { None } else { greeting.secured.or(greeting.server_hello) };
         if has_failed || secured.is_some() {
             // With a key log, a ClientHello has no time of its own unless it is answered.
             let before_end = self.closed.time().zip(greeting.vain_wait);
-            let unanswered = before_end.map(|(end, wait)| Time(end.0.saturating_sub(wait)));
+            let unanswered = before_end.map(|(end, wait)| end - wait);
             self.tls =
                 phase(greeting.client_hello.or(unanswered).or(flows[0].established), secured, hello_wait);
         }

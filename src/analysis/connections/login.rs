@@ -2,8 +2,7 @@
 
 use crate::analysis::events::{Details, Exchange, Outcome, Sent, Stamp};
 use crate::analysis::names::{listed, short};
-use crate::analysis::periods::between;
-use crate::capture::Time;
+use crate::capture::{Duration, Time, elapsed};
 use crate::protocol::schema::Direction;
 
 #[derive(Clone, Default, Debug)]
@@ -14,7 +13,7 @@ pub(in crate::analysis) struct Login {
     /// The first request and the last response of the first login, and the time that the broker took of it.
     pub(super) start: Option<Time>,
     pub(super) end: Option<Time>,
-    pub(super) at_broker: i64,
+    pub(super) at_broker: Duration,
     /// Whether the broker has answered other requests since, so that further tokens are a renewal.
     pub(super) is_over: bool,
     pub refusal: Option<i16>,
@@ -51,6 +50,8 @@ impl Login {
 
     fn add_round(&mut self, request: Option<Time>, response: Option<Time>) {
         self.end = response;
-        self.at_broker = self.at_broker.saturating_add(between(request, response).max(0));
+        if let Some(wait) = elapsed(request, response) {
+            self.at_broker += wait.max(Duration::ZERO);
+        }
     }
 }

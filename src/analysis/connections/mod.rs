@@ -15,8 +15,7 @@ use login::Login;
 use super::Api;
 use super::cluster::Cluster;
 use super::events::{Details, Event, Exchange, Outcome, Sent, Stamp};
-use super::periods::between;
-use crate::capture::Time;
+use crate::capture::{Duration, Time, elapsed};
 use crate::protocol::api_keys::{API_VERSIONS, SASL_AUTHENTICATE, SASL_HANDSHAKE};
 use crate::protocol::error_codes::AUTHORIZATION_ERRORS;
 use crate::protocol::schema::Direction;
@@ -38,8 +37,8 @@ struct OpenConnection {
     last_message: Option<Time>,
     is_awaiting_response: bool,
     /// The time without messages before the first request since the last response, and the longest such time.
-    silence: i64,
-    longest_silence: i64,
+    silence: Duration,
+    longest_silence: Duration,
     /// The first request that is not part of the greeting, and the first response to one.
     work: Option<Time>,
     served: Option<Option<Time>>,
@@ -62,7 +61,7 @@ pub(super) struct Unanswered {
     pub api: i16,
     pub version: i16,
     /// The time without messages before it.
-    pub silence: i64,
+    pub silence: Duration,
     /// Whether all of them are requests that brokers hold until something happens.
     pub are_long_polls: bool,
 }
@@ -93,7 +92,8 @@ impl ConnectionHistories {
     fn add_message(&mut self, sent: &Sent) {
         let Some(open) = self.open.get_or_default(&sent.connection) else { return };
         let is_request = sent.direction == Direction::Request;
-        let silence = between(open.last_message, sent.began);
+        // No silence precedes the first message.
+        let silence = elapsed(open.last_message, sent.began).unwrap_or_default();
         open.longest_silence = open.longest_silence.max(silence);
         if is_request && !open.is_awaiting_response {
             open.silence = silence;

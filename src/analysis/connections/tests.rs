@@ -1,8 +1,8 @@
 //! The history of a connection, as its table shows it.
 
-use crate::analysis::periods::MILLISECOND;
 use crate::analysis::testing::{Conversation, counted};
 use crate::analysis::{ConnectionCounts, Phase, Statistics, Table, TableKind};
+use crate::capture::Duration;
 use crate::protocol::layout::value::Value;
 
 fn only_row(talk: Conversation<Statistics<'_>>) -> ConnectionCounts {
@@ -14,7 +14,8 @@ fn only_row(talk: Conversation<Statistics<'_>>) -> ConnectionCounts {
 /// The start and the length of a phase and the broker's part of it, in milliseconds.
 fn milliseconds(phase: Option<Phase>) -> [i64; 3] {
     let phase = phase.unwrap();
-    [phase.start, phase.length, phase.at_broker.unwrap_or(0)].map(|time| time / MILLISECOND)
+    [phase.start, phase.length, phase.at_broker.unwrap_or(0)]
+        .map(|time| Duration::from_nanos(time).as_millis())
 }
 
 fn log_in(talk: &mut Conversation<Statistics<'_>>, lifetime: i64) {
@@ -48,7 +49,7 @@ fn phases_identity_requests_and_end() {
     );
     assert!(!row.identity.is_anonymous());
     assert_eq!((row.session_lifetime_ms, row.most_in_flight, row.unanswered), (Some(8000), 2, 2));
-    assert_eq!(row.idle_at_end.map(|time| time / MILLISECOND), Some(2000));
+    assert_eq!(row.idle_at_end.map(|time| Duration::from_nanos(time).as_millis()), Some(2000));
 }
 
 #[test]

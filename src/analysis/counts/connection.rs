@@ -9,7 +9,7 @@ use crate::analysis::events::{Closed, Event, Sent};
 use crate::analysis::ledger::Ledger;
 use crate::analysis::rows::{Counts, Rows, account};
 use crate::analysis::{Table, TlsParameters};
-use crate::capture::{ConnectionEnd, Endpoint, Filter};
+use crate::capture::{ConnectionEnd, Duration, Endpoint, Filter};
 use crate::support::budget::{self, Budget};
 
 /// The counts of a connection.
@@ -170,8 +170,8 @@ impl Counter for Connections {
         let Some(open) = open else { return };
         let counts = ConnectionCounts {
             missing: connection.missing,
-            duration: connection.duration(cluster.times().map(|[_, last]| last)),
-            round_trip: closed.round_trip,
+            duration: connection.duration(cluster.last_packet()),
+            round_trip: closed.round_trip.map(Duration::as_nanos),
             is_round_trip_upper_bound: closed.round_trip.is_some() && flows[0].syns == 0,
             retransmissions: flows.map(|flow| flow.retransmissions.count + flow.spurious.count),
             spurious_retransmissions: flows[0].spurious.count + flows[1].spurious.count,
@@ -186,7 +186,7 @@ impl Counter for Connections {
             session_lifetime_ms: history.login.as_ref().and_then(|login| Some(login.lifetime?.0)),
             most_in_flight: history.most_in_flight,
             unanswered: history.unanswered.map_or(0, |unanswered| unanswered.count),
-            idle_at_end: connection.end.and(history.final_silence),
+            idle_at_end: connection.end.and(history.final_silence).map(Duration::as_nanos),
             identity: history.identity,
             ..open.counts()
         };

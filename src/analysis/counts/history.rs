@@ -1,13 +1,12 @@
 //! The histories of partitions as tables: their leaders and replicas over time, and their followers.
 
 use super::{Counter, Partition};
-use crate::analysis::cluster::{Cluster, Follower, PartitionHistory, PartitionKey, Period};
+use crate::analysis::cluster::{Cluster, Follower, LeaderPeriod, PartitionHistory, PartitionKey};
 use crate::analysis::events::Election;
 use crate::analysis::ledger::Ledger;
-use crate::analysis::periods::between;
 use crate::analysis::rows::{Counts, Top};
 use crate::analysis::{OffsetRanges, Row, Table, is_selected};
-use crate::capture::{Filter, Time};
+use crate::capture::{Duration, Filter, Time, elapsed};
 
 /// A time in which the leader, the replicas and the ISR of a partition were the same.
 #[derive(Default, Debug)]
@@ -173,7 +172,7 @@ fn by_partition<C, N>(rows: Vec<Row<SortKey<N>, C>>) -> Vec<Row<Partition, C>> {
 }
 
 fn periods(key: PartitionKey, history: &PartitionHistory, cluster: &Cluster) -> Vec<LeaderCounts> {
-    let lacks_replica = |period: &Period| period.replicas.in_sync.len() < period.replicas.all.len();
+    let lacks_replica = |period: &LeaderPeriod| period.replicas.in_sync.len() < period.replicas.all.len();
     let changes = history.periods().len() + history.listings().filter(|period| lacks_replica(period)).count();
     let of_partition = || LeaderCounts {
         cluster: cluster.cluster_label(cluster.cluster_of_topic(key.topic)),
@@ -189,7 +188,7 @@ fn periods(key: PartitionKey, history: &PartitionHistory, cluster: &Cluster) -> 
         rows.push(LeaderCounts {
             message: Some(period.first.number),
             time: period.first.time,
-            since_start: period.first.time.zip(cluster.start()).map(|(time, start)| between(start, time)),
+            since_start: elapsed(cluster.start(), period.first.time).map(Duration::as_nanos),
             leader: period.replicas.leader,
             epoch: period.replicas.leader_epoch,
             replicas: replicas(key, period, history, cluster),
@@ -220,7 +219,7 @@ fn periods(key: PartitionKey, history: &PartitionHistory, cluster: &Cluster) -> 
 
 fn replicas(
     key: PartitionKey,
-    period: &Period,
+    period: &LeaderPeriod,
     history: &PartitionHistory,
     cluster: &Cluster,
 ) -> Vec<Replica> {
@@ -259,8 +258,8 @@ fn follower_counts(key: PartitionKey, follower: &Follower, cluster: &Cluster) ->
         lag: follower.lag(),
         records: follower.records,
         bytes: follower.bytes,
-        duration: follower.first.time.zip(follower.last.time).map(|(first, last)| between(first, last)),
-        behind: behind.map(|behind| behind.duration()),
-        stalled: behind.map(|behind| behind.stalled()),
+        duration: elapsed(follower.first.time, follower.last.time).map(Duration::as_nanos),
+        behind: behind.map(|behind| behind.duration().as_nanos()),
+        stalled: behind.map(|behind| behind.stalled().as_nanos()),
     }
 }

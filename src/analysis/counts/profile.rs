@@ -8,17 +8,17 @@ use super::Counter;
 use crate::analysis::cluster::{ClientKey, Cluster, TopicKey};
 use crate::analysis::events::{Event, Sent};
 use crate::analysis::ledger::{Ledger, Recount};
-use crate::analysis::periods::{SECOND, between};
 use crate::analysis::profiles::{
     ClientEnd, ClientRole, ClientSetting, Life, Profile, Profiles, Purpose, TimeShares, TopicWritten,
 };
 use crate::analysis::settings::{ClientLibrary, KeyHash};
 use crate::analysis::{Row, Software, Table};
+use crate::capture::{Duration, elapsed};
 use crate::support::budget::Budget;
 use crate::support::sort::IndexSort;
 
 /// A consumer that has not fetched for this time has stopped.
-const STOPPED: i64 = 5 * SECOND;
+const STOPPED: Duration = Duration::from_secs(5);
 
 /// The profile of a client. The sum of several rows has only the numbers of requests, records and commits.
 #[derive(Default, Debug)]
@@ -129,7 +129,7 @@ impl Counter for ProfileRows {
             let Some(&place) = places.get(&client) else { continue };
             let life = &shown[place].1.life;
             if life.ended_at().is_some()
-                || between(life.fetched_until, cluster.times().map(|[_, end]| end)) >= STOPPED
+                || elapsed(life.fetched_until, cluster.last_packet()).is_some_and(|pause| pause >= STOPPED)
             {
                 rows[place].counts.new_at_end.extend(read.last_novelties().map(|one| {
                     format!(
@@ -166,7 +166,7 @@ impl ClientProfile {
             role: life.role(),
             settings: profile.settings.in_library(used),
             set_up: set_up(life, cluster),
-            round_trip: round_trip.total(),
+            round_trip: round_trip.total().map(Duration::as_nanos),
             is_round_trip_upper_bound: round_trip.total().is_some() && !round_trip.is_exact,
             time: waits.and_then(|waits| waits.until(end)),
             end: life.end(),

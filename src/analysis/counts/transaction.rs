@@ -87,7 +87,7 @@ impl Counter for Transactions {
                 .and(ended.began)
                 .filter(|_| ended.has_duration)
                 .and_then(|began| began.time.zip(end.time));
-            counts.longest = counts.longest.max(times.map(|(begin, end)| end.0.saturating_sub(begin.0)));
+            counts.longest = counts.longest.max(times.map(|(begin, end)| (end - begin).as_nanos()));
         }
         let Some(counts) = key.map(|key| self.0.counts(&key)) else { return };
         counts.errors += u64::from(!exchange.errors.is_empty());

@@ -6,7 +6,6 @@
 //! A gap shows with the next packets of its connection. A connection of which the capture has no packet at all is
 //! unknown, unless other connections show a blackout. If memory is short, answers err towards "not observed".
 
-mod stretches;
 #[cfg(test)]
 mod tests;
 mod view;
@@ -15,22 +14,23 @@ pub use view::View;
 
 use foldhash::HashMap;
 
+use super::intervals::Gaps;
 use super::keys::ClientKey;
-use crate::capture::{ClosedConnection, Endpoint, Gap, GapKind, Side, Stretch, Time};
+use crate::capture::{ClosedConnection, Duration, Endpoint, Gap, GapKind, Period, Side, Time};
 use crate::support::budget::{Account, Budget, Share};
 use crate::support::sort::IndexSort;
-use stretches::Stretches;
+
 use view::Scope;
 
 /// The times at which a capture lacks something. Traffic that lacks nothing takes no memory.
 pub struct Coverage {
-    times: Option<[Time; 2]>,
+    times: Option<Period>,
     scopes: HashMap<Scope, Lacks>,
     /// The scopes with a connection that was joined midway. `None` once there are too many to tell.
     midway: Option<foldhash::HashSet<Scope>>,
     /// Applies to every view: blackouts, and the gaps of scopes that had no room.
     everywhere: Lacks,
-    blackouts: Stretches,
+    blackouts: Gaps,
     budget: Budget,
     account: Account,
 }
@@ -38,13 +38,13 @@ pub struct Coverage {
 /// The gaps of a scope, for each sender.
 #[derive(Default)]
 struct Lacks {
-    messages: [Stretches; 2],
-    cuts: [Stretches; 2],
+    messages: [Gaps; 2],
+    cuts: [Gaps; 2],
 }
 
 const NO_ROOM: &str = "gaps in some connections were taken for gaps in all";
 /// The memory for a scope with gaps and for one that was joined midway, in bytes. Tables can be half empty.
-const SCOPE_SIZE: usize = 2 * size_of::<(Scope, Lacks)>() + 4 * Stretches::FREE * size_of::<Stretch>();
+const SCOPE_SIZE: usize = 2 * size_of::<(Scope, Lacks)>() + 4 * Gaps::FREE * size_of::<Period>();
 const MIDWAY_SIZE: usize = 2 * size_of::<Scope>();
 
 impl Coverage {
@@ -54,14 +54,14 @@ impl Coverage {
             scopes: HashMap::default(),
             midway: Some(Default::default()),
             everywhere: Lacks::default(),
-            blackouts: Stretches::default(),
+            blackouts: Gaps::default(),
             budget: budget.clone(),
             account: budget.account(Share::Tables, NO_ROOM),
         }
     }
 
     /// The times of the first and of the last packet so far.
-    pub fn times(&self) -> Option<[Time; 2]> {
+    pub fn times(&self) -> Option<Period> {
         self.times
     }
 
@@ -73,9 +73,9 @@ impl Coverage {
         to: impl Into<Option<Time>>,
     ) -> bool {
         let (view, from, to) = (view.into(), from.into(), to.into());
-        let stretch = Stretch::new(from, to);
+        let period = Period::covering(from, to);
         self.has_all_messages(view, from, to)
-            && self.sets(view, |lacks| &lacks.cuts).all(|set| set.within(stretch).is_empty())
+            && self.sets(view, |lacks| &lacks.cuts).all(|set| set.within(period).is_empty())
     }
 
     /// Whether no message since a time can be missing or cut.
@@ -96,33 +96,35 @@ impl Coverage {
         to: impl Into<Option<Time>>,
     ) -> bool {
         let from = from.into();
-        let stretch = Stretch::new(from, to.into());
+        let period = Period::covering(from, to.into());
         // A gap lies between two packets that were captured.
-        let is_apart = |gap: &Stretch| gap.length() > 0 && (gap.to == stretch.from || gap.from == stretch.to);
-        from.zip(self.times).is_none_or(|(from, [start, _])| from >= start)
+        let is_apart = |gap: &Period| {
+            gap.duration() > Duration::ZERO && (gap.end == period.start || gap.start == period.end)
+        };
+        from.zip(self.times).is_none_or(|(from, capture)| from >= capture.start)
             && self
                 .sets(view.into(), |lacks| &lacks.messages)
-                .all(|set| set.within(stretch).iter().all(is_apart))
+                .all(|set| set.within(period).iter().all(is_apart))
     }
 
-    /// The longest part of a stretch that [has all messages](Self::has_all_messages), in nanoseconds.
+    /// The longest part of a period that [has all messages](Self::has_all_messages).
     pub fn longest_observed(
         &self,
         view: impl Into<View>,
         from: impl Into<Option<Time>>,
         to: impl Into<Option<Time>>,
-    ) -> i64 {
-        self.observed_parts(view.into(), Stretch::new(from.into(), to.into())).max().unwrap_or(0)
+    ) -> Duration {
+        self.observed_parts(view.into(), Period::covering(from.into(), to.into())).max().unwrap_or_default()
     }
 
-    /// The sum of the parts of a stretch that [have all messages](Self::has_all_messages), in nanoseconds.
+    /// The sum of the parts of a period that [have all messages](Self::has_all_messages).
     pub fn observed(
         &self,
         view: impl Into<View>,
         from: impl Into<Option<Time>>,
         to: impl Into<Option<Time>>,
-    ) -> i64 {
-        self.observed_parts(view.into(), Stretch::new(from.into(), to.into())).fold(0, i64::saturating_add)
+    ) -> Duration {
+        self.observed_parts(view.into(), Period::covering(from.into(), to.into())).sum()
     }
 
     /// Whether none of the connections was joined midway.
@@ -130,32 +132,29 @@ impl Coverage {
         self.midway.as_ref().is_some_and(|midway| !midway.contains(&view.into().scope))
     }
 
-    /// The stretches without any packet in which data was sent.
-    pub fn blackouts(&self) -> &[Stretch] {
+    /// The periods without any packet in which data was sent.
+    pub fn blackouts(&self) -> &[Period] {
         self.blackouts.all()
     }
 
     /// Adds the time of a packet.
     #[inline]
     pub(super) fn advance(&mut self, time: Option<Time>) {
-        if let Some(time) = time {
-            let [first, last] = self.times.get_or_insert([time; 2]);
-            (*first, *last) = (time.min(*first), time.max(*last));
-        }
+        Period::extend(&mut self.times, time);
     }
 
     /// Adds a gap. `client` is that of the last message of the connection.
     pub(super) fn add_gap(&mut self, gap: &Gap, client: Option<ClientKey>) {
         if gap.kind == GapKind::Blackout {
-            self.blackouts.add(gap.stretch, Some(&mut self.account));
+            self.blackouts.add(gap.period, Some(&mut self.account));
             for set in &mut self.everywhere.messages {
-                set.add(gap.stretch, Some(&mut self.account));
+                set.add(gap.period, Some(&mut self.account));
             }
             return;
         }
         let wider = wider_scopes([gap.client, gap.broker], client).filter(|_| gap.is_kafka);
         for scope in wider.chain([Scope::Connection(gap.connection)]) {
-            self.add(scope, gap.kind, gap.sender, gap.stretch);
+            self.add(scope, gap.kind, gap.sender, gap.period);
         }
     }
 
@@ -170,12 +169,12 @@ impl Coverage {
             for (sender, set) in [Side::Client, Side::Broker].into_iter().zip(sets) {
                 // The client of a proxy's connection can change with each message, so this must not take long.
                 if let Some((first, last)) = set.all().first().zip(set.all().last()) {
-                    gaps.push((kind, sender, Stretch { from: first.from, to: last.to }));
+                    gaps.push((kind, sender, Period { start: first.start, end: last.end }));
                 }
             }
         }
-        for (kind, sender, stretch) in gaps {
-            wider_scopes(ends, Some(client)).for_each(|scope| self.add(scope, kind, Some(sender), stretch));
+        for (kind, sender, period) in gaps {
+            wider_scopes(ends, Some(client)).for_each(|scope| self.add(scope, kind, Some(sender), period));
         }
     }
 
@@ -184,7 +183,7 @@ impl Coverage {
         if closed.is_encrypted && closed.failed_handshake.is_none() && closed.has_data == [true; 2] {
             let gap = Gap {
                 kind: GapKind::Messages,
-                stretch: Stretch::new(closed.first.time, closed.ended_at()),
+                period: Period::covering(closed.first.time, closed.ended_at()),
                 connection: closed.number,
                 client: closed.client,
                 broker: closed.broker,
@@ -199,15 +198,14 @@ impl Coverage {
     pub(super) fn forget(&mut self, connection: u64) {
         let scope = Scope::Connection(connection);
         if let Some(Lacks { messages, cuts }) = self.scopes.remove(&scope) {
-            self.account
-                .release(SCOPE_SIZE + messages.iter().chain(&cuts).map(Stretches::paid).sum::<usize>());
+            self.account.release(SCOPE_SIZE + messages.iter().chain(&cuts).map(Gaps::paid).sum::<usize>());
         }
         if self.midway.as_mut().is_some_and(|midway| midway.remove(&scope)) {
             self.account.release(MIDWAY_SIZE);
         }
     }
 
-    fn add(&mut self, scope: Scope, kind: GapKind, sender: Option<Side>, stretch: Stretch) {
+    fn add(&mut self, scope: Scope, kind: GapKind, sender: Option<Side>, period: Period) {
         if kind == GapKind::Beginning {
             return self.add_midway(scope);
         }
@@ -220,7 +218,7 @@ impl Coverage {
         };
         let sets = if kind == GapKind::Cut { &mut lacks.cuts } else { &mut lacks.messages };
         for set in &mut sets[senders(sender)] {
-            set.add(stretch, has_room.then_some(&mut self.account));
+            set.add(period, has_room.then_some(&mut self.account));
         }
     }
 
@@ -241,23 +239,23 @@ impl Coverage {
     }
 
     /// The sets of one kind that apply to a view.
-    fn sets(&self, view: View, kind: impl Fn(&Lacks) -> &[Stretches; 2]) -> impl Iterator<Item = &Stretches> {
+    fn sets(&self, view: View, kind: impl Fn(&Lacks) -> &[Gaps; 2]) -> impl Iterator<Item = &Gaps> {
         let of = |lacks| &kind(lacks)[senders(view.sender)];
         let sets = self.scopes.get(&view.scope).map_or(&[][..], of).iter().chain(of(&self.everywhere));
         sets.filter(|set| !set.all().is_empty())
     }
 
-    /// The lengths of the parts of a stretch that lie within the capture and between its gaps.
-    fn observed_parts(&self, view: View, stretch: Stretch) -> impl Iterator<Item = i64> {
-        let [start, end] = self.times.unwrap_or([Time(0); 2]);
-        let (mut from, to) = (stretch.from.max(start), stretch.to.min(end));
+    /// The lengths of the parts of a period that lie within the capture and between its gaps.
+    fn observed_parts(&self, view: View, period: Period) -> impl Iterator<Item = Duration> {
+        let Period { start, end } = self.times.unwrap_or(Period::at(Time(0)));
+        let (mut from, to) = (period.start.max(start), period.end.min(end));
         let sets = self.sets(view, |lacks| &lacks.messages);
-        let mut gaps: Vec<Stretch> = sets.flat_map(|set| set.within(stretch)).copied().collect();
-        gaps.index_sort_by_key(|gap| gap.from);
-        gaps.into_iter().chain([Stretch::at(Some(to))]).map(move |gap| {
-            let part = Stretch { from, to: gap.from.min(to) };
-            from = from.max(gap.to);
-            part.length().max(0)
+        let mut gaps: Vec<Period> = sets.flat_map(|set| set.within(period)).copied().collect();
+        gaps.index_sort_by_key(|gap| gap.start);
+        gaps.into_iter().chain([Period::at(to)]).map(move |gap| {
+            let part = Period::new(from, gap.start.min(to));
+            from = from.max(gap.end);
+            part.duration().max(Duration::ZERO)
         })
     }
 }

@@ -4,8 +4,8 @@ use super::{Details, Flow, Greeting, MemberAction, Node, RoundTrip, Statement, T
 use crate::analysis::Api;
 use crate::analysis::keys::{ClientKey, ClusterKey, GroupKey, TopicKey, TransactionKey};
 use crate::capture::{
-    CaptureNote, ClosedConnection, ConnectFailure, ConnectionEnd, Endpoint, FailedHandshake, Latency,
-    Segment, Side, Time,
+    CaptureNote, ClosedConnection, ConnectFailure, ConnectionEnd, Duration, Endpoint, FailedHandshake,
+    Latency, Period, Segment, Side, Time, elapsed,
 };
 use crate::protocol::schema::{Direction, Meanings};
 
@@ -173,8 +173,8 @@ pub struct Closed<'e> {
     pub is_selected: bool,
     /// The segments of the client and of the broker. Empty unless segments were added.
     pub flows: [Flow; 2],
-    /// The time from the last SYN to the ACK of the client, in nanoseconds. Without a handshake, an upper bound.
-    pub round_trip: Option<i64>,
+    /// The time from the last SYN to the ACK of the client. Without a handshake, an upper bound.
+    pub round_trip: Option<Duration>,
     /// The version of TLS and the cipher suite, if a handshake was captured.
     pub tls: Option<crate::analysis::TlsParameters>,
     pub greeting: &'e Greeting,
@@ -198,21 +198,21 @@ impl Exchange {
 
     /// The times of the request and of the response. The clocks of two interfaces can differ, so they are
     /// put in order.
-    pub fn times(&self) -> Option<[Time; 2]> {
+    pub fn times(&self) -> Option<Period> {
         let end = self.response?.time?;
-        Some([self.request.time?.min(end), end])
+        Some(Period::new(self.request.time?.min(end), end))
     }
 
-    /// The time from the last byte of the request to that of the response, in nanoseconds. It includes the transfer
+    /// The time from the last byte of the request to that of the response. It includes the transfer
     /// of the response, so what is booked to a broker comes from [`Exchange::timing`].
-    pub fn latency(&self) -> Option<i64> {
-        self.times().map(|[start, end]| end.0.saturating_sub(start.0))
+    pub fn latency(&self) -> Option<Duration> {
+        self.times().map(Period::duration)
     }
 
     /// Whether it is a request that brokers hold on purpose, and the capture ended before it was overdue.
-    pub fn is_waiting(&self, capture: Option<[Time; 2]>) -> bool {
+    pub fn is_waiting(&self, capture: Option<Period>) -> bool {
         /// The time for the response itself, and the default of `max.poll.interval.ms`.
-        const GRACE_MS: i64 = 1000;
+        const GRACE: Duration = Duration::from_secs(1);
         const REBALANCE_TIMEOUT_MS: i32 = 300_000;
         let limit = match &self.details {
             Details::Fetch(fetch) => fetch.max_wait_ms,
@@ -224,8 +224,9 @@ impl Exchange {
             }
             _ => return false,
         };
-        let waited = capture.zip(self.request.time).map(|([_, end], sent)| end.0.saturating_sub(sent.0));
-        self.outcome == Outcome::Pending && waited <= Some((i64::from(limit) + GRACE_MS) * 1_000_000)
+        let waited = elapsed(self.request.time, capture.map(|capture| capture.end));
+        let limit = Duration::from_millis(limit.into()) + GRACE;
+        self.outcome == Outcome::Pending && waited.is_none_or(|waited| waited <= limit)
     }
 
     /// Whether the capture lacks the response or a part of it, so that an operation may have been refused.

@@ -2,14 +2,13 @@
 
 use super::retransmissions::{OldSegment, Retransmissions};
 use super::round_trip::{RoundTrip, Stopwatch};
-use crate::capture::{Endpoint, EndpointPair, Segment, Time};
+use crate::capture::{Duration, Endpoint, EndpointPair, Period, Segment, Time};
 use crate::support::budget::{Budget, HeapSize, Share, Table};
 
-const MILLISECOND: i64 = 1_000_000;
 /// The minimum delay of an acknowledgment. Linux waits 40 ms, other systems up to 200 ms.
-const DELAYED: i64 = 35 * MILLISECOND;
+const DELAYED: Duration = Duration::from_millis(35);
 /// The sender was waiting for the acknowledgment if it continues within this time.
-const CONTINUED: i64 = MILLISECOND;
+const CONTINUED: Duration = Duration::from_millis(1);
 
 /// A segment of this size is full on any common path, and Nagle's algorithm holds back only small ones.
 const FULL_SEGMENT: u32 = 1200;
@@ -46,27 +45,18 @@ pub struct Flow {
 #[derive(Clone, Copy, Default, Debug)]
 pub struct Occurrences {
     pub count: u64,
-    pub times: Option<[Time; 2]>,
+    pub times: Option<Period>,
 }
 
 impl Occurrences {
     pub(super) fn merge(&mut self, other: Occurrences) {
         self.count += other.count;
-        other.times.into_iter().flatten().for_each(|time| extend(&mut self.times, Some(time)));
+        self.times = self.times.into_iter().chain(other.times).reduce(Period::hull);
     }
 
     pub(super) fn add(&mut self, time: Option<Time>) {
         self.count += 1;
-        extend(&mut self.times, time);
-    }
-}
-
-/// Extends a period so that it includes a time.
-#[inline]
-pub(in crate::analysis) fn extend(period: &mut Option<[Time; 2]>, time: Option<Time>) {
-    if let Some(time) = time {
-        let [first, last] = period.unwrap_or([time; 2]);
-        *period = Some([first.min(time), last.max(time)]);
+        Period::extend(&mut self.times, time);
     }
 }
 
@@ -99,7 +89,7 @@ struct Sender {
 #[derive(Default)]
 struct Pair {
     senders: [Sender; 2],
-    round_trip: i64,
+    round_trip: Duration,
     established: i64,
     rare: Option<Box<Rare>>,
 }
@@ -154,9 +144,9 @@ impl Flows {
         {
             other.is_unacknowledged = false;
             other.has_bare_acknowledgment |= length == 0 && !segment.fin;
-            let delay = now.saturating_sub(other.advanced);
+            let delay = Time(now) - Time(other.advanced);
             if delay >= DELAYED && length == 0 && !segment.fin {
-                other.delay = u32::try_from(delay / 1000).unwrap_or(0);
+                other.delay = u32::try_from(delay.as_nanos() / 1000).unwrap_or(0);
             }
         }
         if length > 0 {
@@ -174,7 +164,7 @@ impl Flows {
             other.partial_acknowledgments = other.partial_acknowledgments.saturating_add(is_partial.into());
         }
         let own = &mut senders[side];
-        let since = now.saturating_sub(own.advanced);
+        let since = Time(now) - Time(own.advanced);
         if segment.syn {
             (own.next, own.advanced, own.syns) = (sequence.wrapping_add(1), now, own.syns.saturating_add(1));
             own.is_opening = segment.acknowledgment.is_none();
@@ -196,7 +186,7 @@ impl Flows {
         let (expected, follows_gap) = (own.next, is_new && new_bytes as u32 > length);
         // Full segments that follow an acknowledgment have waited for the congestion window of a long path.
         let is_bulk = own.was_full && length >= FULL_SEGMENT;
-        let follows_delay = own.delay > 0 && since <= i64::from(own.delay) * 1000 + CONTINUED;
+        let follows_delay = own.delay > 0 && since <= Duration::from_micros(own.delay.into()) + CONTINUED;
         let was_held = is_new && !follows_gap && follows_delay && !is_bulk;
         let is_full = segment.window == 0 && !segment.rst;
         own.segments = own.segments.saturating_add(u32::from(length > 0));
@@ -262,12 +252,12 @@ impl Flows {
     /// The last time at which the receiver of a message has announced a full window.
     pub fn last_full_window(&self, receiver: Endpoint, sender: Endpoint) -> Option<Time> {
         let (key, side) = key(receiver, sender);
-        let [_, last] = self.pairs.get(&key)?.rare.as_ref()?.flows[side].full_windows.times?;
-        Some(last)
+        let times = self.pairs.get(&key)?.rare.as_ref()?.flows[side].full_windows.times?;
+        Some(times.end)
     }
 
     /// Removes a connection. Returns the flows of the client and of the broker, and the round trip.
-    pub fn take(&mut self, client: Endpoint, broker: Endpoint) -> ([Flow; 2], Option<i64>) {
+    pub fn take(&mut self, client: Endpoint, broker: Endpoint) -> ([Flow; 2], Option<Duration>) {
         let (key, first) = key(client, broker);
         let by_acknowledgments = self.round_trip(client, broker).total();
         let Pair { senders, round_trip, established, rare } = self.pairs.remove(&key).unwrap_or_default();
@@ -285,7 +275,10 @@ impl Flows {
                 ..rare.as_ref().map_or_else(Flow::default, |rare| rare.flows[side])
             }
         };
-        ([first, 1 - first].map(flow), Some(round_trip).filter(|time| *time > 0).or(by_acknowledgments))
+        (
+            [first, 1 - first].map(flow),
+            Some(round_trip).filter(|time| *time > Duration::ZERO).or(by_acknowledgments),
+        )
     }
 }
 

@@ -1,6 +1,6 @@
 //! What a connection shows besides the fields of its messages: its TLS handshake and its SASL tokens.
 
-use crate::capture::{FailedHandshake, Time};
+use crate::capture::{Duration, FailedHandshake, Time};
 
 /// The start of a connection. Times are only known if segments are added.
 #[derive(Clone, Default, Debug)]
@@ -11,8 +11,8 @@ pub struct Greeting {
     pub server_hello: Option<Time>,
     pub secured: Option<Time>,
     pub is_hello_unanswered: bool,
-    /// The time from an unanswered ClientHello to the end of the connection, in nanoseconds.
-    pub vain_wait: Option<i64>,
+    /// The time from an unanswered ClientHello to the end of the connection.
+    pub vain_wait: Option<Duration>,
     /// A fatal alert that only a key log shows. In TLS 1.3 a broker rejects a certificate after the client has finished.
     pub late_alert: Option<FailedHandshake>,
     /// The highest version of TLS in the ClientHello.

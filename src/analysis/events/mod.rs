@@ -26,7 +26,7 @@ pub use details::*;
 pub use event::*;
 pub use flows::Flow;
 pub(crate) use flows::Occurrences;
-pub(super) use flows::extend;
+
 pub use greeting::{ClientCertificate, ForeignAnswer, Greeting, WrongNonce};
 pub use handling::Handling;
 pub use round_trip::RoundTrip;

@@ -3,10 +3,10 @@
 //! A packet that only the capturer missed is never sent again, so it does not count.
 
 use super::flows::Occurrences;
-use crate::capture::Time;
+use crate::capture::{Duration, Time};
 
-/// A segment that comes within this time after a later one can be reordered or captured twice, in nanoseconds.
-const REORDERED: i64 = 3_000_000;
+/// A segment that comes within this time after a later one can be reordered or captured twice.
+const REORDERED: Duration = Duration::from_millis(3);
 /// The number of duplicate acknowledgments that causes a fast retransmission (RFC 5681, section 3.2).
 const DUPLICATE_THRESHOLD: u8 = 3;
 /// The minimum number of retransmissions in an episode of loss.
@@ -14,12 +14,12 @@ const MIN_LOST: u64 = 10;
 /// An episode ends once it has more segments than this for each retransmission, or for `MIN_LOST` of them.
 const SEGMENTS_PER_LOSS: u64 = 100;
 
-/// A segment whose data is not beyond all earlier data. Times are in nanoseconds.
+/// A segment whose data is not beyond all earlier data. `now` is in nanoseconds.
 pub(super) struct OldSegment {
     pub sequence: u32,
     pub now: i64,
     /// The time since the sender's last new data.
-    pub since_new: i64,
+    pub since_new: Duration,
     /// The distance from the highest acknowledgment to its first byte. Negative if it is acknowledged.
     pub beyond_acknowledged: i32,
     /// How often that acknowledgment has come while more data was outstanding.
@@ -27,7 +27,7 @@ pub(super) struct OldSegment {
     /// The number of the sender's segments so far.
     pub segments: u32,
     /// 0 if it is unknown.
-    pub round_trip: i64,
+    pub round_trip: Duration,
 }
 
 /// The state for one sender.
@@ -54,7 +54,7 @@ struct Seen {
 impl Seen {
     fn is_copy_of(self, earlier: Option<Seen>) -> bool {
         earlier.is_some_and(|earlier| {
-            earlier.sequence == self.sequence && self.time.saturating_sub(earlier.time) <= REORDERED
+            earlier.sequence == self.sequence && Time(self.time) - Time(earlier.time) <= REORDERED
         })
     }
 }
@@ -77,7 +77,7 @@ impl Retransmissions {
         // The sender cannot react to a loss in much less than a round trip.
         let is_overtaken = self.after_gap.is_some_and(|(later, start)| {
             old.sequence.wrapping_sub(start) < later.sequence.wrapping_sub(start)
-                && old.now.saturating_sub(later.time) < old.round_trip / 2
+                && Time(old.now) - Time(later.time) < old.round_trip / 2
         });
         let is_again = old.since_new > REORDERED || is_asked_for;
         if !is_again || is_overtaken || is_doubled && seen.is_copy_of(self.last) {

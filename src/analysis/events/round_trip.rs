@@ -3,6 +3,8 @@
 //! A capturer sees two legs: to the broker and back, and to the client and back. Their sum is the round trip,
 //! wherever the capturer is.
 
+use crate::capture::Duration;
+
 use std::num::NonZeroU32;
 
 /// The shortest legs of a connection so far.
@@ -17,30 +19,30 @@ pub struct RoundTrip {
 }
 
 impl RoundTrip {
-    /// The time from the capturer to the client and back, in nanoseconds.
-    pub fn client_leg(&self) -> Option<i64> {
-        self.to_client.map(nanoseconds)
+    /// The time from the capturer to the client and back.
+    pub fn client_leg(&self) -> Option<Duration> {
+        self.to_client.map(leg)
     }
 
-    /// The time from the capturer to the broker and back, in nanoseconds.
-    pub fn broker_leg(&self) -> Option<i64> {
-        self.to_broker.map(nanoseconds)
+    /// The time from the capturer to the broker and back.
+    pub fn broker_leg(&self) -> Option<Duration> {
+        self.to_broker.map(leg)
     }
 
-    /// The time that the broker's host took to acknowledge the latest data, in nanoseconds. `None` if the capture
+    /// The time that the broker's host took to acknowledge the latest data. `None` if the capture
     /// may have only the segments with data, whose acknowledgments wait for the broker itself.
-    pub fn latest_broker_leg(&self) -> Option<i64> {
-        self.latest_to_broker.map(nanoseconds)
+    pub fn latest_broker_leg(&self) -> Option<Duration> {
+        self.latest_to_broker.map(leg)
     }
 
-    /// The sum of both legs, in nanoseconds.
-    pub fn total(&self) -> Option<i64> {
-        Some(self.client_leg()? + nanoseconds(self.to_broker?))
+    /// The sum of both legs.
+    pub fn total(&self) -> Option<Duration> {
+        Some(self.client_leg()? + self.broker_leg()?)
     }
 }
 
-fn nanoseconds(microseconds: NonZeroU32) -> i64 {
-    i64::from(microseconds.get()) * 1000
+fn leg(microseconds: NonZeroU32) -> Duration {
+    Duration::from_micros(microseconds.get().into())
 }
 
 /// Times one segment of a sender at a time, as TCP itself does (RFC 6298).
@@ -84,7 +86,7 @@ mod tests {
             let now = i64::from(millisecond) * 1_000_000;
             watch.sent(millisecond, now);
             watch.acknowledged(millisecond - if millisecond < 200 { 25 } else { 65 }, now);
-            assert_eq!(watch.shortest.map(nanoseconds), (millisecond >= 125).then_some(25_000_000));
+            assert_eq!(watch.shortest.map(leg), (millisecond >= 125).then_some(Duration::from_millis(25)));
         }
     }
 }

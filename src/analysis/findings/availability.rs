@@ -7,17 +7,17 @@ use foldhash::HashMap;
 use super::Evidence;
 use super::episode_log::note;
 use super::rows::Rows;
-use super::time::{MILLISECOND, Periods, SECOND, after, between};
 use crate::analysis::cluster::{Cluster, ClusterKey};
 use crate::analysis::events::{Closed, Details, Exchange, Node, Sent};
-use crate::capture::{ConnectFailure, Endpoint, Side, Time};
+use crate::analysis::intervals::Periods;
+use crate::capture::{ConnectFailure, Duration, Endpoint, Period, SECOND, Side, Time, elapsed};
 use crate::protocol::error_codes::{FENCED_LEADER_EPOCH, NOT_COORDINATOR, NOT_LEADER_OR_FOLLOWER};
 use crate::support::budget::{Account, Budget, Share};
 
 /// The longest time that clients wait between attempts to connect, by default.
-const BACKOFF: i64 = 10 * SECOND;
+const BACKOFF: Duration = Duration::from_secs(10);
 /// The longest time from a handover to the stop of a broker that counts as one shutdown.
-const SHUTDOWN: i64 = 60 * SECOND;
+const SHUTDOWN: Duration = Duration::from_secs(60);
 /// The number of the latest outages that a connection can belong to. Connections are reported when they end.
 const RECENT: usize = 8;
 /// The failed attempts that one connection to the same port with the other IP version accounts for.
@@ -137,7 +137,8 @@ impl Availability {
         {
             let time = exchange.last().time;
             // Partitions move one after the other, so a success right after a resignation does not undo it.
-            if between(uptime.resignations.last(), time) > if resigns { SHUTDOWN } else { SECOND } {
+            let limit = if resigns { SHUTDOWN } else { SECOND };
+            if elapsed(uptime.resignations.last(), time).is_some_and(|pause| pause > limit) {
                 uptime.handover = None;
             }
             if resigns {
@@ -271,9 +272,10 @@ impl Uptime {
         }
         let outage = self.outages.iter_mut().nth_back(age.unwrap_or(0))?;
         if outage.attempts.last() <= time {
-            outage.back = time.and_then(|time| self.answers.next(after(time, 1)));
+            outage.back = time.and_then(|time| self.answers.next(time + Duration::from_nanos(1)));
             // A broker that stops closes its listener before it sends its last responses.
-            outage.is_partial |= between(outage.attempts.first(), last_answer) > SECOND;
+            outage.is_partial |=
+                elapsed(outage.attempts.first(), last_answer).is_some_and(|lead| lead > SECOND);
         }
         outage.attempts.add_time(time);
         Some(outage)
@@ -281,27 +283,28 @@ impl Uptime {
 
     /// The start of a handover that a stop at `time` would complete.
     fn handover_before(&self, time: Option<Time>) -> Option<Time> {
-        self.handover.filter(|start| (0..=SHUTDOWN).contains(&between(*start, time)))
+        self.handover.filter(|start| {
+            elapsed(*start, time).is_none_or(|age| (Duration::ZERO..=SHUTDOWN).contains(&age))
+        })
     }
 
     /// Whether it gave up its roles shortly before a time, and fell silent then.
     pub fn stops_at(&self, time: Time) -> bool {
-        self.resignations.overlaps([after(time, -BACKOFF), time])
-            && !self.answers.overlaps([after(time, SECOND), after(time, 2 * SECOND)])
+        self.resignations.overlaps(Period::new(time - BACKOFF, time))
+            && !self.answers.overlaps(Period::new(time + SECOND, time + Duration::from_secs(2)))
     }
 
     /// The first sign of an outage: the handover, or the end of the connections after the last answer.
     pub fn first_sign(&self, outage: &Outage) -> Option<Time> {
-        let closing = outage.last_answer.and_then(|last| self.closings.next(after(last, -SECOND)));
+        let closing = outage.last_answer.and_then(|last| self.closings.next(last - SECOND));
         // A host that vanishes closes nothing.
         let vanished = outage.last_answer.filter(|_| outage.refused < outage.attempts.count);
         [outage.handover, closing, vanished, outage.attempts.first()].into_iter().flatten().min()
     }
 
     /// Whether an attempt to connect failed between two times.
-    pub fn was_down(&self, [from, to]: [Time; 2]) -> bool {
-        let mut times = self.outages.iter().filter_map(|outage| outage.attempts.times);
-        times.any(|[first, last]| first <= to && from <= last)
+    pub fn was_down(&self, period: Period) -> bool {
+        self.outages.iter().filter_map(|outage| outage.attempts.times).any(|times| times.overlaps(period))
     }
 }
 
@@ -309,13 +312,14 @@ impl Outage {
     fn includes(&self, time: Option<Time>) -> bool {
         let has_passed = |end: Option<Time>| end.is_some() && end < time;
         let has_ended = has_passed(self.reconnected)
-            || has_passed(self.back) && between(self.attempts.last(), time) > BACKOFF;
+            || has_passed(self.back)
+                && elapsed(self.attempts.last(), time).is_some_and(|pause| pause > BACKOFF);
         self.last_answer <= time && !has_ended
     }
 
     /// Whether connections failed for more than an instant. An unanswered attempt takes seconds by itself.
     pub fn is_lasting(&self) -> bool {
-        self.refused < self.attempts.count || self.attempts.duration() >= 20 * MILLISECOND
+        self.refused < self.attempts.count || self.attempts.duration() >= Duration::from_millis(20)
     }
 
     /// How the attempts to connect failed.

@@ -152,7 +152,7 @@ impl<'c, L: Listener> Check<'c, L> {
             },
             files: conformance.files,
             incomplete: self.budget.incomplete(),
-            start: cluster.start().or(cluster.times().map(|[start, _]| start)),
+            start: cluster.start().or(cluster.times().map(|times| times.start)),
         };
         advice::refer_to_causes(&mut findings.list);
         (findings, result)
@@ -241,7 +241,7 @@ impl Judge {
                 matches!(event, Event::Closed(closed) if closed.is_selected || !self.is_filtered);
             self.cohorts.add(&history, is_selected);
             if is_selected {
-                self.lifetimes.add(&history, cluster.times().map(|[_, last]| last));
+                self.lifetimes.add(&history, cluster.last_packet());
             }
         }
         match *event {

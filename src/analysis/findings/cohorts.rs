@@ -4,14 +4,14 @@
 use super::Evidence;
 use super::report::Route;
 use super::rows::Rows;
-use super::time::{Periods, SECOND};
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::connections::{ConnectionHistory, ConnectionIdentity, Fate, Phase};
-use crate::capture::{Side, Time};
+use crate::analysis::intervals::Periods;
+use crate::capture::{Duration, Side, Time};
 use crate::support::budget::{Budget, HeapSize, Table};
 
 /// The length from which on a phase is slow. Each has a few round trips and little work.
-pub(super) const SLOW_PHASE: i64 = SECOND;
+pub(super) const SLOW_PHASE: Duration = Duration::from_secs(1);
 /// The memory that a cohort is charged for its evidence and its periods.
 const COHORT_MEMORY: usize = 128;
 
@@ -59,12 +59,12 @@ pub(super) enum PhaseKind {
     Login,
 }
 
-/// The connections of a route in which one phase was slow. Times are sums, in nanoseconds.
+/// The connections of a route in which one phase was slow. Times are sums.
 #[derive(Default)]
 pub(super) struct SlowPhases {
     pub evidence: Evidence,
-    pub length: i64,
-    pub at_broker: i64,
+    pub length: Duration,
+    pub at_broker: Duration,
     /// Those that the client gave up.
     pub abandoned: u64,
     /// The connections that were quick. For TCP, they count from the first slow one on.
@@ -154,7 +154,8 @@ impl Cohorts {
                 continue;
             };
             // Some clients give up after 1 s, which they count from before the phase.
-            if phase.length < if phase.is_complete { SLOW_PHASE } else { SLOW_PHASE / 2 } {
+            let limit = if phase.is_complete { SLOW_PHASE } else { SLOW_PHASE / 2 };
+            if Duration::from_nanos(phase.length) < limit {
                 // A row for each plain route would cost too much memory.
                 let key = (route, kind);
                 let row = if kind == PhaseKind::Tcp { self.slow.get_mut(key) } else { self.slow.at(key) };
@@ -209,14 +210,17 @@ impl Cohort {
 
 impl SlowPhases {
     fn add(&mut self, phase: Phase, history: &ConnectionHistory<'_>) {
-        let start = history.closed.connection.first.time.map(|first| super::time::after(first, phase.start));
+        let start =
+            history.closed.connection.first.time.map(|first| first + Duration::from_nanos(phase.start));
+        let length = Duration::from_nanos(phase.length);
         self.evidence.add_time(start);
-        self.last_end = self.last_end.max(start.map(|start| super::time::after(start, phase.length)));
-        self.length = self.length.saturating_add(phase.length);
+        self.last_end = self.last_end.max(start.map(|start| start + length));
+        self.length += length;
         // A client that gives up has waited for the broker all the time.
-        let at_broker =
-            if phase.is_complete { phase.at_broker.unwrap_or(phase.length) } else { phase.length };
-        self.at_broker = self.at_broker.saturating_add(at_broker);
+        self.at_broker += match phase.at_broker {
+            Some(wait) if phase.is_complete => Duration::from_nanos(wait),
+            _ => length,
+        };
         self.abandoned += u64::from(!phase.is_complete);
         self.client = self.client.or(history.closed.client);
         self.mechanism.clone_from(&history.identity.mechanism);

@@ -6,21 +6,20 @@
 
 use super::Evidence;
 use super::rows::Rows;
-use super::time::{SECOND, between};
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::events::{Closed, Exchange, Stamp};
-use crate::capture::Time;
+use crate::capture::{Duration, SECOND, Time, elapsed};
 use crate::support::budget::Budget;
 
-/// The point from which occurrences are an episode, and what ends it. Durations are in nanoseconds.
+/// The point from which occurrences are an episode, and what ends it.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Threshold {
     count: u64,
-    duration: i64,
+    duration: Duration,
     /// The longest average time between occurrences.
-    interval: Option<i64>,
+    interval: Option<Duration>,
     /// The longest single time between occurrences.
-    pause: Option<i64>,
+    pause: Option<Duration>,
     /// The healthy observations that each occurrence outweighs.
     others_each: f64,
 }
@@ -28,26 +27,29 @@ pub(super) struct Threshold {
 impl Threshold {
     /// At least `count` occurrences without a healthy observation between them.
     pub const fn times(count: u64) -> Threshold {
-        Threshold { count, duration: 0, interval: None, pause: None, others_each: 0.0 }
+        Threshold { count, duration: Duration::ZERO, interval: None, pause: None, others_each: 0.0 }
     }
 
     /// Requires a minimum time from the first occurrence to the last.
-    pub const fn lasting(self, duration: i64) -> Threshold {
+    pub const fn lasting(self, duration: Duration) -> Threshold {
         Threshold { duration, ..self }
     }
 
     /// Requires an average rate.
     pub const fn per_second(self, rate: i64) -> Threshold {
-        Threshold { interval: Some(SECOND / rate), ..self }
+        Threshold { interval: Some(Duration::from_nanos(SECOND.as_nanos() / rate)), ..self }
     }
 
     /// Requires the rate at which the count, of at least two, is reached within `period`.
-    pub const fn within(self, period: i64) -> Threshold {
-        Threshold { interval: Some(period / (self.count as i64 - 1)), ..self }
+    pub const fn within(self, period: Duration) -> Threshold {
+        Threshold {
+            interval: Some(Duration::from_nanos(period.as_nanos() / (self.count as i64 - 1))),
+            ..self
+        }
     }
 
     /// Ends an episode after this time without an occurrence.
-    pub const fn pause(self, pause: i64) -> Threshold {
+    pub const fn pause(self, pause: Duration) -> Threshold {
         Threshold { pause: Some(pause), ..self }
     }
 
@@ -99,7 +101,7 @@ impl<T> Episode<T> {
         self.others as f64 / (self.evidence.count.max(2) - 1) as f64
     }
 
-    fn length(&self) -> (i64, u64) {
+    fn length(&self) -> (Duration, u64) {
         (self.evidence.duration(), self.evidence.count)
     }
 }
@@ -116,7 +118,7 @@ struct Current<T> {
     episode: Episode<T>,
     meets_threshold: bool,
     /// The time that may pass before the rate is too low.
-    spare_time: i64,
+    spare_time: Duration,
     /// The healthy observations that may follow the last occurrence, and those that have.
     spare_others: f64,
     later_others: u64,
@@ -139,10 +141,12 @@ impl<T: Default> Episodes<T> {
     /// Adds an occurrence that is not in a message. Returns its episode.
     pub fn add_time(&mut self, time: Option<Time>, threshold: &Threshold) -> &mut Episode<T> {
         if let Some(current) = &mut self.current {
-            let pause = between(current.episode.evidence.last(), time).max(0);
-            current.spare_time = current.spare_time.saturating_sub(pause);
+            let pause =
+                elapsed(current.episode.evidence.last(), time).unwrap_or_default().max(Duration::ZERO);
+            current.spare_time = current.spare_time - pause;
             // Without a time, nothing is known about the rate.
-            let is_rare = threshold.interval.is_some() && (time.is_none() || current.spare_time < 0);
+            let is_rare =
+                threshold.interval.is_some() && (time.is_none() || current.spare_time < Duration::ZERO);
             if is_rare || threshold.pause.is_some_and(|longest| pause > longest) {
                 self.end(End::Lapsed);
             }
@@ -280,7 +284,7 @@ mod tests {
     fn observed(pattern: &str, threshold: Threshold) -> Episodes {
         let mut episodes = Episodes::default();
         for (second, symbol) in (0..).zip(pattern.chars()) {
-            let time = Some(Time(second * SECOND));
+            let time = Some(Time(0) + Duration::from_secs(second));
             if symbol == 'x' {
                 episodes.add_time(time, &threshold);
             } else if symbol == '.' {
@@ -298,8 +302,8 @@ mod tests {
     fn an_episode_has_a_start_and_an_outcome() {
         let episodes = observed("xx.xxxx.xxx.xxx", Threshold::times(3));
         let ended = episodes.ended().unwrap();
-        assert_eq!(ended.evidence.first(), Some(Time(3 * SECOND)));
-        assert_eq!(ended.end, End::Recovered(Some(Time(7 * SECOND))));
+        assert_eq!(ended.evidence.first(), Some(Time::from_millis(3000)));
+        assert_eq!(ended.end, End::Recovered(Some(Time::from_millis(7000))));
         assert_eq!(episodes.worst().unwrap().end, End::Ongoing);
         assert_eq!(episodes.total().unwrap().count, 10);
     }
@@ -308,9 +312,9 @@ mod tests {
     fn thresholds_have_two_sides() {
         let three = Threshold::times(3);
         for (threshold, enough, too_little) in [
-            (three.lasting(4 * SECOND), "x x x", "xx x"),
-            (three.within(4 * SECOND), "xx  x", "xx   x"),
-            (three.pause(2 * SECOND), "x x x", "xx  x"),
+            (three.lasting(Duration::from_secs(4)), "x x x", "xx x"),
+            (three.within(Duration::from_secs(4)), "xx  x", "xx   x"),
+            (three.pause(Duration::from_secs(2)), "x x x", "xx  x"),
             (three.percent(50), "xx..x", "xx...x"),
         ] {
             assert_eq!((count(enough, threshold), count(too_little, threshold)), (Some(3), None), "{enough}");
@@ -328,7 +332,7 @@ mod tests {
 
     #[test]
     fn healthy_time_changes_nothing_and_episodes_meet_their_threshold() {
-        let threshold = Threshold::times(4).within(6 * SECOND).percent(50);
+        let threshold = Threshold::times(4).within(Duration::from_secs(6)).percent(50);
         let healthy = ".....x.....".repeat(3);
         for number in 0..3_usize.pow(8) {
             let pattern: String =

@@ -1,9 +1,9 @@
 //! Evidence: how often something happened, when, and in which messages.
 
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 
 use crate::analysis::events::Stamp;
-use crate::capture::Time;
+use crate::capture::{Duration, Period, Time};
 
 /// The maximum number of messages that evidence names as examples. All are counted.
 const MAX_MESSAGES: usize = 3;
@@ -16,15 +16,17 @@ pub struct Evidence {
     /// The numbers of the first messages that show it.
     pub messages: Vec<u64>,
     /// The times of the first and of the last one, if they are known.
-    pub(crate) times: Option<[Time; 2]>,
+    pub(crate) times: Option<Period>,
 }
 
 impl Evidence {
     /// The times of the first and of the last occurrence, if the input has times.
     pub fn period(&self) -> Option<(SystemTime, SystemTime)> {
-        let convert =
-            |time: Time| SystemTime::UNIX_EPOCH.checked_add(Duration::from_nanos(time.0.try_into().ok()?));
-        self.times.and_then(|[first, last]| convert(first).zip(convert(last)))
+        let convert = |time: Time| {
+            let since_epoch = std::time::Duration::from_nanos(time.0.try_into().ok()?);
+            SystemTime::UNIX_EPOCH.checked_add(since_epoch)
+        };
+        self.times.and_then(|times| convert(times.start).zip(convert(times.end)))
     }
 
     /// The evidence of one message.
@@ -57,35 +59,32 @@ impl Evidence {
 
     /// Includes a time without counting it.
     pub(super) fn extend_to(&mut self, time: Option<Time>) {
-        if let Some(time) = time {
-            let [first, last] = self.times.unwrap_or([time, time]);
-            self.times = Some([first.min(time), last.max(time)]);
-        }
+        Period::extend(&mut self.times, time);
     }
 
     /// Adds the evidence of a later time.
     pub(super) fn merge(&mut self, later: &Evidence) {
         self.count += later.count;
         later.messages.iter().for_each(|number| self.cite(*number));
-        later.times.into_iter().flatten().for_each(|time| self.extend_to(Some(time)));
+        self.times = self.times.into_iter().chain(later.times).reduce(Period::hull);
     }
 
     pub(super) fn first(&self) -> Option<Time> {
-        self.times.map(|[first, _]| first)
+        self.times.map(|times| times.start)
     }
 
     pub(super) fn last(&self) -> Option<Time> {
-        self.times.map(|[_, last]| last)
+        self.times.map(|times| times.end)
     }
 
-    /// The time between the first and the last one, in nanoseconds.
-    pub(super) fn duration(&self) -> i64 {
-        self.times.map_or(0, |[first, last]| last.0.saturating_sub(first.0))
+    /// The time for which it is known to have lasted: from the first to the last one that has a time.
+    pub(super) fn duration(&self) -> Duration {
+        self.times.map_or(Duration::ZERO, Period::duration)
     }
 
     /// The number of times per second. 0 if the duration is not known.
     pub(super) fn rate(&self) -> f64 {
-        let seconds = self.duration() as f64 / 1e9;
+        let seconds = self.duration().as_secs_f64();
         if seconds > 0.0 { self.count as f64 / seconds } else { 0.0 }
     }
 }
@@ -98,7 +97,7 @@ mod tests {
     fn rates_need_a_duration() {
         let mut evidence = Evidence::default();
         evidence.add_time(Some(Time(0)));
-        assert_eq!((evidence.rate(), evidence.duration()), (0.0, 0));
+        assert_eq!((evidence.rate(), evidence.duration()), (0.0, Duration::ZERO));
         evidence.add_time(Some(Time(500_000_000)));
         assert_eq!(evidence.rate(), 4.0);
     }

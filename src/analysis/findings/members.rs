@@ -1,23 +1,25 @@
 //! What the rules on members of groups have in common.
 
 use super::failures::view_since;
-use super::time::MILLISECOND;
 use crate::analysis::Protocol;
 use crate::analysis::cluster::{Cluster, Presence};
 use crate::analysis::events::Exchange;
+use crate::capture::{Duration, Period};
 
 /// The lowest session timeout that brokers accept by default, for members whose own is not in the capture.
 const SHORTEST_TIMEOUT_MS: i32 = 6000;
 
 impl Presence {
     /// Whether a silence can have ended its session.
-    pub(super) fn outlasts_session(&self, silence: i64) -> bool {
-        silence > i64::from(self.session_timeout_ms.unwrap_or(SHORTEST_TIMEOUT_MS)) * MILLISECOND
+    pub(super) fn outlasts_session(&self, silence: Duration) -> bool {
+        silence > Duration::from_millis(self.session_timeout_ms.unwrap_or(SHORTEST_TIMEOUT_MS).into())
     }
 
     /// The longest time before a request in which the member certainly sent no heartbeat.
-    pub(super) fn silence_before(&self, exchange: &Exchange, cluster: &Cluster) -> i64 {
-        let Some([start, end]) = self.longest_silence(exchange.request.time) else { return 0 };
+    pub(super) fn silence_before(&self, exchange: &Exchange, cluster: &Cluster) -> Duration {
+        let Some(Period { start, end }) = self.longest_silence(exchange.request.time) else {
+            return Duration::ZERO;
+        };
         let view = view_since(self.connection, exchange);
         cluster.coverage().longest_observed(view.requests(), start, end)
     }

@@ -29,7 +29,7 @@ mod rules;
 mod summary_tests;
 #[cfg(test)]
 mod testing;
-mod time;
+
 mod timers;
 mod turns;
 

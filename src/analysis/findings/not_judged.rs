@@ -4,12 +4,11 @@ use std::collections::BTreeSet;
 
 use super::diagnosis::Key;
 use super::report::{Report, counted, listed};
-use super::time::{SECOND, between};
 use crate::analysis::events::Closed;
-use crate::capture::{CaptureNote, TlsNote, duration};
+use crate::capture::{CaptureNote, Duration, Period, TlsNote};
 
 /// Below this duration, nothing can be seen to last.
-const SHORT: i64 = SECOND;
+const SHORT: Duration = Duration::from_secs(1);
 /// The number of phrases of rules that are shown. The others are counted.
 const SHOWN: usize = 10;
 
@@ -33,15 +32,15 @@ impl Report<'_> {
         self.not_judged.others.insert(phrase.into());
     }
 
-    /// Names a trend as not judged if the capture is shorter than the time that it takes to show, in nanoseconds.
-    pub fn too_short(&mut self, trend: &'static str, needed: i64) {
+    /// Names a trend as not judged if the capture is shorter than the time that it takes to show.
+    pub fn too_short(&mut self, trend: &'static str, needed: Duration) {
         if self.capture_length() < needed {
             self.not_judged.trends.insert(trend);
         }
     }
 
-    fn capture_length(&self) -> i64 {
-        self.cluster.times().map_or(0, |[start, end]| between(start, end))
+    fn capture_length(&self) -> Duration {
+        self.cluster.times().map_or(Duration::ZERO, Period::duration)
     }
 }
 
@@ -83,8 +82,8 @@ impl NotJudged {
             counts.map(|(count, rest)| format!("{} {rest}", counted(count, "connection"))).collect();
         let blackouts = report.cluster.coverage().blackouts();
         if !blackouts.is_empty() {
-            let length = blackouts.iter().map(|blackout| blackout.length()).fold(0, i64::saturating_add);
-            phrases.push(format!("{} in which data was sent but no packet was captured", duration(length)));
+            let length: Duration = blackouts.iter().map(|blackout| blackout.duration()).sum();
+            phrases.push(format!("{length} in which data was sent but no packet was captured"));
         }
         let keys = report.findings.iter().flat_map(|finding| &finding.keys);
         let judged: BTreeSet<_> =
@@ -109,7 +108,7 @@ impl NotJudged {
             None => return phrases,
         };
         if messages > 0 {
-            phrases.push(format!("{trends}, since the capture is too short ({})", duration(length)));
+            phrases.push(format!("{trends}, since the capture is too short ({length})"));
         }
         phrases
     }

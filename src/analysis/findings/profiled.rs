@@ -5,6 +5,7 @@ use super::report::Report;
 use super::{Evidence, Finding, Kind};
 use crate::analysis::cluster::{ClientKey, PartitionKey, TopicKey};
 use crate::analysis::profiles::{Marked, Rounds, TopicWritten};
+use crate::capture::Duration;
 
 impl Report<'_> {
     /// Adds a finding about a stretch of rounds. If the waiting limits the client, it says by how much.
@@ -22,7 +23,7 @@ impl Report<'_> {
             finding
                 .and(rounds.cost())
                 .fact("recordsPerSecond", (rounds.per_second() * rounds.records_each()).round() as i64)
-                .known("roundTripNanoseconds", rounds.round_trip.total());
+                .known("roundTripNanoseconds", rounds.round_trip.total().map(Duration::as_nanos));
         }
         finding
     }

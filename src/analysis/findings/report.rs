@@ -83,7 +83,7 @@ impl Report<'_> {
 
     /// The time of the last packet.
     pub fn end(&self) -> Option<Time> {
-        self.cluster.times().map(|[_, end]| end)
+        self.cluster.last_packet()
     }
 
     /// The findings, with advice for the library of their clients.

@@ -3,21 +3,20 @@
 
 use super::report::Route;
 use super::rows::Rows;
-use super::time::{MILLISECOND, SECOND, between};
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::connections::{ConnectionHistory, Timer, Unanswered};
 use crate::analysis::events::Stamp;
 use crate::capture::tcp::EndFlag;
-use crate::capture::{Side, Time};
+use crate::capture::{Duration, Side, Time, elapsed};
 use crate::support::budget::Budget;
 use crate::support::sort::IndexSort;
 
 /// The shortest timer that is looked for. Connections that end sooner have failed at their start.
-const SHORTEST: i64 = 2 * SECOND;
+const SHORTEST: Duration = Duration::from_secs(2);
 /// The number of the latest ends that are kept of a route.
 const ENDS: usize = 16;
 /// The time within which the end of a connection is the answer to a request.
-const REACTION: i64 = 250 * MILLISECOND;
+const REACTION: Duration = Duration::from_millis(250);
 
 /// The connections of each route that lasted for a while.
 pub(super) struct Lifetimes(Rows<Route, RouteLifetimes>);
@@ -27,19 +26,19 @@ pub(super) struct RouteLifetimes {
     /// Those that the side of the broker ended.
     pub ends: Vec<ConnectionEnding>,
     /// The highest age and the longest idle time that a connection reached.
-    pub oldest: i64,
-    pub longest_idle: i64,
+    pub oldest: Duration,
+    pub longest_idle: Duration,
 }
 
-/// The end of a connection. Times are in nanoseconds.
+/// The end of a connection.
 #[derive(Clone)]
 pub(super) struct ConnectionEnding {
     pub route: Route,
     pub number: u64,
     pub client: Option<ClientKey>,
     pub time: Time,
-    pub age: Option<i64>,
-    pub idle: Option<i64>,
+    pub age: Option<Duration>,
+    pub idle: Option<Duration>,
     pub is_reset: bool,
     /// Whether the capture has all of its data.
     pub is_whole: bool,
@@ -60,7 +59,7 @@ pub(super) enum Clock {
 pub(super) struct EqualEnds<'e> {
     pub clock: Clock,
     /// The median reading.
-    pub time: i64,
+    pub time: Duration,
     pub ends: Vec<&'e ConnectionEnding>,
 }
 
@@ -71,7 +70,7 @@ impl Lifetimes {
 
     pub fn add(&mut self, history: &ConnectionHistory<'_>, now: Option<Time>) {
         let connection = history.closed.connection;
-        let duration = connection.duration(now).unwrap_or(0);
+        let duration = connection.duration(now).map_or(Duration::ZERO, Duration::from_nanos);
         let may_be_kafka = connection.is_kafka || connection.is_encrypted && connection.is_kafka_port;
         let expired_login = expired_login(history);
         if !may_be_kafka || !connection.has_data[1] || duration < SHORTEST && expired_login.is_none() {
@@ -85,7 +84,7 @@ impl Lifetimes {
         lifetimes.oldest = lifetimes.oldest.max(duration);
         if is_whole {
             lifetimes.longest_idle =
-                lifetimes.longest_idle.max(history.longest_silence).max(idle.unwrap_or(0));
+                lifetimes.longest_idle.max(history.longest_silence).max(idle.unwrap_or_default());
         }
         let Some(time) = history.closed.time().filter(|_| history.is_ended_by(Side::Broker)) else { return };
         let ending = ConnectionEnding {
@@ -125,8 +124,8 @@ impl Lifetimes {
 /// A broker closes a connection at the first request after its login has expired (KIP-368).
 fn expired_login(history: &ConnectionHistory<'_>) -> Option<(i64, Stamp)> {
     let (lifetime, response) = history.login.as_ref()?.lifetime?;
-    let has_passed =
-        between(response.time, history.closed.time()) + REACTION >= lifetime.saturating_mul(MILLISECOND);
+    let age = elapsed(response.time, history.closed.time()).unwrap_or_default();
+    let has_passed = age + REACTION >= Duration::from_millis(lifetime);
     let is_at_request =
         history.unanswered.is_some() || history.final_silence.is_some_and(|time| time < REACTION);
     let is_expired =
@@ -135,7 +134,7 @@ fn expired_login(history: &ConnectionHistory<'_>) -> Option<(i64, Stamp)> {
 }
 
 impl ConnectionEnding {
-    pub fn reading(&self, clock: Clock) -> Option<i64> {
+    pub fn reading(&self, clock: Clock) -> Option<Duration> {
         let reading = if clock == Clock::Age { self.age } else { self.idle };
         reading.filter(|time| *time >= SHORTEST)
     }
@@ -143,15 +142,15 @@ impl ConnectionEnding {
     /// Whether it came so promptly after a request that the request explains it better than a clock.
     fn is_reaction(&self) -> bool {
         self.unanswered.is_some_and(|lost| {
-            let delay = between(lost.request.time, self.time);
-            delay < REACTION && delay.saturating_mul(10) < lost.silence
+            let delay = elapsed(lost.request.time, self.time).unwrap_or_default();
+            delay < REACTION && delay * 10 < lost.silence
         })
     }
 }
 
 /// The difference up to which two readings are those of one timer. Brokers look at their timers a few times a second.
-pub(super) fn tolerance(reading: i64) -> i64 {
-    (reading / 20).max(400 * MILLISECOND)
+pub(super) fn tolerance(reading: Duration) -> Duration {
+    (reading / 20).max(Duration::from_millis(400))
 }
 
 /// The largest group of ends with about the same reading, if that cannot be chance.
@@ -160,11 +159,11 @@ pub(super) fn equal_ends<'e>(
     clock: Clock,
     lifetimes: &Lifetimes,
 ) -> Option<EqualEnds<'e>> {
-    let mut readings: Vec<(i64, &ConnectionEnding)> =
+    let mut readings: Vec<(Duration, &ConnectionEnding)> =
         ends.iter().filter_map(|end| Some((end.reading(clock)?, *end))).collect();
     readings.index_sort_by_key(|(reading, _)| *reading);
     let window = |start: usize| {
-        let limit = readings[start].0.saturating_add(tolerance(readings[start].0));
+        let limit = readings[start].0 + tolerance(readings[start].0);
         &readings[start..readings.partition_point(|(reading, _)| *reading <= limit)]
     };
     let near = (0..readings.len()).map(window).max_by_key(|near| near.len())?;
@@ -172,10 +171,11 @@ pub(super) fn equal_ends<'e>(
     let is_enough = near.len() >= 3 || near.len() == 2 && highest - lowest <= tolerance(lowest) / 8;
     // Connections that began together and were cut together have one age too.
     let times = || near.iter().map(|(_, end)| end.time);
-    let is_spread = between(times().min(), times().max()) > 2 * tolerance(lowest);
+    let is_spread =
+        elapsed(times().min(), times().max()).is_some_and(|spread| spread > tolerance(lowest) * 2);
     let is_outlived = near.iter().filter_map(|(_, end)| lifetimes.of(end.route)).any(|route| {
         let reached = if clock == Clock::Age { route.oldest } else { route.longest_idle };
-        reached > highest.saturating_add(tolerance(highest))
+        reached > highest + tolerance(highest)
     });
     // A gap can hide the request that a reset answers.
     let are_reactions = near.iter().all(|(_, end)| end.is_reaction() || end.is_reset && !end.is_whole);

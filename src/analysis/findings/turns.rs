@@ -2,10 +2,9 @@
 
 use super::availability::Availability;
 use super::rows::Rows;
-use super::time::{MILLISECOND, SECOND, after, between};
 use crate::analysis::cluster::Cluster;
 use crate::analysis::events::{Details, Exchange, MemberAction, Outcome, Sent};
-use crate::capture::Time;
+use crate::capture::{Duration, Period, SECOND, Time};
 use crate::protocol::api_keys::API_VERSIONS;
 use crate::protocol::schema::Direction;
 use crate::support::budget::Budget;
@@ -15,15 +14,15 @@ use crate::support::budget::Budget;
 pub(super) struct Turn {
     /// From the response before it, or from the request, to the first byte of its response or to the end of the
     /// connection. `None` if it never had its turn, or if the capture does not show it.
-    pub times: Option<[Time; 2]>,
+    pub times: Option<Period>,
     /// The part of that time that the request did not ask the broker to wait. `None` for APIs that may take long.
-    pub delay: Option<i64>,
+    pub delay: Option<Duration>,
     /// The silence on the connection before the request. `None` unless the capture shows all of it.
-    pub idle: Option<i64>,
+    pub idle: Option<Duration>,
     /// Whether the connection had an answer to anything but ApiVersions before.
     pub is_served: bool,
     /// The longest part of a delay of 1 s or more in which the broker answered on no connection.
-    pub silence: Option<[Time; 2]>,
+    pub silence: Option<Period>,
 }
 
 /// Follows the open connections, and tells [`Availability`] what they show.
@@ -95,20 +94,20 @@ impl Turns {
                 (None, None)
             }
             Outcome::Unanswered(Some(end)) => {
-                (state.last, sent.zip(end.after).map(|(sent, time)| after(sent, time)))
+                (state.last, sent.zip(end.after).map(|(sent, time)| sent + Duration::from_nanos(time)))
             }
-            Outcome::Pending => (state.last, cluster.times().map(|[_, end]| end)),
+            Outcome::Pending => (state.last, cluster.last_packet()),
             _ => (None, None),
         };
         // A message that the capturer missed can be the response, or a long poll that came first.
         let is_observed =
             |from: Time, to: Time| cluster.coverage().has_all_messages(exchange.connection, from, to);
-        let times = sent.max(before).zip(end).map(|(start, end)| [start, end.max(start)]);
-        let times = times.filter(|[start, end]| is_observed(*start, *end));
+        let times = sent.max(before).zip(end).map(|(start, end)| Period::new(start, end.max(start)));
+        let times = times.filter(|times| is_observed(times.start, times.end));
         let delay =
-            times.zip(wait).map(|([start, end], wait)| between(start, end) - i64::from(wait) * MILLISECOND);
-        let silence = delay.filter(|delay| *delay >= SECOND).zip(times).map(|(delay, [_, end])| {
-            let due = [after(end, -delay), end];
+            times.zip(wait).map(|(times, wait)| times.duration() - Duration::from_millis(wait.into()));
+        let silence = delay.filter(|delay| *delay >= SECOND).zip(times).map(|(delay, times)| {
+            let due = Period::new(times.end - delay, times.end);
             availability.at(exchange.broker).map_or(due, |uptime| uptime.answers.longest_pause(due))
         });
         let idle = before.zip(sent).filter(|(before, sent)| before >= sent || is_observed(*before, *sent));
@@ -116,7 +115,7 @@ impl Turns {
             times,
             delay,
             silence,
-            idle: idle.map(|(before, sent)| between(before, sent)),
+            idle: idle.map(|(before, sent)| sent - before),
             is_served: state.is_served,
         };
         state.is_served |= exchange.response.is_some() && exchange.api != API_VERSIONS;

@@ -3,7 +3,7 @@
 use super::{AccountKey, Commit, Entry, Ledger};
 use crate::analysis::cluster::Cluster;
 use crate::analysis::events::{Exchange, Offsets, Status};
-use crate::analysis::periods::between;
+use crate::capture::elapsed;
 
 impl Ledger {
     pub(super) fn add_commits(&mut self, exchange: &Exchange, offsets: &Offsets, cluster: &Cluster) {
@@ -69,7 +69,10 @@ impl Ledger {
     fn commit(&mut self, key: AccountKey, offset: i64, exchange: &Exchange, cluster: &Cluster) {
         let account = self.accounts.at_mut(key.index());
         for delivery in account.deliveries.within(i64::MIN..offset) {
-            account.until_commit.add(between(delivery.time, exchange.last().time), delivery.records.into());
+            account.until_commit.add(
+                elapsed(delivery.time, exchange.last().time).unwrap_or_default(),
+                delivery.records.into(),
+            );
         }
         account.deliveries.remove_before(offset);
         account.commits += 1;

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use crate::analysis::cluster::ClientKey;
-use crate::capture::Time;
+use crate::capture::{Duration, Time};
 
 /// The times that records took for one stage of their way.
 #[derive(Clone, Copy, Default, Debug)]
@@ -24,13 +24,13 @@ impl Delays {
         (self.records > 0).then_some(self.max)
     }
 
-    pub(super) fn add(&mut self, delay: i64, records: u64) {
+    pub(super) fn add(&mut self, delay: Duration, records: u64) {
         self.add_spread(delay, delay, records);
     }
 
     /// Adds records whose delays are spread evenly between two values.
-    pub(super) fn add_spread(&mut self, a: i64, b: i64, records: u64) {
-        let [a, b] = [a, b].map(|delay| delay.max(0) as u64);
+    pub(super) fn add_spread(&mut self, a: Duration, b: Duration, records: u64) {
+        let [a, b] = [a, b].map(|delay| delay.as_nanos().max(0) as u64);
         self.merge(&Delays { records, sum: a.midpoint(b) as f64 * records as f64, max: a.max(b) });
     }
 
@@ -49,9 +49,12 @@ impl<'d> std::iter::Sum<&'d Delays> for Delays {
     }
 }
 
-/// The time since the timestamp of a record, in nanoseconds.
-pub(super) fn age(timestamp_ms: i64, now: Option<Time>) -> Option<i64> {
-    now.filter(|_| timestamp_ms > 0)?.0.checked_sub(timestamp_ms.checked_mul(1_000_000)?)
+/// The time since the timestamp of a record.
+pub(super) fn age(timestamp_ms: i64, now: Option<Time>) -> Option<Duration> {
+    if timestamp_ms <= 0 {
+        return None;
+    }
+    now?.0.checked_sub(timestamp_ms.checked_mul(1_000_000)?).map(Duration::from_nanos)
 }
 
 /// The time at which a record reached a stage.

@@ -7,8 +7,8 @@ use super::readers::Track;
 use super::{AccountKey, Delays, Delivery, Entry, Ledger, Reader, ReaderAccount, Transit};
 use crate::analysis::cluster::{ClientKey, Cluster, TopicKey};
 use crate::analysis::events::{Details, Exchange, Fetch, Fetched, Handling, Status, batches};
-use crate::analysis::periods::between;
-use crate::analysis::ranges::length;
+use crate::analysis::intervals::length;
+use crate::capture::{Duration, elapsed};
 use crate::protocol::error_codes::OFFSET_OUT_OF_RANGE;
 use crate::support::budget::{Account, Table};
 
@@ -21,7 +21,7 @@ impl Transit {
         account: &ReaderAccount,
         topic: TopicKey,
         write: &Mark,
-        delay: i64,
+        delay: Duration,
     ) {
         let key = (account.reader, (topic, write.client));
         if let Some(transit) = all
@@ -57,10 +57,10 @@ impl Ledger {
         let fetcher = self.readers.connections.get_mut(&exchange.connection);
         let before =
             fetcher.and_then(|fetcher| std::mem::replace(&mut fetcher.answered, exchange.last().time));
-        let mut pause = between(before, exchange.request.time);
-        if !cluster.coverage().has_all_messages(exchange.connection, before, None) {
-            pause = 0;
-        }
+        let pause = match elapsed(before, exchange.request.time) {
+            Some(pause) if cluster.coverage().has_all_messages(exchange.connection, before, None) => pause,
+            _ => Duration::ZERO,
+        };
         for row in rows {
             let is_answered = row.status != Status::Unknown;
             if fetch.is_share {
@@ -148,7 +148,7 @@ impl Ledger {
         let readable = row.last_stable_offset.filter(|_| fetch.is_read_committed).or(row.high_watermark);
         let reaches_end = row.next_offset.or(Some(asked)) >= readable;
         let was_at_end = std::mem::replace(&mut account.at_end, response.time.filter(|_| reaches_end));
-        let since_end = was_at_end.map(|time| between(time, response.time));
+        let since_end = was_at_end.map(|time| elapsed(time, response.time).unwrap_or_default());
         let offsets = Some(asked..row.next_offset?).filter(|offsets| !offsets.is_empty())?;
         let waited = self.add_transits(key.index(), offsets.clone(), exchange);
         let account = self.accounts.at_mut(key.index());
@@ -194,11 +194,11 @@ impl Ledger {
     }
 
     /// Measures the sampled writes that an account gets for the first time. Returns the longest delay.
-    fn add_transits(&mut self, account: usize, offsets: Range<i64>, exchange: &Exchange) -> Option<i64> {
+    fn add_transits(&mut self, account: usize, offsets: Range<i64>, exchange: &Exchange) -> Option<Duration> {
         let (account, mut longest) = (self.accounts.at(account).1, None);
         let new = account.passed.end().map_or(offsets.start, |end| end.max(offsets.start))..offsets.end;
         for write in self.logs.get(&account.partition)?.writes.within(new) {
-            let delay = between(write.time, exchange.last().time);
+            let delay = elapsed(write.time, exchange.last().time).unwrap_or_default();
             Transit::add(&mut self.transits, account, account.partition.topic, write, delay);
             longest = longest.max(Some(delay));
         }

@@ -7,8 +7,7 @@ use super::readers::SEARCHED;
 use super::{AccountKey, Delays, Entry, Ledger, OffsetRanges, Transit, Write};
 use crate::analysis::cluster::{Change, ClientKey, Cluster, PartitionKey, TopicKey};
 use crate::analysis::events::{Details, Exchange, Listed, Outcome, Produced, Stamp, Status};
-use crate::analysis::periods::between;
-use crate::capture::Time;
+use crate::capture::{Duration, Time, elapsed};
 
 #[derive(Default, Debug)]
 pub struct Log {
@@ -41,7 +40,7 @@ pub struct Sending {
     pub until_acknowledgment: Delays,
     /// The time of the last write, and the longest time between two.
     pub last: Option<Time>,
-    pub longest_pause: i64,
+    pub longest_pause: Duration,
 }
 
 impl Log {
@@ -168,7 +167,8 @@ impl Ledger {
         });
         if let Some(sending) = self.sendings.get_or_default(&(partition.topic, client)) {
             sending.records += records;
-            sending.longest_pause = sending.longest_pause.max(between(sending.last, sent));
+            sending.longest_pause =
+                sending.longest_pause.max(elapsed(sending.last, sent).unwrap_or_default());
             sending.last = sending.last.max(sent);
             sending.is_selected |= exchange.is_selected();
             if let Some((oldest, newest)) = ages {
@@ -189,7 +189,7 @@ impl Ledger {
         let readers = || accounts.iter().rev().take(SEARCHED).map(|key| self.accounts.at(key.index()).1);
         // A waiting consumer can get a record before its producer gets the acknowledgment.
         for account in readers().filter(|account| account.passed.end() > Some(mark.offset)) {
-            Transit::add(&mut self.transits, account, topic, &mark, 0);
+            Transit::add(&mut self.transits, account, topic, &mark, Duration::ZERO);
         }
         if writes.is_full()
             && let Some(slowest) = readers().filter_map(|account| account.given()).min()

@@ -32,12 +32,12 @@ pub use deletions::Deletion;
 pub use log::{Log, Sending};
 pub use moves::{Move, StartReason};
 
+pub use super::intervals::OffsetRanges;
 pub use super::keys::AccountKey;
-pub use super::ranges::OffsetRanges;
 
 use super::cluster::{ClientKey, Cluster, MemberKey, PartitionKey, TopicKey, TransactionKey};
 use super::events::{Closed, Details, Exchange, Fetch};
-use crate::capture::Time;
+use crate::capture::{Duration, Time};
 use crate::support::budget::{Account, Budget, HeapSize, Share, Table};
 use crate::support::sort::IndexSort;
 
@@ -100,8 +100,8 @@ pub struct Recount {
 #[derive(Clone, Copy, Debug)]
 pub struct Write {
     pub partition: PartitionKey,
-    /// The ages of its oldest and its newest record when it was sent, in nanoseconds.
-    pub ages: Option<(i64, i64)>,
+    /// The ages of its oldest and its newest record when it was sent.
+    pub ages: Option<(Duration, Duration)>,
 }
 
 /// The batches of one partition in a response.
@@ -114,12 +114,12 @@ pub struct Delivery {
     /// The records that it has got and that a marker in this response aborts.
     pub aborted: u64,
     /// The time since the first new record was acknowledged, if that was captured, and since its timestamp.
-    pub waited: Option<i64>,
-    pub age: Option<i64>,
+    pub waited: Option<Duration>,
+    pub age: Option<Duration>,
     /// The time since the response before, if that left nothing to get.
-    pub since_end: Option<i64>,
+    pub since_end: Option<Duration>,
     /// The time before the request in which the connection had no Fetch request waiting; 0 if it is unknown.
-    pub pause: i64,
+    pub pause: Duration,
     pub is_transactional: bool,
     /// Whether nothing is left that the reader could get.
     pub reaches_end: bool,

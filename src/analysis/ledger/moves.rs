@@ -4,7 +4,7 @@ use super::readers::{Answer, Lookup, Track, Used};
 use super::{Entry, Ledger, ReaderAccount};
 use crate::analysis::cluster::{Cluster, MemberKey, PartitionKey};
 use crate::analysis::events::{Exchange, Fetch, Fetched, Stamp};
-use crate::analysis::periods::{MILLISECOND, SECOND, after};
+use crate::capture::{Duration, SECOND};
 
 /// The reason for the offset at which a reader starts or continues.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -99,10 +99,8 @@ impl Ledger {
         let connection = exchange.connection;
         self.book_early_response(connection, exchange.client, cluster);
         let Some(fetcher) = self.readers.fetcher(exchange) else { return };
-        fetcher.due = exchange
-            .request
-            .time
-            .map(|sent| after(sent, i64::from(fetch.max_wait_ms) * MILLISECOND + SECOND));
+        fetcher.due =
+            exchange.request.time.map(|sent| sent + Duration::from_millis(fetch.max_wait_ms.into()) + SECOND);
         for row in &fetch.partitions {
             let Some(offset) = row.offset else { continue };
             let place = (connection, row.partition);

@@ -6,8 +6,7 @@ use std::collections::BTreeMap;
 use super::{Delays, Ledger, ReaderAccount, Sending, StartReason};
 use crate::analysis::cluster::{ClientKey, Cluster, TopicKey};
 use crate::analysis::names::{counted, listed};
-use crate::analysis::periods::{SECOND, between};
-use crate::capture::duration;
+use crate::capture::Duration;
 use crate::support::sort::IndexSort;
 
 /// With a heading, these are 15 lines.
@@ -15,7 +14,7 @@ const MAX_LINES: usize = 14;
 const MAX_READERS: usize = 3;
 /// Producers have stopped if they wrote this many records, and then none for this time.
 const STEADY: u64 = 20;
-const SILENCE: i64 = 10 * SECOND;
+const SILENCE: Duration = Duration::from_secs(10);
 
 #[derive(Default)]
 struct Topic {
@@ -120,10 +119,14 @@ impl Topic {
 
 /// A phrase with the mean of delays; empty if none was measured.
 fn timed(before: &str, delays: Delays) -> String {
-    const DAY: u64 = 86_400_000_000_000;
-    let text =
-        |mean| if mean < 2 * DAY { duration(mean as i64).to_string() } else { counted(mean / DAY, "day") };
-    delays.mean().map(|mean| format!("{before}{}", text(mean))).unwrap_or_default()
+    const DAY: Duration = Duration::from_secs(86_400);
+    let Some(mean) = delays.mean() else { return String::new() };
+    let mean = Duration::from_nanos(i64::try_from(mean).unwrap_or(i64::MAX));
+    if mean < DAY * 2 {
+        format!("{before}{mean}")
+    } else {
+        format!("{before}{}", counted(mean.as_nanos() / DAY.as_nanos(), "day"))
+    }
 }
 
 fn written(
@@ -140,7 +143,7 @@ fn written(
     let answer =
         timed(", acknowledged in ", producers.iter().map(|(_, sending)| &sending.until_acknowledgment).sum());
     let silence = silence(producers, cluster).filter(|_| records >= STEADY);
-    let end = silence.map(|time| format!(", and then none for {}", duration(time))).unwrap_or_default();
+    let end = silence.map(|time| format!(", and then none for {time}")).unwrap_or_default();
     let nulls = null_share
         .filter(|percent| *percent > 50)
         .map(|percent| format!(" ({percent}% with a null value)"))
@@ -149,12 +152,12 @@ fn written(
 }
 
 /// The time from the last write to the end of the capture, if it is far longer than any pause before.
-fn silence(producers: &[(ClientKey, &Sending)], cluster: &Cluster) -> Option<i64> {
+fn silence(producers: &[(ClientKey, &Sending)], cluster: &Cluster) -> Option<Duration> {
     let last = producers.iter().filter_map(|(_, sending)| sending.last).max()?;
     let pause = producers.iter().map(|(_, sending)| sending.longest_pause).max()?;
-    let silence = between(last, cluster.times()?[1]);
+    let silence = cluster.last_packet()? - last;
     let is_observed = producers.iter().all(|(client, _)| cluster.coverage().is_complete_since(*client, last));
-    (is_observed && silence >= SILENCE.max(pause.saturating_mul(3))).then_some(silence)
+    (is_observed && silence >= SILENCE.max(pause * 3)).then_some(silence)
 }
 
 fn read(

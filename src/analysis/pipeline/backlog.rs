@@ -17,7 +17,7 @@ use crate::analysis::cluster::{Cluster, Placement, TopicKey};
 use crate::analysis::coverage::{Coverage, View};
 use crate::analysis::events::labels::{Labels, Slot};
 use crate::analysis::ledger::Ledger;
-use crate::capture::Time;
+use crate::capture::Period;
 use crate::support::budget::{Budget, Share};
 
 /// The identities for which events wait.
@@ -38,7 +38,7 @@ pub(super) struct Backlog {
     clues: Clues,
     patience: Patience,
     /// The times of the first and of the last packet that was read.
-    pub times: Option<[Time; 2]>,
+    pub times: Option<Period>,
     waiting: VecDeque<Waiting>,
     /// The doubts of the first step that waits.
     awaited: Vec<Doubt>,
@@ -52,7 +52,7 @@ pub(super) struct Backlog {
 struct Waiting {
     step: Step<'static>,
     /// [`Backlog::times`] when it arrived.
-    times: Option<[Time; 2]>,
+    times: Option<Period>,
     memory: usize,
 }
 
@@ -186,7 +186,7 @@ impl Backlog {
         true
     }
 
-    fn apply(&mut self, step: Step<'_>, times: Option<[Time; 2]>, emit: Observer<'_>) {
+    fn apply(&mut self, step: Step<'_>, times: Option<Period>, emit: Observer<'_>) {
         self.cluster.advance(times);
         step.apply(&mut self.cluster, &mut self.ledger, &mut self.labels, emit);
     }

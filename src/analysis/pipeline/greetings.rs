@@ -5,13 +5,13 @@ use crate::analysis::TlsParameters;
 use crate::analysis::events::{ClientCertificate, ForeignAnswer, WrongNonce, scan};
 use crate::analysis::names::{MAX_NAME, short};
 use crate::capture::tls::{Parameters, Suite};
-use crate::capture::{CaptureNote, FailedHandshake, ForeignResponse, Message, Side, TlsNote};
+use crate::capture::{CaptureNote, Duration, FailedHandshake, ForeignResponse, Message, Side, TlsNote};
 use crate::protocol::schema::Direction;
 
 impl Events<'_> {
     pub(super) fn add_greeting_note(&mut self, note: &CaptureNote) {
         // A note follows the segment that causes it.
-        let now = self.backlog.times.map(|[_, last]| last);
+        let now = self.backlog.times.map(|times| times.end);
         match note {
             CaptureNote::Tls { connection, hello, .. } => {
                 let Some(extra) = self.extras.get_or_default(connection) else { return };
@@ -50,7 +50,7 @@ impl Events<'_> {
             CaptureNote::HelloUnanswered { connection, ended, .. } => {
                 if let Some(extra) = self.extras.get_or_default(connection) {
                     extra.greeting.is_hello_unanswered = true;
-                    extra.greeting.vain_wait = ended.and_then(|end| end.after);
+                    extra.greeting.vain_wait = ended.and_then(|end| end.after).map(Duration::from_nanos);
                 }
             }
             CaptureNote::ForeignResponse { connection, response, .. } => {

@@ -18,14 +18,14 @@ pub(super) use sink::{EventReceiver, EventSink};
 use super::cluster::{ClientKey, Cluster, Placement};
 use super::events::flows::Flows;
 use super::events::scan::{self, Scanner};
-use super::events::{Greeting, Outcome, Sent, Stamp, extend};
+use super::events::{Greeting, Outcome, Sent, Stamp};
 use super::ledger::Ledger;
 use super::terms::ClientRef;
 use super::{Api, TlsParameters};
 use crate::capture::tcp::CloseReason;
 use crate::capture::walk::Walk;
 use crate::capture::{
-    CaptureNote, ClosedConnection, Gap, GapKind, Identity, Message, Segment, Side, Stretch, Time, TopicNames,
+    CaptureNote, ClosedConnection, Gap, GapKind, Identity, Message, Period, Segment, Side, Time, TopicNames,
 };
 use crate::protocol::api_keys::{FETCH, METADATA, SASL_AUTHENTICATE, SASL_HANDSHAKE};
 use crate::protocol::layout::{Catalogue, Marks};
@@ -123,7 +123,7 @@ impl<'c> Events<'c> {
         is_selected: bool,
         emit: Observer<'_>,
     ) -> ClientKey {
-        extend(&mut self.backlog.times, message.last.time);
+        Period::extend(&mut self.backlog.times, message.last.time);
         if self.backlog.labels.has_unnamed_ids() && message.tree.names_topics() {
             self.learn_names(message, names, emit);
         }
@@ -179,7 +179,7 @@ impl<'c> Events<'c> {
 
     /// Adds a TCP segment. Without segments, the [`Flow`](super::events::Flow)s of connections are empty.
     fn segment(&mut self, segment: &Segment<'_>, emit: Observer<'_>) {
-        extend(&mut self.backlog.times, segment.time);
+        Period::extend(&mut self.backlog.times, segment.time);
         self.flows.add(segment);
         if segment.window == 0 && !segment.rst && !segment.syn {
             self.backlog.push(Step::FullWindow(segment.with_payload(&[])), emit);
@@ -219,7 +219,7 @@ impl<'c> Events<'c> {
         self.budget.report(FORGOTTEN);
         let gap = Gap {
             kind: GapKind::Messages,
-            stretch: Stretch::new(requested, response.stamp.time),
+            period: Period::covering(requested, response.stamp.time),
             connection: response.connection,
             client: response.ends[0],
             broker: response.ends[1],

@@ -10,7 +10,7 @@ use crate::analysis::coverage::Coverage;
 use crate::analysis::events::labels::{Labels, Tie};
 use crate::analysis::events::{Closed, Details, Event, Exchange, Flow, Greeting, Sent};
 use crate::analysis::ledger::Ledger;
-use crate::capture::{CaptureNote, ClosedConnection, Gap, Segment};
+use crate::capture::{CaptureNote, ClosedConnection, Duration, Gap, Segment};
 
 /// The memory that is assumed for the texts of a note or a principal, in bytes.
 const TEXT_MEMORY: usize = 256;
@@ -67,7 +67,7 @@ pub(super) struct Ended {
     /// Whether the filter leaves out the connection itself.
     pub is_skipped: bool,
     pub flows: [Flow; 2],
-    pub round_trip: Option<i64>,
+    pub round_trip: Option<Duration>,
     pub tls: Option<TlsParameters>,
     pub greeting: Greeting,
 }

@@ -2,8 +2,7 @@
 
 use crate::analysis::cluster::{Cluster, GroupKey, PartitionKey, TopicKey};
 use crate::analysis::events::{Closed, Details, Exchange, MemberAction, Membership, Outcome, Sent, Stamp};
-use crate::analysis::periods::{MILLISECOND, after};
-use crate::capture::{Side, Time};
+use crate::capture::{Duration, Side, Time};
 use crate::protocol::api_keys::{
     END_TXN, GET_TELEMETRY_SUBSCRIPTIONS, INIT_PRODUCER_ID, PUSH_TELEMETRY, SASL_AUTHENTICATE,
 };
@@ -266,9 +265,8 @@ impl Life {
             Details::Fetch(fetch) => {
                 self.fetched.add(exchange, records);
                 self.is_replica |= fetch.replica.is_some();
-                let wait = if exchange.outcome == Outcome::Pending { i64::MAX } else { 0 };
-                self.fetched_until =
-                    self.fetched_until.max(exchange.last().time.map(|time| after(time, wait)));
+                let wait = if exchange.outcome == Outcome::Pending { Duration::MAX } else { Duration::ZERO };
+                self.fetched_until = self.fetched_until.max(exchange.last().time.map(|time| time + wait));
             }
             Details::Commit(_) => {
                 self.committed.add(exchange, records);
@@ -296,7 +294,7 @@ impl Life {
 
     fn sent_records(&mut self, exchange: &Exchange, records: u64) {
         /// A client that closes later than this has given up on a slow broker.
-        const AT_ONCE: i64 = 250 * MILLISECOND;
+        const AT_ONCE: Duration = Duration::from_millis(250);
         self.produced.add(exchange, records);
         self.most_in_flight = self.most_in_flight.max(exchange.in_flight.saturating_add(1));
         if exchange.transactional_id.is_some() {
@@ -304,13 +302,16 @@ impl Life {
         }
         let sent = Abandoned { request: exchange.request, records };
         match (exchange.outcome, exchange.response.and_then(|response| response.time)) {
-            (Outcome::Unanswered(Some(end)), _) if end.by == Side::Client && end.after < Some(AT_ONCE) => {
+            (Outcome::Unanswered(Some(end)), _)
+                if end.by == Side::Client
+                    && end.after.is_none_or(|wait| Duration::from_nanos(wait) < AT_ONCE) =>
+            {
                 let records = records + self.abandoned.map_or(0, |earlier| earlier.records);
                 self.abandoned = Some(Abandoned { records, ..sent });
             }
             (_, Some(time)) => {
                 let leg = exchange.round_trip.client_leg().filter(|_| exchange.round_trip.is_exact);
-                (self.abandoned, self.answered) = (None, Some((sent, after(time, leg.unwrap_or(0) / 2))));
+                (self.abandoned, self.answered) = (None, Some((sent, time + leg.unwrap_or_default() / 2)));
             }
             _ => {}
         }

@@ -26,6 +26,7 @@ pub(super) use writing::{Skew, TopicWritten};
 
 use super::cluster::{ClientKey, Cluster, GroupKey, PartitionKey, TopicKey};
 use super::events::{Details, Event, Exchange, RoundTrip, Sent};
+use crate::capture::Duration;
 use crate::support::budget::{Account, Budget, Share, Table};
 use content::{COMPARED_TOPICS, Recent};
 use pace::Paces;
@@ -213,7 +214,7 @@ impl Profiles {
         if let Some(runs) = &mut profile.runs {
             runs.latest.completed(exchange, records);
         }
-        let rank = |trip: RoundTrip| trip.total().unwrap_or(i64::MAX);
+        let rank = |trip: RoundTrip| trip.total().unwrap_or(Duration::MAX);
         if rank(exchange.round_trip) < rank(profile.round_trip) {
             profile.round_trip = exchange.round_trip;
         }

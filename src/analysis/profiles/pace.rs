@@ -4,8 +4,7 @@
 
 use super::push;
 use crate::analysis::events::{Details, Exchange, Fetch, RoundTrip, Stamp};
-use crate::analysis::periods::{MILLISECOND, SECOND, between};
-use crate::capture::{Endpoint, Time, duration};
+use crate::capture::{Duration, Endpoint, Period, Time};
 use crate::protocol::api_keys::{END_TXN, OFFSET_COMMIT};
 use crate::support::budget::Account;
 
@@ -14,7 +13,7 @@ const BLOCK: u64 = 20;
 /// The number of connections of a client that are followed at the same time.
 const LANES: usize = 32;
 /// Waiting for faster responses costs a producer or a fetcher little.
-const SLOW: i64 = 5 * MILLISECOND;
+const SLOW: Duration = Duration::from_millis(5);
 
 /// The work of a round.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -34,7 +33,7 @@ pub(in crate::analysis) struct FetchLimit {
     pub bytes: i32,
 }
 
-/// Consecutive rounds. Durations are in nanoseconds, as the client sees them.
+/// Consecutive rounds. Durations are as the client sees them.
 #[derive(Clone, Copy, Default, Debug)]
 pub(in crate::analysis) struct Rounds {
     pub count: u64,
@@ -48,8 +47,8 @@ pub(in crate::analysis) struct Rounds {
     pub round_trip: RoundTrip,
     pub is_idempotent: bool,
     pub limit: Option<FetchLimit>,
-    elapsed: i64,
-    waited: i64,
+    elapsed: Duration,
+    waited: Duration,
     /// The number of requests that were sent before the previous response had arrived.
     overlapping: u64,
     /// The sums for a regression of the changes of pauses on the changes of the latencies before them.
@@ -59,14 +58,14 @@ pub(in crate::analysis) struct Rounds {
 
 impl Rounds {
     pub fn per_second(&self) -> f64 {
-        self.count as f64 * SECOND as f64 / self.elapsed.max(1) as f64
+        self.elapsed.per_second(self.count as f64)
     }
 
     pub fn records_each(&self) -> f64 {
         self.records as f64 / self.count.max(1) as f64
     }
 
-    fn wait_each(&self) -> i64 {
+    fn wait_each(&self) -> Duration {
         self.waited / self.count.max(1) as i64
     }
 
@@ -83,16 +82,14 @@ impl Rounds {
 
     /// A clause on what the waiting costs.
     pub fn cost(&self) -> String {
-        let is_doubtful = !self.round_trip.is_exact && self.round_trip.client_leg() > Some(MILLISECOND);
+        let is_doubtful =
+            !self.round_trip.is_exact && self.round_trip.client_leg() > Some(Duration::from_millis(1));
         let bound = if self.round_trip.is_exact { "" } else { "up to " };
         let doubt = if is_doubtful { " (by ACKs, which can include its own work)" } else { "" };
-        let trip = self
-            .round_trip
-            .total()
-            .map(|trip| format!(" with a round trip of {bound}{}{doubt}", duration(trip)));
+        let trip = self.round_trip.total().map(|trip| format!(" with a round trip of {bound}{trip}{doubt}"));
         format!(
             "each takes {}{}, which limits it to {:.0} records per second",
-            duration(self.wait_each()),
+            self.wait_each(),
             trip.unwrap_or_default(),
             self.per_second() * self.records_each()
         )
@@ -117,8 +114,8 @@ impl Rounds {
             records: self.records.saturating_add(later.records),
             bytes: self.bytes + later.bytes,
             first: if self.count == 0 { later.first } else { self.first },
-            elapsed: self.elapsed.saturating_add(later.elapsed),
-            waited: self.waited.saturating_add(later.waited),
+            elapsed: self.elapsed + later.elapsed,
+            waited: self.waited + later.waited,
             overlapping: self.overlapping + later.overlapping,
             covariance: self.covariance + later.covariance,
             variance: self.variance + later.variance,
@@ -149,9 +146,9 @@ struct Lane {
 #[derive(Clone, Copy)]
 struct Previous {
     response: Time,
-    pause: i64,
-    latency: i64,
-    latency_change: i64,
+    pause: Duration,
+    latency: Duration,
+    latency_change: Duration,
 }
 
 impl Paces {
@@ -230,27 +227,32 @@ impl Paces {
 }
 
 impl Lane {
-    fn add(&mut self, exchange: &Exchange, [request, response]: [Time; 2], round_trip: RoundTrip) {
-        let (block, latency) = (&mut self.block, between(request, response));
+    fn add(
+        &mut self,
+        exchange: &Exchange,
+        Period { start: request, end: response }: Period,
+        round_trip: RoundTrip,
+    ) {
+        let (block, latency) = (&mut self.block, response - request);
         // At the broker, the way to the client and back lies between a response and the next request.
-        let leg = round_trip.client_leg().unwrap_or(0);
-        let pause = self.previous.map_or(leg, |previous| between(previous.response, request));
+        let leg = round_trip.client_leg().unwrap_or_default();
+        let pause = self.previous.map_or(leg, |previous| request - previous.response);
         if block.count == 0 {
             block.first = exchange.request;
         }
         block.count += u64::from(self.activity != Activity::Transacting || exchange.api == END_TXN);
         block.bytes += u64::from(exchange.request.size);
         block.overlapping += u64::from(pause < leg / 4 * 3);
-        block.elapsed = block.elapsed.saturating_add(latency.saturating_add(pause).max(0));
+        block.elapsed += (latency + pause).max(Duration::ZERO);
         // A transfer grows with its data, so fewer and larger rounds do not shorten it.
         let waiting = latency - exchange.response_transfer.duration.min(latency);
-        block.waited = block.waited.saturating_add(waiting.saturating_add(pause.min(leg)).max(0));
+        block.waited += (waiting + pause.min(leg)).max(Duration::ZERO);
         (block.last, block.broker, block.round_trip) = (Some(request), Some(exchange.broker), round_trip);
         block.is_idempotent = exchange.details.producer().is_some();
-        let mut latency_change = 0;
+        let mut latency_change = Duration::ZERO;
         if let Some(previous) = self.previous {
-            let change = previous.latency_change as f64;
-            block.covariance += change * pause.saturating_sub(previous.pause) as f64;
+            let change = previous.latency_change.as_nanos() as f64;
+            block.covariance += change * (pause - previous.pause).as_nanos() as f64;
             block.variance += change * change;
             latency_change = latency - previous.latency;
         }

@@ -8,7 +8,7 @@ use super::push;
 use super::sample::MAX_BATCH;
 use crate::analysis::cluster::PartitionKey;
 use crate::analysis::events::{Batch, Fetched, Stamp, batches};
-use crate::analysis::periods::{SECOND, between};
+use crate::capture::{Duration, elapsed};
 use crate::protocol::codec::primitive;
 use crate::protocol::codec::record::record;
 use crate::protocol::compression::Codec;
@@ -23,7 +23,7 @@ const FORMATS: usize = 16;
 const LARGE: u32 = 16 << 10;
 const LARGER: u32 = 4;
 /// Consumers fetch ahead, so they can get more records for this long after one that stops them.
-const PREFETCH: i64 = 2 * SECOND;
+const PREFETCH: Duration = Duration::from_secs(2);
 
 /// A way in which records differ from all that a client got from their topic before.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -83,13 +83,15 @@ impl TopicRead {
         let Delivery { response, partition, first_offset, next_offset, .. } = self.last;
         self.novelties.iter().filter(move |one| {
             let came_again = one.partition == partition && (first_offset..next_offset).contains(&one.offset);
-            came_again || between(one.response.time, response.time) <= PREFETCH
+            came_again || elapsed(one.response.time, response.time).is_none_or(|age| age <= PREFETCH)
         })
     }
 
     /// Whether all its records came at the start, so that nothing shows that it could process any.
     pub fn is_first_delivery(&self) -> bool {
-        self.first.is_some_and(|first| between(first.time, self.last.response.time) <= PREFETCH)
+        self.first.is_some_and(|first| {
+            elapsed(first.time, self.last.response.time).is_none_or(|age| age <= PREFETCH)
+        })
     }
 
     pub(super) fn add(

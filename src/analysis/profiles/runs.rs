@@ -5,11 +5,11 @@
 
 use super::life::{Life, Start};
 use crate::analysis::events::Sent;
-use crate::analysis::periods::{SECOND, between};
+use crate::capture::{Duration, elapsed};
 use crate::support::budget::Account;
 
 /// Clients that lose a connection are back within a second by default.
-const GONE: i64 = 2 * SECOND;
+const GONE: Duration = Duration::from_secs(2);
 /// The number of earlier runs that are kept. A finding describes only one.
 const KEPT: usize = 4;
 
@@ -60,7 +60,9 @@ impl Runs {
         match self.latest.start {
             Start::Anew => true,
             Start::Resumed | Start::Undecided => false,
-            Start::Anonymous => between(before.ended_at(), self.latest.first.time) >= GONE,
+            Start::Anonymous => {
+                elapsed(before.ended_at(), self.latest.first.time).is_some_and(|absence| absence >= GONE)
+            }
         }
     }
 

@@ -1,8 +1,7 @@
 //! The choice of the batches whose records are read. Light traffic is read completely.
 
 use crate::analysis::events::{Batches, Stamp};
-use crate::analysis::periods::{MILLISECOND, between};
-use crate::capture::Time;
+use crate::capture::{Duration, Time, elapsed};
 
 /// The largest decompressed batch that is read.
 pub(super) const MAX_BATCH: usize = 1 << 20;
@@ -11,7 +10,7 @@ const CLIENT_BURST: i64 = 256 << 10;
 const TOTAL_BURST: i64 = 2 << 20;
 /// Beyond that, one of this many bytes is read, and some for the time that passes.
 const THINNING: i64 = 512;
-const BYTES_PER_MILLISECOND: i64 = 16;
+const TIME_PER_BYTE: Duration = Duration::from_nanos(1_000_000 / 16);
 /// The cost of opening a batch, in bytes.
 const BATCH_COST: i64 = 128;
 
@@ -29,7 +28,8 @@ pub(super) struct Sampler<'a> {
 
 impl Allowance {
     fn refill(&mut self, message: Stamp) {
-        let earned = between(self.time, message.time).max(0) / (MILLISECOND / BYTES_PER_MILLISECOND);
+        let earned = elapsed(self.time, message.time)
+            .map_or(0, |time| time.as_nanos().max(0) / TIME_PER_BYTE.as_nanos());
         self.used = (self.used - earned - i64::from(message.size) / THINNING).max(0);
         self.time = self.time.max(message.time);
     }

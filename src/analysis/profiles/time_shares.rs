@@ -2,8 +2,7 @@
 
 use super::push;
 use crate::analysis::events::{Details, Exchange, MemberAction, RoundTrip};
-use crate::analysis::periods::{after, between};
-use crate::capture::Time;
+use crate::capture::{Duration, Period, Time};
 use crate::support::budget::Account;
 
 /// The number of separate busy periods that are kept. Older ones are merged.
@@ -51,40 +50,43 @@ impl TimeShares {
 pub(in crate::analysis) struct Waits {
     shares: TimeShares,
     /// In order, without overlaps.
-    periods: Vec<Period>,
+    periods: Vec<BusyPeriod>,
 }
 
 #[derive(Clone, Copy)]
-struct Period {
-    start: Time,
-    end: Time,
+struct BusyPeriod {
+    times: Period,
     /// The part of it that has been counted.
-    busy: i64,
+    busy: Duration,
 }
 
 impl Waits {
     /// The shares up to a time.
     pub fn until(&self, end: Option<Time>) -> Option<TimeShares> {
-        let span = between(self.periods.first()?.start, end.max(Some(self.periods.last()?.end)));
-        Some(TimeShares { nothing: span.saturating_sub(self.shares.total()).max(0), ..self.shares })
+        let mut span = Period::new(self.periods.first()?.times.start, self.periods.last()?.times.end);
+        if let Some(end) = end {
+            span.end = span.end.max(end);
+        }
+        let nothing = span.duration().as_nanos().saturating_sub(self.shares.total()).max(0);
+        Some(TimeShares { nothing, ..self.shares })
     }
 
     pub(super) fn add(&mut self, exchange: &Exchange, round_trip: RoundTrip, account: &mut Account) {
-        let Some(([sent, answered], timing)) = exchange.waiting_times().zip(exchange.timing()) else {
+        let Some((waiting, timing)) = exchange.waiting_times().zip(exchange.timing()) else {
             return;
         };
-        let way = round_trip.client_leg().unwrap_or(0) / 2;
-        let start = after(sent, -timing.request.duration.saturating_add(way));
-        let end = after(answered, timing.response.on_wire().saturating_add(way));
-        let time = self.cover(start, end, account);
+        let way = round_trip.client_leg().unwrap_or_default() / 2;
+        let start = waiting.start - (timing.request.duration + way);
+        let end = waiting.end + (timing.response.on_wire() + way);
+        let time = self.cover(Period { start, end }, account);
         let TimeShares { network, broker, commits, rebalance, records, .. } = &mut self.shares;
-        let trip = round_trip.total().unwrap_or(0);
+        let trip = round_trip.total().unwrap_or_default();
         let (share, trip) = match &exchange.details {
-            Details::Commit(_) | Details::Transaction(_) => (commits, 0),
+            Details::Commit(_) | Details::Transaction(_) => (commits, Duration::ZERO),
             Details::Membership(member)
                 if matches!(member.action, MemberAction::Joins | MemberAction::Syncs) =>
             {
-                (rebalance, 0)
+                (rebalance, Duration::ZERO)
             }
             Details::Fetch(fetch)
                 if fetch
@@ -96,35 +98,32 @@ impl Waits {
             }
             _ => (broker, trip),
         };
-        let on_network = timing.on_wire().saturating_add(trip.max(timing.unacknowledged)).min(time);
-        *network = network.saturating_add(on_network);
-        *share = share.saturating_add(time - on_network);
+        let on_network = (timing.on_wire() + trip.max(timing.unacknowledged)).min(time);
+        *network = network.saturating_add(on_network.as_nanos());
+        *share = share.saturating_add((time - on_network).as_nanos());
     }
 
     /// Adds a busy period. Returns the part of it that has not been counted yet.
-    fn cover(&mut self, start: Time, end: Time, account: &mut Account) -> i64 {
-        let (mut all, mut new) = (Period { start, end, busy: 0 }, between(start, end));
-        while let Some(last) = self.periods.pop_if(|last| last.end >= start) {
-            let overlap = between(last.start.max(start), last.end.min(end)).max(0);
-            let density = last.busy as f64 / between(last.start, last.end).max(1) as f64;
-            new = (new - (overlap as f64 * density) as i64).max(0);
+    fn cover(&mut self, times: Period, account: &mut Account) -> Duration {
+        let mut all = BusyPeriod { times, busy: Duration::ZERO };
+        let mut new = times.duration();
+        while let Some(last) = self.periods.pop_if(|last| last.times.end >= times.start) {
+            let overlap = last.times.intersection(times).duration().max(Duration::ZERO);
+            let density = last.busy.share_of(last.times.duration());
+            new = (new - overlap.scaled(density)).max(Duration::ZERO);
             all = all.with(last);
         }
         if self.periods.len() == KEPT {
             let oldest = self.periods.remove(0);
             self.periods[0] = self.periods[0].with(oldest);
         }
-        push(&mut self.periods, Period { busy: all.busy.saturating_add(new), ..all }, account);
+        push(&mut self.periods, BusyPeriod { busy: all.busy + new, ..all }, account);
         new
     }
 }
 
-impl Period {
-    fn with(self, other: Period) -> Period {
-        Period {
-            start: self.start.min(other.start),
-            end: self.end.max(other.end),
-            busy: self.busy.saturating_add(other.busy),
-        }
+impl BusyPeriod {
+    fn with(self, other: BusyPeriod) -> BusyPeriod {
+        BusyPeriod { times: self.times.hull(other.times), busy: self.busy + other.busy }
     }
 }

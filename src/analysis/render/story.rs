@@ -10,7 +10,7 @@
 use std::io::{self, Write};
 
 use crate::analysis::story::Event;
-use crate::capture::Time;
+use crate::capture::{Period, Time};
 use crate::render::capture::clock::{Clock, TimeForm, rfc3339};
 use crate::render::json_writer::JsonText;
 use crate::render::theme::{Role, Theme};
@@ -43,7 +43,7 @@ pub fn write_text(
         };
         format!("{:.3} s", nanoseconds as f64 / 1e9)
     };
-    let time = times.map_or_else(|| "-".to_owned(), |[first, _]| since_start(first));
+    let time = times.map_or_else(|| "-".to_owned(), |times| since_start(times.start));
     let mut place: Vec<String> = Vec::new();
     if !api.is_empty() {
         place.push(api.clone());
@@ -53,7 +53,10 @@ pub fn write_text(
         (false, 1) => format!("messages {first} and {last}"),
         _ => format!("messages {first} to {last}"),
     }));
-    if let Some([first, last]) = times.filter(|[first, last]| *count > 1 && first != last) {
+    if let Some(Period { start: first, end: last }) = *times
+        && *count > 1
+        && first != last
+    {
         debug_assert!(first <= last);
         place.push(format!("until {}", since_start(last)));
     }
@@ -80,7 +83,8 @@ pub fn write_json(out: &mut dyn Write, event: &Event) -> io::Result<()> {
     let Event { client, text, api, count, messages, times } = event;
     let mut json = JsonText::new(out);
     json.open(b'{')?;
-    let [time, end] = [0, 1].map(|place| times.and_then(|times| rfc3339(times[place])));
+    let time = times.and_then(|times| rfc3339(times.start));
+    let end = times.and_then(|times| rfc3339(times.end));
     let api = Some(api.clone()).filter(|api| !api.is_empty());
     for (name, text) in [
         ("time", time),

@@ -1,6 +1,6 @@
 //! The events of a story, and the folding of routine ones.
 
-use crate::capture::Time;
+use crate::capture::{Period, Time};
 
 /// An event, or several of the same kind.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
@@ -16,7 +16,7 @@ pub struct Event {
     /// The numbers of the first and of the last message, if it has any.
     pub messages: Option<[u64; 2]>,
     /// The times of the first and of the last message, if they are known.
-    pub times: Option<[Time; 2]>,
+    pub times: Option<Period>,
 }
 
 impl Event {
@@ -35,10 +35,7 @@ impl Event {
             (Some([first, last]), Some([other, end])) => Some([first.min(other), last.max(end)]),
             (own, other) => own.or(other),
         };
-        self.times = match (self.times, later.times) {
-            (Some([first, last]), Some([other, end])) => Some([first.min(other), last.max(end)]),
-            (own, other) => own.or(other),
-        };
+        self.times = self.times.into_iter().chain(later.times).reduce(Period::hull);
     }
 }
 
@@ -75,7 +72,7 @@ pub(super) struct Step {
 impl Step {
     /// An event that is not in a message.
     pub fn of(client: &str, text: String, time: Option<Time>) -> Step {
-        let times = time.map(|time| [time, time]);
+        let times = time.map(Period::at);
         let event = Event { client: client.to_owned(), text, count: 1, times, ..Event::default() };
         Step { event, ..Step::default() }
     }
@@ -152,8 +149,8 @@ impl Narrator {
     pub fn add_late(&mut self, step: Step) {
         self.flush_folds();
         self.flush_last();
-        let time = step.event.times.map(|[first, _]| first);
-        let is_before = |other: &Event| other.times.is_none_or(|[first, _]| Some(first) <= time);
+        let time = step.event.times.map(|times| times.start);
+        let is_before = |other: &Event| other.times.is_none_or(|times| Some(times.start) <= time);
         let place = self.told.iter().rposition(is_before).map_or(0, |before| before + 1);
         let is_same = |other: &&mut Event| {
             other.messages.is_none() && (&other.client, &other.text) == (&step.event.client, &step.event.text)

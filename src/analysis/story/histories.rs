@@ -7,8 +7,7 @@ use crate::analysis::connections::{ConnectionHistory, Phase};
 use crate::analysis::events::{ClientCertificate, Exchange};
 use crate::analysis::is_selected;
 use crate::analysis::names::{listed, short};
-use crate::analysis::periods::{MILLISECOND, SECOND};
-use crate::capture::duration;
+use crate::capture::{Duration, SECOND, duration};
 
 impl Teller<'_> {
     /// Tells what an exchange has added to the histories of the partitions in the story.
@@ -86,11 +85,11 @@ fn truncation(history: &PartitionHistory) -> Option<String> {
 
 /// The rest of the sentence about the end of a connection.
 pub(super) fn connection(history: &ConnectionHistory<'_>) -> String {
-    let mut text = history.age().map(|age| format!(" after {}", duration(age))).unwrap_or_default();
+    let mut text = history.age().map(|age| format!(" after {age}")).unwrap_or_default();
     if let Some(idle) =
         history.final_silence.filter(|idle| *idle >= SECOND && history.closed.connection.end.is_some())
     {
-        text += &format!(", idle for the last {}", duration(idle));
+        text += &format!(", idle for the last {idle}");
     }
     let identity = &history.identity;
     let mut parts = Vec::from_iter(phase("TCP", history.tcp));
@@ -107,7 +106,7 @@ pub(super) fn connection(history: &ConnectionHistory<'_>) -> String {
             login += &format!(" as {user}");
         }
         if let Some((lifetime, _)) = history.login.as_ref().and_then(|login| login.lifetime) {
-            login += &format!(" for {}", duration(lifetime.saturating_mul(MILLISECOND)));
+            login += &format!(" for {}", Duration::from_millis(lifetime));
         }
         parts.push(login);
     }

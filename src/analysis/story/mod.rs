@@ -28,7 +28,8 @@ use super::omissions::Omissions;
 use super::pipeline::{EventReceiver, EventSink, Patience};
 use crate::capture::tcp::Opening;
 use crate::capture::{
-    CaptureNote, ClosedConnection, Endpoint, Filter, Message, Note, SessionSink, Side, Sink, Time, TopicNames,
+    CaptureNote, ClosedConnection, Duration, Endpoint, Filter, Message, Note, Period, SessionSink, Side,
+    Sink, Time, TopicNames, elapsed,
 };
 use crate::protocol::api_keys::{FETCH, JOIN_GROUP, SASL_AUTHENTICATE};
 use crate::protocol::layout::Catalogue;
@@ -396,7 +397,7 @@ impl Teller<'_> {
         client.clone_into(&mut step.event.client);
         step.event.api = self.catalogue.api_name(api).into_owned();
         step.event.messages = Some([first.number, last.number]);
-        step.event.times = last.time.map(|time| [time; 2]);
+        step.event.times = last.time.map(Period::at);
         step
     }
 
@@ -415,11 +416,9 @@ impl Teller<'_> {
                 return;
             }
             Outcome::Pending => {
+                let waited = elapsed(last.time, cluster.last_packet());
                 let waited =
-                    cluster.times().zip(last.time).map(|([_, end], sent)| end.0.saturating_sub(sent.0));
-                let waited = waited
-                    .filter(|time| *time > 0)
-                    .map(|time| format!(", {} later", crate::capture::duration(time)));
+                    waited.filter(|time| *time > Duration::ZERO).map(|time| format!(", {time} later"));
                 format!(
                     "sent {api}, and was still waiting at the end of the capture{}",
                     waited.unwrap_or_default()
@@ -428,7 +427,7 @@ impl Teller<'_> {
             Outcome::Unknown => format!("sent {api}, whose response is missing in the capture"),
             Outcome::Unanswered(None) => format!("got no response to {api}"),
             Outcome::Unanswered(Some(ended)) => {
-                last.time = last.time.map(|sent| Time(sent.0.saturating_add(ended.after.unwrap_or(0))));
+                last.time = last.time.map(|sent| sent + Duration::from_nanos(ended.after.unwrap_or(0)));
                 format!("got no response to {api}: {ended}")
             }
         };
@@ -493,7 +492,7 @@ impl Teller<'_> {
                 None => return,
             };
             let text = start + &histories::connection(history);
-            let time = closed.time().or(cluster.times().map(|[_, last]| last));
+            let time = closed.time().or(cluster.last_packet());
             self.narrator.add_late(Step::of(&self.names.text(name, cluster), text, time));
         }
     }

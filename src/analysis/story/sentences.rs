@@ -12,15 +12,15 @@ use crate::analysis::events::{
 };
 use crate::analysis::names::short;
 use crate::analysis::{Protocol, is_selected};
-use crate::capture::duration;
+use crate::capture::Duration;
 use crate::protocol::api_keys::{API_VERSIONS, METADATA, SASL_AUTHENTICATE, SHARE_ACKNOWLEDGE};
 use crate::protocol::error_codes::{
     INCONSISTENT_GROUP_PROTOCOL, MEMBER_ID_REQUIRED, REBALANCE_IN_PROGRESS, UNKNOWN_MEMBER_ID,
     UNSUPPORTED_VERSION,
 };
 
-/// Waiting for less than this is not worth a word, in nanoseconds.
-const WAITED: i64 = 100_000_000;
+/// Waiting for less than this is not worth a word.
+const WAITED: Duration = Duration::from_millis(100);
 
 /// An exchange that is put into words.
 pub(super) struct Sentences<'s> {
@@ -187,7 +187,7 @@ impl Sentences<'_> {
                     members => format!(" as the leader of {members} members"),
                 };
                 let waited = self.exchange.latency().filter(|latency| *latency >= WAITED);
-                let waited = waited.map(|latency| format!(", {} after its request", duration(latency)));
+                let waited = waited.map(|latency| format!(", {latency} after its request"));
                 format!("joined generation {generation} of {group}{role}{}", waited.unwrap_or_default())
             }
             (MemberAction::Joins, _) if generation <= 0 => format!("joined {group}"),

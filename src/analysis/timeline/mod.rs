@@ -12,7 +12,7 @@ pub(super) use series::Series;
 
 use super::events::Event;
 use super::terms::Api;
-use crate::capture::Time;
+use crate::capture::{Period, Time};
 use crate::support::sort::IndexSort;
 
 /// The key of messages without a known API.
@@ -163,9 +163,10 @@ pub struct Axis {
 }
 
 impl Axis {
-    /// Divides the time from `first` to `last` into at most `columns` columns, each of one or more intervals.
-    pub fn new([first, last]: [Time; 2], interval: i64, columns: usize) -> Axis {
-        let [first, last] = [first, last].map(|time| i128::from(time.0.div_euclid(interval.max(1))));
+    /// Divides the time of a period into at most `columns` columns, each of one or more intervals.
+    pub fn new(period: Period, interval: i64, columns: usize) -> Axis {
+        let [first, last] =
+            [period.start, period.end].map(|time| i128::from(time.0.div_euclid(interval.max(1))));
         let span = (last - first + 1).max(1);
         let merged = (span as u128).div_ceil(columns.max(1) as u128);
         let columns = (span as u128).div_ceil(merged) as usize;
@@ -192,7 +193,7 @@ impl OverTime {
         let (first, _) = self.total.intervals.first()?;
         let (last, _) = self.total.intervals.last()?;
         let time = |number: i64| Time(number.saturating_mul(self.interval));
-        Some(Axis::new([time(*first), time(*last)], self.interval, columns))
+        Some(Axis::new(Period::new(time(*first), time(*last)), self.interval, columns))
     }
 }
 
@@ -208,10 +209,10 @@ mod tests {
 
     #[test]
     fn columns_have_one_or_more_intervals() {
-        let axis = Axis::new([Time(25), Time(64)], 10, 80);
+        let axis = Axis::new(Period::new(Time(25), Time(64)), 10, 80);
         assert_eq!(axis, Axis { start: Time(20), length: 10, columns: 5 });
         assert_eq!(track(10, &[25, 29, 41, 64]).columns(&axis), [2, 0, 1, 0, 1]);
-        let axis = Axis::new([Time(25), Time(64)], 10, 2);
+        let axis = Axis::new(Period::new(Time(25), Time(64)), 10, 2);
         assert_eq!(axis, Axis { start: Time(20), length: 30, columns: 2 });
         assert_eq!(track(10, &[25, 29, 41, 64]).columns(&axis), [3, 1]);
         // A track can have shorter intervals than another one in the same chart.
@@ -220,7 +221,7 @@ mod tests {
 
     #[test]
     fn times_can_be_centuries_apart() {
-        let axis = Axis::new([Time(i64::MIN), Time(i64::MAX)], 1, 100);
+        let axis = Axis::new(Period::new(Time(i64::MIN), Time(i64::MAX)), 1, 100);
         assert_eq!((axis.columns, axis.start), (100, Time(i64::MIN)));
         assert_eq!(axis.column(Time(i64::MAX)), Some(99));
     }

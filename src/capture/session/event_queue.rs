@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 
 use crate::capture::note::CaptureNote;
 use crate::capture::tcp::{CloseReason, ConnectionId, EndFlag, Flow, PacketRef, StreamPosition, TcpNote};
-use crate::capture::{Stretch, Time};
+use crate::capture::{Period, Time};
 
 /// An event of a connection, or a note.
 pub(super) enum Event {
@@ -19,7 +19,7 @@ pub(super) enum Event {
     /// Data of a recognized connection.
     Data(StreamPosition, Box<[u8]>, PacketRef),
     /// Missing data.
-    Gap(StreamPosition, u64, Stretch),
+    Gap(StreamPosition, u64, Period),
     /// A direction has waited for missing data since a packet.
     Waiting { flow: Flow, since: u64 },
     /// The last data of a direction, sent at this time, was neither acknowledged nor repeated.

@@ -7,7 +7,7 @@ use crate::capture::dropped::Loss;
 use crate::capture::note::CaptureNote;
 use crate::capture::recognition::{ReleasedSegment, Urgency};
 use crate::capture::tcp::{ConnectionId, Flow, PacketRef, StreamPosition, TcpNote};
-use crate::capture::{GapKind, Stretch};
+use crate::capture::{GapKind, Period};
 
 impl SessionState<'_> {
     /// Whether an event can be processed, or does not need to wait.
@@ -116,11 +116,11 @@ impl StreamHandler<'_, '_> {
                 None => conn.backlog.postpone(),
             },
             Event::Data(position, bytes, packet) => self.process_data(&mut conn, position, &bytes, packet),
-            Event::Gap(position, length, stretch) => self.process_gap(&mut conn, position, length, stretch),
+            Event::Gap(position, length, period) => self.process_gap(&mut conn, position, length, period),
             Event::Unacknowledged(flow, sent) => self.process_unacknowledged(&mut conn, flow, sent),
             Event::NotCaptured(flow, until) => {
-                let stretch = Stretch::new(conn.opening.packet.time, until);
-                self.state.report_gap(&conn, flow, GapKind::Messages, stretch, self.output);
+                let period = Period::covering(conn.opening.packet.time, until);
+                self.state.report_gap(&conn, flow, GapKind::Messages, period, self.output);
             }
             // Responses can wait for their requests until the connection is closed.
             Event::End(position) if conn.is_recognized() && conn.side(position.flow) == Side::Client => {

@@ -11,7 +11,7 @@ use crate::capture::note::CaptureNote;
 use crate::capture::recognition::is_little_endian_request;
 use crate::capture::rules::partitions::asked_values;
 use crate::capture::tcp::{ConnectionId, Flow};
-use crate::capture::{GapKind, PendingRequest, RequestInfo, Stretch};
+use crate::capture::{GapKind, PendingRequest, Period, RequestInfo};
 use crate::input::conversation::response_id;
 use crate::inspect::matching::repair::Repairer;
 use crate::protocol::codec::frame::{self, request_header};
@@ -146,8 +146,8 @@ impl FrameReceiver for FrameHandler<'_, '_> {
     fn skipped(&mut self, skipped: &Skipped<'_>) {
         self.conn.doubts.is_garbled |= skipped.reason != SkipReason::Midway;
         if self.conn.flows[self.flow].has_gap {
-            let stretch = Stretch::new(skipped.packet.time, self.state.progress.framed_at);
-            self.state.report_gap(self.conn, self.flow, GapKind::Messages, stretch, self.output);
+            let period = Period::covering(skipped.packet.time, self.state.progress.framed_at);
+            self.state.report_gap(self.conn, self.flow, GapKind::Messages, period, self.output);
             self.conn.doubts.lacks_response |= self.conn.side(self.flow) == Side::Broker;
         }
         let (from, to) = self.conn.endpoints(self.flow);
@@ -209,7 +209,7 @@ impl FrameHandler<'_, '_> {
             self.output.see_note(&note);
         }
         if !self.conn.opening.client_is_known {
-            let before = Stretch::new(None, first.first.time);
+            let before = Period::covering(None, first.first.time);
             self.state.report_gap(self.conn, self.flow, GapKind::Beginning, before, self.output);
         }
     }

@@ -5,7 +5,7 @@ use super::recognition::Reason;
 use super::{SessionSink, SessionState, StreamHandler};
 use crate::capture::connection::SessionConnection;
 use crate::capture::tcp::{ConnectionId, Flow, GapReason, StreamPosition};
-use crate::capture::{Gap, GapKind, Side, Stretch, Time};
+use crate::capture::{Gap, GapKind, Period, Side, Time};
 
 /// The time within which data is acknowledged or repeated, in nanoseconds (RFC 6298).
 const RETRANSMISSION_TIMEOUT: i64 = 1_000_000_000;
@@ -17,7 +17,7 @@ impl SessionState<'_> {
         conn: &SessionConnection,
         flow: Flow,
         kind: GapKind,
-        stretch: Stretch,
+        period: Period,
         output: &mut dyn SessionSink,
     ) {
         if conn.is_foreign() && kind != GapKind::Blackout {
@@ -27,7 +27,7 @@ impl SessionState<'_> {
         let (client, broker) = conn.endpoints(conn.client_flow());
         let sender = (conn.is_recognized() || conn.opening.client_is_known).then_some(side);
         let is_kafka = conn.has_frames || conn.is_forced || self.brokers.is_expected_at(broker);
-        output.see_gap(&Gap { kind, stretch, connection: conn.number, client, broker, sender, is_kafka });
+        output.see_gap(&Gap { kind, period, connection: conn.number, client, broker, sender, is_kafka });
     }
 }
 
@@ -53,7 +53,7 @@ impl StreamHandler<'_, '_> {
         position: StreamPosition,
         length: u64,
         reason: GapReason,
-        stretch: Stretch,
+        period: Period,
     ) {
         let StreamPosition { connection, flow, .. } = position;
         conn.missing += length;
@@ -66,17 +66,17 @@ impl StreamHandler<'_, '_> {
             self.state.flaws.has_missed = true;
             conn.flows[flow].skipped_at = self.state.progress.read;
             self.state.waits.events.let_overtake(connection);
-            if let Some(blackout) = self.state.flaws.silences.blackout(connection, flow, stretch) {
+            if let Some(blackout) = self.state.flaws.silences.blackout(connection, flow, period) {
                 self.state.report_gap(conn, flow, GapKind::Blackout, blackout, self.output);
             }
         }
         let Some(tls) = &mut conn.encryption.tls else {
-            return self.plain_gap(conn, position, length, stretch);
+            return self.plain_gap(conn, position, length, period);
         };
         tls.gap(flow, length);
         conn.flows[flow].has_gap = true;
         conn.doubts.lacks_response |= conn.side(flow) == Side::Broker;
-        self.state.report_gap(conn, flow, GapKind::Messages, stretch, self.output);
+        self.state.report_gap(conn, flow, GapKind::Messages, period, self.output);
     }
 
     /// Processes a gap in data that is not encrypted, or was decrypted, after all earlier events.
@@ -85,7 +85,7 @@ impl StreamHandler<'_, '_> {
         conn: &mut SessionConnection,
         position: StreamPosition,
         length: u64,
-        stretch: Stretch,
+        period: Period,
     ) {
         // What the other side has sent stays usable.
         if conn.recognition.as_ref().is_some_and(|recognition| recognition.holds(position.flow)) {
@@ -95,10 +95,10 @@ impl StreamHandler<'_, '_> {
             recognition.lose_alignment(position.flow);
         }
         if self.state.waits.events.is_empty() {
-            return self.process_gap(conn, position, length, stretch);
+            return self.process_gap(conn, position, length, period);
         }
         // The data after the gap can belong to an earlier packet than the last one.
-        let event = Event::Gap(position, length, stretch);
+        let event = Event::Gap(position, length, period);
         self.state.waits.events.add(Queued { connection: position.connection, packet: 0, event });
     }
 
@@ -113,7 +113,7 @@ impl StreamHandler<'_, '_> {
                 conn,
                 flow.other(),
                 GapKind::Messages,
-                Stretch { from: sent, to: due },
+                Period { start: sent, end: due },
                 self.output,
             );
         }
@@ -125,11 +125,11 @@ impl StreamHandler<'_, '_> {
         conn: &mut SessionConnection,
         position: StreamPosition,
         length: u64,
-        stretch: Stretch,
+        period: Period,
     ) {
         let flow = position.flow;
         let kind = if conn.is_within_body(flow, length) { GapKind::Cut } else { GapKind::Messages };
-        self.state.report_gap(conn, flow, kind, stretch, self.output);
+        self.state.report_gap(conn, flow, kind, period, self.output);
         conn.flows[flow].has_gap = true;
         let is_broker = conn.side(flow) == Side::Broker;
         conn.doubts.lacks_response |= is_broker;

@@ -4,7 +4,7 @@ use super::state::ResponseWait;
 use super::{SessionSink, SessionState};
 use crate::capture::connection::{MAX_RESPONSE_WAIT, RESPONSE_WAIT, ReleaseCondition, SessionConnection};
 use crate::capture::tcp::{CloseReason, ConnectionId};
-use crate::capture::{CaptureNote, ConnectionEnd, GapKind, PendingRequest, RequestInfo, Stretch};
+use crate::capture::{CaptureNote, ConnectionEnd, GapKind, PendingRequest, Period, RequestInfo};
 
 impl SessionState<'_> {
     /// The condition for releasing responses whose requests have not arrived.
@@ -58,8 +58,8 @@ impl SessionState<'_> {
             conn.request_infos.release(&request.info);
             if conn.doubts.lacks_response && !conn.flows[broker].has_gap {
                 // The response preceded the first captured byte of the broker.
-                let stretch = Stretch::new(request.end, self.progress.framed_at);
-                self.report_gap(conn, broker, GapKind::Messages, stretch, output);
+                let period = Period::covering(request.end, self.progress.framed_at);
+                self.report_gap(conn, broker, GapKind::Messages, period, output);
             }
             output.see_note(&self.unanswered_note(conn, request, CloseReason::Finished, None));
         }

@@ -10,7 +10,7 @@ use crate::capture::tcp::{
     Beginning, CloseReason, ConnectionId, EndFlag, Flow, GapReason, Opening, PacketRef, Receiver,
     StreamPosition, Tcp, TcpNote,
 };
-use crate::capture::{CaptureNote, ConnectFailure, Segment, Stretch, Time};
+use crate::capture::{CaptureNote, ConnectFailure, Period, Segment, Time};
 use crate::input::made_up::TlsMark;
 
 /// The time after which a client repeats its SYN, in nanoseconds.
@@ -68,10 +68,10 @@ impl Receiver for StreamHandler<'_, '_> {
         }
     }
 
-    fn gap(&mut self, position: StreamPosition, length: u64, reason: GapReason, mut stretch: Stretch) {
+    fn gap(&mut self, position: StreamPosition, length: u64, reason: GapReason, mut period: Period) {
         let Some(mut conn) = self.state.connections.take(position.connection) else { return };
-        stretch.to = self.state.progress.time.map_or(stretch.to, |now| now.clamp(stretch.from, stretch.to));
-        self.stream_gap(&mut conn, position, length, reason, stretch);
+        period.end = self.state.progress.time.map_or(period.end, |now| now.clamp(period.start, period.end));
+        self.stream_gap(&mut conn, position, length, reason, period);
         self.state.put(position.connection, conn);
     }
 

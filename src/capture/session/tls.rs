@@ -9,7 +9,7 @@ use crate::capture::tls::content_type::{APPLICATION_DATA, CHANGE_CIPHER_SPEC, HA
 use crate::capture::tls::handshake::CLIENT_HELLO;
 use crate::capture::tls::{Decryption, Event, KeyLog, TlsConnection, is_tls};
 use crate::capture::{ConnectionEnd, Side};
-use crate::capture::{GapKind, Stretch};
+use crate::capture::{GapKind, Period};
 
 /// The reported length of a gap whose length is unknown. It is longer than any message, so that the next one
 /// is searched for.
@@ -80,7 +80,13 @@ impl StreamHandler<'_, '_> {
             tls.data(flow, bytes, packet, position.is_ahead, shared, out);
         });
         if conn.encryption.tls.as_ref().is_some_and(|tls| tls.is_incomplete(flow)) {
-            self.state.report_gap(conn, flow, GapKind::Messages, Stretch::at(packet.time), self.output);
+            self.state.report_gap(
+                conn,
+                flow,
+                GapKind::Messages,
+                Period::covering(packet.time, packet.time),
+                self.output,
+            );
         }
         true
     }
@@ -167,7 +173,7 @@ impl StreamHandler<'_, '_> {
                     conn,
                     position,
                     length.unwrap_or(UNKNOWN_LENGTH),
-                    Stretch::at(self.state.progress.time),
+                    Period::covering(self.state.progress.time, self.state.progress.time),
                 );
             }
             Event::Established { client, parameters, reason } => {

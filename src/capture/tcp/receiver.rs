@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::capture::{Endpoint, Stretch, Time};
+use crate::capture::{Endpoint, Period, Time};
 use crate::input::made_up::TlsMark;
 
 /// The number of a connection, from 1 in order of appearance.
@@ -191,8 +191,8 @@ pub trait Receiver {
     /// The next bytes of a stream. The data of a segment in order is not copied.
     fn data(&mut self, position: StreamPosition, bytes: &[u8], packet: PacketRef);
 
-    /// The next `length` bytes of a stream are missing. They were sent within `stretch`.
-    fn gap(&mut self, position: StreamPosition, length: u64, reason: GapReason, stretch: Stretch);
+    /// The next `length` bytes of a stream are missing. They were sent within `period`.
+    fn gap(&mut self, position: StreamPosition, length: u64, reason: GapReason, period: Period);
 
     /// A stream begins or ceases to wait for data that has been sent.
     fn waiting(&mut self, connection: ConnectionId, flow: Flow, is_waiting: bool) {

@@ -10,7 +10,7 @@ use super::record::is_tls;
 use crate::capture::tcp::{
     CloseReason, ConnectionId, Flow, GapReason, Limits, Opening, PacketRef, Receiver, StreamPosition, Tcp,
 };
-use crate::capture::{Packet, Segment, Stretch};
+use crate::capture::{Packet, Period, Segment};
 use crate::input::made_up::TlsMark;
 use crate::support::budget::Share;
 
@@ -212,7 +212,7 @@ impl<O: PlainReceiver> Receiver for Handler<'_, O> {
         });
     }
 
-    fn gap(&mut self, position: StreamPosition, length: u64, reason: GapReason, _: Stretch) {
+    fn gap(&mut self, position: StreamPosition, length: u64, reason: GapReason, _: Period) {
         if reason == GapReason::Limit {
             self.state.shared.log.budget.report(NOT_DECRYPTED);
         }

@@ -111,7 +111,7 @@ struct Lines<'c> {
 
 impl Audience for Lines<'_> {
     fn event(&mut self, event: &Event, start: Option<Time>) -> io::Result<()> {
-        let time = event.times.map(|[first, _]| first);
+        let time = event.times.map(|times| times.start);
         let origin = match self.time {
             TimeArg::Absolute => None,
             TimeArg::Relative => start,

@@ -5,19 +5,18 @@
 //! DescribeTopicPartitions lists them. So a leader from outside of the ISR proves nothing until something
 //! shows that it was not eligible.
 
-use super::leaders::{Period, RECENT};
+use super::leaders::{LeaderPeriod, RECENT};
 use crate::analysis::events::{Election, Replicas, Stamp};
-use crate::analysis::periods::between;
-use crate::capture::Time;
+use crate::capture::{Time, elapsed};
 
 /// A partition has got another leader.
 #[derive(Clone, Copy)]
 pub struct LeaderChange<'h> {
     /// The last period with the old leader, and the first with the new one.
-    pub old: &'h Period,
-    pub new: &'h Period,
+    pub old: &'h LeaderPeriod,
+    pub new: &'h LeaderPeriod,
     /// The last period before the new one that lists an ISR with members.
-    pub listing: Option<&'h Period>,
+    pub listing: Option<&'h LeaderPeriod>,
     /// Whether the partition had no leader in between.
     pub was_offline: bool,
     /// Whether there can have been a leader between the listing and the new period that the capture does not
@@ -50,7 +49,7 @@ pub(super) struct Eligibility {
 
 impl<'h> LeaderChange<'h> {
     /// The change with which the last of some periods begins, if any.
-    pub(super) fn at_end_of(periods: &'h [Period]) -> Option<LeaderChange<'h>> {
+    pub(super) fn at_end_of(periods: &'h [LeaderPeriod]) -> Option<LeaderChange<'h>> {
         let (new, earlier) = periods.split_last()?;
         let old = earlier.iter().rfind(|period| period.replicas.leader.is_some())?;
         if new.replicas.leader.is_none() || new.replicas.leader == old.replicas.leader {
@@ -105,8 +104,9 @@ impl<'h> LeaderChange<'h> {
         if self.was_offline {
             return false;
         }
-        let had_time =
-            self.listing.is_none_or(|listing| between(listing.last.time, self.new.first.time) >= RECENT);
+        let had_time = self.listing.is_none_or(|listing| {
+            elapsed(listing.last.time, self.new.first.time).is_some_and(|age| age >= RECENT)
+        });
         // A reassignment ends in the moment in which the new replica joins the ISR, and removes the old
         // leader.
         let is_reassigned = self.old.replicas.leader.is_some_and(|old| !self.new.replicas.all.contains(&old));
@@ -136,7 +136,7 @@ impl Eligibility {
     }
 
     /// Carries what is known from one listing to the next.
-    pub fn advance(&mut self, before: &Period, seen: &Replicas, stamp: Stamp) {
+    pub fn advance(&mut self, before: &LeaderPeriod, seen: &Replicas, stamp: Stamp) {
         let commit = self.commit.take();
         let old = &before.replicas;
         let has_new_leader = seen.leader.is_some() && seen.leader != old.leader;
@@ -151,7 +151,8 @@ impl Eligibility {
         // A replica that has missed a commit is not eligible. But it can have joined the ISR for that and
         // left it again, unless there was no time or it was down.
         if let Some(commit) = commit {
-            let is_recent = seen.leader.is_some() && between(commit, stamp.time) < RECENT;
+            let is_recent =
+                seen.leader.is_some() && elapsed(commit, stamp.time).is_none_or(|age| age < RECENT);
             let was_down = mask(seen, |node| old.offline.contains(&node) && seen.offline.contains(&node));
             self.eligible = 0;
             self.ineligible |= if is_recent { outside } else { outside & was_down };
@@ -160,11 +161,11 @@ impl Eligibility {
 }
 
 /// Whether a whole leader epoch can lie between a period and what a later message says.
-pub(super) fn may_lack_epoch(before: &Period, seen: &Replicas, stamp: Stamp) -> bool {
+pub(super) fn may_lack_epoch(before: &LeaderPeriod, seen: &Replicas, stamp: Stamp) -> bool {
     match before.replicas.leader_epoch.zip(seen.leader_epoch) {
         Some((old, new)) => !(0..=1).contains(&(i64::from(new) - i64::from(old))),
         // Older versions of Metadata have no epoch.
-        None => between(before.last.time, stamp.time) >= RECENT,
+        None => elapsed(before.last.time, stamp.time).is_some_and(|age| age >= RECENT),
     }
 }
 

@@ -2,14 +2,13 @@
 
 use crate::analysis::cluster::{ClientKey, Cluster};
 use crate::analysis::events::{Details, Exchange, Fetch, Fetched, Stamp, Status};
-use crate::analysis::periods::{MILLISECOND, between};
-use crate::capture::{Endpoint, Time};
+use crate::capture::{Duration, Endpoint, Period, elapsed};
 use crate::support::budget::HeapSize;
 
 /// The number of followers that are kept of a partition. Every broker of a cluster follows its metadata log.
 const FOLLOWERS: usize = 1024;
 /// The time between a response and the next request that is more than a follower needs.
-const ABSENT: i64 = 125 * MILLISECOND;
+const ABSENT: Duration = Duration::from_millis(125);
 
 /// A replica that copies a partition from its leader.
 #[derive(Clone, Debug)]
@@ -33,7 +32,7 @@ pub struct Follower {
     seen: Responses,
 }
 
-/// A stretch in which a follower lacks committed records, and so is not in the ISR. Times are in nanoseconds.
+/// A stretch in which a follower lacks committed records, and so is not in the ISR.
 #[derive(Clone, Copy, Default, Debug)]
 pub struct Behind {
     pub first: Stamp,
@@ -47,13 +46,13 @@ pub struct Behind {
     pub responses: u64,
     pub full_responses: u64,
     /// The time that the network took to transfer its responses.
-    pub on_wire: i64,
+    pub on_wire: Duration,
     /// The time in which the leader answered without records for it, though there was room.
-    pub withheld: i64,
+    pub withheld: Duration,
     /// The time in which other partitions filled the responses.
-    pub crowded: i64,
+    pub crowded: Duration,
     /// The time in which it did not ask for the partition.
-    pub paused: i64,
+    pub paused: Duration,
     /// Whether it has caught up, or the leader has changed.
     pub has_ended: bool,
 }
@@ -77,9 +76,9 @@ pub struct Fetcher {
     pub answered: Option<Stamp>,
     pub is_waiting: bool,
     /// The last long time from a response to the next request.
-    pub absence: Option<[Time; 2]>,
+    pub absence: Option<Period>,
     /// The last time from a request to a response with fewer bytes of records than it asks for at least.
-    pub held: Option<[Time; 2]>,
+    pub held: Option<Period>,
     responses: Responses,
 }
 
@@ -91,13 +90,13 @@ struct Responses {
 }
 
 impl Behind {
-    pub fn duration(&self) -> i64 {
-        between(self.first.time, self.last.time)
+    pub fn duration(&self) -> Duration {
+        elapsed(self.first.time, self.last.time).unwrap_or_default()
     }
 
     /// The time in which it got nothing.
-    pub fn stalled(&self) -> i64 {
-        self.withheld.saturating_add(self.crowded).saturating_add(self.paused)
+    pub fn stalled(&self) -> Duration {
+        self.withheld + self.crowded + self.paused
     }
 }
 
@@ -157,7 +156,7 @@ impl Follower {
             behind.bytes += row.received.bytes;
             behind.responses += u64::from(has_records);
             behind.full_responses += u64::from(is_full);
-            behind.on_wire = behind.on_wire.saturating_add(exchange.response_transfer.on_wire());
+            behind.on_wire += exchange.response_transfer.on_wire();
             behind.has_ended = !is_behind;
         }
     }
@@ -175,7 +174,9 @@ impl Follower {
         } else {
             &mut behind.withheld
         };
-        *cause = cause.saturating_add(between(self.last.time, response.time).max(0));
+        if let Some(time) = elapsed(self.last.time, response.time) {
+            *cause += time.max(Duration::ZERO);
+        }
         behind.last = response;
         Some(behind)
     }
@@ -230,9 +231,9 @@ impl Cluster {
         if !std::mem::replace(&mut fetcher.is_waiting, true)
             && let Some((from, to)) =
                 fetcher.answered.and_then(|response| response.time).zip(exchange.request.time)
-            && between(from, to) >= ABSENT
+            && to - from >= ABSENT
         {
-            fetcher.absence = Some([from, to]);
+            fetcher.absence = Some(Period::new(from, to));
         }
     }
 

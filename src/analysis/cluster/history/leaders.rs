@@ -3,17 +3,17 @@
 use super::elections::{Eligibility, LeaderChange, may_lack_epoch};
 use super::reassignments::Reassignment;
 use crate::analysis::events::{Election, Replicas, Stamp};
-use crate::analysis::periods::SECOND;
+use crate::capture::Duration;
 use crate::support::budget::Account;
 
 /// The number of periods that are kept of a partition. A rolling restart adds about ten.
 const PERIODS: usize = 256;
 /// A replica needs longer than this to join the ISR and then leave it, or be left as its only member.
-pub(super) const RECENT: i64 = 3 * SECOND;
+pub(super) const RECENT: Duration = Duration::from_secs(3);
 
 /// A time in which the leader, its epoch, the replicas and the ISR were the same.
 #[derive(Clone, Debug)]
-pub struct Period {
+pub struct LeaderPeriod {
     pub replicas: Replicas,
     /// Whether a message has listed the replicas and the ISR. Otherwise only the leader is certain.
     pub is_listed: bool,
@@ -32,7 +32,7 @@ pub struct Period {
 
 #[derive(Default)]
 pub(super) struct Leaders {
-    pub periods: Vec<Period>,
+    pub periods: Vec<LeaderPeriod>,
     pub forgotten: u32,
     /// Brokers can answer with older metadata than others. A lower epoch than this shows that.
     pub highest_epoch: Option<i32>,
@@ -53,7 +53,7 @@ impl Leaders {
     }
 
     /// The period that began an epoch.
-    pub fn of_epoch(&self, epoch: i32) -> Option<&Period> {
+    pub fn of_epoch(&self, epoch: i32) -> Option<&LeaderPeriod> {
         self.periods.iter().find(|period| period.replicas.leader_epoch == Some(epoch))
     }
 
@@ -68,7 +68,7 @@ impl Leaders {
         (1..self.periods.len()).filter_map(|place| LeaderChange::at_end_of(&self.periods[..=place]))
     }
 
-    pub fn last_listing(&self) -> Option<&Period> {
+    pub fn last_listing(&self) -> Option<&LeaderPeriod> {
         self.periods.iter().rfind(|period| period.is_listed)
     }
 
@@ -122,13 +122,13 @@ impl Leaders {
                 if account.take(lists_memory(seen)) {
                     account.release(lists_memory(&current.replicas));
                     let replicas = Replicas { leader_epoch, ..seen.clone() };
-                    *current = Period { replicas, is_listed, last: stamp, ..*current };
+                    *current = LeaderPeriod { replicas, is_listed, last: stamp, ..*current };
                 }
                 return false;
             }
         }
         // A change of the lists can raise the epoch, so a new period does not inherit it.
-        let period = Period {
+        let period = LeaderPeriod {
             replicas: seen.clone(),
             is_listed,
             is_in_metadata: false,
@@ -141,8 +141,8 @@ impl Leaders {
         self.begin(period, account)
     }
 
-    fn begin(&mut self, mut period: Period, account: &mut Account) -> bool {
-        if !account.take(size_of::<Period>() + lists_memory(&period.replicas)) {
+    fn begin(&mut self, mut period: LeaderPeriod, account: &mut Account) -> bool {
+        if !account.take(size_of::<LeaderPeriod>() + lists_memory(&period.replicas)) {
             return false;
         }
         if period.replicas.leader.is_some() && period.replicas.leader != self.leader() {
@@ -154,7 +154,7 @@ impl Leaders {
         }
         if self.periods.len() == PERIODS {
             let oldest = self.periods.remove(0);
-            account.release(size_of::<Period>() + lists_memory(&oldest.replicas));
+            account.release(size_of::<LeaderPeriod>() + lists_memory(&oldest.replicas));
             self.forgotten += 1;
             account
                 .budget()

@@ -11,7 +11,7 @@ use super::retries::{Novelty, Sequences};
 use super::truncation::{Server, Sign, Truncation, note_client};
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::events::{Exchange, Fetched, Produced, Stamp, batches};
-use crate::analysis::ranges::OffsetRanges;
+use crate::analysis::intervals::OffsetRanges;
 use crate::capture::Endpoint;
 use crate::support::budget::Account;
 

@@ -19,7 +19,7 @@ use foldhash::HashSet;
 
 pub use elections::{LeaderChange, Verdict};
 pub use followers::{Behind, Fetcher, FetcherKey, Follower};
-pub use leaders::Period;
+pub use leaders::LeaderPeriod;
 pub use reassignments::Reassignment;
 pub use truncation::{Sign, Truncation};
 
@@ -68,12 +68,12 @@ pub enum Change {
 
 impl PartitionHistory {
     /// The periods in their order. Only the latest ones are kept.
-    pub fn periods(&self) -> &[Period] {
+    pub fn periods(&self) -> &[LeaderPeriod] {
         &self.leaders.periods
     }
 
     /// The periods that have the replicas and the ISR.
-    pub fn listings(&self) -> impl DoubleEndedIterator<Item = &Period> + Clone {
+    pub fn listings(&self) -> impl DoubleEndedIterator<Item = &LeaderPeriod> + Clone {
         self.periods().iter().filter(|period| period.is_listed)
     }
 

@@ -6,7 +6,7 @@ use super::Change;
 use super::leaders::{Leaders, RECENT, missing_in};
 use crate::analysis::cluster::{Cluster, PartitionKey, replace};
 use crate::analysis::events::{Exchange, Replicas, Stamp, Statement};
-use crate::analysis::periods::between;
+use crate::capture::elapsed;
 use crate::support::budget::Account;
 
 /// A move of a partition to other brokers.
@@ -33,7 +33,7 @@ impl Reassignment {
         let has_caught_up = self.removing.is_empty() && missing_in(&seen.in_sync, &self.adding).is_empty();
         // Brokers learn of a reassignment a moment after the controller has accepted it.
         let is_canceled = missing_in(&seen.all, &self.adding) == self.adding
-            && between(self.shown.time, stamp.time) >= RECENT;
+            && elapsed(self.shown.time, stamp.time).is_some_and(|age| age >= RECENT);
         has_caught_up || is_canceled
     }
 }
@@ -93,7 +93,8 @@ impl Leaders {
         };
         // A broker can still list the replicas of a reassignment that has just been canceled.
         let is_known = self.reassignment.as_ref().is_some_and(|known| {
-            known.adding == new.adding && known.ended.is_none_or(|end| between(end.time, stamp.time) < RECENT)
+            known.adding == new.adding
+                && known.ended.is_none_or(|end| elapsed(end.time, stamp.time).is_none_or(|age| age < RECENT))
         });
         if !new.adding.is_empty() && !is_known {
             let ended = new.is_ended_by(before, seen, stamp).then_some(stamp);

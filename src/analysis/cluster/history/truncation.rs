@@ -2,7 +2,7 @@
 
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::events::Stamp;
-use crate::analysis::ranges::OffsetRanges;
+use crate::analysis::intervals::OffsetRanges;
 use crate::capture::Endpoint;
 
 /// The number of clients that a truncation names.

@@ -5,12 +5,11 @@ use std::hash::{BuildHasher, Hash};
 use super::{Key, shows_harm};
 use crate::analysis::cluster::Cluster;
 use crate::analysis::coverage::View;
-use crate::analysis::findings::time::{SECOND, after, between};
 use crate::analysis::findings::{Finding, Id, Severity};
-use crate::capture::Time;
+use crate::capture::{Duration, Period, Time, elapsed};
 
 /// The time for which a wrong configuration can have effects before it shows, such as until the next heartbeat.
-const UNNOTICED: i64 = 10 * SECOND;
+const UNNOTICED: Duration = Duration::from_secs(10);
 
 /// What a rule knows about the time of a finding, beyond the times of its evidence.
 #[derive(Default, Debug)]
@@ -70,7 +69,7 @@ impl Finding {
             _ => None,
         });
         if views.all(|view| coverage.has_beginning(view) && coverage.has_all_messages(view, None, first)) {
-            self.span.not_before = first.map(|first| after(first, -UNNOTICED));
+            self.span.not_before = first.map(|first| first - UNNOTICED);
         }
     }
 
@@ -128,11 +127,15 @@ pub(super) fn can_explain(cause: &Finding, effect: &Finding) -> bool {
         return false;
     }
     let times = cause.earliest_start().zip(effect.evidence.times).filter(|_| !cause.span.is_standing);
-    let Some((start, [first, last])) = times else { return cause.severity > Severity::Info };
+    let Some((start, Period { start: first, end: last })) = times else {
+        return cause.severity > Severity::Info;
+    };
     let end = cause.span.end.max(cause.evidence.last());
     let begins_meanwhile =
         Some(start) <= effect.span.latest_start.max(Some(first)) && effect.earliest_start() <= end;
     // A harmless disturbance does not explain something that lies mostly outside of it.
-    let outside = between(first, start).max(0).saturating_add(between(end, last).max(0));
-    begins_meanwhile && (cause.severity > Severity::Info || outside <= between(start, end))
+    let before = (start - first).max(Duration::ZERO);
+    let after = elapsed(end, last).map_or(Duration::ZERO, |time| time.max(Duration::ZERO));
+    let length = elapsed(start, end).unwrap_or_default();
+    begins_meanwhile && (cause.severity > Severity::Info || before + after <= length)
 }

@@ -1,12 +1,11 @@
 use super::*;
 use crate::analysis::cluster::{ClusterKey, NodeKey, PartitionKey};
-use crate::analysis::findings::time::SECOND;
 use crate::analysis::findings::{Evidence, Subject};
-use crate::capture::{Endpoint, Time};
+use crate::capture::{Duration, Endpoint, Period, Time};
 
 fn finding(id: &str, port: u16, seconds: [i64; 2]) -> Finding {
-    let evidence =
-        Evidence { times: Some(seconds.map(|second| Time(second * SECOND))), ..Evidence::default() };
+    let [start, end] = seconds.map(|second| Time(0) + Duration::from_secs(second));
+    let evidence = Evidence { times: Some(Period { start, end }), ..Evidence::default() };
     let mut finding = Finding::new(Kind::find(id).unwrap(), Subject::Clients, evidence, String::new());
     finding.involves([Key::Broker(Endpoint { address: [10, 0, 0, 2].into(), port })]);
     finding

@@ -7,26 +7,25 @@ use super::{Ending, Failure, Meaning};
 use crate::analysis::cluster::Cluster;
 use crate::analysis::coverage::View;
 use crate::analysis::events::{Exchange, Produced, Stamp};
-use crate::analysis::findings::time::{SECOND, after, between};
-use crate::capture::Endpoint;
+use crate::capture::{Duration, Endpoint, elapsed};
 use crate::protocol::api_keys::METADATA;
 use crate::protocol::error_codes::COORDINATOR_NOT_AVAILABLE;
 
 /// The attempts in a row, and their duration, from which on an operation keeps failing.
 const ATTEMPTS: u64 = 3;
-const PERSISTENT: i64 = 3 * SECOND;
+const PERSISTENT: Duration = Duration::from_secs(3);
 /// The duration from which on a regular step of the protocol does not end.
-const ENDLESS: i64 = 15 * SECOND;
+const ENDLESS: Duration = Duration::from_secs(15);
 /// The duration from which on a success is late.
-pub(super) const LONG: i64 = 10 * SECOND;
+pub(super) const LONG: Duration = Duration::from_secs(10);
 /// Clients that try again do so within this time.
-const BACKOFF: i64 = 5 * SECOND;
+const BACKOFF: Duration = Duration::from_secs(5);
 
 pub(super) struct Attempts {
     pub failure: Failure,
     last: Option<Attempt>,
     /// The time between attempts in which no success can be missing from the capture.
-    observed: i64,
+    observed: Duration,
     /// The number of times that a connection was refused again after another one had succeeded.
     relapses: u64,
     /// Whether the connection that was refused last has succeeded since.
@@ -44,7 +43,7 @@ struct Attempt {
 
 impl Attempts {
     pub fn new(failure: Failure) -> Attempts {
-        Attempts { failure, last: None, observed: 0, relapses: 0, has_recovered: false }
+        Attempts { failure, last: None, observed: Duration::ZERO, relapses: 0, has_recovered: false }
     }
 
     /// Whether a refusal belongs to this episode rather than to a new one.
@@ -53,7 +52,7 @@ impl Attempts {
             || self.last.is_some_and(|last| {
                 !self.has_recovered
                     && last.connection == exchange.connection
-                    && between(last.response.time, exchange.last().time) <= BACKOFF
+                    && elapsed(last.response.time, exchange.last().time).is_none_or(|pause| pause <= BACKOFF)
             })
     }
 
@@ -74,7 +73,7 @@ impl Attempts {
             if unclear < last.response.number
                 && cluster.coverage().has_all_messages(view, last.response.time, response.time)
             {
-                self.observed = self.observed.saturating_add(between(last.response.time, response.time));
+                self.observed += elapsed(last.response.time, response.time).unwrap_or_default();
             }
         }
         self.last = Some(Attempt { response, connection, broker: exchange.broker, newest });
@@ -110,21 +109,21 @@ impl Attempts {
         // Other batches can be in flight before the refused one is sent again.
         let may_change = is_elsewhere || failure.ending == Ending::Replaced;
         self.has_recovered |= !is_elsewhere;
-        !may_change || between(last.response.time, now) > BACKOFF
+        !may_change || elapsed(last.response.time, now).is_some_and(|pause| pause > BACKOFF)
     }
 
     /// The episode with its outcome at the end of the capture.
     pub fn at_end(&self, unclear: u64, cluster: &Cluster) -> Failure {
         let mut failure = self.failure.clone();
-        let (last, end) = (failure.evidence.last(), cluster.times().map(|[_, end]| end));
+        let (last, end) = (failure.evidence.last(), cluster.last_packet());
         // The next attempt is due within twice the usual pause.
         let pauses = failure.evidence.count.saturating_sub(1).max(1) as i64;
-        let due = (failure.evidence.duration() / pauses).saturating_mul(2);
-        let goes_on = between(last, end) <= due;
+        let due = failure.evidence.duration() / pauses * 2;
+        let goes_on = elapsed(last, end).is_none_or(|rest| rest <= due);
         if failure.success.is_some() && !(goes_on && self.relapses >= ATTEMPTS) {
             return failure;
         }
-        let until = last.map(|last| after(last, due.max(BACKOFF))).min(end);
+        let until = last.map(|last| last + due.max(BACKOFF)).min(end);
         let is_observed = self.last.is_some_and(|attempt| unclear < attempt.response.number)
             && cluster.coverage().has_all_messages(failure.client, last, until);
         // If a topic id got its name too late, the success can come under the key of that name.
@@ -141,7 +140,7 @@ impl Attempts {
     }
 
     /// Whether enough attempts in a row failed for a time. Short episodes whose successes are missing do not add up.
-    fn lasts(&self, duration: i64) -> bool {
+    fn lasts(&self, duration: Duration) -> bool {
         let evidence = &self.failure.evidence;
         // Some clients wait for seconds before they look for a coordinator again.
         let attempts = if self.failure.code == COORDINATOR_NOT_AVAILABLE { 2 } else { ATTEMPTS };

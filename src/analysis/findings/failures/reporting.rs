@@ -8,10 +8,9 @@ use crate::analysis::events::error_text;
 use crate::analysis::findings::Evidence;
 use crate::analysis::findings::kind::Codes;
 use crate::analysis::findings::report::{Report, listed};
-use crate::analysis::findings::time::between;
 use crate::analysis::findings::{Finding, Kind};
 use crate::analysis::names::short;
-use crate::capture::duration;
+use crate::capture::{Duration, elapsed};
 use crate::protocol::api_keys::PRODUCE;
 
 impl<'r> Report<'r> {
@@ -88,12 +87,14 @@ impl Failure {
 }
 
 fn outcome(failure: &Failure) -> Option<String> {
-    let wait = between(failure.evidence.last(), failure.success.and_then(|success| success.time));
+    let wait = elapsed(failure.evidence.last(), failure.success.and_then(|success| success.time));
     Some(match failure.ending {
-        Ending::Soon | Ending::Late if wait > 0 => {
-            format!("a request succeeded {} after the last refusal", duration(wait))
-        }
-        Ending::Soon | Ending::Late => "a later request succeeded".to_owned(),
+        Ending::Soon | Ending::Late => match wait {
+            Some(wait) if wait > Duration::ZERO => {
+                format!("a request succeeded {wait} after the last refusal")
+            }
+            _ => "a later request succeeded".to_owned(),
+        },
         Ending::Replaced if failure.api == PRODUCE => "other records were accepted afterwards".to_owned(),
         Ending::Replaced => "a different request succeeded afterwards".to_owned(),
         Ending::Unknown => "the capture does not show whether it succeeded later".to_owned(),

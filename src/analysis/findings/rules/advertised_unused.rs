@@ -19,7 +19,7 @@ pub(super) static KIND: Kind = Kind {
     proof: Proof::fields("Host,Port,NodeId,BrokerId"),
 };
 
-const ASKED: Threshold = Threshold::times(5).within(8 * SECOND).lasting(3 * SECOND);
+const ASKED: Threshold = Threshold::times(5).within(Duration::from_secs(8)).lasting(Duration::from_secs(3));
 
 /// The responses to each client, and the addresses in the first.
 pub(super) struct State(Rows<(ClientKey, ClusterKey), Episodes<String>, 256>);

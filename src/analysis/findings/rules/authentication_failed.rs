@@ -20,7 +20,7 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// The time within which a login makes the failures before it a short disturbance.
-const SOON: i64 = 10 * SECOND;
+const SOON: Duration = Duration::from_secs(10);
 
 pub(super) fn report(report: &mut Report<'_>) {
     report_refusals(report);
@@ -112,7 +112,7 @@ fn report_raw_tokens(report: &mut Report<'_>) {
             .lasts_until(login.or(end))
             .advise(advice(first.identity.mechanism.as_deref().unwrap_or_default()));
         if login.is_some() {
-            let is_soon = between(evidence.first(), login) < SOON;
+            let is_soon = elapsed(evidence.first(), login).is_none_or(|wait| wait < SOON);
             finding.and("a later login succeeded").rate(Warning, true).rate(Info, is_soon);
         } else if may_be_older {
             finding.standing();

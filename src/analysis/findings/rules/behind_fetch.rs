@@ -18,11 +18,11 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// Less is lost in the noise of a busy client.
-const WAITED: i64 = 100 * MILLISECOND;
+const WAITED: Duration = Duration::from_millis(100);
 /// The response follows that of the Fetch request within this time.
-const RIGHT_AFTER: i64 = 5 * MILLISECOND;
+const RIGHT_AFTER: Duration = Duration::from_millis(5);
 /// A single request can be a coincidence.
-const REPEATED: Threshold = Threshold::times(3).pause(120 * SECOND);
+const REPEATED: Threshold = Threshold::times(3).pause(Duration::from_secs(120));
 /// Requests that clients send to any broker from time to time, and for which nobody waits.
 pub(super) const MAY_WAIT: [i16; 4] = [METADATA, API_VERSIONS, GET_TELEMETRY_SUBSCRIPTIONS, PUSH_TELEMETRY];
 
@@ -30,7 +30,7 @@ pub(super) struct State {
     /// The last Fetch response of each connection that was slow to begin.
     fetched: Rows<u64, Response, 0>,
     /// The responses to each client, and the longest wait.
-    found: Rows<ClientKey, Episodes<i64>>,
+    found: Rows<ClientKey, Episodes<Duration>>,
 }
 
 /// The times of its first and its last byte.
@@ -45,8 +45,8 @@ impl Observer for State {
     }
 
     fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
-        let Some([start, began]) = exchange.waiting_times() else { return };
-        if between(start, began) < WAITED {
+        let Some(Period { start, end: began }) = exchange.waiting_times() else { return };
+        if began - start < WAITED {
             return;
         }
         if matches!(exchange.api, FETCH | SHARE_FETCH) {
@@ -60,8 +60,8 @@ impl Observer for State {
         let Some(fetch) = self.fetched.remove(exchange.connection) else { return };
         // The transfer of the Fetch response holds up the next one too, but no shorter long poll helps with
         // that.
-        let waited = between(start, fetch.began);
-        if waited >= WAITED.max(between(fetch.began, fetch.end)) && between(fetch.end, began) <= RIGHT_AFTER {
+        let waited = fetch.began - start;
+        if waited >= WAITED.max(fetch.end - fetch.began) && began - fetch.end <= RIGHT_AFTER {
             self.found.update(exchange.client, |found| {
                 let longest = found.add(exchange.last(), &REPEATED);
                 *longest = waited.max(*longest);
@@ -81,7 +81,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             &KIND,
             client,
             evidence,
-            format!("responses up to {} late, right after that of a Fetch request", duration(*longest)),
+            format!("responses up to {longest} late, right after that of a Fetch request"),
         );
     }
 }

@@ -2,7 +2,7 @@
 
 use super::prelude::*;
 use crate::analysis::findings::episode_log::EpisodeLog;
-use crate::analysis::findings::time::Periods;
+use crate::analysis::intervals::Periods;
 
 pub(super) static KIND: Kind = Kind {
     id: "black-hole",
@@ -33,7 +33,7 @@ const LARGE: u32 = 1200;
 /// A message of this size needs a full packet of Ethernet.
 const FULL_PACKET: u32 = 1500;
 /// Clients give up a connection within a minute or two, and the next one fares the same.
-const LOST: Threshold = Threshold::times(1).pause(180 * SECOND);
+const LOST: Threshold = Threshold::times(1).pause(Duration::from_secs(180));
 
 pub(super) struct State {
     /// By connection and sender: the last large response, and the first request without one.
@@ -86,7 +86,7 @@ impl Observer for State {
             {
                 continue;
             }
-            let last = flow.retransmissions.times.map(|[_, last]| last);
+            let last = flow.retransmissions.times.map(|times| times.end);
             let view = View::from(number);
             let acknowledgments = if side == Side::Client { view.responses() } else { view.requests() };
             if !cluster.coverage().has_all_messages(acknowledgments, last, closed.time().max(last)) {
@@ -111,18 +111,16 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         // An MTU that is too small lets no full packet through.
         let passed = state.passed.get(route).zip(evidence.times);
         let has_room = side == Side::Client.word()
-            && passed.is_some_and(|(times, [first, last])| times.overlaps([after(first, SECOND), last]));
+            && passed.is_some_and(|(times, lost)| times.overlaps(Period::new(lost.start + SECOND, lost.end)));
         let large = lost.smallest.filter(|size| *size >= LARGE && !has_room);
-        let is_up = report
-            .availability
-            .at(route.1)
-            .zip(evidence.times)
-            .is_some_and(|(uptime, [first, last])| uptime.answers.overlaps([after(first, SECOND), last]));
+        let is_up = report.availability.at(route.1).zip(evidence.times).is_some_and(|(uptime, lost)| {
+            uptime.answers.overlaps(Period::new(lost.start + SECOND, lost.end))
+        });
         let finding = report
             .add(&KIND, route, evidence, format!("{noun} are retransmitted and never acknowledged"))
             .may_begin_at(lost.certain)
             .lasts_until(lost.end)
-            .episode((side, large.is_some()), evidence.duration());
+            .episode((side, large.is_some()), evidence.duration().as_nanos());
         if let Some(smallest) = large {
             finding
                 .and(format!("all have {smallest} bytes or more"))

@@ -51,9 +51,9 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// The time without a leader that is more than a short disturbance.
-const OUTAGE: i64 = 3 * SECOND;
+const OUTAGE: Duration = Duration::from_secs(3);
 /// The time by which a controller has replaced a leader that has died. `broker.session.timeout.ms` is 9 s by default.
-const FENCED: i64 = 18 * SECOND;
+const FENCED: Duration = Duration::from_secs(18);
 
 pub(super) fn report(report: &mut Report<'_>) {
     let availability = report.availability;
@@ -66,7 +66,7 @@ pub(super) fn report(report: &mut Report<'_>) {
 
 fn judge(report: &mut Report<'_>, endpoint: Endpoint, uptime: &Uptime, outage: &Outage) {
     let Report { availability, cluster, .. } = *report;
-    let Some([start, end]) = outage.attempts.times else { return };
+    let Some(Period { start, end }) = outage.attempts.times else { return };
     let node = cluster
         .node_key_at(endpoint)
         .or_else(|| Some(super::advertised_unreachable::advertised_at(report, endpoint, outage)?.key()));
@@ -75,16 +75,16 @@ fn judge(report: &mut Report<'_>, endpoint: Endpoint, uptime: &Uptime, outage: &
     if !(has_left || is_broker && availability.has_answered(endpoint)) {
         return;
     }
-    let length = between(start, end);
+    let length = end - start;
     let name = node.map_or(String::new(), |node| format!("it is broker {}, and ", node.id));
-    let time = if length > 0 { format!(" for {}", duration(length)) } else { String::new() };
+    let time = if length > Duration::ZERO { format!(" for {length}") } else { String::new() };
     let mut evidence = outage.attempts.clone();
     evidence.extend_to(outage.back);
     let until = outage.back.or(report.end());
     let finding = report
         .add(&KIND, endpoint, &evidence, format!("{name}{}{time}", outage.failure()))
         .involves(outage.callers.iter().copied().map(Key::Host))
-        .episode((outage.is_partial, outage.back.is_some()), length)
+        .episode((outage.is_partial, outage.back.is_some()), length.as_nanos())
         .known("nodeId", node.map(|node| node.id));
     if outage.is_partial {
         finding.and("established connections still work").rate(Warning, true);
@@ -95,10 +95,10 @@ fn judge(report: &mut Report<'_>, endpoint: Endpoint, uptime: &Uptime, outage: &
     finding.involves(node.map(Key::Node)).may_begin_at(uptime.first_sign(outage)).lasts_until(until);
 
     let coverage = cluster.coverage();
-    let led = between(start, node.and_then(|node| cluster.last_led(node, end)));
+    let led = elapsed(start, node.and_then(|node| cluster.last_led(node, end))).unwrap_or_default();
     // A broker that shuts down leaves the cluster at once. An election or a reassignment can precede a crash
     // too.
-    let listed_for = between(start, node.and_then(|node| cluster.last_listed(node, end)));
+    let listed_for = elapsed(start, node.and_then(|node| cluster.last_listed(node, end))).unwrap_or_default();
     let is_controlled = outage.handover.is_some() && listed_for < OUTAGE;
     let peers = availability.peers(endpoint, &outage.callers, cluster);
     // A capture of one broker does not show how the others fared.
@@ -110,24 +110,26 @@ fn judge(report: &mut Report<'_>, endpoint: Endpoint, uptime: &Uptime, outage: &
             endpoints.any(|other| other.and_then(|other| availability.at(other)).is_none())
         });
     // Attempts to connect show even where messages do not, as with TLS.
-    let unseen = coverage.blackouts().iter().map(|gap| between(gap.from.max(start), gap.to.min(end)).max(0));
-    let is_total = unseen.fold(length, i64::saturating_sub) >= OUTAGE
+    let unseen = coverage
+        .blackouts()
+        .iter()
+        .map(|gap| gap.intersection(Period { start, end }).duration().max(Duration::ZERO));
+    let is_total = length - unseen.sum() >= OUTAGE
         && !(has_unseen_peers && is_controlled)
-        && !peers.iter().any(|peer| peer.answers.overlaps([after(start, SECOND), end]));
+        && !peers.iter().any(|peer| peer.answers.overlaps(Period::new(start + SECOND, end)));
     let is_short = led < OUTAGE && !is_total;
     let was_fenced = has_left || node.is_some_and(|node| cluster.has_returned_since(node, start));
     if led >= FENCED && !was_fenced && !is_total {
         finding.because(
             format!(
-                "it was still named as leader after {}, so the controller hears from it or does not act",
-                duration(led)
+                "it was still named as leader after {led}, so the controller hears from it or does not act"
             ),
             "If the broker runs, look at its listener, and at firewalls and routes on the way to this \
              address. If it has crashed, check that the controllers have a leader, and how long its session \
              with them or ZooKeeper lasts.",
         );
     } else if led >= OUTAGE {
-        finding.and(format!("it was still named as leader after {}, as after a crash", duration(led)));
+        finding.and(format!("it was still named as leader after {led}, as after a crash"));
     } else if is_total && has_unseen_peers {
         finding.and("the other brokers are not in the capture");
     } else if is_total {
@@ -138,18 +140,17 @@ fn judge(report: &mut Report<'_>, endpoint: Endpoint, uptime: &Uptime, outage: &
             .advise("If it was not a planned restart, look at the log of the broker to see what stopped it.");
     }
     // Its return, or the Metadata that drops it, can be in what the capture lacks.
-    let fails_to_the_end = !is_short && between(end, until) < length;
+    let untried = elapsed(end, until).unwrap_or_default();
+    let fails_to_the_end = !is_short && untried < length;
     let is_open = !fails_to_the_end && !coverage.has_all_messages(endpoint, end, None);
     // Clients stop connecting to a broker that leads nothing, and then would not notice its return.
-    let untried = between(end, until);
+
     let is_given_up = untried >= length.max(OUTAGE);
     match outage.back {
-        Some(back) => finding.and(format!("it answered again after {}", duration(between(start, back)))),
+        Some(back) => finding.and(format!("it answered again after {}", back - start)),
         None if has_left => finding.and("it left the cluster, and leads no partitions any more"),
         None if is_open => finding.and("the capture does not show whether it answered again"),
-        None if is_given_up => {
-            finding.and(format!("no client tried it again in the last {}", duration(untried)))
-        }
+        None if is_given_up => finding.and(format!("no client tried it again in the last {untried}")),
         None => finding.and("it did not answer again"),
     };
     let is_planned = is_short && is_controlled;

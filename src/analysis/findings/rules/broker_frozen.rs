@@ -56,17 +56,17 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// The silences that are reported, that are a warning, and that are an error if they do not end.
-const SILENT: i64 = 2 * SECOND;
-const LONG: i64 = 3 * SECOND;
-const ENDLESS: i64 = 10 * SECOND;
+const SILENT: Duration = Duration::from_secs(2);
+const LONG: Duration = Duration::from_secs(3);
+const ENDLESS: Duration = Duration::from_secs(10);
 /// The time within which a second pause shows that they recur.
-const RECURRING: i64 = 60 * SECOND;
+const RECURRING: Duration = Duration::from_secs(60);
 /// The number of silences without a prompt response between them that make a broker slow rather than frozen.
 const ALWAYS: usize = 3;
 /// The time within which two silences end in the same moment.
-const TOGETHER: i64 = 100 * MILLISECOND;
+const TOGETHER: Duration = Duration::from_millis(100);
 /// The default of `replica.lag.time.max.ms`, after which no leader waits for a follower.
-const REPLICA_LAG: i64 = 30 * SECOND;
+const REPLICA_LAG: Duration = Duration::from_secs(30);
 /// The retransmissions on a connection that are more than one lost packet.
 const RETRANSMISSIONS: u64 = 2;
 
@@ -80,12 +80,12 @@ pub(super) struct State {
     /// The slow acks=all writes, by their partition and the second in which they ended.
     waiting: Rows<(PartitionKey, i64), Write, 0>,
     /// The first and the last retransmission of a client, by broker and connection.
-    retransmissions: Rows<(Endpoint, u64), [Time; 2], 0>,
+    retransmissions: Rows<(Endpoint, u64), Period, 0>,
 }
 
 struct Write {
     partition: PartitionKey,
-    times: [Time; 2],
+    times: Period,
     host: IpAddr,
 }
 
@@ -137,7 +137,7 @@ impl Observer for State {
             Details::Produce(produce) if produce.acks != Some(1) => {
                 for sent in &produce.partitions {
                     self.waiting.set(
-                        (sent.partition, times[1].0 / SECOND),
+                        (sent.partition, times.end.as_secs()),
                         Write { partition: sent.partition, times, host: exchange.from.address },
                     );
                 }
@@ -151,7 +151,7 @@ impl Observer for State {
             }
             _ => {}
         }
-        let Some([start, end]) = turn.silence.filter(|[start, end]| between(*start, *end) >= SILENT) else {
+        let Some(Period { start, end }) = turn.silence.filter(|silence| silence.duration() >= SILENT) else {
             return;
         };
         let new = || Silence {
@@ -185,8 +185,8 @@ impl State {
         all.index_sort_by_key(|silence| (silence.broker, silence.start));
         all.dedup_by(|next, known| {
             // A client that gives up waiting needs a moment for its next request.
-            let reach = if known.run.is_some() { 0 } else { SECOND };
-            let is_same = known.broker == next.broker && between(known.end, next.start) < reach;
+            let reach = if known.run.is_some() { Duration::ZERO } else { SECOND };
+            let is_same = known.broker == next.broker && next.start - known.end < reach;
             if is_same {
                 known.end = known.end.max(next.end);
                 known.evidence.merge(&next.evidence);
@@ -214,13 +214,12 @@ fn remove_waits_for_followers(silences: &mut Vec<Silence>, cluster: &Cluster) {
     let mut pauses: Vec<Silence> = silences.iter().filter(|one| !one.has_only_heartbeats).cloned().collect();
     pauses.index_sort_by_key(|pause| pause.start);
     let waits_for_follower = |silence: &Silence| {
-        let first = pauses.partition_point(|pause| between(pause.start, silence.end) > REPLICA_LAG);
+        let first = pauses.partition_point(|pause| silence.end - pause.start > REPLICA_LAG);
         // The first request to the follower can be a little later than the heartbeat.
-        let mut begun =
-            pauses[first..].iter().take_while(|pause| between(silence.start, pause.start) < SECOND);
+        let mut begun = pauses[first..].iter().take_while(|pause| pause.start - silence.start < SECOND);
         begun.any(|pause| {
             let clusters = identified(cluster, pause.broker).zip(identified(cluster, silence.broker));
-            between(silence.end, pause.end) > TOGETHER && clusters.is_none_or(|(other, own)| other == own)
+            pause.end - silence.end > TOGETHER && clusters.is_none_or(|(other, own)| other == own)
         })
     };
     silences.retain(|silence| !(silence.has_only_heartbeats && waits_for_follower(silence)));
@@ -230,10 +229,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let mut pauses = state.pauses();
     remove_waits_for_followers(&mut pauses, report.cluster);
     let mut writes: Vec<&Write> = state.waiting.iter().map(|(_, write)| write).collect();
-    writes.index_sort_by_key(|write| write.times[1]);
+    writes.index_sort_by_key(|write| write.times.end);
     let mut by_end: Vec<&Silence> = pauses.iter().collect();
     by_end.index_sort_by_key(|pause| pause.end);
-    for near in pauses.chunk_by(|a, b| a.broker == b.broker && between(a.end, b.start) < RECURRING) {
+    for near in pauses.chunk_by(|a, b| a.broker == b.broker && b.start - a.end < RECURRING) {
         for pause in near {
             let company =
                 Company { recurs: near.len() > 1, is_shared: is_shared(pause, &by_end, report.cluster) };
@@ -257,8 +256,8 @@ fn is_shared(pause: &Silence, by_end: &[&Silence], cluster: &Cluster) -> bool {
             Some((other, own)) => other != own,
             None => other.address != pause.broker.address,
         };
-    let first = by_end.partition_point(|other| between(other.end, pause.end) > TOGETHER);
-    let mut near = by_end[first..].iter().take_while(|other| between(pause.end, other.end) <= TOGETHER);
+    let first = by_end.partition_point(|other| pause.end - other.end > TOGETHER);
+    let mut near = by_end[first..].iter().take_while(|other| other.end - pause.end <= TOGETHER);
     near.any(|other| is_other_broker(other.broker))
 }
 
@@ -275,34 +274,33 @@ fn judge(state: &State, writes: &[&Write], report: &mut Report<'_>, pause: &Sile
     let back = uptime.and_then(|uptime| uptime.answers.next(end));
     // A broker that wakes up finds that others have taken over, and refuses what was sent to it meanwhile.
     let resigned =
-        uptime.zip(back).and_then(|(uptime, back)| uptime.resignations.period_before(after(back, SECOND)));
-    let until = back.or(report.end()).max(resigned.map(|[_, last]| last));
+        uptime.zip(back).and_then(|(uptime, back)| uptime.resignations.period_before(back + SECOND));
+    let until = back.or(report.end()).max(resigned.map(|times| times.end));
     let name = node.map_or(String::new(), |node| format!(" from broker {}", node.id));
-    let detail = format!("no response of any kind{name} for at least {}", duration(length));
+    let detail = format!("no response of any kind{name} for at least {length}");
     let finding = report
         .add(&KIND, broker, &pause.evidence, detail)
         .involves(node.map(Key::Node))
         .involves(pause.clients.iter().copied().map(Key::Client))
         .may_begin_at(uptime.and_then(|uptime| uptime.answers.previous(start)))
-        .may_begin_at(after(start, SILENT))
+        .may_begin_at(start + SILENT)
         .lasts_until(until)
-        .episode(back.is_some(), length)
+        .episode(back.is_some(), length.as_nanos())
         .known("nodeId", node.map(|node| node.id))
-        .fact("silenceMs", length / MILLISECOND)
+        .fact("silenceMs", length.as_millis())
         .rate(Info, length < LONG && !company.recurs);
     // A quota holds up only its own client.
     if pause.clients.iter().any(|client| Some(client) != pause.clients.first()) {
         finding.refutes(&[Id::Throttled]);
     }
     let hosts: Vec<_> = pause.clients.iter().map(|client| cluster.client(*client).address).collect();
-    let middle = [after(start, SECOND / 2), after(end, -SECOND / 2)];
+    let middle = Period::new(start + SECOND / 2, end - SECOND / 2);
     if availability.peers(broker, &hosts, cluster).iter().any(|peer| peer.answers.overlaps(middle)) {
         finding.and("other brokers answered meanwhile");
     }
-    let is_unreachable = state
-        .retransmissions
-        .iter()
-        .any(|((at, _), times)| at == broker && times.iter().any(|time| (start..=end).contains(time)));
+    let is_unreachable = state.retransmissions.iter().any(|((at, _), times)| {
+        at == broker && [times.start, times.end].iter().any(|time| (start..=end).contains(time))
+    });
     if is_unreachable || pause.is_unacknowledged {
         finding.because(
             if is_unreachable { "TCP retransmits requests meanwhile" } else { "TCP acknowledges requests just as late" },
@@ -314,9 +312,9 @@ fn judge(state: &State, writes: &[&Write], report: &mut Report<'_>, pause: &Sile
         );
     }
     let mut topics = Vec::new();
-    let later = &writes[writes.partition_point(|write| write.times[1] < start)..];
-    for &&Write { partition, times: [from, _], host } in
-        later.iter().take_while(|write| between(end, write.times[1]) < SECOND)
+    let later = &writes[writes.partition_point(|write| write.times.end < start)..];
+    for &&Write { partition, times: Period { start: from, .. }, host } in
+        later.iter().take_while(|write| write.times.end - end < SECOND)
     {
         // Without Metadata, a write of the same host that waits just then is taken to need this broker.
         let needs_it =

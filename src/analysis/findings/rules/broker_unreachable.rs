@@ -27,7 +27,7 @@ pub(super) static KIND: Kind = Kind {
 
 /// The attempts, and their duration, that show that a client needs this very broker.
 const INSISTENT_ATTEMPTS: u64 = 5;
-const INSISTENT_TIME: i64 = 20 * SECOND;
+const INSISTENT_TIME: Duration = Duration::from_secs(20);
 
 /// The hosts with a connection of which only their own direction was captured.
 pub(super) struct State(Rows<IpAddr, (), 0>);

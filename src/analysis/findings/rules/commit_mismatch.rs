@@ -28,7 +28,7 @@ const COMMITS: u64 = 3;
 const BEYOND_CHANCE: u64 = 10;
 /// A commit is final if it stands for longer than automatic commits take by default, and for this many times the
 /// longest time between two commits before it.
-const FINAL: i64 = 6 * SECOND;
+const FINAL: Duration = Duration::from_secs(6);
 const LONGER: i64 = 2;
 
 pub(super) struct State(Rows<AccountKey, Commits, 128>);
@@ -66,7 +66,7 @@ struct ShortCommits {
     by_one: Mismatch,
     /// The time of the first commit of the last such offset, and the longest time from one offset to the next.
     since: Option<Time>,
-    longest_step: i64,
+    longest_step: Duration,
     /// The number of times that its last commit before a response was further behind.
     further_behind: u64,
     is_further_behind: bool,
@@ -79,7 +79,7 @@ struct ShortCommits {
 impl ShortCommits {
     fn add(&mut self, request: Stamp, offset: i64) {
         if self.since.is_none() || offset != self.by_one.committed {
-            self.longest_step = self.longest_step.max(between(self.since, request.time));
+            self.longest_step = self.longest_step.max(elapsed(self.since, request.time).unwrap_or_default());
             self.since = request.time;
         }
         self.by_one.add(request, offset, offset + 1);
@@ -91,8 +91,8 @@ impl ShortCommits {
         let stands =
             account.committed == Some(self.by_one.committed) && account.given() == Some(self.by_one.expected);
         stands
-            && between(self.since, ledger.last_fetch(account))
-                >= FINAL.max(self.longest_step.saturating_mul(LONGER))
+            && elapsed(self.since, ledger.last_fetch(account))
+                .is_some_and(|time| time >= FINAL.max(self.longest_step * LONGER))
     }
 }
 

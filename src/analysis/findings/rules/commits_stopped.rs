@@ -20,7 +20,7 @@ pub(super) static KIND: Kind = Kind {
 };
 
 const RECORDS: u64 = 20;
-const SILENCE: i64 = 12 * SECOND;
+const SILENCE: Duration = Duration::from_secs(12);
 /// The factor by which the silence exceeds all waits for a commit, and the number of those that show the habit.
 const LONGER: i64 = 3;
 const HABIT: u64 = 2;
@@ -35,7 +35,7 @@ struct Waits {
     last_commit: Option<Time>,
     /// The times from such a response to the next commit.
     count: u64,
-    longest: i64,
+    longest: Duration,
 }
 
 impl Observer for State {
@@ -54,7 +54,7 @@ impl Observer for State {
                 let Some(waits) = self.0.get_mut(*key) else { return };
                 if let Some(since) = waits.since.take() {
                     waits.count += 1;
-                    waits.longest = waits.longest.max(between(since.time, now.time));
+                    waits.longest = waits.longest.max(elapsed(since.time, now.time).unwrap_or_default());
                 }
                 (waits.records, waits.last_commit) = (0, now.time);
             }
@@ -86,9 +86,11 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         };
         for (account, waits) in all() {
             let (Some(since), until) = (waits.since, ledger.last_fetch(account)) else { continue };
-            let silence = between(since.time.max(last_commits[&account.connection]), until);
-            if silence >= SILENCE.max(LONGER.saturating_mul(usual.max(waits.longest)))
-                && between(until, report.end()) < SILENCE
+            let Some(silence) = elapsed(since.time.max(last_commits[&account.connection]), until) else {
+                continue;
+            };
+            if silence >= SILENCE.max(usual.max(waits.longest) * LONGER)
+                && elapsed(until, report.end()).is_none_or(|pause| pause < SILENCE)
                 && !ledger.has_commits_elsewhere(account)
                 && cluster.coverage().is_complete_since(account.client, since.time)
                 && profiles.of(account.client).is_some_and(|profile| !profile.life.was_refused)
@@ -104,16 +106,14 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             (found.sum(|_, (_, records, ..)| *records), &found.parts[0]);
         if records >= RECORDS {
             let detail = format!(
-                "{} got {records} records of {} and has committed none for {}; other commits came within {}",
+                "{} got {records} records of {} and has committed none for {silence}; other commits came within {usual}",
                 cluster.client_name(client),
-                listed(found.parts.iter().map(|(account, _)| cluster.partition_name(account.partition))),
-                duration(*silence),
-                duration(*usual)
+                listed(found.parts.iter().map(|(account, _)| cluster.partition_name(account.partition)))
             );
             report
                 .add_imbalance(&KIND, &found, &found.evidence(|(evidence, ..)| evidence.clone()), detail)
                 .fact("records", records as i64)
-                .fact("silenceMs", silence / MILLISECOND);
+                .fact("silenceMs", silence.as_millis());
         }
     }
 }

@@ -19,9 +19,9 @@ pub(super) static KIND: Kind = Kind {
 
 /// The number of short connections of a client that are too many, and their period. Clients open one to each
 /// broker at their start.
-const CHURN: Threshold = Threshold::times(30).within(60 * SECOND);
+const CHURN: Threshold = Threshold::times(30).within(Duration::from_secs(60));
 /// The maximum duration of a short connection.
-const SHORT: i64 = 5 * SECOND;
+const SHORT: Duration = Duration::from_secs(5);
 /// The short connections that any client can have at its start.
 const USUAL: u64 = 5;
 
@@ -46,9 +46,9 @@ impl Observer for State {
         // If the client ids are missing in the capture, different clients look like one.
         let client =
             closed.client.filter(|client| connection.missing == 0 || cluster.client(*client).id.is_some());
-        let end = connection
-            .end
-            .filter(|end| connection.has_handshake && end.after.is_some_and(|time| time <= SHORT));
+        let end = connection.end.filter(|end| {
+            connection.has_handshake && end.after.is_some_and(|time| Duration::from_nanos(time) <= SHORT)
+        });
         if let Some((client, end)) = client.zip(end) {
             self.0.update(client, |episodes| {
                 let Episode { evidence, facts: short, .. } = episodes.add_time(connection.first.time, &CHURN);
@@ -69,7 +69,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .add(&KIND, client, evidence, "connections of less than 5 s")
             .involves(short.brokers.iter().copied().map(Key::Broker))
             .may_begin_at(short.onset)
-            .episode(is_by_broker, evidence.duration());
+            .episode(is_by_broker, evidence.duration().as_nanos());
         if is_by_broker {
             finding
                 .and("the broker ended most of them")

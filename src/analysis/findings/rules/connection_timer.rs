@@ -33,9 +33,9 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// Brokers close idle connections after 10 minutes by default, and clients expect that.
-const USUAL_IDLE: i64 = 9 * 60 * SECOND;
+const USUAL_IDLE: Duration = Duration::from_secs(9 * 60);
 /// The time around the end of a connection in which a broker that cannot be reached explains it.
-const OUTAGE: i64 = 10 * SECOND;
+const OUTAGE: Duration = Duration::from_secs(10);
 
 pub(super) fn report(report: &mut Report<'_>) {
     let Report { cluster, lifetimes, availability, .. } = *report;
@@ -46,7 +46,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         let is_stopping = |end: &ConnectionEnding| {
             availability.at(broker).is_some_and(|uptime| {
                 uptime.stops_at(end.time)
-                    || uptime.was_down([after(end.time, -SECOND), after(end.time, OUTAGE)])
+                    || uptime.was_down(Period::new(end.time - SECOND, end.time + OUTAGE))
             })
         };
         for end in route.ends.iter().filter(|end| !is_stopping(end)) {
@@ -80,7 +80,7 @@ fn report_expired_logins(report: &mut Report<'_>, ends: &[&ConnectionEnding]) {
     let detail = format!(
         "its SASL login expires after {} (SessionLifetimeMs), it does not log in again, and the broker closes the \
          connection at the next request",
-        duration(lifetime.saturating_mul(MILLISECOND))
+        Duration::from_millis(lifetime)
     );
     let finding = report.add(&KIND, client, &evidence, detail).fact("sessionLifetimeMs", lifetime).advise(
         "Use a release of the client that re-authenticates. Or raise connections.max.reauth.ms of the broker and the \
@@ -101,17 +101,17 @@ fn report_timer(report: &mut Report<'_>, EqualEnds { clock, time, ends }: &Equal
     let verb = if ends.iter().all(|end| end.is_reset) { "reset" } else { "closed" };
     let when = if *clock == Clock::Age { "at the age of" } else { "after an idle time of" };
     let numbers = listed(ends.iter().map(|end| end.number).collect::<std::collections::BTreeSet<_>>());
-    let detail =
-        format!("connections {numbers} are {verb} from the side of the broker {when} {}", duration(*time));
+    let detail = format!("connections {numbers} are {verb} from the side of the broker {when} {time}");
     let waiting = lost.first().map(|request| report.catalogue.api_name(request.api).into_owned());
     let finding = report.add(&KIND, ends[0].route, &evidence, detail).rate(Info, is_harmless);
-    finding.fact(if *clock == Clock::Age { "ageMs" } else { "idleMs" }, *time / MILLISECOND);
+    finding.fact(if *clock == Clock::Age { "ageMs" } else { "idleMs" }, time.as_millis());
     involve(finding, ends);
     if let Some(api) = &waiting {
         let count: u64 = lost.iter().map(|requests| requests.count).sum();
         finding.and(format!("that leaves {} without a response, first {api}", counted(count, "request")));
     }
-    let is_it = |milliseconds: i32| (i64::from(milliseconds) * MILLISECOND - time).abs() <= tolerance(*time);
+    let is_it =
+        |milliseconds: i32| (Duration::from_millis(milliseconds.into()) - *time).abs() <= tolerance(*time);
     match ends.iter().flat_map(|end| &end.timers).find(|timer| is_it(timer.milliseconds)) {
         Some(timer) => finding.and(format!("their requests state the same time as {}", timer.name)),
         None => finding.and("no message on them states that time"),

@@ -22,9 +22,9 @@ pub(super) static KIND: Kind = Kind {
     proof: Proof::tables("ledger").and_fields("BaseOffset,HighWatermark,FetchOffset"),
 };
 
-const SILENCE: i64 = 5 * SECOND;
+const SILENCE: Duration = Duration::from_secs(5);
 /// A consumer that goes on for longer after its last records was not stopped by them.
-const REACTION: i64 = 2 * SECOND;
+const REACTION: Duration = Duration::from_secs(2);
 
 pub(super) fn report(report: &mut Report<'_>) {
     let Report { cluster, profiles, .. } = *report;
@@ -40,8 +40,9 @@ pub(super) fn report(report: &mut Report<'_>) {
     }
     for (client, topic, read, life) in readers() {
         let delivered = read.last.response.time;
-        let has_stopped = between(life.fetched_until.max(life.advanced), report.end()) >= SILENCE
-            && between(delivered, life.fetched.last) <= REACTION;
+        let has_stopped = elapsed(life.fetched_until.max(life.advanced), report.end())
+            .is_some_and(|silence| silence >= SILENCE)
+            && elapsed(delivered, life.fetched.last).is_none_or(|time| time <= REACTION);
         if !has_stopped
             || life.is_partial
             || life.end() == ClientEnd::ClosedByBroker

@@ -22,7 +22,7 @@ pub(super) static KIND: Kind = Kind {
     proof: Proof::fields("FetchOffset,HighWatermark,baseOffset,recordCount").with("pair"),
 };
 
-const STUCK: i64 = 2 * SECOND;
+const STUCK: Duration = Duration::from_secs(2);
 const RETURNS: Threshold = Threshold::times(4).lasting(STUCK);
 /// The number of rounds that must fail to come before a loop is over.
 const MISSED_ROUNDS: i64 = 3;
@@ -142,13 +142,15 @@ impl Returns {
     ) -> Option<&'static str> {
         let Episode { evidence: returns, facts, .. } = episode;
         let interval = returns.duration() / returns.count as i64;
-        let has_stopped = between(returns.last(), report.end()) / MISSED_ROUNDS > interval;
+        let has_stopped =
+            elapsed(returns.last(), report.end()).is_some_and(|pause| pause / MISSED_ROUNDS > interval);
         let has_committed = account.claimed.is_some_and(|claim| {
             let is_new = claim.since >= returns.last() && !facts.ignores_commits;
             claim.offset >= facts.past && (has_stopped || is_new)
         });
         // Consumers fetch ahead while they process, so one fetch beyond the offset is no progress yet.
-        let reads_on = between(returns.last(), self.beyond) / MISSED_ROUNDS > interval.max(SECOND);
+        let reads_on = elapsed(returns.last(), self.beyond)
+            .is_some_and(|time| time / MISSED_ROUNDS > interval.max(SECOND));
         if episode.has_recovered() || has_committed || reads_on {
             return Some("then it moved on");
         }
@@ -171,7 +173,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (key, returns) in state.0.iter() {
         let Some(loops) = &returns.loops else { continue };
         let Some(episode) = loops.worst() else {
-            report.too_short("stuck consumers", 4 * STUCK);
+            report.too_short("stuck consumers", STUCK * 4);
             continue;
         };
         let Loop { offset, is_rounded, obstacle, client, .. } = episode.facts;
@@ -189,7 +191,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let setback = report.failures_of(client).iter().find(|failure| sets_back(failure, &episode.evidence));
         let finding = report
             .add(&KIND, client, &episode.evidence, detail)
-            .may_begin_at(episode.evidence.first().map(|first| after(first, round.saturating_mul(-2))))
+            .may_begin_at(episode.evidence.first().map(|first| first - round * 2))
             .involves([Key::Partition(partition)])
             .involves(group.map(Key::Group))
             .fact("topic", cluster.topic_name(partition.topic))

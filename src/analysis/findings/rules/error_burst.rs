@@ -22,7 +22,7 @@ pub(super) static KIND: Kind = Kind {
     proof: Proof::fields("error").examples(3),
 };
 
-const BURST: Threshold = Threshold::times(20).within(10 * SECOND);
+const BURST: Threshold = Threshold::times(20).within(Duration::from_secs(10));
 /// The codes of a burst that are counted separately.
 const KINDS: usize = 16;
 /// Codes after which clients just repeat the request.

@@ -18,7 +18,7 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// Single large records are unavoidable.
-const OFTEN: Threshold = Threshold::times(10).within(300 * SECOND);
+const OFTEN: Threshold = Threshold::times(10).within(Duration::from_secs(300));
 
 pub(super) struct State(Rows<(ClientKey, TopicKey), Episodes<Largest>, 256>);
 

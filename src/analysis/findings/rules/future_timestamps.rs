@@ -39,7 +39,7 @@ impl Observer for State {
     fn produced(&mut self, exchange: &Exchange, produce: &Produce, _: &Cluster) {
         let Some(now) = exchange.request.time else { return };
         for batch in produce.partitions.iter().filter_map(|sent| sent.batch.as_ref()) {
-            let ahead = batch.max_timestamp.saturating_sub(now.0 / MILLISECOND);
+            let ahead = batch.max_timestamp.saturating_sub(now.as_millis());
             if ahead > CLOCK_SKEW_MS {
                 self.0.update(exchange.client, |found| {
                     found.batches.add(exchange.request);

@@ -144,8 +144,8 @@ impl Log {
         self.held_at.is_some_and(|stable| (0..=1).contains(&stable.saturating_sub(offset)))
     }
 
-    fn known_for(&self) -> i64 {
-        self.ends.times().map_or(0, |[start, end]| between(start, end))
+    fn known_for(&self) -> Duration {
+        self.ends.times().map_or(Duration::ZERO, Period::duration)
     }
 
     fn end(&self) -> Option<i64> {
@@ -199,7 +199,9 @@ impl Read<'_> {
         let Position { client, progress, .. } = self.position;
         let since = progress.evidence.last();
         let Laggard::Group(group) = laggard else { return false };
-        let Some(group) = cluster.group(group).filter(|_| between(since, until) >= TREND) else {
+        let Some(group) =
+            cluster.group(group).filter(|_| elapsed(since, until).is_some_and(|time| time >= TREND))
+        else {
             return false;
         };
         // Without a rebalance in the capture, assignments are unknown and have not changed.
@@ -310,18 +312,16 @@ impl Lagging<'_> {
     /// The records per second. A consumer serves its partitions in turn, so only rates of the same time add up.
     fn consumed(&self) -> f64 {
         let periods = self.0.iter().filter_map(|(_, trend)| trend.evidence.times);
-        match periods.reduce(|[start, end], [first, last]| [start.max(first), end.min(last)]) {
-            Some([start, end]) if between(start, end) >= TREND / 2 => {
-                self.sum(|trend| trend.consumed_in([start, end]))
-            }
+        match periods.reduce(Period::intersection) {
+            Some(common) if common.duration() >= TREND / 2 => self.sum(|trend| trend.consumed_in(common)),
             _ => self.sum(|trend| trend.consumed),
         }
     }
 
     fn series(&self) -> Vec<(Time, i64)> {
-        let times = self.0.iter().filter_map(|(_, trend)| trend.lags.times()).flatten();
-        let Some((start, end)) = times.clone().min().zip(times.max()) else { return Vec::new() };
-        let times = (0..=20).map(|step| after(start, between(start, end) / 20 * step));
+        let periods = self.0.iter().filter_map(|(_, trend)| trend.lags.times());
+        let Some(Period { start, end }) = periods.reduce(Period::hull) else { return Vec::new() };
+        let times = (0..=20).map(|step| start + (end - start) / 20 * step);
         times.map(|time| (time, self.sum(|trend| trend.lags.at(time)).round() as i64)).collect()
     }
 
@@ -332,8 +332,10 @@ impl Lagging<'_> {
             .iter()
             .filter(|read| members.contains(&read.position.connection))
             .filter_map(|read| read.position.progress.gain);
-        let gain: f64 =
-            gains.filter(|(time, _)| between(*time, evidence.last()) < TREND).map(|(_, rate)| rate).sum();
+        let gain: f64 = gains
+            .filter(|(time, _)| elapsed(*time, evidence.last()).is_none_or(|age| age < TREND))
+            .map(|(_, rate)| rate)
+            .sum();
         evidence.duration() < IDLE && gain > self.sum(|trend| trend.arriving - trend.consumed)
     }
 
@@ -354,7 +356,7 @@ impl Lagging<'_> {
         self.0
             .iter()
             .filter_map(|(_, trend)| trend.evidence.times)
-            .flatten()
+            .flat_map(|times| [times.start, times.end])
             .for_each(|time| evidence.extend_to(Some(time)));
         let partitions = || self.0.iter().map(|(read, _)| read.partition);
         let topic = cluster.topic_name(read.partition.topic);
@@ -395,7 +397,7 @@ impl Lagging<'_> {
         finding
             .and(format!("the lag reached about {most}"))
             // The first position is the last healthy one. What happens once the lag shows has not caused it.
-            .may_begin_at(longest.noticeable_at().min(evidence.first().map(|first| after(first, TREND))))
+            .may_begin_at(longest.noticeable_at().min(evidence.first().map(|first| first + TREND)))
             .involves(self.0.iter().map(|(read, _)| Key::Client(read.position.client)))
             .involves(partitions().map(Key::Partition))
             .fact("topic", topic)

@@ -1,7 +1,7 @@
 //! Idle connections dropped by the network.
 
 use super::prelude::*;
-use crate::analysis::findings::time::Periods;
+use crate::analysis::intervals::Periods;
 use crate::capture::tcp::EndFlag;
 use crate::support::sort::IndexSort;
 
@@ -26,11 +26,11 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// The silence after which a connection is idle.
-pub(super) const IDLE: i64 = 5 * SECOND;
+pub(super) const IDLE: Duration = Duration::from_secs(5);
 /// The time that a client takes to connect again after it has given up a request.
-const RECONNECT: i64 = 2 * SECOND;
+const RECONNECT: Duration = Duration::from_secs(2);
 /// Requests that are lost within this time of each other probably have one cause.
-const RELATED: i64 = 60 * SECOND;
+const RELATED: Duration = Duration::from_secs(60);
 
 pub(super) struct State {
     /// The request that each connection ended with.
@@ -46,7 +46,7 @@ struct Lost {
     sent: Time,
     end: Time,
     /// The silence before it, if that is known.
-    idle: Option<i64>,
+    idle: Option<Duration>,
     /// What TCP shows, if it does.
     sign: Option<&'static str>,
 }
@@ -61,7 +61,7 @@ impl Observer for State {
             Outcome::Unanswered(Some(end)) if end.by == Side::Broker => true,
             _ => exchange.response.is_none() && turn.delay >= Some(SECOND),
         };
-        if let Some([sent, end]) = turn.times.filter(|_| is_lost) {
+        if let Some(Period { start: sent, end }) = turn.times.filter(|_| is_lost) {
             let Exchange { client, request, .. } = *exchange;
             let route = (exchange.from.address, exchange.broker);
             self.lost.set(
@@ -74,7 +74,9 @@ impl Observer for State {
     fn closed(&mut self, closed: &Closed<'_>, cluster: &Cluster) {
         let (connection, flow) = (closed.connection, &closed.flows[0]);
         let Some(lost) = self.lost.get_mut(connection.number) else { return };
-        if connection.has_handshake && between(connection.first.time, lost.sent) < SECOND {
+        if connection.has_handshake
+            && elapsed(connection.first.time, lost.sent).is_none_or(|age| age < SECOND)
+        {
             // A client in a loop has thousands of these, so only their times are kept.
             let (route, sent) = (lost.route, lost.sent);
             self.lost.remove(connection.number);
@@ -87,7 +89,7 @@ impl Observer for State {
                 .filter(|idle| *idle >= IDLE);
         }
         if connection.end.is_some_and(|end| (end.by, end.flag) == (Side::Broker, EndFlag::Reset))
-            && between(lost.sent, lost.end) < SECOND
+            && lost.end - lost.sent < SECOND
         {
             lost.sign = Some("is answered by RST");
         } else if flow.trailing_retransmissions >= 2 {
@@ -106,17 +108,17 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let Some(uptime) = availability.at(route.1) else { continue };
         let is_dropped = |lost: &&Lost| {
             let Some(idle) = lost.idle.filter(|idle| *idle >= IDLE) else { return false };
-            let around = [after(lost.sent, -idle), after(lost.end, IDLE)];
+            let around = Period::new(lost.sent - idle, lost.end + IDLE);
             // Without a sign in TCP, a broker that pauses looks the same, unless it answers others at that
             // time.
             let was_running =
-                lost.sign.is_some() || uptime.answers.overlaps([lost.sent, after(lost.end, RECONNECT)]);
+                lost.sign.is_some() || uptime.answers.overlaps(Period::new(lost.sent, lost.end + RECONNECT));
             was_running
                 && !uptime.was_down(around)
                 && !state.unanswered.get(route).is_some_and(|times| times.overlaps(around))
         };
         let mut dropped = Vec::new();
-        for episode in same.chunk_by(|a, b| between(a.end, b.sent) <= RELATED) {
+        for episode in same.chunk_by(|a, b| b.sent - a.end <= RELATED) {
             // If busy connections lose their requests too, idle time is not the reason.
             let (idle, busy): (Vec<&Lost>, Vec<&Lost>) = episode.iter().copied().partition(is_dropped);
             if idle.len() > busy.len() {
@@ -129,8 +131,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let sign = dropped.iter().rev().find_map(|lost| lost.sign);
         if uptime.answers.last() >= evidence.first() && (sign.is_some() || evidence.duration() >= IDLE) {
             let detail = format!(
-                "after {} or more of idle time, the next request {}",
-                duration(idle),
+                "after {idle} or more of idle time, the next request {}",
                 sign.unwrap_or("gets no response")
             );
             report
@@ -138,7 +139,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 .and("new connections work")
                 .involves(dropped.iter().map(|lost| Key::Client(lost.client)))
                 .lasts_until(dropped.iter().map(|lost| lost.end).max())
-                .fact("idleMs", idle / MILLISECOND);
+                .fact("idleMs", idle.as_millis());
         }
     }
 }

@@ -23,8 +23,8 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// Incremental protocols leave a new member empty for up to two heartbeats.
-const IDLE: i64 = 10 * SECOND;
-const SURPLUS: i64 = 2 * SECOND;
+const IDLE: Duration = Duration::from_secs(10);
+const SURPLUS: Duration = Duration::from_secs(2);
 
 pub(super) struct State(Rows<MemberKey, Idle>);
 
@@ -140,7 +140,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .involves(all.iter().map(|idle| Key::Client(idle.client)));
         finding.rate(Info, all.iter().all(|idle| idle.evidence.duration() < IDLE));
         // At first, it is normal for a member to have no partitions.
-        finding.may_begin_at(evidence.first().map(|first| after(first, IDLE)).min(evidence.last()));
+        finding.may_begin_at(evidence.first().map(|first| first + IDLE).min(evidence.last()));
 
         if let Idle { members, partitions: Some(partitions), .. } = *all[0] {
             finding.and(format!(

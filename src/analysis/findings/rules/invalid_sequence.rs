@@ -68,7 +68,7 @@ pub(super) fn report(report: &mut Report<'_>) {
                     finding.lacks_cause(KIND.action);
                 }
                 let first = failure.evidence.first();
-                let before = failure.request.time.map(|time| after(time, -SECOND)).max(start);
+                let before = failure.request.time.map(|time| time - SECOND).max(start);
                 finding.rate(
                     Warning,
                     failure.is_transient() && coverage.has_all_messages(failure.client, before, first),

@@ -24,15 +24,15 @@ pub(super) fn report(report: &mut Report<'_>) {
         else {
             continue;
         };
-        let ahead = between(sent, Time(timestamp.saturating_mul(MILLISECOND)));
+        let ahead = Time::from_millis(timestamp) - sent;
         if ahead > SECOND {
             finding.and("the first record is ahead of the capture's clock");
             finding.action.push_str(
                 " A higher message.timestamp.after.max.ms accepts such records, but they delay the \
                  deletion of their segments.",
             );
-        } else if ahead < -SECOND {
-            finding.and(format!("the first record is {} old", duration(ahead.saturating_neg())));
+        } else if ahead.abs() > SECOND {
+            finding.and(format!("the first record is {} old", ahead.abs()));
             finding.action.push_str(
                 " A higher message.timestamp.before.max.ms accepts old records, but retention can \
                  delete them before they are read.",

@@ -23,7 +23,7 @@ pub(super) static KIND: Kind = Kind {
 const LATE: f64 = 0.75;
 /// The newer group protocols state the interval instead. By default, the session timeout is nine times as long.
 const LATE_INTERVALS: f64 = 3.0;
-const REPEATED: Threshold = Threshold::times(2).pause(600 * SECOND);
+const REPEATED: Threshold = Threshold::times(2).pause(Duration::from_secs(600));
 
 pub(super) struct State {
     late: Rows<MemberKey, Episodes<Late>, 128>,
@@ -57,8 +57,8 @@ impl Observer for State {
         let factor = if is_interval { LATE_INTERVALS } else { LATE };
         if !has_expired
             && let Some((known, limit_ms)) = known.zip(limit_ms)
-            && known.silence.is_some_and(|[_, end]| Some(end) == exchange.request.time)
-            && known.silence_before(exchange, cluster) as f64 > factor * f64::from(limit_ms) * 1e6
+            && known.silence.is_some_and(|silence| Some(silence.end) == exchange.request.time)
+            && known.silence_before(exchange, cluster) > Duration::from_millis(limit_ms.into()).scaled(factor)
             && let Some(late) = self.late.at(key)
         {
             *late.add(exchange.request, &REPEATED) =

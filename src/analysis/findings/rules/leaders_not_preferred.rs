@@ -23,7 +23,7 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// Twice the default of `leader.imbalance.check.interval.seconds`.
-const OVERDUE: i64 = 600 * SECOND;
+const OVERDUE: Duration = Duration::from_secs(600);
 
 #[derive(Default)]
 struct Share {
@@ -85,7 +85,7 @@ pub(super) fn report(report: &mut Report<'_>) {
 /// Whether a partition has not changed lately, so that the controller is not simply yet to act.
 fn is_settled(history: &PartitionHistory) -> bool {
     match history.periods() {
-        [_, .., last] => between(last.first.time, last.last.time) >= OVERDUE,
+        [_, .., last] => elapsed(last.first.time, last.last.time).is_some_and(|time| time >= OVERDUE),
         _ => history.reassignment().is_none(),
     }
 }

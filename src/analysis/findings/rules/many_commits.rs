@@ -21,11 +21,12 @@ pub(super) static KIND: Kind = Kind {
 
 const COMMITS: u64 = 500;
 const LIMITING_COMMITS: u64 = 60;
-const LIMITING_TIME: i64 = 2 * SECOND;
+const LIMITING_TIME: Duration = Duration::from_secs(2);
 
 pub(super) fn report(report: &mut Report<'_>) {
     for (client, rounds) in report.profiles.paced_by(Activity::Committing) {
-        let is_limiting = rounds.is_limiting() && between(rounds.first.time, rounds.last) >= LIMITING_TIME;
+        let is_limiting = rounds.is_limiting()
+            && elapsed(rounds.first.time, rounds.last).is_some_and(|time| time >= LIMITING_TIME);
         if rounds.records_each() > 2.0 || rounds.count < if is_limiting { LIMITING_COMMITS } else { COMMITS }
         {
             continue;

@@ -20,7 +20,7 @@ pub(super) static KIND: Kind = Kind {
 
 /// The number of Metadata requests of a connection that are too many, and their period. At its start, a client
 /// sends a few.
-const REQUESTS: Threshold = Threshold::times(30).within(10 * SECOND);
+const REQUESTS: Threshold = Threshold::times(30).within(Duration::from_secs(10));
 /// The requests that any client can send at its start.
 const USUAL: u64 = 5;
 
@@ -79,8 +79,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let detail = format!("{:.0} Metadata requests per second{scope}", evidence.rate());
         // An error explains the requests only if it recurs for most of their time.
         let lasts_as_long = |errors: &Evidence| {
-            between(errors.first().max(evidence.first()), errors.last().min(evidence.last()))
-                >= evidence.duration() / 2
+            elapsed(errors.first().max(evidence.first()), errors.last().min(evidence.last()))
+                .is_some_and(|overlap| overlap >= evidence.duration() / 2)
         };
         let mut failures = report.failures_of(storm.client).iter();
         let failure = failures.find(|failure| failure.api != METADATA && lasts_as_long(&failure.evidence));
@@ -88,7 +88,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .add(&KIND, storm.client, evidence, detail)
             .involves(storm.broker.map(Key::Broker))
             .may_begin_at(storm.onset)
-            .episode((is_for_all, &error), evidence.duration());
+            .episode((is_for_all, &error), evidence.duration().as_nanos());
         if let Some(error) = error {
             finding.and(format!("responses have {error}"));
             finding.advise(format!("Correct the cause of {error}. Until then, increase retry.backoff.ms."));

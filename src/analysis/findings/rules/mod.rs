@@ -27,14 +27,16 @@ mod prelude {
     pub(super) use crate::analysis::findings::kind::{Codes, Harm, Proof};
     pub(super) use crate::analysis::findings::report::{Report, Route, counted, listed, node_name};
     pub(super) use crate::analysis::findings::rows::Rows;
-    pub(super) use crate::analysis::findings::time::{MILLISECOND, SECOND, Samples, after, between};
     pub(super) use crate::analysis::findings::turns::Turn;
     pub(super) use crate::analysis::findings::{Evidence, Kind, Subject};
+    pub(super) use crate::analysis::intervals::Samples;
     pub(super) use crate::analysis::ledger::{
         AccountKey, Commit, Delivery, Entry, Ledger, Move, Reader, ReaderAccount, StartReason,
     };
     pub(super) use crate::analysis::names::short;
-    pub(super) use crate::capture::{CaptureNote, Endpoint, Segment, Side, Time, duration};
+    pub(super) use crate::capture::{
+        CaptureNote, Duration, Endpoint, Period, SECOND, Segment, Side, Time, elapsed,
+    };
     pub(super) use crate::protocol::api_keys::*;
     pub(super) use crate::protocol::error_codes::*;
     pub(super) use crate::support::budget::Budget;

@@ -24,7 +24,7 @@ pub(super) static KIND: Kind = Kind {
 
 const EMPTY: Threshold = Threshold::times(1);
 /// The time that a cluster may take to start.
-const STARTUP: i64 = 10 * SECOND;
+const STARTUP: Duration = Duration::from_secs(10);
 
 /// The episodes of each client, with the broker that answered last.
 pub(super) struct State(Rows<(ClientKey, ClusterKey), Episodes<Option<Endpoint>>>);

@@ -20,7 +20,7 @@ pub(super) static KIND: Kind = Kind {
 
 const RECORDS: u64 = 20;
 /// Three times the usual interval of automatic commits.
-const SILENCE: i64 = 15 * SECOND;
+const SILENCE: Duration = Duration::from_secs(15);
 
 pub(super) fn report(report: &mut Report<'_>) {
     let cluster = report.cluster;
@@ -31,7 +31,7 @@ pub(super) fn report(report: &mut Report<'_>) {
             continue;
         };
         let last = found.parts.iter().filter_map(|(account, ())| report.ledger.last_fetch(account)).max();
-        let observed = between(start.request.time, last);
+        let Some(observed) = elapsed(start.request.time, last) else { continue };
         let has_tried = found.parts.iter().any(|(account, ())| account.has_tried_to_commit);
         // Commits by name cannot be told from those for other topics if only the id is known.
         if observed >= SILENCE
@@ -42,12 +42,11 @@ pub(super) fn report(report: &mut Report<'_>) {
             let mut evidence = Evidence::of_move(&start);
             evidence.extend_to(last);
             let detail = format!(
-                "got {records} records of {}, and sent no commit in {}",
-                found.place(cluster),
-                duration(observed)
+                "got {records} records of {}, and sent no commit in {observed}",
+                found.place(cluster)
             );
             // What happens after its first commit was due is not why it sends none.
-            let first_due = start.request.time.map(|time| after(time, SILENCE / 2));
+            let first_due = start.request.time.map(|time| time + SILENCE / 2);
             report.add_imbalance(&KIND, &found, &evidence, detail).may_begin_at(first_due);
         }
     }

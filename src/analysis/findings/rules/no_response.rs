@@ -26,10 +26,10 @@ pub(super) static KIND: Kind = Kind {
 /// Requests that brokers answer later. They have no response when a broker shuts down.
 const LONG_POLLS: [i16; 4] = [FETCH, SHARE_FETCH, JOIN_GROUP, SYNC_GROUP];
 /// The time within which a stopping broker closes all of its connections.
-const MOMENT: i64 = 2 * SECOND;
-const CLOSED: Threshold = Threshold::times(1).pause(5 * SECOND);
+const MOMENT: Duration = Duration::from_secs(2);
+const CLOSED: Threshold = Threshold::times(1).pause(Duration::from_secs(5));
 /// The time within which another episode shows that they recur.
-const RECURRING: i64 = 120 * SECOND;
+const RECURRING: Duration = Duration::from_secs(120);
 /// No broker limits requests to less than this size.
 const SMALL: u32 = 4096;
 
@@ -95,7 +95,8 @@ impl Observer for State {
             Outcome::Unanswered(Some(end))
                 if end.by == Side::Broker && self.foreign.get(exchange.connection).is_none() =>
             {
-                let end = request.time.zip(end.after).map(|(sent, time)| after(sent, time.max(0)));
+                let end =
+                    request.time.zip(end.after).map(|(sent, time)| sent + Duration::from_nanos(time.max(0)));
                 self.found.update(((exchange.from.address, exchange.broker), operation), |episodes| {
                     let found = episodes.add(request, &CLOSED);
                     if request.size > found.request.size {
@@ -121,11 +122,13 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         });
     let mut parts: Vec<_> = parts.collect();
     parts.index_sort_by_key(|part| (part.route, part.facts.first_end));
-    let pause = |a: &Part<'_>, b: &Part<'_>| between(a.facts.last_end, b.facts.first_end);
-    for near in parts.chunk_by(|a, b| a.route == b.route && pause(a, b) <= RECURRING) {
+    let is_within = |a: &Part<'_>, b: &Part<'_>, limit| {
+        elapsed(a.facts.last_end, b.facts.first_end).is_none_or(|pause| pause <= limit)
+    };
+    for near in parts.chunk_by(|a, b| a.route == b.route && is_within(a, b, RECURRING)) {
         let last = near.iter().filter_map(|part| part.facts.last_end).max();
-        let is_once = between(near[0].facts.first_end, last) <= MOMENT;
-        near.chunk_by(|a, b| pause(a, b) <= MOMENT).for_each(|episode| judge(report, episode, is_once));
+        let is_once = elapsed(near[0].facts.first_end, last).is_none_or(|spread| spread <= MOMENT);
+        near.chunk_by(|a, b| is_within(a, b, MOMENT)).for_each(|episode| judge(report, episode, is_once));
     }
 }
 

@@ -64,13 +64,13 @@ pub(super) fn report(report: &mut Report<'_>) {
 /// The smallest ISR that Metadata shows during the refusals. An ISR of another time does not explain them.
 fn replicas_during<'h>(history: &'h PartitionHistory, refusals: &Evidence) -> Option<&'h Replicas> {
     /// Clients ask for Metadata right after the error.
-    const REFRESH: i64 = 3 * SECOND;
+    const REFRESH: Duration = Duration::from_secs(3);
     let mut during = Vec::new();
     for period in history.listings().filter(|period| period.replicas.leader.is_some()) {
         if period.first.time <= refusals.first() {
             during.clear();
         }
-        if between(refusals.last(), period.first.time) <= REFRESH {
+        if elapsed(refusals.last(), period.first.time).is_none_or(|delay| delay <= REFRESH) {
             during.push(&period.replicas);
         }
     }

@@ -18,7 +18,7 @@ pub(super) static KIND: Kind = Kind {
 };
 
 const RECORDS: u64 = 10;
-const PAUSED: i64 = 10 * SECOND;
+const PAUSED: Duration = Duration::from_secs(10);
 
 pub(super) fn report(report: &mut Report<'_>) {
     let Report { cluster, ledger, .. } = *report;
@@ -40,7 +40,7 @@ pub(super) fn report(report: &mut Report<'_>) {
                         .filter(|member| member.client == Some(account.client))
                         .any(|member| member.assignment.iter().flatten().any(|one| *one == account.partition))
             };
-            if between(since, until) >= PAUSED
+            if elapsed(since, until).is_some_and(|pause| pause >= PAUSED)
                 && account.committed == account.position
                 && ledger.left(account) >= Some(RECORDS)
                 && cluster.coverage().is_complete(account.client, account.last.time, until)

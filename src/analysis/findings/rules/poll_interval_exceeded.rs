@@ -37,13 +37,13 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// A member that changes its subscription joins again within this time. It matters if the old one is unknown.
-const PAUSE: i64 = 100 * MILLISECOND;
+const PAUSE: Duration = Duration::from_millis(100);
 /// A consumer that stops closes its connections within this time.
-const CLOSING: i64 = 5 * SECOND;
+const CLOSING: Duration = Duration::from_secs(5);
 /// An automatic commit comes within 5 s of the poll before it, and a member commits once more as it leaves. Only a
 /// commit between the two shows that the application was at work.
-const AUTOMATIC_COMMIT: i64 = 6 * SECOND;
-const LEAVING: i64 = SECOND;
+const AUTOMATIC_COMMIT: Duration = Duration::from_secs(6);
+const LEAVING: Duration = Duration::from_secs(1);
 
 /// The libraries whose members stay in the group however long processing takes. Their rebalance timeout only limits
 /// the time to join again.
@@ -75,7 +75,10 @@ impl Polling {
     /// Whether it has finished records between what would have been its last poll and its leave.
     fn has_worked(&self, last_poll: Option<Time>, left: Option<Time>) -> bool {
         let mut times = self.advances.into_iter().flatten();
-        times.any(|time| between(last_poll, time) > AUTOMATIC_COMMIT && between(time, left) > LEAVING)
+        times.any(|time| {
+            elapsed(last_poll, time).is_some_and(|since| since > AUTOMATIC_COMMIT)
+                && elapsed(time, left).is_some_and(|until| until > LEAVING)
+        })
     }
 }
 
@@ -121,7 +124,7 @@ impl Observer for State {
                 self.infer(
                     before,
                     exchange.request.time,
-                    if before.topics.is_some() { 0 } else { PAUSE },
+                    if before.topics.is_some() { Duration::ZERO } else { PAUSE },
                     cluster,
                 );
             }
@@ -138,7 +141,7 @@ impl Observer for State {
             && let Some(member) = self.members.get_mut(key)
         {
             let [_, last] = member.advances;
-            if last.is_none() || between(last, exchange.request.time) >= LEAVING {
+            if last.is_none() || elapsed(last, exchange.request.time).is_some_and(|pause| pause >= LEAVING) {
                 member.advances = [last, exchange.request.time];
             }
         }
@@ -150,24 +153,24 @@ impl Observer for State {
             && let Some(member) = self.members.remove(key)
             && member.joined.is_some()
         {
-            self.infer(member, closed.time().or(cluster.times().map(|[_, end]| end)), CLOSING, cluster);
+            self.infer(member, closed.time().or(cluster.last_packet()), CLOSING, cluster);
         }
     }
 }
 
 impl State {
     /// Judges a member that left without a reason and was still there at a later time.
-    fn infer(&mut self, member: Polling, time: Option<Time>, pause: i64, cluster: &Cluster) {
+    fn infer(&mut self, member: Polling, time: Option<Time>, pause: Duration, cluster: &Cluster) {
         let Some((left, interval)) = member.left.zip(member.interval_ms) else { return };
-        let last_poll = left.time.map(|time| after(time, -i64::from(interval) * MILLISECOND));
+        let last_poll = left.time.map(|time| time - Duration::from_millis(interval.into()));
         // The capture must not lack a later join, or the end of the connection.
         let since = member.joined.and(last_poll).or(left.time);
-        if between(left.time, time) >= pause
+        if elapsed(left.time, time).unwrap_or_default() >= pause
             && !member.has_worked(last_poll, left.time)
             && cluster.coverage().has_all_messages(View::from(member.connection).requests(), since, time)
-            && member
-                .joined
-                .is_none_or(|joined| between(joined, left.time) >= i64::from(interval) * MILLISECOND)
+            && member.joined.is_none_or(|joined| {
+                elapsed(joined, left.time).is_some_and(|time| time >= Duration::from_millis(interval.into()))
+            })
         {
             self.add(member, left, false);
         }
@@ -207,7 +210,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         }
         if let Some(interval) = found.interval_ms {
             finding.may_begin_at(
-                found.evidence.first().map(|left| after(left, -i64::from(interval) * MILLISECOND)),
+                found.evidence.first().map(|left| left - Duration::from_millis(interval.into())),
             );
             finding.and(format!("its rebalance timeout, usually max.poll.interval.ms, is {interval} ms"));
         }

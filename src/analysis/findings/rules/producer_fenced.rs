@@ -63,23 +63,23 @@ struct Start {
 #[derive(Clone, Copy)]
 enum Fencing {
     TakenOver(Start),
-    TimedOut { began: Time, age: i64, timeout_ms: i32 },
+    TimedOut { began: Time, age: Duration, timeout_ms: i32 },
     Unknown,
 }
 
 impl Usage {
     /// The reason for a refusal.
     fn explain(&self, exchange: &Exchange) -> Fencing {
-        let age = between(self.began, exchange.last().time);
+        let age = elapsed(self.began, exchange.last().time);
         // A producer that has the epoch of the last start, or a later one, is the one that started.
         let is_other = |start: &Start| match start.producer.zip(exchange.details.producer()) {
             Some((new, own)) if new.id == own.id => own.epoch < new.epoch,
             _ => start.is_takeover,
         };
-        match (self.start.filter(is_other), self.began.zip(self.timeout_ms)) {
+        match (self.start.filter(is_other), self.began.zip(age).zip(self.timeout_ms)) {
             (Some(start), _) => Fencing::TakenOver(start),
-            (_, Some((began, timeout_ms)))
-                if age > i64::from(timeout_ms) * MILLISECOND && !self.may_be_committed =>
+            (_, Some(((began, age), timeout_ms)))
+                if age > Duration::from_millis(timeout_ms.into()) && !self.may_be_committed =>
             {
                 Fencing::TimedOut { began, age, timeout_ms }
             }
@@ -204,10 +204,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                     "Send the aborted records again in a new transaction."
                 };
                 finding
-                    .and(format!(
-                        "the transaction was {} old, and its timeout is {timeout_ms} ms",
-                        duration(age)
-                    ))
+                    .and(format!("the transaction was {age} old, and its timeout is {timeout_ms} ms"))
                     .advise(format!(
                         "{records} Commit sooner, or increase transaction.timeout.ms up to the broker's \
                          transaction.max.timeout.ms, which lets a crashed producer block read_committed consumers \

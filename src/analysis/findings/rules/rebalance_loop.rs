@@ -21,9 +21,9 @@ pub(super) static KIND: Kind = Kind {
 
 /// The number of rebalances that are a loop, and their period. The capture may lack the connections of members that
 /// start or stop, so there can be several when a group is deployed.
-const LOOP: Threshold = Threshold::times(10).within(600 * SECOND);
+const LOOP: Threshold = Threshold::times(10).within(Duration::from_secs(600));
 /// With cooperative assignors, members join again right after a rebalance that moves partitions.
-const FOLLOW_UP: i64 = 2 * SECOND;
+const FOLLOW_UP: Duration = Duration::from_secs(2);
 
 pub(super) struct State {
     groups: Rows<GroupKey, Group>,
@@ -91,8 +91,9 @@ impl Observer for State {
     fn requested(&mut self, exchange: &Exchange, _: &[u8], cluster: &Cluster) {
         let Details::Membership(member) = &exchange.details else { return };
         let Some(group) = exchange.group().and_then(|group| self.groups.at(group)) else { return };
-        let follows =
-            !member.is_new && group.last.is_some() && between(group.last, exchange.request.time) <= FOLLOW_UP;
+        let follows = !member.is_new
+            && group.last.is_some()
+            && elapsed(group.last, exchange.request.time).is_none_or(|pause| pause <= FOLLOW_UP);
         let cause = match (member.action, cluster.sender().map(|sender| sender.standing)) {
             (MemberAction::Joins, Some(Standing::Left)) => Cause::Returned,
             (MemberAction::Joins, Some(Standing::Joined | Standing::Removed)) if !follows => Cause::Rejoined,

@@ -19,7 +19,7 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// The number of connections in a row without a response.
-const FAILED: Threshold = Threshold::times(5).pause(120 * SECOND);
+const FAILED: Threshold = Threshold::times(5).pause(Duration::from_secs(120));
 
 /// By route and client, with the end of the first connection. Refused connections have no client.
 pub(super) struct State(EpisodeLog<(Route, Option<ClientKey>), Option<Time>>);
@@ -74,7 +74,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .add(&KIND, route, evidence, "connections in a row without a response")
             .involves(client.map(Key::Client))
             .may_begin_at(*first_end)
-            .episode(client.is_some(), evidence.duration());
+            .episode(client.is_some(), evidence.duration().as_nanos());
         if client.is_none() {
             finding.and("all were refused").advise("Check that the broker runs and listens at this address.");
         } else if is_plaintext {

@@ -26,7 +26,13 @@ pub(super) const ON_REQUEST: &str = "Let the client that deletes records wait un
 
 const DELETED: u64 = 5;
 /// Records of this age have timestamps that the application has set.
-const OLD: i64 = 3600 * SECOND;
+const OLD: Duration = Duration::from_secs(3600);
+
+const DAY: Duration = Duration::from_secs(86_400);
+
+fn is_backdated(age_ns: u64) -> bool {
+    age_ns >= OLD.as_nanos().unsigned_abs()
+}
 
 #[derive(Default)]
 struct Lost {
@@ -49,8 +55,10 @@ pub(super) fn report(report: &mut Report<'_>) {
         let offsets: u64 =
             ledger.unread(log).within(i64::MIN..start).map(|range| log.written.count_within(range)).sum();
         let accounts = || log.accounts.iter().map(|key| ledger.account(*key));
-        let is_old = log.producer.and_then(|client| ledger.sending(partition.topic, client)?.age.max())
-            >= Some(OLD as u64);
+        let is_old = log
+            .producer
+            .and_then(|client| ledger.sending(partition.topic, client)?.age.max())
+            .is_some_and(is_backdated);
         // A reader that ran into the start of the log has its own rule, unless the timestamps are to blame.
         if offsets > 0 && (is_old || accounts().all(|account| account.exceptions().deleted.count() == 0)) {
             let lost = topics.entry(partition.topic).or_default();
@@ -88,9 +96,9 @@ pub(super) fn report(report: &mut Report<'_>) {
         } else if let Some(age) = ledger
             .sending(*topic, producer)
             .and_then(|sending| sending.age.max())
-            .filter(|age| *age >= OLD as u64)
+            .filter(|age| is_backdated(*age))
         {
-            finding.and(format!("their timestamps were up to {:.1} days old when they were sent", age as f64 / (24 * OLD) as f64)).advise(
+            finding.and(format!("their timestamps were up to {:.1} days old when they were sent", age as f64 / DAY.as_nanos() as f64)).advise(
                 "Check the timestamps that the producer sets, which are in milliseconds. If they are right, increase \
                  retention.ms of the topic beyond their age.",
             );

@@ -19,12 +19,12 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// Above the defaults of linger.ms and fetch.max.wait.ms of most libraries, and just below a setting of a second.
-const LATE: i64 = 800 * MILLISECOND;
+const LATE: Duration = Duration::from_millis(800);
 /// Older records have timestamps that the application has set.
-const BACKDATED: i64 = 300 * SECOND;
+const BACKDATED: Duration = Duration::from_secs(300);
 /// The default of fetch.queue.backoff.ms in librdkafka.
-const QUEUE_BACKOFF: std::ops::Range<i64> = 980 * MILLISECOND..1030 * MILLISECOND;
-const OFTEN: Threshold = Threshold::times(3).lasting(2 * SECOND).percent(50);
+const QUEUE_BACKOFF: std::ops::Range<Duration> = Duration::from_millis(980)..Duration::from_millis(1030);
+const OFTEN: Threshold = Threshold::times(3).lasting(Duration::from_secs(2)).percent(50);
 /// The request itself shows the cause, and a capture has few of them.
 const HELD: Threshold = Threshold::times(2).percent(30);
 
@@ -35,8 +35,8 @@ pub(super) struct State {
 
 #[derive(Default)]
 struct Sending {
-    first_age: Option<i64>,
-    longest: i64,
+    first_age: Option<Duration>,
+    longest: Duration,
     /// The batches that were begun after the one before was done, so that they waited to fill and not for their turn.
     lingered: u64,
     /// The time at which the last batch had its response, and a quota allowed the next.
@@ -55,7 +55,7 @@ enum Stage {
 
 #[derive(Default)]
 struct Waiting {
-    longest: i64,
+    longest: Duration,
     min_bytes: i32,
     max_wait_ms: i32,
 }
@@ -71,7 +71,7 @@ impl Observer for State {
                 self.written((exchange.client, write.partition), write.ages.unwrap_or_default(), exchange)
             }
             (Entry::Delivered(key, delivery), Details::Fetch(fetch)) if delivery.records > 0 => {
-                let found = stage(delivery, fetch, exchange.latency().unwrap_or(0));
+                let found = stage(delivery, fetch, exchange.latency().unwrap_or_default());
                 for stage in [Stage::Held, Stage::Transaction, Stage::Consumer, Stage::Prefetch] {
                     if let Some((_, waited)) = found.filter(|(found, _)| *found == stage) {
                         self.delivered.update((*key, stage), |episodes| {
@@ -94,18 +94,22 @@ impl Observer for State {
 }
 
 impl State {
-    fn written(&mut self, key: (ClientKey, PartitionKey), (age, newest): (i64, i64), exchange: &Exchange) {
+    fn written(
+        &mut self,
+        key: (ClientKey, PartitionKey),
+        (age, newest): (Duration, Duration),
+        exchange: &Exchange,
+    ) {
         let request = exchange.request;
-        let done =
-            exchange.last().time.map(|time| after(time, i64::from(exchange.throttle_ms) * MILLISECOND));
+        let done = exchange.last().time.map(|time| time + Duration::from_millis(exchange.throttle_ms.into()));
         if (LATE..BACKDATED).contains(&age) {
             self.sent.update(key, |episodes| {
                 let facts = episodes.add(request, &OFTEN);
-                let pause = between(std::mem::replace(&mut facts.done, done), request.time);
+                let pause = elapsed(std::mem::replace(&mut facts.done, done), request.time);
                 facts.first_age.get_or_insert(age);
                 facts.longest = facts.longest.max(age);
                 facts.has_young |= newest < age / 2;
-                facts.lingered += u64::from(pause >= age - age / 5);
+                facts.lingered += u64::from(pause.is_some_and(|pause| pause >= age - age / 5));
             });
         } else if let Some(episodes) = self.sent.get_mut(key) {
             episodes.healthy(request.time, 1);
@@ -114,16 +118,16 @@ impl State {
 }
 
 /// The stage at which the records of a response have waited, and for how long.
-fn stage(delivery: &Delivery, fetch: &Fetch, latency: i64) -> Option<(Stage, i64)> {
+fn stage(delivery: &Delivery, fetch: &Fetch, latency: Duration) -> Option<(Stage, Duration)> {
     if !delivery.reaches_end && QUEUE_BACKOFF.contains(&delivery.pause) {
         return Some((Stage::Prefetch, delivery.pause));
     }
     // Without the producer, a timestamp tells the time, unless it is from before the reader last had all.
     let waited = delivery
         .waited
-        .or(delivery.age.filter(|age| Some(age.saturating_sub(LATE / 2)) <= delivery.since_end))
+        .or(delivery.age.filter(|age| Some(*age - LATE / 2) <= delivery.since_end))
         .filter(|waited| *waited >= LATE)?;
-    if fetch.min_bytes > 1 && latency >= LATE && i64::from(fetch.max_wait_ms) * MILLISECOND >= LATE {
+    if fetch.min_bytes > 1 && latency >= LATE && Duration::from_millis(fetch.max_wait_ms.into()) >= LATE {
         Some((Stage::Held, waited.min(latency)))
     } else if delivery.is_transactional && fetch.is_read_committed && delivery.pause < LATE {
         delivery.since_end.map(|_| (Stage::Transaction, waited))
@@ -149,7 +153,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             ("each batch waits in the producer to fill up", "Reduce linger.ms.")
         } else if facts
             .first_age
-            .is_some_and(|first| (2 * LATE..evidence.duration() / 10 * 9).contains(&(facts.longest - first)))
+            .is_some_and(|first| (LATE * 2..evidence.duration() / 10 * 9).contains(&(facts.longest - first)))
         {
             let is_compressed = report
                 .profiles
@@ -168,7 +172,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             let topic = cluster.topic_name(partition.topic);
             let detail = format!(
                 "records for {topic} are up to {} old when they are sent, by their timestamps",
-                duration(facts.longest)
+                facts.longest
             );
             report
                 .add(&KIND, client, evidence, detail)
@@ -176,7 +180,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 .advise(action)
                 .involves([Key::Topic(partition.topic)])
                 .fact("topic", topic)
-                .fact("delayMs", facts.longest / MILLISECOND);
+                .fact("delayMs", facts.longest.as_millis());
         }
     }
     let episodes =
@@ -200,10 +204,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                     "{client} pauses for a second between fetches, although records of {place} wait{backlog}"
                 )
             }
-            _ => format!("records of {place} wait up to {} at the broker for {client}", duration(longest)),
+            _ => format!("records of {place} wait up to {longest} at the broker for {client}"),
         };
         let finding =
-            report.add_imbalance(&KIND, &found, evidence, detail).fact("delayMs", longest / MILLISECOND);
+            report.add_imbalance(&KIND, &found, evidence, detail).fact("delayMs", longest.as_millis());
         match stage {
             Stage::Held => finding
                 .and(format!("the consumer asks it to hold them for {max_wait_ms} ms unless there are {min_bytes} bytes"))

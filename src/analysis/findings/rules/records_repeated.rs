@@ -30,9 +30,9 @@ const RETURNS: u64 = 8;
 const DISCARDED: u64 = 500;
 const DISCARDED_EACH: u64 = 2;
 /// The time without a return after which the next one is another matter.
-const PAUSE: i64 = 30 * SECOND;
+const PAUSE: Duration = Duration::from_secs(30);
 /// A client applies an assignment with its next poll, which mostly comes within this time.
-const REACTION: i64 = 3 * SECOND;
+const REACTION: Duration = Duration::from_secs(3);
 
 pub(super) struct State {
     /// The cause of the last return of each account.
@@ -64,7 +64,7 @@ struct Locks {
     released: u64,
     timeout_ms: Option<i32>,
     /// The longest time that a member took to acknowledge records, and that member.
-    longest: i64,
+    longest: Duration,
     /// The time at which it got those records.
     held_since: Option<Time>,
     client: ClientKey,
@@ -164,7 +164,7 @@ impl Observer for State {
             && fetch.acknowledged != [0; 5]
         {
             locks.longest = idle;
-            locks.held_since = exchange.request.time.map(|time| after(time, -idle));
+            locks.held_since = exchange.request.time.map(|time| time - idle);
             locks.client = exchange.client;
         }
     }
@@ -190,8 +190,9 @@ impl Observer for State {
                     repeats.occasion = occasion;
                     repeats.newcomer = newcomer.copied();
                     let newest = std::mem::take(&mut repeats.newest);
-                    repeats.new +=
-                        if between(repeats.returns.last(), step.request.time) < PAUSE { newest } else { 0 };
+                    if elapsed(repeats.returns.last(), step.request.time).is_none_or(|pause| pause < PAUSE) {
+                        repeats.new += newest;
+                    }
                     repeats.advances += u64::from(std::mem::replace(&mut repeats.offset, step.to) < step.to);
                     repeats.returns.merge(&Evidence::of_move(step));
                 });
@@ -226,7 +227,8 @@ impl State {
         let cause = self.causes.get(account.key);
         let last_return = cause.and_then(|cause| self.repeats.get((account.key, *cause))?.returns.last());
         let start = account.start.and_then(|start| start.request.time);
-        start.max(last_return) < assigned && between(assigned, step.request.time) <= REACTION
+        start.max(last_return) < assigned
+            && elapsed(assigned, step.request.time).is_none_or(|delay| delay <= REACTION)
     }
 }
 
@@ -247,16 +249,16 @@ fn report_expired_locks(state: &State, report: &mut Report<'_>) {
     for (group, locks) in state.shares.iter() {
         let Some(timeout_ms) = locks.timeout_ms else { continue };
         let repeated = locks.repeated.saturating_sub(locks.released);
-        let timeout = i64::from(timeout_ms) * MILLISECOND;
+        let timeout = Duration::from_millis(timeout_ms.into());
         if repeated > 0
             && locks.longest >= timeout
-            && between(locks.held_since, locks.again.last()) >= timeout
+            && elapsed(locks.held_since, locks.again.last()).is_some_and(|held| held >= timeout)
         {
             let detail = format!(
                 "got {} again; {} takes {} to acknowledge records, and their lock expires after {timeout_ms} ms",
                 counted(repeated, "record"),
                 report.cluster.client_name(locks.client),
-                duration(locks.longest)
+                locks.longest
             );
             report
                 .add(&KIND, group, &locks.again, detail)
@@ -317,7 +319,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 let names = BTreeSet::from_iter([account.client].into_iter().chain(account.exceptions().rival));
                 finding
                     .and(format!("two consumers ({}) read the same partition at the same time", listed(names.iter().map(|one| cluster.client_name(*one)))))
-                    .rate(Info, evidence.duration() < 5 * SECOND || evidence.count < RETURNS || names.len() == 1)
+                    .rate(Info, evidence.duration() < Duration::from_secs(5) || evidence.count < RETURNS || names.len() == 1)
                     .advise("Subscribe instead of assigning partitions by hand, so that the group gives each to one member.")
             }
             Cause::Reassigned => finding

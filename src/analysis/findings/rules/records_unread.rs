@@ -23,7 +23,7 @@ pub(super) static KIND: Kind = Kind {
 };
 
 const RECORDS: u64 = 10;
-const UNREAD: i64 = 5 * SECOND;
+const UNREAD: Duration = Duration::from_secs(5);
 
 /// The request with which the leader of each group has sent the current assignment.
 pub(super) struct State(Rows<GroupKey, Stamp, 0>);

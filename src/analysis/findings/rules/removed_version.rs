@@ -55,7 +55,7 @@ impl Observer for State {
             found.evidence.add(exchange.request);
             found.is_answered |= exchange.response.is_some();
             if matches!(exchange.outcome, Outcome::Unanswered(Some(end)) if end.by == Side::Broker)
-                && turn.times.is_some_and(|[start, end]| between(start, end) < SECOND)
+                && turn.times.is_some_and(|times| times.duration() < SECOND)
             {
                 note(&mut found.closed_by, exchange.broker);
             }

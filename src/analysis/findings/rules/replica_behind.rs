@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::prelude::*;
-use crate::analysis::cluster::{Behind, Follower, PartitionHistory, Period};
+use crate::analysis::cluster::{Behind, Follower, LeaderPeriod, PartitionHistory};
 use crate::analysis::events::Replicas;
 use crate::analysis::findings::Finding;
 
@@ -26,13 +26,13 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// A follower that has restarted is behind for a moment.
-const LASTING: i64 = 5 * SECOND;
+const LASTING: Duration = Duration::from_secs(5);
 /// Metadata shows a follower that has restarted outside of the ISR for longer.
-const OUT_OF_SYNC: i64 = 10 * SECOND;
+const OUT_OF_SYNC: Duration = Duration::from_secs(10);
 /// The growth of a lag that is more than the batches in flight, in offsets.
 const GROWTH: u64 = 100;
 /// A replica that needs longer than this to catch up does not, for practical purposes.
-const ENDLESS: i64 = 3600 * SECOND;
+const ENDLESS: Duration = Duration::from_secs(3600);
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Cause {
@@ -135,10 +135,10 @@ fn by_fetches(
 }
 
 /// The time that a follower needs to catch up at its pace so far, if it gains at all.
-fn time_left(behind: &Behind) -> Option<i64> {
+fn time_left(behind: &Behind) -> Option<Duration> {
     let lag = behind.lag?;
     let gain = behind.first_lag?.checked_sub(lag).filter(|gain| *gain > 0)?;
-    Some((behind.duration() as f64 * lag as f64 / gain as f64) as i64)
+    Some(behind.duration().scaled(lag as f64 / gain as f64))
 }
 
 fn by_listings(
@@ -147,7 +147,7 @@ fn by_listings(
     history: &PartitionHistory,
     id: i32,
 ) -> Option<(Cause, Lagging)> {
-    let is_out = |period: &Period| {
+    let is_out = |period: &LeaderPeriod| {
         let Replicas { leader, all, in_sync, .. } = &period.replicas;
         // An ISR without the leader is not from a real controller.
         all.contains(&id) && !in_sync.contains(&id) && leader.is_some_and(|leader| in_sync.contains(&leader))
@@ -163,7 +163,7 @@ fn by_listings(
     {
         return None;
     }
-    let listings: Vec<&Period> = history.listings().collect();
+    let listings: Vec<&LeaderPeriod> = history.listings().collect();
     let is_being_added = history.is_adding(id);
     let lagging = |evidence, is_serious| Lagging {
         partition,
@@ -173,10 +173,10 @@ fn by_listings(
         max_bytes: None,
         is_being_added,
     };
-    let is_offline = |period: &Period| period.replicas.offline.contains(&id);
+    let is_offline = |period: &LeaderPeriod| period.replicas.offline.contains(&id);
     let is_absent = !cluster.listed_nodes(node.cluster).any(|listed| listed == node);
     if is_absent || listings.iter().any(|period| is_offline(period) || period.replicas.leader.is_none()) {
-        let is_down = |period: &Period| is_out(period) && (is_absent || is_offline(period));
+        let is_down = |period: &LeaderPeriod| is_out(period) && (is_absent || is_offline(period));
         let evidence = last_run(&listings, is_down)?;
         // DescribeTopicPartitions has replicas, but does not say which brokers run.
         if !cluster.has_list_since(node.cluster, evidence.messages[0]) {
@@ -198,7 +198,8 @@ fn by_listings(
     let mut drops = Evidence::default();
     for pair in listings.windows(2).filter(|pair| pair[0].replicas.in_sync.contains(&id) && is_out(pair[1])) {
         // Brokers learn of one change at different moments. A shutdown changes the epoch, but a slow follower does not.
-        let is_another = drops.count == 0 || between(drops.last(), pair[1].first.time) >= SECOND;
+        let is_another = drops.count == 0
+            || elapsed(drops.last(), pair[1].first.time).is_some_and(|pause| pause >= SECOND);
         if is_another && pair[0].replicas.leader == pair[1].replicas.leader {
             drops.add(pair[1].first);
         }
@@ -223,7 +224,7 @@ fn by_listings(
 }
 
 /// The evidence of the last periods, as far back as they meet a condition.
-fn last_run(listings: &[&Period], condition: impl Fn(&Period) -> bool) -> Option<Evidence> {
+fn last_run(listings: &[&LeaderPeriod], condition: impl Fn(&LeaderPeriod) -> bool) -> Option<Evidence> {
     let first = listings.iter().rev().take_while(|period| condition(period)).last()?;
     let mut evidence = Evidence::of(first.first);
     evidence.extend_to(listings.last()?.last.time);
@@ -238,14 +239,14 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, id: i32, cause: Cause, all: &
         cluster.node_of(first.partition, id),
         listed(all.iter().map(|one| cluster.partition_name(one.partition))),
     );
-    let time = duration(first.evidence.duration());
+    let time = first.evidence.duration();
     let what = match cause {
         Cause::DiskFailed => format!("is running, but its replica of {names} is offline"),
         Cause::BrokerAbsent => {
             format!("has a replica of {names}, but is not among the brokers, so it is down")
         }
         Cause::Flapping => format!("leaves the ISR of {names} again and again"),
-        Cause::OutOfSync if first.evidence.duration() > 0 => {
+        Cause::OutOfSync if first.evidence.duration() > Duration::ZERO => {
             format!("is running, but outside of the ISR of {names} for {time}")
         }
         Cause::OutOfSync => format!("is running, but outside of the ISR of {names}"),
@@ -332,7 +333,7 @@ fn explain_fetches(finding: &mut Finding, cause: Cause, behind: &Behind, max_byt
     if behind.has_ended {
         finding.and("it has caught up since, or the leader has changed");
     } else if let Some(time) = time_left(behind) {
-        finding.and(format!("at this pace it catches up in {}", duration(time)));
+        finding.and(format!("at this pace it catches up in {time}"));
     }
 }
 
@@ -345,10 +346,10 @@ fn explain_listings(finding: &mut Finding, node: NodeKey, cluster: &Cluster) {
         all.filter(|(key, _)| cluster.cluster_at(key.leader).is_none_or(|known| known == node.cluster))
             .map(|(_, one)| one)
     };
-    let absence = own().filter_map(|fetcher| fetcher.absence).map(|[from, to]| between(from, to)).max();
+    let absence = own().filter_map(|fetcher| fetcher.absence).map(Period::duration).max();
     if let Some(absence) = absence.filter(|absence| *absence >= SECOND) {
         finding
-            .and(format!("it pauses for {} between fetches", duration(absence)))
+            .and(format!("it pauses for {absence} between fetches"))
             .advise("Look at the garbage collection, the disk and the network of the follower.");
     } else if let Some(fetcher) =
         own().find(|fetcher| fetcher.max_wait_ms >= LONG_WAIT_MS || fetcher.min_bytes > 1)

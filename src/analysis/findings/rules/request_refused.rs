@@ -27,7 +27,7 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// The silence after which a client has given up a request.
-const GIVEN_UP: i64 = 10 * SECOND;
+const GIVEN_UP: Duration = Duration::from_secs(10);
 
 pub(super) fn report(report: &mut Report<'_>) {
     for failure in
@@ -48,7 +48,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         if failure.meaning == Meaning::Retriable
             && failure.ending == Ending::Open
             && !failure.is_lasting()
-            && between(failure.evidence.last(), report.end()) > GIVEN_UP
+            && elapsed(failure.evidence.last(), report.end()).is_some_and(|silence| silence > GIVEN_UP)
         {
             // Some clients send a timeout of 0 so as not to wait for the change.
             let may_be_done = failure.code == REQUEST_TIMED_OUT;

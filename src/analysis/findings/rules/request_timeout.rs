@@ -23,11 +23,11 @@ pub(super) static KIND: Kind = Kind {
     proof: Proof::fields("TimeoutMs,MaxWaitMs,Acks,request_api_key").with("pair").examples(3),
 };
 
-const OVERDUE: i64 = SECOND;
-const LATE: Threshold = Threshold::times(1).pause(120 * SECOND);
+const OVERDUE: Duration = Duration::from_secs(1);
+const LATE: Threshold = Threshold::times(1).pause(Duration::from_secs(120));
 /// Equal waiting times show a timeout. Consumers also abandon a long poll when they stop, but at any time.
 const EQUAL: Threshold = Threshold::times(3);
-const SHORTEST: i64 = 50 * MILLISECOND;
+const SHORTEST: Duration = Duration::from_millis(50);
 /// The default time of a long poll. No client has a timeout below it.
 const USUAL_WAIT_MS: i32 = 500;
 
@@ -63,7 +63,7 @@ struct Asked {
 #[derive(Default)]
 struct Abandoned {
     asked: Asked,
-    waited: i64,
+    waited: Duration,
     /// The ends of the first and of the last connection.
     first_end: Option<Time>,
     last_end: Option<Time>,
@@ -76,8 +76,8 @@ impl Observer for State {
 
     fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Cluster) {
         let operation = (exchange.client, exchange.broker, exchange.api);
-        let Some([start, end]) = turn.times else { return };
-        if between(start, end) >= SHORTEST {
+        let Some(Period { start, end }) = turn.times else { return };
+        if end - start >= SHORTEST {
             let mut asked = Asked::default();
             match &exchange.details {
                 Details::Fetch(fetch) => asked.max_wait_ms = Some(fetch.max_wait_ms),
@@ -89,7 +89,7 @@ impl Observer for State {
                 }
                 _ => {}
             }
-            let due = turn.delay.map(|delay| after(end, -delay));
+            let due = turn.delay.map(|delay| end - delay);
             self.waiting
                 .set(exchange.connection, Waiting { operation, request: exchange.request, due, end, asked });
         } else if exchange.response.is_some() {
@@ -105,7 +105,7 @@ impl Observer for State {
             return;
         };
         let is_by_client = closed.connection.end.is_some_and(|end| end.by == Side::Client);
-        let waited = between(request.time, closed.time());
+        let Some(waited) = elapsed(request.time, closed.time()) else { return };
         if !is_by_client || closed.time() > Some(end) || waited < SHORTEST {
             return;
         }
@@ -118,14 +118,15 @@ impl Observer for State {
                 last_end: closed.time(),
             };
         };
-        if between(due, closed.time()) >= OVERDUE {
+        if elapsed(due, closed.time()).is_some_and(|late| late >= OVERDUE) {
             self.overdue.update(operation, |episodes| add(episodes, &LATE));
         } else if asked.max_wait_ms.is_none_or(|wait| wait > USUAL_WAIT_MS) {
             // Connections that wait at the same time belong to a client that stops, or to several processes.
             let is_equal =
                 self.equal.current(operation).is_some_and(|Episode { evidence, facts, .. }| {
                     (waited - facts.waited).abs() <= waited / 5
-                        && between(evidence.last(), request.time).saturating_abs() >= facts.waited
+                        && elapsed(evidence.last(), request.time)
+                            .is_some_and(|apart| apart.abs() >= facts.waited)
                 });
             if !is_equal {
                 self.equal.end(operation, End::Lapsed);
@@ -141,10 +142,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     {
         let Abandoned { asked, waited, first_end, last_end } = *facts;
         let name = report.catalogue.api_name(api).into_owned();
-        let detail = format!(
-            "closes the connection to {broker} after {} without a response to {name}",
-            duration(waited)
-        );
+        let detail = format!("closes the connection to {broker} after {waited} without a response to {name}");
         let finding = report
             .add(&KIND, client, evidence, detail)
             .lacks_cause(KIND.action)
@@ -152,11 +150,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .involves(asked.replicated.map(Key::Partition))
             .may_begin_at(first_end)
             .lasts_until(last_end)
-            .episode((broker, api), waited)
+            .episode((broker, api), waited.as_nanos())
             .fact("api", name)
-            .fact("waitedMs", waited / MILLISECOND)
+            .fact("waitedMs", waited.as_millis())
             .known("maxWaitMs", asked.max_wait_ms);
-        if let Some(wait) = asked.max_wait_ms.filter(|wait| waited < i64::from(*wait) * MILLISECOND + OVERDUE)
+        if let Some(wait) =
+            asked.max_wait_ms.filter(|wait| waited < Duration::from_millis(i64::from(*wait)) + OVERDUE)
         {
             finding
                 .and(format!("the request lets the broker wait {wait} ms"))

@@ -31,9 +31,9 @@ pub(super) static KIND: Kind = Kind {
 /// The number of batches that can wait for a retry, for each producer and partition. Five are in flight by default.
 const WINDOW: usize = 8;
 /// The time after which the same records on a new connection are a retry.
-const RECONNECT: i64 = 20 * MILLISECOND;
+const RECONNECT: Duration = Duration::from_millis(20);
 /// The shortest time that a client waits for a response on a connection that works.
-const PATIENCE: i64 = SECOND;
+const PATIENCE: Duration = Duration::from_secs(1);
 /// The bytes before the key of a message with magic 0. With magic 1, a timestamp follows.
 const MESSAGE_OVERHEAD: usize = 18;
 /// The largest compressed records that are kept until their response, and their largest decompressed size. Larger
@@ -279,7 +279,7 @@ pub(super) fn records_of<'b>(batch: &Batch, bytes: &'b [u8]) -> Option<&'b [u8]>
 impl Attempt {
     /// Whether its producer can have given it up and sent this request instead.
     fn is_given_up_by(&self, exchange: &Exchange) -> bool {
-        let waited = between(self.time, exchange.request.time);
+        let waited = elapsed(self.time, exchange.request.time).unwrap_or_default();
         let has_moved = exchange.connection > self.newest_connection || exchange.broker != self.broker;
         let is_overdue =
             has_moved && waited >= RECONNECT || exchange.connection == self.connection && waited >= PATIENCE;
@@ -357,7 +357,7 @@ impl Writer {
         gap: Option<Gap>,
     ) -> Option<Twin> {
         self.last_hash = attempt.content.hash;
-        let is_late = between(attempt.time, now) >= PATIENCE;
+        let is_late = elapsed(attempt.time, now).is_some_and(|wait| wait >= PATIENCE);
         for other in &mut self.doubtful {
             // After a prompt response, equal records with another time are those of another producer.
             let is_retry = other.repeats == Some(attempt.request)

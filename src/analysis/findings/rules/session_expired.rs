@@ -41,7 +41,7 @@ struct Expired {
     member: Presence,
     coordinator: Endpoint,
     /// The longest silence.
-    silence: i64,
+    silence: Duration,
     /// The first explanation of the broker.
     message: Option<String>,
 }
@@ -86,8 +86,7 @@ impl Observer for State {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for ((client, group), Expired { evidence, member, coordinator, silence, message }) in state.found.iter() {
         let detail = format!(
-            "sent no heartbeat for {}, and was removed from group {}",
-            duration(*silence),
+            "sent no heartbeat for {silence}, and was removed from group {}",
             report.cluster.group_name(group)
         );
         let unexplained = state.unexplained.get((client, group)).copied().flatten();
@@ -98,7 +97,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .may_begin_at(member.seen.time)
             .may_begin_at(unexplained.min(member.seen.time))
             .involves([Key::Group(group), Key::Broker(*coordinator)])
-            .fact("silenceMs", silence / MILLISECOND);
+            .fact("silenceMs", silence.as_millis());
         if let Some(timeout) = member.session_timeout_ms {
             finding.and(format!("its session timeout is {timeout} ms")).fact("sessionTimeoutMs", timeout);
         }

@@ -22,7 +22,7 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// More errors than a change of leaders brings.
-const MISROUTED: Threshold = Threshold::times(3).lasting(SECOND).pause(15 * SECOND);
+const MISROUTED: Threshold = Threshold::times(3).lasting(SECOND).pause(Duration::from_secs(15));
 
 pub(super) struct State {
     /// By the node with the lowest id.

@@ -20,9 +20,9 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// Clients wait 10 s for a connection by default, and need several in a row to start.
-const SERIOUS: i64 = 2 * SECOND;
+const SERIOUS: Duration = Duration::from_secs(2);
 /// A shorter round trip is no large part of a slow phase.
-const LONG_TRIP: i64 = 100 * MILLISECOND;
+const LONG_TRIP: Duration = Duration::from_millis(100);
 
 /// The long round trips in the TCP handshakes of each route.
 pub(super) struct State(Rows<Route, Trips, 0>);
@@ -30,7 +30,7 @@ pub(super) struct State(Rows<Route, Trips, 0>);
 #[derive(Default)]
 struct Trips {
     count: u64,
-    total: i64,
+    total: Duration,
 }
 
 impl Observer for State {
@@ -45,7 +45,7 @@ impl Observer for State {
         {
             self.0.update(route(closed), |trips| {
                 trips.count += 1;
-                trips.total = trips.total.saturating_add(trip);
+                trips.total += trip;
             });
         }
     }
@@ -54,11 +54,11 @@ impl Observer for State {
 impl State {
     /// The average round trip of some routes, if it was long on at least half as many connections as were
     /// slow.
-    fn long_trip(&self, routes: impl Iterator<Item = Route>, slow: u64) -> Option<i64> {
+    fn long_trip(&self, routes: impl Iterator<Item = Route>, slow: u64) -> Option<Duration> {
         let mut all = Trips::default();
         for trips in routes.filter_map(|route| self.0.get(route)) {
             all.count += trips.count;
-            all.total = all.total.saturating_add(trips.total);
+            all.total += trips.total;
         }
         (all.count >= slow.div_ceil(2)).then(|| all.total / all.count as i64)
     }
@@ -93,9 +93,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         if is_never_finished && kind == PhaseKind::Tls && !has_tls(route.1) {
             continue;
         }
-        let mean = |time: fn(&SlowPhases) -> i64| {
-            all().map(time).fold(0, i64::saturating_add) / evidence.count as i64
-        };
+        let mean =
+            |time: fn(&SlowPhases) -> Duration| all().map(time).sum::<Duration>() / evidence.count as i64;
         let (length, at_broker) = (mean(|slow| slow.length), mean(|slow| slow.at_broker));
         let is_broker_slow = at_broker >= length / 2;
         let name = match kind {
@@ -104,20 +103,20 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             PhaseKind::Login => "login",
         };
         let detail = if is_never_finished {
-            format!("the {name} is too slow for the client, which gives up after {}", duration(length))
+            format!("the {name} is too slow for the client, which gives up after {length}")
         } else {
-            format!("the {name} takes {} on average", duration(length))
+            format!("the {name} takes {length} on average")
         };
         let finding = report
             .add(&KIND, route, &evidence, detail)
             .involves(group.iter().map(|(route, ..)| Key::Broker(route.1)))
             .involves(all().filter_map(|slow| slow.client).map(Key::Client))
-            .may_begin_at(evidence.first().map(|first| after(first, -length)))
+            .may_begin_at(evidence.first().map(|first| first - length))
             .lasts_until(all().filter_map(|slow| slow.last_end).max())
             .fact("phase", name)
-            .fact("meanMs", length / MILLISECOND);
+            .fact("meanMs", length.as_millis());
         if kind != PhaseKind::Tcp && !is_never_finished {
-            finding.and(format!("the client waits {} of that for the broker", duration(at_broker)));
+            finding.and(format!("the client waits {at_broker} of that for the broker"));
         }
         if abandoned > 0 && !is_never_finished {
             finding.and(format!("it gave up {}", counted(abandoned, "connection")));
@@ -131,7 +130,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             && trip >= length / trips / 2
         {
             finding.because(
-                format!("a round trip takes {}", duration(trip)),
+                format!("a round trip takes {trip}"),
                 "Most of the time is spent on the network. Keep connections open, or move the client closer.",
             );
         }

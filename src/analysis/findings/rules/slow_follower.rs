@@ -28,11 +28,11 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// A write with acks=all takes milliseconds while all followers fetch.
-const SLOW: i64 = 250 * MILLISECOND;
+const SLOW: Duration = Duration::from_millis(250);
 /// The total waiting times that are reported, and that are a warning.
-const NOTABLE: i64 = SECOND;
-const SERIOUS: i64 = 3 * SECOND;
-const WAITS: Threshold = Threshold::times(1).pause(30 * SECOND);
+const NOTABLE: Duration = Duration::from_secs(1);
+const SERIOUS: Duration = Duration::from_secs(3);
+const WAITS: Threshold = Threshold::times(1).pause(Duration::from_secs(30));
 
 /// The slow writes by the leader and the node id of the follower.
 pub(super) struct State(EpisodeLog<(Endpoint, i32), Waits>);
@@ -41,7 +41,7 @@ pub(super) struct State(EpisodeLog<(Endpoint, i32), Waits>);
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Late {
     /// The part of the write's time that it took.
-    time: i64,
+    time: Duration,
     node: i32,
     /// Its `replica.fetch.min.bytes` and `replica.fetch.wait.max.ms`, if the leader held its request.
     held: Option<(i32, i32)>,
@@ -52,8 +52,8 @@ struct Waits {
     start: Option<Time>,
     partitions: Vec<PartitionKey>,
     clients: Vec<ClientKey>,
-    longest: i64,
-    total: i64,
+    longest: Duration,
+    total: Duration,
     held: Option<(i32, i32)>,
 }
 
@@ -72,10 +72,10 @@ impl Observer for State {
         });
         let Some((partition, late)) = late else { return };
         self.0.update((exchange.broker, late.node), |episodes| {
-            let (waits, time) = (episodes.add(exchange.last(), &WAITS), between(times[0], times[1]));
-            waits.start.get_or_insert(times[0]);
+            let (waits, time) = (episodes.add(exchange.last(), &WAITS), times.duration());
+            waits.start.get_or_insert(times.start);
             waits.longest = waits.longest.max(time);
-            waits.total = waits.total.saturating_add(time);
+            waits.total += time;
             waits.held = late.held;
             note(&mut waits.partitions, partition);
             note(&mut waits.clients, exchange.client);
@@ -87,7 +87,7 @@ impl Observer for State {
 fn late_follower(
     leader: Endpoint,
     partition: PartitionKey,
-    [start, end]: [Time; 2],
+    Period { start, end }: Period,
     cluster: &Cluster,
 ) -> Option<Late> {
     let known = cluster.history(partition).map_or(&[][..], |history| history.followers());
@@ -105,9 +105,9 @@ fn late_follower(
     let is_follower = |key: FetcherKey| {
         if known.is_empty() { may_follow(key) } else { known.iter().any(|one| one.fetcher == key) }
     };
-    let overlap = |period: Option<[Time; 2]>| {
-        let [from, to] = period.filter(|[_, to]| between(*to, end) < SLOW)?;
-        Some(between(from.max(start), to.min(end)))
+    let overlap = |period: Option<Period>| {
+        let period = period.filter(|period| end - period.end < SLOW)?;
+        Some(period.intersection(Period { start, end }).duration())
     };
     let mut latest = None;
     for (key, fetcher) in cluster.fetchers().filter(|(key, _)| is_follower(*key)) {
@@ -119,14 +119,14 @@ fn late_follower(
         }
         // One that left long before the write is no longer in sync.
         let left = fetcher.answered.and_then(|response| response.time);
-        let ongoing = left.filter(|since| !fetcher.is_waiting && between(*since, start) < 5 * SECOND);
-        let absent = overlap(fetcher.absence).max(overlap(ongoing.map(|since| [since, end])));
+        let ongoing = left.filter(|since| !fetcher.is_waiting && start - *since < Duration::from_secs(5));
+        let absent = overlap(fetcher.absence).max(overlap(ongoing.map(|since| Period::new(since, end))));
         let held = Some((fetcher.min_bytes, fetcher.max_wait_ms));
         latest = latest
             .max(absent.map(|time| Late { time, node: key.node, held: None }))
             .max(overlap(fetcher.held).map(|time| Late { time, node: key.node, held }));
     }
-    latest.filter(|late| late.time >= between(start, end) / 2)
+    latest.filter(|late| late.time >= (end - start) / 2)
 }
 
 /// Whether a follower is known to have been outside of the ISR from a time on. No write waits for it then.
@@ -149,7 +149,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             (cluster.partition_name(first), node_name(cluster, cluster.node_of(first, node)));
         let detail = format!(
             "acks=all writes to {partition} wait up to {} for {follower} to fetch from {leader}",
-            duration(waits.longest)
+            waits.longest
         );
         let finding = report
             .add(&KIND, first.topic, evidence, detail)
@@ -157,11 +157,11 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .involves(waits.partitions.iter().copied().map(Key::Partition))
             .involves(waits.clients.iter().copied().map(Key::Client))
             .may_begin_at(waits.start)
-            .episode((leader, node), waits.total)
+            .episode((leader, node), waits.total.as_nanos())
             .rate(Info, waits.total < SERIOUS)
             .fact("follower", node)
             .fact("leader", leader.to_string())
-            .fact("longestMs", waits.longest / MILLISECOND);
+            .fact("longestMs", waits.longest.as_millis());
         if let Some((min_bytes, max_wait_ms)) = waits.held {
             finding
                 .and(format!("its requests let the leader wait up to {max_wait_ms} ms for {min_bytes} bytes"))

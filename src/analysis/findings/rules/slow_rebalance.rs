@@ -27,14 +27,14 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// Members learn of a rebalance by their next heartbeat, and a new group waits a few times 3 s for more of them.
-const SLOW: i64 = 15 * SECOND;
+const SLOW: Duration = Duration::from_secs(15);
 /// The wait that counts if a silent member explains it.
-const NOTICEABLE: i64 = 5 * SECOND;
+const NOTICEABLE: Duration = Duration::from_secs(5);
 /// The time between the expiry of a session and the responses to the waiting members.
-const PRECISION: i64 = 2 * SECOND;
+const PRECISION: Duration = Duration::from_secs(2);
 /// The silence of a member whose session timeout is unknown: from two missed heartbeats to the highest timeout that
 /// brokers allow by default since KIP-848, with one more heartbeat to learn of it.
-const SILENT: std::ops::RangeInclusive<i64> = 11 * SECOND..=65 * SECOND;
+const SILENT: std::ops::RangeInclusive<Duration> = Duration::from_secs(11)..=Duration::from_secs(65);
 /// The members that were heard last before the end of a wait, among which the silent one is looked for.
 const CANDIDATES: usize = 256;
 
@@ -65,14 +65,13 @@ impl Generation {
     /// Whether it began when the session of a member expired. Members of a group mostly have the same timeout.
     fn follows_expiry_of(&self, member: &Presence, cluster: &Cluster) -> bool {
         let Some(timeout_ms) = member.session_timeout_ms.or(self.session_timeout_ms) else { return false };
-        let timeout = i64::from(timeout_ms) * MILLISECOND;
+        let timeout = Duration::from_millis(timeout_ms.into());
         // The others learn of it with their next heartbeat, which comes within a third of the timeout.
         let expected = timeout..=timeout + timeout / 3 + PRECISION;
         // A static member returns with another id, so its old one is never heard again.
         !member.is_static
             // A group that was empty in between has waited for nobody.
-            && between(member.seen.time, self.since) < timeout
-            && expected.contains(&between(member.seen.time, self.response.time))
+            && elapsed(member.seen.time, self.since).is_none_or(|absence| absence < timeout) && elapsed(member.seen.time, self.response.time).is_some_and(|silence| expected.contains(&silence))
             && cluster.coverage().has_all_messages(member.client, member.seen.time, self.response.time)
     }
 }
@@ -92,21 +91,21 @@ struct Wait {
 }
 
 impl Wait {
-    fn new(exchange: &Exchange, group: GroupKey, [start, end]: [Time; 2]) -> Wait {
+    fn new(exchange: &Exchange, group: GroupKey, Period { start, end }: Period) -> Wait {
         let Exchange { client, broker, request, .. } = *exchange;
         let is_join = exchange.api == JOIN_GROUP;
         let is_over = is_join && exchange.response.is_some();
         Wait { group, client, coordinator: broker, request, start, end, is_over, is_join, busy: None }
     }
 
-    fn length(&self) -> i64 {
-        between(self.start, self.end)
+    fn length(&self) -> Duration {
+        self.end - self.start
     }
 
     /// Whether it waits for the session of a member that is never heard again.
     fn is_for(&self, member: &Presence, cluster: &Cluster) -> bool {
-        let silence = between(member.seen.time, self.end);
-        let fits = match member.session_timeout_ms.map(|timeout| i64::from(timeout) * MILLISECOND) {
+        let Some(silence) = elapsed(member.seen.time, self.end) else { return false };
+        let fits = match member.session_timeout_ms.map(|timeout| Duration::from_millis(timeout.into())) {
             // Commits keep a session alive too, so it can expire up to a heartbeat later.
             Some(timeout) if self.is_over => {
                 (timeout - PRECISION..=timeout + timeout / 3 + PRECISION).contains(&silence)
@@ -115,7 +114,8 @@ impl Wait {
             None => SILENT.contains(&silence) && self.length() >= *SILENT.start(),
         };
         // A member that was without partitions beside the living one is a standby.
-        let is_standby = !self.is_join && between(self.start, member.seen.time) > NOTICEABLE;
+        let is_standby = !self.is_join
+            && elapsed(self.start, member.seen.time).is_some_and(|overlap| overlap > NOTICEABLE);
         fits && !is_standby && cluster.coverage().has_all_messages(member.client, member.seen.time, self.end)
     }
 }
@@ -162,7 +162,12 @@ impl Observer for State {
             self.follow_assignment(exchange, key, member, cluster);
         } else if exchange.api != HEARTBEAT || exchange.status().code() != Some(REBALANCE_IN_PROGRESS) {
             self.told.remove(key);
-        } else if self.told.at_or(key, || now).is_some_and(|first| between(*first, now) >= SLOW / 2) {
+        } else if self
+            .told
+            .at_or(key, || now)
+            .and_then(|first| elapsed(*first, now))
+            .is_some_and(|time| time >= SLOW / 2)
+        {
             self.busy.set(group, (exchange.client, now));
         }
     }
@@ -183,7 +188,9 @@ impl State {
         member: &Membership,
         cluster: &Cluster,
     ) {
-        let Some(times @ [_, now]) = exchange.times().filter(|_| exchange.succeeded()) else { return };
+        let Some(times @ Period { end: now, .. }) = exchange.times().filter(|_| exchange.succeeded()) else {
+            return;
+        };
         let known = self
             .unassigned
             .remove(key)
@@ -207,7 +214,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for wait in state.waits.iter().map(|(_, wait)| wait).chain(state.unassigned.iter().map(|(_, wait)| wait))
     {
-        let latest = (wait.group, Some(after(wait.end, -NOTICEABLE)));
+        let latest = (wait.group, Some(wait.end - NOTICEABLE));
         let silent = members
             [..members.partition_point(|(group, member)| (*group, member.seen.time) <= latest)]
             .iter()
@@ -240,25 +247,20 @@ fn report_expiries(state: &State, members: &[(GroupKey, &Presence)], report: &mu
         }
     }
     for (group, (member, generation)) in expired {
-        let silence = between(member.seen.time, generation.response.time);
+        let Some(silence) = elapsed(member.seen.time, generation.response.time) else { continue };
         let mut evidence = Evidence::of(member.seen);
         evidence.cite(generation.response.number);
         evidence.extend_to(generation.response.time);
         let cluster = report.cluster;
         let finding = report
-            .add(
-                &KIND,
-                group,
-                &evidence,
-                format!("it takes {} until a member is replaced", duration(silence)),
-            )
+            .add(&KIND, group, &evidence, format!("it takes {silence} until a member is replaced"))
             .involves([
                 Key::Client(member.client),
                 Key::Client(generation.client),
                 Key::Broker(generation.coordinator),
             ])
             .rate(Info, silence < SLOW)
-            .fact("longestMs", silence / MILLISECOND);
+            .fact("longestMs", silence.as_millis());
         blame_silence(finding, member, cluster);
     }
 }
@@ -274,18 +276,13 @@ fn report_group(waits: &[(&Wait, Option<&Presence>)], report: &mut Report<'_>) {
     }
     let goal = if longest.is_join { "to join" } else { "for partitions" };
     let finding = report
-        .add(
-            &KIND,
-            longest.group,
-            &evidence,
-            format!("members wait up to {} {goal}", duration(longest.length())),
-        )
+        .add(&KIND, longest.group, &evidence, format!("members wait up to {} {goal}", longest.length()))
         .lacks_cause(KIND.action)
         .involves(silent.map(|member| member.client).or(longest.busy).map(Key::Client))
         .involves(
             waits.iter().flat_map(|(wait, _)| [Key::Client(wait.client), Key::Broker(wait.coordinator)]),
         )
-        .fact("longestMs", longest.length() / MILLISECOND);
+        .fact("longestMs", longest.length().as_millis());
     if let Some(name) = longest.busy.map(|client| cluster.client_name(client)) {
         finding
             .and(format!("{name} sends heartbeats meanwhile, but does not join"))

@@ -4,7 +4,7 @@ use super::prelude::*;
 use crate::analysis::events::RoundTrip;
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::episode_log::{EpisodeLog, note};
-use crate::analysis::findings::time::Periods;
+use crate::analysis::intervals::Periods;
 
 pub(super) static KIND: Kind = Kind {
     id: "slow-responses",
@@ -24,23 +24,23 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// A healthy broker answers within milliseconds, and pauses for less than this to collect garbage.
-const SLOW: i64 = 250 * MILLISECOND;
+const SLOW: Duration = Duration::from_millis(250);
 /// A link of 1 Gbit/s carries the largest Fetch response that clients allow by default in half of this time.
-const SLOW_TRANSFER: i64 = SECOND;
+const SLOW_TRANSFER: Duration = Duration::from_secs(1);
 /// A single long transfer can be a pause of its sender.
 const TRANSFERS: u64 = 2;
 /// A capture without any message for longer than the usual interval of heartbeats can have been interrupted.
-const SILENCE: i64 = 4 * SECOND;
+const SILENCE: Duration = Duration::from_secs(4);
 /// The causes of a late first byte, which cannot delay the packets of the network.
 const AT_BROKER: &[Id] = &[Id::Throttled, Id::SmallBatches];
 /// The delay of a single response that is reported.
-const VERY_SLOW: i64 = 2 * SECOND;
+const VERY_SLOW: Duration = Duration::from_secs(2);
 /// The total delays that are reported, and that are a warning.
-const NOTABLE: i64 = 3 * SECOND;
-const SERIOUS: i64 = 5 * SECOND;
+const NOTABLE: Duration = Duration::from_secs(3);
+const SERIOUS: Duration = Duration::from_secs(5);
 /// The total delay that healthy brokers have now and then.
-const HICCUP: i64 = SECOND;
-const LATE: Threshold = Threshold::times(1).percent(5).pause(300 * SECOND);
+const HICCUP: Duration = Duration::from_secs(1);
+const LATE: Threshold = Threshold::times(1).percent(5).pause(Duration::from_secs(300));
 
 pub(super) struct State {
     /// By broker and API key.
@@ -61,10 +61,10 @@ struct Delays {
     onset: Option<Time>,
     /// The cluster, if the requests wait for the replicas of an internal topic.
     internal: Option<ClusterKey>,
-    total: i64,
-    longest: i64,
+    total: Duration,
+    longest: Duration,
     /// The part of the total in which TCP had not acknowledged the requests.
-    unacknowledged: i64,
+    unacknowledged: Duration,
     transfers: Transfers,
     clients: Vec<ClientKey>,
     /// The partitions of the writes, and those of the writes with acks=all.
@@ -81,25 +81,24 @@ struct Delays {
 #[derive(Default)]
 struct Transfers {
     count: u64,
-    time: i64,
+    time: Duration,
     /// The size of the complete ones, and their time.
     bytes: u64,
-    time_of_bytes: i64,
+    time_of_bytes: Duration,
 }
 
 impl Transfers {
-    fn add(&mut self, exchange: &Exchange, time: i64) {
+    fn add(&mut self, exchange: &Exchange, time: Duration) {
         self.count += 1;
-        self.time = self.time.saturating_add(time);
+        self.time += time;
         if exchange.request.is_whole && exchange.last().is_whole {
             self.bytes += u64::from(exchange.request.size) + u64::from(exchange.last().size);
-            self.time_of_bytes = self.time_of_bytes.saturating_add(time);
+            self.time_of_bytes += time;
         }
     }
 
     fn bytes_per_second(&self) -> Option<i64> {
-        (self.time_of_bytes > 0)
-            .then(|| (self.bytes as f64 * SECOND as f64 / self.time_of_bytes as f64) as i64)
+        (self.time_of_bytes > Duration::ZERO).then(|| self.time_of_bytes.per_second(self.bytes as f64) as i64)
     }
 }
 
@@ -109,8 +108,10 @@ impl State {
     fn may_have_ended(&self, exchange: &Exchange, due: Time) -> bool {
         let has_reconnected =
             self.connected.get((exchange.client, exchange.broker)) > Some(&exchange.request.time);
-        let next = self.activity.next(after(due, 1));
-        has_reconnected || next.is_none() || between(self.activity.previous(due), next) >= SILENCE
+        let next = self.activity.next(due + Duration::from_nanos(1));
+        has_reconnected
+            || next.is_none()
+            || elapsed(self.activity.previous(due), next).is_some_and(|silence| silence >= SILENCE)
     }
 }
 
@@ -124,7 +125,11 @@ impl Observer for State {
 
     fn sent(&mut self, sent: &Sent) {
         // Most messages would only extend the last period by microseconds.
-        if self.activity.last().is_none_or(|last| between(last, sent.stamp.time) >= SLOW) {
+        if self
+            .activity
+            .last()
+            .is_none_or(|last| elapsed(last, sent.stamp.time).is_some_and(|pause| pause >= SLOW))
+        {
             self.activity.add(sent.stamp.time);
         }
         if sent.is_first_of_client {
@@ -137,9 +142,9 @@ impl Observer for State {
         let is_pending = exchange.outcome == Outcome::Pending
             && turn.delay >= Some(SERIOUS)
             && cluster.coverage().has_all_messages(exchange.broker, None, None);
-        let Some((overdue, [_, end])) = turn.delay.zip(turn.times) else { return };
-        let waiting = overdue.max(0);
-        let due = after(end, -waiting);
+        let Some((overdue, Period { end, .. })) = turn.delay.zip(turn.times) else { return };
+        let waiting = overdue.max(Duration::ZERO);
+        let due = end - waiting;
         if is_pending && self.may_have_ended(exchange, due) {
             self.left_behind += 1;
             return;
@@ -148,8 +153,8 @@ impl Observer for State {
             return;
         }
         let timing = exchange.timing().unwrap_or_default();
-        let transfer = if timing.on_wire() >= SLOW_TRANSFER { timing.on_wire() } else { 0 };
-        let delay = waiting.saturating_add(transfer);
+        let transfer = if timing.on_wire() >= SLOW_TRANSFER { timing.on_wire() } else { Duration::ZERO };
+        let delay = waiting + transfer;
         let key = (exchange.broker, exchange.api);
         let (written, is_replicated) = match &exchange.details {
             Details::Produce(produce) => (&produce.partitions[..], produce.acks == Some(-1)),
@@ -177,9 +182,9 @@ impl Observer for State {
             ) {
                 delays.internal = Some(exchange.cluster);
             }
-            delays.total = delays.total.saturating_add(delay);
-            delays.unacknowledged = delays.unacknowledged.saturating_add(timing.unacknowledged.min(waiting));
-            if transfer > 0 {
+            delays.total += delay;
+            delays.unacknowledged += timing.unacknowledged.min(waiting);
+            if transfer > Duration::ZERO {
                 delays.transfers.add(exchange, transfer);
             }
             note(&mut delays.clients, exchange.client);
@@ -206,7 +211,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     }
     for ((broker, api), Episode { evidence, others, facts: delays, .. }) in state.late.iter() {
         let (name, late) = (report.catalogue.api_name(api).into_owned(), evidence.count);
-        let longest = duration(delays.longest);
+        let longest = delays.longest;
         let detail = match late {
             1 => format!("1 {name} response is late, by {longest}"),
             _ => format!("{late} of {} {name} responses are late, by up to {longest}", late + others),
@@ -219,9 +224,9 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             )
             .may_begin_at(delays.start)
             .may_begin_at(delays.onset)
-            .episode(api, delays.total)
+            .episode(api, delays.total.as_nanos())
             .rate(Info, delays.total < SERIOUS);
-        finding.fact("api", name).fact("longestMs", delays.longest / MILLISECOND);
+        finding.fact("api", name).fact("longestMs", delays.longest.as_millis());
         if delays.is_pending {
             finding.and("the slowest had not come by the end of the capture");
         }
@@ -261,12 +266,12 @@ fn explain_by_network(finding: &mut Finding, delays: &Delays, late: u64) -> bool
         && trip >= total / late as i64 / 2
     {
         finding.refutes(AT_BROKER).because(
-            format!("the round trip to the broker takes {}", duration(trip)),
+            format!("the round trip to the broker takes {trip}"),
             "Most of the time is spent on the network. Move the client closer, or send more in each request.",
         );
         return true;
     }
-    if unacknowledged.saturating_add(transfers.time) < total / 2 {
+    if unacknowledged + transfers.time < total / 2 {
         return false;
     }
     finding.refutes(AT_BROKER);
@@ -285,7 +290,7 @@ fn explain_by_network(finding: &mut Finding, delays: &Delays, late: u64) -> bool
             "most of that time is the transfer from the first byte to the last{}",
             speed.unwrap_or_default()
         ))
-        .fact("transferMs", transfers.time / MILLISECOND)
+        .fact("transferMs", transfers.time.as_millis())
         .known("bytesPerSecond", rate);
     if transfers.count >= TRANSFERS {
         finding.advise(

@@ -24,9 +24,9 @@ pub(super) static KIND: Kind = Kind {
 const SMALL: Threshold = Threshold::times(1000).per_second(100).others_each(1.95);
 /// Responses that come at this rate are late only for the number of requests before them. After a pause of the broker
 /// a queue is soon gone.
-const QUEUED: Threshold = Threshold::times(200).per_second(100).lasting(2 * SECOND);
+const QUEUED: Threshold = Threshold::times(200).per_second(100).lasting(Duration::from_secs(2));
 const QUEUED_REQUESTS: u32 = 100;
-const QUEUED_TIME: i64 = SECOND;
+const QUEUED_TIME: Duration = Duration::from_secs(1);
 
 pub(super) struct State {
     batches: ConnectionEpisodes,
@@ -38,7 +38,7 @@ struct Queue {
     broker: Option<Endpoint>,
     /// The most requests in flight, and the longest time until a response.
     requests: u32,
-    longest: i64,
+    longest: Duration,
 }
 
 impl Observer for State {
@@ -77,19 +77,18 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let detail = format!("{average:.1} records per batch on average, {rate:.0} batches per second");
         let finding = report.add(&KIND, client, &evidence, detail);
         let queue = state.queues.get(client).and_then(Episodes::worst).filter(|queue| {
-            queue.evidence.first() <= evidence.last().map(|last| after(last, queue.facts.longest))
+            queue.evidence.first() <= evidence.last().map(|last| last + queue.facts.longest)
                 && queue.evidence.last() >= evidence.first()
         });
         // Only with a queue does it involve a broker, and so explain what happens on the way there.
         if let Some(Episode { facts: Queue { broker, requests, longest }, .. }) = queue {
             finding
                 .and(format!(
-                    "up to {requests} requests queue up on the connection, and wait up to {}",
-                    duration(*longest)
+                    "up to {requests} requests queue up on the connection, and wait up to {longest}"
                 ))
                 .involves(broker.map(Key::Broker))
                 .fact("requestsInFlight", i64::from(*requests))
-                .fact("longestMs", longest / MILLISECOND)
+                .fact("longestMs", longest.as_millis())
                 .rate(Warning, true);
         }
     }

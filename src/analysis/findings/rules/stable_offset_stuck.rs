@@ -24,10 +24,10 @@ pub(super) static KIND: Kind = Kind {
         .examples(2),
 };
 
-const STUCK: i64 = 8 * SECOND;
+const STUCK: Duration = Duration::from_secs(8);
 const WAITING: Threshold = Threshold::times(2).lasting(STUCK);
 /// The longest wait for a working producer whose timeout is unknown: the default of transaction.timeout.ms.
-const USUAL_LIMIT: i64 = 60 * SECOND;
+const USUAL_LIMIT: Duration = Duration::from_secs(60);
 const COMMIT_SOONER: &str = "If the delay matters, commit more often. A shorter transaction.timeout.ms is no \
                              remedy: it aborts the transaction and discards its records.";
 
@@ -88,9 +88,13 @@ impl Open<'_> {
         let coverage = cluster.coverage();
         let may_lack_first_write = !coverage.is_whole(write.client) || !coverage.has_beginning(write.client);
         let is_holder = self.first_offset == offset
-            || may_lack_first_write && between(wait.first(), began) < wait.duration() / 2;
-        let limit = self.state.timeout_ms.map_or(USUAL_LIMIT, |timeout| i64::from(timeout) * MILLISECOND / 2);
-        is_holder && between(write.time, wait.last()) < wait.duration() / 2 && wait.duration() < limit
+            || may_lack_first_write
+                && elapsed(wait.first(), began).is_none_or(|lead| lead < wait.duration() / 2);
+        let limit =
+            self.state.timeout_ms.map_or(USUAL_LIMIT, |timeout| Duration::from_millis(timeout.into()) / 2);
+        is_holder
+            && elapsed(write.time, wait.last()).is_none_or(|pause| pause < wait.duration() / 2)
+            && wait.duration() < limit
     }
 }
 
@@ -166,7 +170,7 @@ fn add<'r>(
 ) -> &'r mut Finding {
     let Wait { client, offset, high_watermark, .. } = *wait;
     let (cluster, partition) = (report.cluster, report.named(partition));
-    let (name, time) = (cluster.partition_name(partition), duration(evidence.duration()));
+    let (name, time) = (cluster.partition_name(partition), evidence.duration());
     let detail = format!("waits with read_committed at the last stable offset {offset} of {name} for {time}");
     let finding = report.add(&KIND, client, evidence, detail);
     finding.series = Some(("records held back", wait.held_back.points().to_vec()));

@@ -25,7 +25,7 @@ pub(super) static KIND: Kind = Kind {
     proof: Proof::fields("ThrottleTimeMs").examples(3),
 };
 
-const THROTTLED: Threshold = Threshold::times(1).pause(60 * SECOND);
+const THROTTLED: Threshold = Threshold::times(1).pause(Duration::from_secs(60));
 
 pub(super) struct State(EpisodeLog<(ClientKey, ClusterKey), Throttled>);
 
@@ -51,10 +51,10 @@ impl Observer for State {
     fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
         if exchange.throttle_ms > 0 {
             self.0.update((exchange.client, exchange.cluster), |episodes| {
-                let wait = i64::from(exchange.throttle_ms) * MILLISECOND;
+                let wait = Duration::from_millis(exchange.throttle_ms.into());
                 let throttled = episodes.add(exchange.last(), &THROTTLED);
                 throttled.start = throttled.start.or(exchange.request.time);
-                throttled.end = throttled.end.max(exchange.last().time.map(|time| after(time, wait)));
+                throttled.end = throttled.end.max(exchange.last().time.map(|time| time + wait));
                 if exchange.throttle_ms > throttled.longest_ms {
                     (throttled.longest_ms, throttled.api) = (exchange.throttle_ms, exchange.api);
                 }

@@ -22,7 +22,7 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// Clients try again within this time. A later success can be that of another process.
-const BACKOFF: i64 = 10 * SECOND;
+const BACKOFF: Duration = Duration::from_secs(10);
 
 pub(super) fn report(report: &mut Report<'_>) {
     let cohorts = report.cohorts;
@@ -46,7 +46,7 @@ pub(super) fn report(report: &mut Report<'_>) {
             .contrasted();
         let expired = expiry.filter(|expiry| Some(*expiry) < evidence.last());
         let expired = expired
-            .and_then(|time| jiff::Timestamp::from_second(time.0 / SECOND).ok())
+            .and_then(|time| jiff::Timestamp::from_second(time.as_secs()).ok())
             .map(|time| time.to_string());
         if let Some(time) = &expired {
             finding.and(format!("the certificate of the broker expired at {time}"));
@@ -88,7 +88,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         // With successes between the failures, the host has several clients, and one of them still fails.
         let successes = succeeded.get(&route).into_iter().flatten();
         let success = successes.filter_map(|(_, cohort)| cohort.answered.next(evidence.first()?)).min();
-        if (1..=BACKOFF).contains(&between(evidence.last(), success)) {
+        if elapsed(evidence.last(), success).is_some_and(|pause| pause > Duration::ZERO && pause <= BACKOFF) {
             finding.and("then a handshake of this host succeeded").rate(Warning, true).lasts_until(success);
         } else {
             finding.configured();

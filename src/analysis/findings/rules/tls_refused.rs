@@ -23,7 +23,7 @@ pub(super) const SERVER_NAME: &str = " If a router selects the broker by its nam
                                       an IP address, and let the client send it (SNI).";
 
 /// Hellos that fail for this long, at a listener that is up, are refused on purpose.
-const LASTING: i64 = 3 * SECOND;
+const LASTING: Duration = Duration::from_secs(3);
 
 pub(super) fn report(report: &mut Report<'_>) {
     let unanswered = report

@@ -18,7 +18,7 @@ pub(super) static KIND: Kind = Kind {
 };
 
 const RECORDS: u64 = 10;
-const UNREAD: i64 = 5 * SECOND;
+const UNREAD: Duration = Duration::from_secs(5);
 
 pub(super) fn report(report: &mut Report<'_>) {
     let Report { cluster, ledger, .. } = *report;
@@ -38,7 +38,8 @@ pub(super) fn report(report: &mut Report<'_>) {
         let left = found.sum(|account, ()| ledger.left(account).unwrap_or(0));
         if is_dropped
             && left >= RECORDS
-            && between(ledger.neglected_since(last).max(last.last.time), member.seen) >= UNREAD
+            && elapsed(ledger.neglected_since(last).max(last.last.time), member.seen)
+                .is_some_and(|time| time >= UNREAD)
             && cluster.topic(found.topic).is_some_and(|topic| topic.is_named)
             && cluster.coverage().is_complete_since(last.client, last.last.time)
         {

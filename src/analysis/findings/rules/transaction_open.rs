@@ -42,28 +42,20 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let (cluster, end) = (report.cluster, report.end());
     for (id, transaction) in cluster.transactions().filter(|(id, _)| state.0.get(*id).is_some()) {
         let (write, timeout_ms) = (transaction.last_write, transaction.timeout_ms);
-        let timeout = i64::from(timeout_ms.unwrap_or(TIMEOUT_MS)) * MILLISECOND;
+        let timeout = Duration::from_millis(timeout_ms.unwrap_or(TIMEOUT_MS).into());
         let (first, detail) = if let Some(first) = transaction.timed_out(cluster) {
-            (
-                first,
-                format!("the coordinator aborted a transaction after its timeout of {}", duration(timeout)),
-            )
+            (first, format!("the coordinator aborted a transaction after its timeout of {timeout}"))
         } else if let Some(first) = transaction.open.filter(|_| transaction.fate(cluster) == Some(Fate::Open))
         {
             // An accepted write shows that an unknown timeout had not passed, and may follow a missed EndTxn.
             let is_known =
                 timeout_ms.is_some() && cluster.coverage().has_all_messages(write.client, first.time, end);
-            let age = between(if is_known { first.time } else { write.time }, end);
+            let since = if is_known { first.time } else { write.time };
+            let Some(age) = elapsed(since, end) else { continue };
             if age <= timeout {
                 continue;
             }
-            (
-                first,
-                format!(
-                    "transaction without a commit or an abort in the last {} of the capture",
-                    duration(age)
-                ),
-            )
+            (first, format!("transaction without a commit or an abort in the last {age} of the capture"))
         } else {
             continue;
         };

@@ -91,9 +91,9 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             ));
             continue;
         }
-        let last = attempts.refused.times.map(|[_, last]| last);
+        let last = attempts.refused.last();
         let is_observed =
-            report.cluster.coverage().blackouts().iter().all(|blackout| Some(blackout.to) <= last);
+            report.cluster.coverage().blackouts().iter().all(|blackout| Some(blackout.end) <= last);
         let finding =
             report.add(&KIND, *route, &attempts.refused, format!("tunnel{target} refused ({reply})"));
         finding

@@ -21,7 +21,7 @@ pub(super) static KIND: Kind = Kind {
 /// The size of all batches from which on compression is worth it, and the size of one that compresses well.
 const TOTAL: u64 = 10 << 20;
 const COMPRESSIBLE: u64 = 1 << 10;
-const STEADY: Threshold = Threshold::times(10).within(60 * SECOND);
+const STEADY: Threshold = Threshold::times(10).within(Duration::from_secs(60));
 
 /// The batches of each client, and their bytes.
 pub(super) struct State(EpisodeLog<ClientKey, u64>);

@@ -20,7 +20,7 @@ pub(super) static KIND: Kind = Kind {
     proof: Proof::tables("profile"),
 };
 
-const IDLE: i64 = 10 * SECOND;
+const IDLE: Duration = Duration::from_secs(10);
 const KEEP_POLLING: &str = "Give poll() more time before the application gives up: no records come \
     while the consumer joins. A new group waits for group.initial.rebalance.delay.ms of the broker.";
 
@@ -94,12 +94,12 @@ fn unconfirmed(life: &Life) -> Option<Unfinished> {
 /// A clause on the end of a client that has ended, or has had enough time since a step.
 fn ending(life: &Life, since: Stamp, report: &Report<'_>) -> Option<String> {
     let Some(end) = life.ended_at() else {
-        let idle = between(since.time, report.end());
-        return (idle >= IDLE).then(|| format!("stayed connected for {}", duration(idle)));
+        let idle = elapsed(since.time, report.end())?;
+        return (idle >= IDLE).then(|| format!("stayed connected for {idle}"));
     };
     Some(format!(
         "closed its last connection {} after its first request",
-        duration(between(life.first.time, end))
+        elapsed(life.first.time, end).unwrap_or_default()
     ))
 }
 
@@ -151,8 +151,9 @@ fn unfetched(life: &Life, report: &Report<'_>) -> Option<Unfinished> {
     } else {
         life.has_other_requests || life.group.is_some() || life.topic.is_none()
     };
-    let is_standby =
-        life.has_joined && (life.ended_at().is_none() || between(life.first.time, life.ended_at()) >= IDLE);
+    let is_standby = life.has_joined
+        && (life.ended_at().is_none()
+            || elapsed(life.first.time, life.ended_at()).is_some_and(|time| time >= IDLE));
     if is_excused || is_standby || life.assignment.is_some() {
         return None;
     }

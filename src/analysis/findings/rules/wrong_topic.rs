@@ -22,7 +22,7 @@ pub(super) static KIND: Kind = Kind {
 };
 
 const RECORDS: u64 = 5;
-const WAITING: i64 = 5 * SECOND;
+const WAITING: Duration = Duration::from_secs(5);
 /// The number of unread topics with which each name is compared, the busiest first.
 const COMPARED: usize = 64;
 

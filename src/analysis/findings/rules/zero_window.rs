@@ -17,7 +17,7 @@ pub(super) static KIND: Kind = Kind {
     proof: Proof::tables("connection"),
 };
 
-const FULL: Threshold = Threshold::times(5).within(60 * SECOND);
+const FULL: Threshold = Threshold::times(5).within(Duration::from_secs(60));
 
 pub(super) struct State {
     /// By the sender and the receiver of the segments.
@@ -77,7 +77,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .lacks_cause(hint)
             .involves(clients.iter().copied().map(Key::Client))
             .may_begin_at(
-                evidence.first().map(|first| after(first, evidence.duration() / evidence.count as i64 * 2)),
+                evidence.first().map(|first| first + evidence.duration() / evidence.count as i64 * 2),
             );
     }
 }

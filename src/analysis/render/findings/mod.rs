@@ -8,7 +8,7 @@ pub mod text;
 pub use explanation::{write_explanation, write_reference};
 
 use crate::analysis::findings::{Evidence, Finding, Findings, Subject, Wording};
-use crate::capture::Time;
+use crate::capture::{Period, Time};
 use crate::render::capture::clock::{Clock, TimeForm};
 use crate::render::message::diagnostics::DiagnosticTexts;
 use crate::render::message::repair::Hints;
@@ -74,7 +74,9 @@ impl Origin {
     /// How often it happened, and when.
     pub(super) fn frequency(&self, evidence: &Evidence, start: Option<Time>) -> String {
         let count = if evidence.count == 1 { "once".to_owned() } else { format!("{} times", evidence.count) };
-        let Some((start, [first, last])) = start.zip(evidence.times) else { return count };
+        let Some((start, Period { start: first, end: last })) = start.zip(evidence.times) else {
+            return count;
+        };
         let text = |time| self.clock(Some(start)).text(time);
         match first == last {
             true => format!("{count} at {}", text(first)),

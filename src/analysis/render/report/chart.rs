@@ -7,7 +7,7 @@ use maud::{Markup, html};
 use super::Escaped;
 use crate::analysis::render::findings::Timescale;
 use crate::analysis::timeline::Axis;
-use crate::capture::Time;
+use crate::capture::{Duration, Period};
 
 /// The height of a chart in its own units.
 pub const HEIGHT: f64 = 100.0;
@@ -97,13 +97,11 @@ pub fn places(places: &[(f64, String)]) -> Markup {
 
 /// The labels of an axis.
 pub fn axis_ends(axis: &Axis, clock: Timescale) -> Vec<(f64, String)> {
-    ends(
-        [axis.start, Time(axis.start.0.saturating_add(axis.length.saturating_mul(axis.columns as i64)))],
-        clock,
-    )
+    let length = Duration::from_nanos(axis.length) * axis.columns as i64;
+    ends(Period::new(axis.start, axis.start + length), clock)
 }
 
 /// Labels for two times at the ends of a chart.
-pub fn ends([start, end]: [Time; 2], clock: Timescale) -> Vec<(f64, String)> {
+pub fn ends(Period { start, end }: Period, clock: Timescale) -> Vec<(f64, String)> {
     vec![(0.0, clock.text(start)), (1.0, clock.text(end))]
 }

@@ -7,7 +7,7 @@ use super::groups::Lane;
 use super::table::{details, moment};
 use crate::analysis::charts::{ChartData, Client, Connection};
 use crate::analysis::render::findings::Timescale;
-use crate::capture::{Side, duration};
+use crate::capture::Side;
 use crate::render::table::{Cell, Table};
 
 /// A lane for each client and broker.
@@ -43,7 +43,7 @@ fn name(client: &Client) -> String {
 }
 
 fn length(connection: &Connection) -> String {
-    duration(connection.times[1].0.saturating_sub(connection.times[0].0))
+    connection.times.duration().to_string()
 }
 
 fn end(connection: &Connection) -> String {
@@ -59,13 +59,13 @@ fn table(charts: &ChartData, clock: Timescale) -> Table {
     let mut table = Table::new(["connection", "client id", "address", "broker", "start", "duration", "end"]);
     for client in &charts.clients {
         table.extend(client.connections.iter().map(|connection| {
-            let nanoseconds = connection.times[1].0.saturating_sub(connection.times[0].0).max(0);
+            let nanoseconds = connection.times.duration().as_nanos().max(0);
             [
                 Cell::right(connection.number.to_string()),
                 Cell::plain(client.id.clone()),
                 Cell::plain(crate::analysis::render::address_text(client.address)),
                 Cell::plain(client.broker.to_string()),
-                moment(connection.times[0], clock),
+                moment(connection.times.start, clock),
                 Cell::measured(length(connection), nanoseconds.cast_unsigned()),
                 Cell::plain(end(connection)),
             ]

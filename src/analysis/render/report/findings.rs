@@ -7,7 +7,7 @@ use super::groups::{self, Lane};
 use super::{Escaped, Report, folded, offsets, over_time};
 use crate::analysis::findings::{Finding, Subject};
 use crate::analysis::render::findings::{Timescale, actions, checked, proof};
-use crate::capture::Time;
+use crate::capture::{Period, Time};
 use crate::render::message::html::incomplete;
 
 /// The number of findings of a kind that are shown at once.
@@ -72,7 +72,7 @@ fn item(finding: &Finding, report: &Report<'_>) -> Markup {
 fn illustration(cause: &Finding, consequences: &[Finding], report: &Report<'_>) -> Option<Markup> {
     let (charts, times) = (report.charts, cause.evidence.times?);
     let clock = report.clock();
-    let ends = charts.times.map_or(times, |[start, end]| [start.min(times[0]), end.max(times[1])]);
+    let ends = charts.times.map_or(times, |capture| capture.hull(times));
     let group = charts.groups.iter().find(|group| cause.subject == Subject::Group(group.name.clone()));
     let lane = |finding: &Finding| {
         let about = report.origin.frequency(&finding.evidence, report.findings.start);
@@ -94,7 +94,7 @@ fn illustration(cause: &Finding, consequences: &[Finding], report: &Report<'_>) 
 }
 
 /// A bar for each known value.
-fn series(name: &str, points: &[(Time, i64)], ends: [Time; 2], clock: Timescale) -> Chart {
+fn series(name: &str, points: &[(Time, i64)], ends: Period, clock: Timescale) -> Chart {
     let most = points.iter().map(|(_, value)| *value).max().unwrap_or(0).max(1);
     let bar = |(time, value): &(Time, i64)| Bar {
         column: (groups::place(*time, ends) * (COLUMNS - 1) as f64) as usize,

@@ -7,7 +7,7 @@ use super::table::{details, moment};
 use super::{Escaped, Messages, folded, rebalance};
 use crate::analysis::charts::{ChartData, Group, Member, Rebalance};
 use crate::analysis::render::findings::Timescale;
-use crate::capture::{Time, duration};
+use crate::capture::{Period, Time};
 use crate::protocol::layout::Catalogue;
 use crate::render::table::{Cell, Table};
 
@@ -26,18 +26,19 @@ pub struct Lane<'l> {
     /// What it shows, for readers that do not see it.
     pub label: String,
     /// The times of each bar, its class and its description.
-    pub bars: Vec<([Time; 2], &'l str, String)>,
+    pub bars: Vec<(Period, &'l str, String)>,
 }
 
 impl Lane<'_> {
     /// The lane. `ends` are the times of its ends.
-    pub fn markup(&self, ends: [Time; 2]) -> Markup {
+    pub fn markup(&self, ends: Period) -> Markup {
         html! {
             div.lane {
                 span { (Escaped(&self.name)) }
                 svg role="img" aria-label=(Escaped(&self.label)) viewBox=(format!("0 0 {WIDTH} 10")) preserveAspectRatio="none" {
                     @for (times, class, about) in &self.bars {
-                        @let [start, end] = times.map(|time| place(time, ends) * WIDTH);
+                        @let start = place(times.start, ends) * WIDTH;
+                        @let end = place(times.end, ends) * WIDTH;
                         // Short bars stay visible.
                         @let width = (end - start).max(3.0);
                         rect class=(class) x=(format!("{:.1}", start.min(WIDTH - width))) width=(format!("{width:.1}"))
@@ -50,7 +51,7 @@ impl Lane<'_> {
 }
 
 /// The place of a time, from 0 to 1.
-pub fn place(time: Time, [start, end]: [Time; 2]) -> f64 {
+pub fn place(time: Time, Period { start, end }: Period) -> f64 {
     let length = (end.0 as f64 - start.0 as f64).max(1.0);
     ((time.0 as f64 - start.0 as f64) / length).clamp(0.0, 1.0)
 }
@@ -84,10 +85,10 @@ fn counted(group: &Group) -> String {
 }
 
 /// The lanes of the members of a group and of its rebalances.
-pub fn lanes(group: &Group, ends: [Time; 2], clock: Timescale) -> Markup {
+pub fn lanes(group: &Group, ends: Period, clock: Timescale) -> Markup {
     let lane = |member: &Member| {
         let state = if member.has_left { ", then left" } else { "" };
-        let [from, to] = member.times.map(|time| clock.text(time));
+        let [from, to] = [member.times.start, member.times.end].map(|time| clock.text(time));
         let about = format!("connection {}, from {from} to {to}{state}", member.connection);
         let name = member_name(member);
         let label = format!("{name}: {about}");
@@ -95,8 +96,8 @@ pub fn lanes(group: &Group, ends: [Time; 2], clock: Timescale) -> Markup {
     };
     let bar = |rebalance: &Rebalance| {
         let generation = rebalance.generation;
-        let [from, _] = rebalance.times.map(|time| clock.text(time));
-        let about = format!("generation {generation} at {from}, after {}", duration(rebalance.duration()));
+        let from = clock.text(rebalance.times.start);
+        let about = format!("generation {generation} at {from}, after {}", rebalance.duration());
         (rebalance.times, "rebalances", about)
     };
     let label = format!("rebalances of group {}: {}", group.name, counted(group));
@@ -106,7 +107,7 @@ pub fn lanes(group: &Group, ends: [Time; 2], clock: Timescale) -> Markup {
     let mut labels = chart::ends(ends, clock);
     let mut next = 0.2;
     for rebalance in &group.rebalances {
-        let place = place(rebalance.times[1], ends);
+        let place = place(rebalance.times.end, ends);
         if place >= next && place < 0.8 {
             labels.push((place, format!("#{}", rebalance.generation)));
             next = place + DISTANCE;
@@ -132,12 +133,12 @@ fn rebalances(group: &Group, clock: Timescale) -> Table {
     let mut table = Table::new(["generation", "start", "end", "duration"]);
     table.extend(group.rebalances.iter().map(|rebalance| {
         let length = rebalance.duration();
-        let [start, end] = rebalance.times;
+        let Period { start, end } = rebalance.times;
         [
             Cell::right(rebalance.generation.to_string()),
             moment(start, clock),
             moment(end, clock),
-            Cell::measured(duration(length), length.max(0).cast_unsigned()),
+            Cell::measured(length.to_string(), length.as_nanos().max(0).cast_unsigned()),
         ]
     }));
     table

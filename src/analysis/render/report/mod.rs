@@ -21,7 +21,7 @@ use super::findings::{Origin, Timescale, checked, proof};
 use crate::analysis::Table;
 use crate::analysis::charts::ChartData;
 use crate::analysis::findings::Findings;
-use crate::capture::{Time, duration};
+use crate::capture::Period;
 use crate::protocol::layout::Catalogue;
 use crate::render::View;
 use crate::render::capture::clock::rfc3339;
@@ -179,14 +179,14 @@ fn folded<T>(items: &[T], open: usize, summary: &str, markup: impl Fn(&[T]) -> M
 }
 
 /// The number of messages and their times.
-fn about(findings: &Findings, times: Option<[Time; 2]>) -> String {
+fn about(findings: &Findings, times: Option<Period>) -> String {
     let mut text = checked(findings);
-    if let Some([first, last]) = times {
+    if let Some(Period { start: first, end: last }) = times {
         // Seconds are enough.
         let second =
             |time| rfc3339(time).map(|text| text.split('.').next().unwrap_or_default().replace('T', " "));
         if let Some(start) = second(first) {
-            text.push_str(&format!(" in {} from {start} UTC", duration(last.0.saturating_sub(first.0))));
+            text.push_str(&format!(" in {} from {start} UTC", last - first));
         }
     }
     text

@@ -10,7 +10,7 @@ use super::{Escaped, Report, folded};
 use crate::analysis::charts::{Level, Progress};
 use crate::analysis::findings::{Finding, Subject};
 use crate::analysis::render::findings::proof;
-use crate::capture::Time;
+use crate::capture::{Period, Time};
 use crate::support::sort::IndexSort;
 
 /// The number of steps of a curve.
@@ -56,7 +56,7 @@ fn concerns(finding: &Finding, progress: &Progress) -> bool {
         && proof::group(finding).zip(progress.group.as_deref()).is_none_or(|(named, own)| named == own)
 }
 
-fn figure(progress: &Progress, ends: [Time; 2], period: Option<[Time; 2]>, report: &Report<'_>) -> Markup {
+fn figure(progress: &Progress, ends: Period, period: Option<Period>, report: &Report<'_>) -> Markup {
     let bounds @ [lowest, highest] = progress.bounds().unwrap_or_default();
     let curves = [
         ("log-end", "log end", &*progress.end),
@@ -65,7 +65,7 @@ fn figure(progress: &Progress, ends: [Time; 2], period: Option<[Time; 2]>, repor
     ];
     // A filter can end the chart before the capture.
     let curves = curves.map(|(class, name, levels)| {
-        (class, name, &levels[..levels.partition_point(|level| level.time <= ends[1])])
+        (class, name, &levels[..levels.partition_point(|level| level.time <= ends.end)])
     });
     let caption = html! {
         strong { (Escaped(&progress.name)) }
@@ -74,7 +74,7 @@ fn figure(progress: &Progress, ends: [Time; 2], period: Option<[Time; 2]>, repor
         }
     };
     let shapes = html! {
-        @if let Some([from, to]) = period.map(|times| times.map(|time| column(time, ends))) {
+        @if let Some([from, to]) = period.map(|times| [times.start, times.end].map(|time| column(time, ends))) {
             rect.period x=(from) width=(to.saturating_sub(from).max(1)) height=(HEIGHT) {}
         }
         @for (class, _, levels) in curves {
@@ -94,12 +94,12 @@ fn figure(progress: &Progress, ends: [Time; 2], period: Option<[Time; 2]>, repor
     html! { div.offsets { (chart.figure_with(&caption, &shapes)) } }
 }
 
-fn column(time: Time, ends: [Time; 2]) -> usize {
+fn column(time: Time, ends: Period) -> usize {
     (place(time, ends) * COLUMNS as f64) as usize
 }
 
 /// The path of an offset, which keeps its value until the next one.
-fn steps(levels: &[Level], ends: [Time; 2], [lowest, highest]: [i64; 2]) -> String {
+fn steps(levels: &[Level], ends: Period, [lowest, highest]: [i64; 2]) -> String {
     let y = |offset: i64| {
         HEIGHT * (1.0 - offset.abs_diff(lowest) as f64 / highest.abs_diff(lowest).max(1) as f64)
     };
@@ -129,6 +129,9 @@ mod tests {
     fn a_seek_within_a_column_stays_visible() {
         let level = |(time, last)| Level { time: Time(time), last, lowest: last, highest: last };
         let levels = [(0, 20), (2000, 10), (2001, 20), (4000, 30)].map(level);
-        assert_eq!(steps(&levels, [Time(0), Time(4000)], [10, 30]), "M0 50.0H0H200V100.0V50.0H400V0.0");
+        assert_eq!(
+            steps(&levels, Period::new(Time(0), Time(4000)), [10, 30]),
+            "M0 50.0H0H200V100.0V50.0H400V0.0"
+        );
     }
 }

@@ -9,7 +9,7 @@ use crate::analysis::charts::ChartData;
 use crate::analysis::render::findings::Timescale;
 use crate::analysis::render::timeline::{columns_table, name};
 use crate::analysis::timeline::{Axis, Buckets, IntervalCounts, Track};
-use crate::capture::{Time, duration};
+use crate::capture::{Period, Time, duration};
 use crate::protocol::layout::Catalogue;
 
 /// The maximum number of columns of a chart.
@@ -39,14 +39,14 @@ pub fn section(charts: &ChartData, clock: Timescale, catalogue: &Catalogue) -> M
 }
 
 /// The messages and the longest latencies, with those of a period in the color of errors.
-pub fn around(charts: &ChartData, [from, to]: [Time; 2], clock: Timescale) -> Markup {
+pub fn around(charts: &ChartData, times: Period, clock: Timescale) -> Markup {
     let Some(axis) = charts.over_time.axis(COLUMNS) else { return html! {} };
     let columns = charts.over_time.total.columns(&axis);
     let longest = |counts: &IntervalCounts| counts.latencies.max().unwrap_or(0);
     let most = columns.iter().map(longest).max().unwrap_or(0);
     let column = |time: Time| (time.0.saturating_sub(axis.start.0).max(0) / axis.length) as usize;
     let mut bars = amounts(&columns, most, "latencies", longest);
-    for bar in bars.iter_mut().filter(|bar| (column(from)..=column(to)).contains(&bar.column)) {
+    for bar in bars.iter_mut().filter(|bar| (column(times.start)..=column(times.end)).contains(&bar.column)) {
         bar.class = "errors";
     }
     let latency = plain(&axis, clock, bars, "longest latency", duration_of(most));

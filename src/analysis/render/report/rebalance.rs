@@ -6,7 +6,7 @@ use super::groups::member_name;
 use super::table::scrolled;
 use super::{Escaped, Messages};
 use crate::analysis::charts::{ChartData, Exchange, Group, Rebalance};
-use crate::capture::{Time, duration};
+use crate::capture::Time;
 use crate::protocol::layout::Catalogue;
 use crate::support::sort::IndexSort;
 
@@ -32,7 +32,7 @@ struct Arrow<'a> {
 
 impl Arrow<'_> {
     fn time(&self) -> Time {
-        self.exchange.times[usize::from(self.is_response)]
+        if self.is_response { self.exchange.times.end } else { self.exchange.times.start }
     }
 }
 
@@ -56,8 +56,7 @@ pub fn diagram(group: &Group, rebalance: &Rebalance, evidence: &Messages, catalo
     let mut arrows: Vec<Arrow<'_>> =
         shown.flat_map(|exchange| [false, true].map(|is_response| Arrow { exchange, is_response })).collect();
     arrows.index_sort_by_key(|arrow| (arrow.time(), arrow.exchange.messages[usize::from(arrow.is_response)]));
-    let about =
-        format!("generation {} of {}, {}", rebalance.generation, group.name, duration(rebalance.duration()));
+    let about = format!("generation {} of {}, {}", rebalance.generation, group.name, rebalance.duration());
     let middle = |lane: usize| FIRST + lane * LANE;
     let (width, height) = (middle(members.len()) + LAST, TOP + arrows.len() * STEP + 10);
     let names = members.iter().map(|member| member_name(&group.members[*member]));
@@ -75,7 +74,7 @@ pub fn diagram(group: &Group, rebalance: &Rebalance, evidence: &Messages, catalo
             }
             @for (row, one) in arrows.iter().enumerate() {
                 @let ends = [lane(one.exchange.member).unwrap_or(0), members.len()].map(middle);
-                (arrow(one, (rebalance.times[0], TOP + (row + 1) * STEP), ends, catalogue))
+                (arrow(one, (rebalance.times.start, TOP + (row + 1) * STEP), ends, catalogue))
             }
         }
     };
@@ -109,7 +108,7 @@ fn arrow(
     let name = if error.is_empty() { name.into_owned() } else { format!("{name}: {error}") };
     html! {
         g class=(class) {
-            text.time x=(LEFT - 8) y=(y + 4) text-anchor="end" { (duration(arrow.time().0.saturating_sub(start.0))) }
+            text.time x=(LEFT - 8) y=(y + 4) text-anchor="end" { (arrow.time() - start) }
             path d=(format!("M{from} {y}H{to}")) {}
             path.tip d=(format!("M{to} {y}l{back} -4v8z")) {}
             text x=(client + 10) y=(y - 5) { (Escaped(&name)) }
@@ -131,7 +130,7 @@ fn table(group: &Group, rebalance: &Rebalance, evidence: &Messages, catalogue: &
                     tr {
                         td { (Escaped(&member_name(&group.members[exchange.member]))) }
                         td { (Escaped(&catalogue.api_name(exchange.api))) }
-                        td.right { (duration(exchange.times[1].0.saturating_sub(exchange.times[0].0))) }
+                        td.right { (exchange.times.duration()) }
                         td { (exchange.error.as_deref().unwrap_or_default()) }
                         td { (evidence.link(exchange.messages[0])) ", " (evidence.link(exchange.messages[1])) }
                     }

@@ -7,7 +7,7 @@ use crate::capture::tcp::{
     CloseReason, ConnectionId, GapReason, Limits, Opening, Receiver, StreamPosition, Tcp,
 };
 use crate::capture::testing::seed;
-use crate::capture::{Endpoint, Segment, Stretch};
+use crate::capture::{Endpoint, Period, Segment};
 
 /// Splits the stream of one direction into frames.
 struct Joined {
@@ -21,7 +21,7 @@ impl Receiver for Joined {
         assert_eq!(position.offset, self.framer.position());
         self.framer.data(bytes, packet, &mut self.out);
     }
-    fn gap(&mut self, _: StreamPosition, length: u64, _: GapReason, _: Stretch) {
+    fn gap(&mut self, _: StreamPosition, length: u64, _: GapReason, _: Period) {
         self.framer.gap(length, &mut self.out);
     }
     fn close(&mut self, _: ConnectionId, _: CloseReason) {

@@ -12,7 +12,7 @@ use std::ops::Range;
 
 use super::{Stream, StreamContext};
 use crate::capture::tcp::{GapReason, PacketRef};
-use crate::capture::{Segment, Stretch, Time};
+use crate::capture::{Period, Segment, Time};
 
 /// The maximum number of skipped gaps that are remembered, for a note if their data still comes. The gaps themselves
 /// are always reported.
@@ -153,13 +153,13 @@ impl Stream {
 
     /// Reports the bytes up to a position as a gap, and continues there.
     pub(super) fn skip_to(&mut self, gap_end: i64, reason: GapReason, cx: &mut StreamContext<'_>) {
-        let stretch = if let GapReason::Truncated(packet) = reason {
+        let period = if let GapReason::Truncated(packet) = reason {
             self.complete_at = packet.time;
-            Stretch::at(packet.time)
+            Period::covering(packet.time, packet.time)
         } else {
-            Stretch::new(self.complete_at, self.first_sign_of(gap_end))
+            Period::covering(self.complete_at, self.first_sign_of(gap_end))
         };
-        cx.receiver.gap(self.next_position(cx), (gap_end - self.next) as u64, reason, stretch);
+        cx.receiver.gap(self.next_position(cx), (gap_end - self.next) as u64, reason, period);
         self.gaps.add_skipped(self.next..gap_end);
         self.next = gap_end;
     }

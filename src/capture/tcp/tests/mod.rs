@@ -9,7 +9,7 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use super::*;
 use crate::capture::Endpoint;
-use crate::capture::Stretch;
+use crate::capture::Period;
 
 /// The output for one direction. Missing bytes are `None`.
 #[derive(Default)]
@@ -68,7 +68,7 @@ impl Receiver for Recorder {
         output.packets.push(packet.number);
     }
 
-    fn gap(&mut self, position: StreamPosition, length: u64, reason: GapReason, _: Stretch) {
+    fn gap(&mut self, position: StreamPosition, length: u64, reason: GapReason, _: Period) {
         assert!(length > 0);
         let output = self.at(position);
         output.bytes.extend(vec![None; length as usize]);

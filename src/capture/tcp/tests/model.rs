@@ -1,7 +1,7 @@
 //! Random captures compared with a simple model: the data sent, without what was not captured.
 
 use super::*;
-use crate::capture::Stretch;
+use crate::capture::Period;
 use crate::capture::testing::seed;
 use fastrand::Rng;
 
@@ -254,7 +254,7 @@ impl Receiver for Places {
         assert_eq!(position.offset, *next);
         *next += bytes.len() as u64;
     }
-    fn gap(&mut self, position: StreamPosition, length: u64, _: GapReason, _: Stretch) {
+    fn gap(&mut self, position: StreamPosition, length: u64, _: GapReason, _: Period) {
         let next = &mut self.open.get_mut(&position.connection).unwrap()[position.flow.index()];
         assert_eq!(position.offset, *next);
         *next += length;

@@ -1,7 +1,7 @@
 //! Tests of the rules of reassembly.
 
 use super::*;
-use crate::capture::Stretch;
+use crate::capture::Period;
 use Flow::{Backward, Forward};
 
 #[test]
@@ -12,7 +12,7 @@ fn segments_in_order_are_not_copied() {
         fn data(&mut self, _: StreamPosition, bytes: &[u8], _: PacketRef) {
             self.0.push(bytes.as_ptr());
         }
-        fn gap(&mut self, _: StreamPosition, _: u64, _: GapReason, _: Stretch) {}
+        fn gap(&mut self, _: StreamPosition, _: u64, _: GapReason, _: Period) {}
         fn close(&mut self, _: ConnectionId, _: CloseReason) {}
     }
     let payload = *b"abc";

@@ -15,7 +15,9 @@ pub(super) fn waiting(client: ClientKey, lag: &Evidence, report: &Report<'_>) ->
     let all = [Activity::Committing, Activity::Transacting, Activity::Producing, Activity::Fetching];
     all.into_iter().find_map(|activity| {
         let rounds = paces.longest(activity).filter(|rounds| rounds.is_limiting())?;
-        if between(rounds.first.time.max(lag.first()), rounds.last.min(lag.last())) < lag.duration() / 2 {
+        if elapsed(rounds.first.time.max(lag.first()), rounds.last.min(lag.last()))
+            .is_none_or(|overlap| overlap < lag.duration() / 2)
+        {
             return None;
         }
         let records = if rounds.records_each() < 1.5 {

@@ -4,13 +4,13 @@ use super::super::prelude::*;
 
 /// The number of positions, and their duration, that show a trend.
 const POSITIONS: u64 = 3;
-pub(super) const TREND: i64 = 8 * SECOND;
+pub(super) const TREND: Duration = Duration::from_secs(8);
 /// The factor by which records must arrive faster than they are consumed.
 const FASTER: f64 = 1.2;
 /// A healthy consumer is behind by the records of this many seconds.
 const HEALTHY_DELAY: f64 = 3.0;
 /// A reader without a position for this time is idle or gone.
-pub(super) const IDLE: i64 = 60 * SECOND;
+pub(super) const IDLE: Duration = Duration::from_secs(60);
 
 /// The positions since the reader last kept pace. Earlier ones are forgotten, so they cannot dilute a trend.
 #[derive(Default)]
@@ -48,7 +48,7 @@ fn surplus(end: f64, offset: f64) -> f64 {
 }
 
 fn rate(samples: &Samples, from: Time, to: Time) -> f64 {
-    (samples.at(to) - samples.at(from)) * SECOND as f64 / between(from, to).max(1) as f64
+    (to - from).per_second(samples.at(to) - samples.at(from))
 }
 
 fn last(samples: &Samples) -> Option<(Time, i64)> {
@@ -58,14 +58,14 @@ fn last(samples: &Samples) -> Option<(Time, i64)> {
 impl Trend {
     /// The time of the first position at which the lag had made a quarter of its growth.
     pub fn noticeable_at(&self) -> Option<Time> {
-        let [start, end] = self.lags.times()?;
+        let Period { start, end } = self.lags.times()?;
         let noticeable = self.lags.at(start) + (self.lags.at(end) - self.lags.at(start)) / 4.0;
         let mut times = self.offsets.points().iter().map(|(time, _)| *time);
         times.find(|time| *time > start && self.lags.at(*time) >= noticeable).or(self.evidence.last())
     }
 
     /// The records per second that were consumed in a part of it.
-    pub fn consumed_in(&self, [start, end]: [Time; 2]) -> f64 {
+    pub fn consumed_in(&self, Period { start, end }: Period) -> f64 {
         rate(&self.offsets, start, end)
     }
 }
@@ -83,7 +83,8 @@ impl Progress {
     pub fn advance(&mut self, message: Stamp, offset: i64, log: &Samples) {
         if let Some((time, before)) = last(&self.offsets) {
             let was_at_end = last(&self.ends).is_some_and(|(_, end)| before >= end);
-            let was_idle = was_at_end && (offset == before || between(time, message.time) > IDLE);
+            let was_idle = was_at_end
+                && (offset == before || elapsed(time, message.time).is_some_and(|pause| pause > IDLE));
             // After a seek, a new trend begins.
             if offset < before || was_idle {
                 self.restart(log);
@@ -122,37 +123,34 @@ impl Progress {
         let at_end = log.points().iter().rfind(|(_, end)| unchanged_until.is_some() && *end == offset);
         let first = self.evidence.first().max(at_end.map(|(time, _)| *time))?;
         let latest = self.evidence.last().max(unchanged_until)?;
-        if between(first, latest) < TREND || self.evidence.count < POSITIONS && unchanged_until.is_none() {
+        if latest - first < TREND || self.evidence.count < POSITIONS && unchanged_until.is_none() {
             return None;
         }
         let ends = self.ends_with(log, first);
-        let [known_from, known_until] = ends.times()?;
+        let Period { start: known_from, end: known_until } = ends.times()?;
         let known_until = known_until.min(latest);
         let lag = |time| (ends.at(time) - self.offsets.at(time)).max(0.0);
         // Between two ends, a late burst looks like steady growth. So the reader must have been seen behind early,
         // and one that stands still must have seen records arrive meanwhile.
-        let was_behind = |(time, _): &(Time, i64)| between(*time, latest) >= TREND / 2 && lag(*time) > 0.0;
-        if !ends.points().iter().any(was_behind)
-            || !self.has_moved() && between(first, known_until) < TREND / 2
-        {
+        let was_behind = |(time, _): &(Time, i64)| latest - *time >= TREND / 2 && lag(*time) > 0.0;
+        if !ends.points().iter().any(was_behind) || !self.has_moved() && known_until - first < TREND / 2 {
             return None;
         }
-        let grows = |[start, end]: [Time; 2], read_until: Time| {
-            let (middle, consumed) =
-                (after(start, between(start, end) / 2), rate(&self.offsets, first, read_until));
+        let grows = |Period { start, end }: Period, read_until: Time| {
+            let (middle, consumed) = (start + (end - start) / 2, rate(&self.offsets, first, read_until));
             // One burst is no trend, so records must arrive faster in both halves.
             let slower_half = rate(&ends, start, middle).min(rate(&ends, middle, end));
-            if between(start, end) < TREND / 4
+            if end - start < TREND / 4
                 || slower_half <= FASTER * consumed
                 || lag(end) < HEALTHY_DELAY * consumed
             {
                 return None;
             }
             let mut lags = Samples::default();
-            for time in (0..=15).map(|step| after(start, between(start, end) / 15 * step)) {
+            for time in (0..=15).map(|step| start + (end - start) / 15 * step) {
                 lags.add(Some(time), lag(time).round() as i64);
             }
-            let evidence = Evidence { times: Some([first, read_until]), ..self.evidence.clone() };
+            let evidence = Evidence { times: Some(Period::new(first, read_until)), ..self.evidence.clone() };
             Some(Trend {
                 evidence,
                 arriving: rate(&ends, start, end),
@@ -168,18 +166,18 @@ impl Progress {
         let surplus = |time: &Time| surplus(ends.at(*time), self.offsets.at(*time));
         let peak = times.rev().max_by(|a, b| surplus(a).total_cmp(&surplus(b))).unwrap_or(known_until);
         let has_recovered = lag(known_until) < lag(peak) / 2.0
-            || between(peak, known_until) >= TREND && FASTER * lag(known_until) < lag(peak);
+            || known_until - peak >= TREND && FASTER * lag(known_until) < lag(peak);
         // The ends can stop long before the commits do. Hence this compares rates, each over its own time.
-        let start = known_from.max(first.min(after(known_until, -TREND)));
-        grows([start, known_until], latest).filter(|_| !has_recovered).or_else(|| {
-            let trend = grows([start, peak], peak).filter(|_| between(first, peak) >= TREND)?;
+        let start = known_from.max(first.min(known_until - TREND));
+        grows(Period::new(start, known_until), latest).filter(|_| !has_recovered).or_else(|| {
+            let trend = grows(Period::new(start, peak), peak).filter(|_| peak - first >= TREND)?;
             Some(Trend { has_recovered: has_recovered || lag(latest) == 0.0, ..trend })
         })
     }
 
     /// The ends of the episode. Those of the log are coarser, but reach before the first position and after the last.
     fn ends_with(&self, log: &Samples, first: Time) -> Samples {
-        let from = log.points().partition_point(|(time, _)| *time < after(first, -TREND)).saturating_sub(1);
+        let from = log.points().partition_point(|(time, _)| *time < first - TREND).saturating_sub(1);
         let mut points = [self.ends.points(), &log.points()[from..]].concat();
         points.sort_unstable();
         points.dedup();

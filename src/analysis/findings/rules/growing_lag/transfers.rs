@@ -4,7 +4,7 @@ use super::super::prelude::*;
 use super::cause::Cause;
 
 /// Quicker responses limit no reader, and most connections have only those, so they need no state.
-const NOTICEABLE: i64 = 20 * MILLISECOND;
+const NOTICEABLE: Duration = Duration::from_millis(20);
 /// A consumer has one request at a time at a broker. If responses take more of its time than all else, they set its pace.
 const LIMITING: f64 = 0.5;
 
@@ -19,7 +19,7 @@ struct Totals {
 }
 
 /// Adds to a sum over time.
-fn add(sum: &mut Samples, [start, end]: [Time; 2], amount: i64) {
+fn add(sum: &mut Samples, Period { start, end }: Period, amount: i64) {
     let before = sum.points().last().map_or(0, |(_, value)| *value);
     sum.add(Some(start), before);
     sum.add(Some(end), before.saturating_add(amount));
@@ -34,7 +34,7 @@ impl Transfers {
         let duration = match &exchange.details {
             Details::Fetch(_) => exchange.response_transfer.on_wire(),
             // A commit fits into one packet, whose delay only shows in its acknowledgment.
-            Details::Commit(_) => exchange.timing().map_or(0, |timing| timing.unacknowledged),
+            Details::Commit(_) => exchange.timing().map_or(Duration::ZERO, |timing| timing.unacknowledged),
             _ => return,
         };
         let response = exchange.last();
@@ -42,8 +42,8 @@ impl Transfers {
             && let Some(end) = response.time
             && let Some(totals) = self.0.at(exchange.connection)
         {
-            let times = [after(end, -duration), end];
-            add(&mut totals.nanoseconds, times, duration);
+            let times = Period::new(end - duration, end);
+            add(&mut totals.nanoseconds, times, duration.as_nanos());
             add(&mut totals.bytes, times, response.size.into());
         }
     }
@@ -56,14 +56,14 @@ impl Transfers {
     /// The network as the cause of a lag, if it kept a connection busy for most of that time.
     pub fn limit(&self, connection: u64, lag: &Evidence) -> Option<Cause> {
         let Totals { nanoseconds, bytes } = self.0.get(connection)?;
-        let [start, end] = lag.times?;
-        let busy = nanoseconds.at(end) - nanoseconds.at(start);
-        let share = busy / between(start, end).max(1) as f64;
+        let Period { start, end } = lag.times?;
+        let busy = Duration::from_nanos((nanoseconds.at(end) - nanoseconds.at(start)) as i64);
+        let share = busy.share_of(end - start);
         if share < LIMITING {
             return None;
         }
         let megabits = (bytes.at(end) - bytes.at(start)) * 8.0 / 1e6;
-        let rate = megabits / (busy / SECOND as f64);
+        let rate = busy.per_second(megabits);
         Some(Cause {
             clause: format!(
                 "the transfer of its Fetch responses takes {:.0}% of that time, at {rate:.2} Mbit/s",

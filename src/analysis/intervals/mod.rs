@@ -1,12 +1,30 @@
-//! Sets of intervals. Offsets, periods of activity and gaps in a capture are all kept in these, and differ only in
-//! what they give up when they have too many.
+//! Offsets and times in bounded memory. The sets are all [`Intervals`], and differ in what they give up when they
+//! have too many.
+//!
+//! | Type | Holds | When it is full |
+//! |---|---|---|
+//! | [`OffsetRanges`] | offsets | The lowest ones are only counted. |
+//! | [`Periods`] | the times at which something happened | The shortest pause is closed. |
+//! | [`Gaps`] | the times that a capture lacks | The shorter half of the spaces is closed. |
+//! | [`Samples`] | an offset over time | Every second point is dropped. |
+
+mod gaps;
+mod offset_ranges;
+mod periods;
+mod samples;
 
 use std::ops::Range;
 
-use crate::capture::{Stretch, Time};
+pub(super) use gaps::Gaps;
+pub use offset_ranges::OffsetRanges;
+pub(super) use offset_ranges::length;
+pub(super) use periods::Periods;
+pub(super) use samples::Samples;
+
+use crate::capture::{Period, Time};
 
 /// An interval of offsets or of times.
-pub(super) trait Interval: Clone {
+trait Interval: Clone {
     fn new(start: i64, end: i64) -> Self;
     fn start(&self) -> i64;
     fn end(&self) -> i64;
@@ -26,23 +44,23 @@ impl Interval for Range<i64> {
     }
 }
 
-impl Interval for Stretch {
+impl Interval for Period {
     fn new(start: i64, end: i64) -> Self {
-        Stretch { from: Time(start), to: Time(end) }
+        Period { start: Time(start), end: Time(end) }
     }
 
     fn start(&self) -> i64 {
-        self.from.0
+        self.start.0
     }
 
     fn end(&self) -> i64 {
-        self.to.0
+        self.end.0
     }
 }
 
 /// Intervals in ascending order, none of which touches another.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct Intervals<I>(Vec<I>);
+struct Intervals<I>(Vec<I>);
 
 impl<I> Default for Intervals<I> {
     fn default() -> Self {

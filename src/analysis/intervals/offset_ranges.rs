@@ -3,7 +3,7 @@
 use std::fmt;
 use std::ops::Range;
 
-use super::intervals::Intervals;
+use super::Intervals;
 use crate::support::budget::Account;
 
 /// The number of ranges that are listed. Beyond it, the lowest ones are only counted.
@@ -19,12 +19,13 @@ pub struct OffsetRanges {
 }
 
 /// The number of offsets in a range.
-pub(super) fn length(range: &Range<i64>) -> u64 {
+pub fn length(range: &Range<i64>) -> u64 {
     if range.is_empty() { 0 } else { range.end.abs_diff(range.start) }
 }
 
 impl OffsetRanges {
-    pub(super) const EMPTY: OffsetRanges = OffsetRanges { listed: Intervals::EMPTY, unlisted: 0, extra: 0 };
+    pub(in crate::analysis) const EMPTY: OffsetRanges =
+        OffsetRanges { listed: Intervals::EMPTY, unlisted: 0, extra: 0 };
 
     /// The listed ranges, in ascending order. A table lists the highest 32.
     pub fn ranges(&self) -> &[Range<i64>] {
@@ -41,23 +42,26 @@ impl OffsetRanges {
         self.unlisted
     }
 
-    pub(super) fn of(range: Range<i64>) -> OffsetRanges {
+    pub(in crate::analysis) fn of(range: Range<i64>) -> OffsetRanges {
         let mut set = OffsetRanges::EMPTY;
         set.insert(range);
         set
     }
 
     /// Counts the offsets of another partition.
-    pub(super) fn add_count(&mut self, other: &OffsetRanges) {
+    pub(in crate::analysis) fn add_count(&mut self, other: &OffsetRanges) {
         self.unlisted = self.unlisted.saturating_add(other.count());
     }
 
-    pub(super) fn end(&self) -> Option<i64> {
+    pub(in crate::analysis) fn end(&self) -> Option<i64> {
         self.ranges().last().map(|last| last.end)
     }
 
     /// Its parts within a range.
-    pub(super) fn within(&self, Range { start, end }: Range<i64>) -> impl Iterator<Item = Range<i64>> {
+    pub(in crate::analysis) fn within(
+        &self,
+        Range { start, end }: Range<i64>,
+    ) -> impl Iterator<Item = Range<i64>> {
         let later = &self.ranges()[self.ranges().partition_point(|range| range.end <= start)..];
         later
             .iter()
@@ -65,35 +69,35 @@ impl OffsetRanges {
             .take_while(|part| !part.is_empty())
     }
 
-    pub(super) fn count_within(&self, range: Range<i64>) -> u64 {
+    pub(in crate::analysis) fn count_within(&self, range: Range<i64>) -> u64 {
         self.within(range).map(|part| length(&part)).sum()
     }
 
-    pub(super) fn insert(&mut self, new: Range<i64>) {
+    pub(in crate::analysis) fn insert(&mut self, new: Range<i64>) {
         if !new.is_empty() {
             self.listed.insert(new);
             self.abridge();
         }
     }
 
-    pub(super) fn remove(&mut self, old: Range<i64>) {
+    pub(in crate::analysis) fn remove(&mut self, old: Range<i64>) {
         self.listed.remove(old);
         self.abridge();
     }
 
     /// Whether some of the offsets that are only counted can be this one or higher.
-    pub(super) fn may_have_unlisted_from(&self, offset: i64) -> bool {
+    pub(in crate::analysis) fn may_have_unlisted_from(&self, offset: i64) -> bool {
         self.unlisted > 0 && self.ranges().first().is_none_or(|first| offset < first.start)
     }
 
     /// Moves the listed offsets of another set from an offset on to this one.
-    pub(super) fn take_from(&mut self, other: &mut OffsetRanges, offset: i64) {
+    pub(in crate::analysis) fn take_from(&mut self, other: &mut OffsetRanges, offset: i64) {
         other.within(offset..i64::MAX).for_each(|range| self.insert(range));
         other.remove(offset..i64::MAX);
     }
 
     /// Removes all offsets that another set has or may have.
-    pub(super) fn subtract(&mut self, other: &OffsetRanges) {
+    pub(in crate::analysis) fn subtract(&mut self, other: &OffsetRanges) {
         if let Some(first) = other.ranges().first().filter(|_| other.unlisted > 0) {
             self.remove(i64::MIN..first.start);
         }
@@ -102,7 +106,7 @@ impl OffsetRanges {
     }
 
     /// Makes room for another range if the budget allows, so that none becomes unlisted.
-    pub(super) fn make_room(&mut self, memory: &mut Account) {
+    pub(in crate::analysis) fn make_room(&mut self, memory: &mut Account) {
         let room = KEPT + self.extra;
         if self.ranges().len() == room && memory.take(room * size_of::<Range<i64>>()) {
             self.extra += room;
@@ -110,7 +114,7 @@ impl OffsetRanges {
     }
 
     /// A copy with no more ranges than tables list.
-    pub(super) fn abridged(&self) -> OffsetRanges {
+    pub(in crate::analysis) fn abridged(&self) -> OffsetRanges {
         let (lower, highest) = self.ranges().split_at(self.ranges().len().saturating_sub(KEPT));
         let mut copy = OffsetRanges::EMPTY;
         copy.unlisted = lower.iter().map(length).fold(self.unlisted, u64::saturating_add);
