@@ -1,6 +1,7 @@
 //! Records of aborted transactions reach a consumer, or are all that it is sent.
 
 use super::prelude::*;
+use crate::analysis::findings::imbalances::Imbalance;
 
 pub(super) static KIND: Kind = Kind {
     id: "aborted-records",
@@ -18,6 +19,7 @@ pub(super) static KIND: Kind = Kind {
     proof: Proof::tables("ledger").and_fields("BaseOffset,HighWatermark,FetchOffset"),
 };
 
+/// Any producer aborts a transaction now and then.
 const WITHHELD: u64 = 5;
 
 /// The responses with the markers.
@@ -39,22 +41,36 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for ((), found) in report.imbalances(state.0.iter().map(|(key, evidence)| (key, (), evidence))) {
-        let (place, evidence) = (found.place(report.cluster), found.evidence(|evidence| (*evidence).clone()));
-        let (delivered, withheld) =
-            (found.sum(|one, _| one.tally.aborted_delivered), found.sum(|one, _| one.tally.aborted));
-        if delivered > 0 {
-            let detail =
-                format!("got {} of {place} with read_uncommitted", counted(delivered, "aborted record"));
-            report.add_imbalance(&KIND, &found, &evidence, detail).fact("records", delivered as i64);
-        } else if withheld >= WITHHELD && found.sum(|one, _| one.tally.delivered) == 0 {
-            let detail = format!(
-                "gets nothing from {place} with read_committed, since all {withheld} records were aborted"
-            );
-            report
-                .add_imbalance(&KIND, &found, &evidence, detail)
-                .advise("Find out why the producer does not commit its transactions.");
+        if found.sum(|one, _| one.tally.aborted_delivered) > 0 {
+            report_delivered(&found, report);
+        } else {
+            report_withheld(&found, report);
         }
     }
+}
+
+/// A consumer with read_uncommitted has got aborted records.
+fn report_delivered(found: &Imbalance<'_, &Evidence>, report: &mut Report<'_>) {
+    let records = found.sum(|one, _| one.tally.aborted_delivered);
+    let place = found.place(report.cluster);
+    let detail = format!("got {} of {place} with read_uncommitted", counted(records, "aborted record"));
+    let evidence = found.evidence(|evidence| (*evidence).clone());
+    report.add_imbalance(&KIND, found, &evidence, detail).fact("records", records as i64);
+}
+
+/// A consumer with read_committed is sent nothing but aborted records.
+fn report_withheld(found: &Imbalance<'_, &Evidence>, report: &mut Report<'_>) {
+    let records = found.sum(|one, _| one.tally.aborted);
+    if records < WITHHELD || found.sum(|one, _| one.tally.delivered) > 0 {
+        return;
+    }
+    let place = found.place(report.cluster);
+    let detail =
+        format!("gets nothing from {place} with read_committed, since all {records} records were aborted");
+    let evidence = found.evidence(|evidence| (*evidence).clone());
+    report
+        .add_imbalance(&KIND, found, &evidence, detail)
+        .advise("Find out why the producer does not commit its transactions.");
 }
 
 #[cfg(test)]

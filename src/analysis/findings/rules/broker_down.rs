@@ -1,6 +1,7 @@
 //! Broker down.
 
 use super::prelude::*;
+use crate::analysis::findings::Finding;
 use crate::analysis::findings::availability::{Outage, Uptime};
 
 pub(super) static KIND: Kind = Kind {
@@ -59,23 +60,61 @@ pub(super) fn report(report: &mut Report<'_>) {
     let availability = report.availability;
     for (endpoint, uptime) in availability.iter() {
         for outage in uptime.outages.iter().filter(|outage| outage.is_lasting()) {
-            judge(report, endpoint, uptime, outage);
+            if let Some(down) = find_broker(report, endpoint, uptime, outage) {
+                describe(&down, report);
+            }
         }
     }
 }
 
-fn judge(report: &mut Report<'_>, endpoint: Endpoint, uptime: &Uptime, outage: &Outage) {
+/// An outage of an endpoint that is known to be a broker.
+#[derive(Clone, Copy)]
+struct Down<'r> {
+    endpoint: Endpoint,
+    node: Option<NodeKey>,
+    uptime: &'r Uptime,
+    outage: &'r Outage,
+    /// From the first failed attempt to the last.
+    attempts: Period,
+    /// Whether it has disappeared from the metadata.
+    has_left: bool,
+}
+
+/// What an outage meant to the clients.
+struct Impact {
+    /// The time for which the broker was still named as a leader.
+    led: Duration,
+    /// Whether it handed over its partitions and left the cluster.
+    is_controlled: bool,
+    /// Whether the cluster has other brokers, none of which is in the capture.
+    has_unseen_peers: bool,
+    /// Whether no broker answered for long.
+    is_total: bool,
+}
+
+/// `None` unless the endpoint has been a working broker. One that never answers has other rules.
+fn find_broker<'r>(
+    report: &Report<'_>,
+    endpoint: Endpoint,
+    uptime: &'r Uptime,
+    outage: &'r Outage,
+) -> Option<Down<'r>> {
     let Report { availability, cluster, .. } = *report;
-    let Some(Period { start, end }) = outage.attempts.times else { return };
+    let attempts = outage.attempts.times?;
     let node = cluster
         .node_key_at(endpoint)
         .or_else(|| Some(super::advertised_unreachable::advertised_at(report, endpoint, outage)?.key()));
     let has_left = node.is_some_and(|node| cluster.has_left(node));
     let is_broker = uptime.is_kafka_port || cluster.is_broker(endpoint);
-    if !(has_left || is_broker && availability.has_answered(endpoint)) {
-        return;
-    }
-    let length = end - start;
+    let has_worked = has_left || is_broker && availability.has_answered(endpoint);
+    has_worked.then_some(Down { endpoint, node, uptime, outage, attempts, has_left })
+}
+
+fn describe(down: &Down<'_>, report: &mut Report<'_>) {
+    let Down { endpoint, node, uptime, outage, .. } = *down;
+    let cluster = report.cluster;
+    let impact = Impact::of(down, report);
+    let length = down.attempts.duration();
     let name = node.map_or(String::new(), |node| format!("it is broker {}, and ", node.id));
     let time = if length > Duration::ZERO { format!(" for {length}") } else { String::new() };
     let mut evidence = outage.attempts.clone();
@@ -94,31 +133,47 @@ fn judge(report: &mut Report<'_>, endpoint: Endpoint, uptime: &Uptime, outage: &
     }
     finding.involves(node.map(Key::Node)).may_begin_at(uptime.first_sign(outage)).lasts_until(until);
 
-    let coverage = cluster.coverage();
-    let led = elapsed(start, node.and_then(|node| cluster.last_led(node, end))).unwrap_or_default();
-    // A broker that shuts down leaves the cluster at once. An election or a reassignment can precede a crash
-    // too.
-    let listed_for = elapsed(start, node.and_then(|node| cluster.last_listed(node, end))).unwrap_or_default();
-    let is_controlled = outage.handover.is_some() && listed_for < OUTAGE;
-    let peers = availability.peers(endpoint, &outage.callers, cluster);
-    // A capture of one broker does not show how the others fared.
-    let has_unseen_peers = peers.is_empty()
-        && node.is_some_and(|node| {
-            let others =
-                cluster.advertised().filter(|other| other.cluster == node.cluster && other.key() != node);
-            let mut endpoints = others.map(|other| other.node.endpoint());
-            endpoints.any(|other| other.and_then(|other| availability.at(other)).is_none())
-        });
-    // Attempts to connect show even where messages do not, as with TLS.
-    let unseen = coverage
-        .blackouts()
-        .iter()
-        .map(|gap| gap.intersection(Period { start, end }).duration().max(Duration::ZERO));
-    let is_total = length - unseen.sum() >= OUTAGE
-        && !(has_unseen_peers && is_controlled)
-        && !peers.iter().any(|peer| peer.answers.overlaps(Period::new(start + SECOND, end)));
-    let is_short = led < OUTAGE && !is_total;
-    let was_fenced = has_left || node.is_some_and(|node| cluster.has_returned_since(node, start));
+    explain_impact(finding, down, &impact, cluster);
+    rate_by_outcome(finding, down, &impact, until, cluster);
+}
+
+impl Impact {
+    fn of(down: &Down<'_>, report: &Report<'_>) -> Impact {
+        let Report { availability, cluster, .. } = *report;
+        let Down { endpoint, node, outage, attempts, .. } = *down;
+        let Period { start, end } = attempts;
+        let led = match node.and_then(|node| cluster.last_led(node, end)) {
+            Some(last) => last - start,
+            None => Duration::ZERO,
+        };
+        // A broker that shuts down leaves the cluster at once. An election or a reassignment can precede a crash
+        // too.
+        let last_listed = node.and_then(|node| cluster.last_listed(node, end));
+        let is_controlled = outage.handover.is_some() && last_listed.is_none_or(|last| last - start < OUTAGE);
+        let peers = availability.peers(endpoint, &outage.callers, cluster);
+        // A capture of one broker does not show how the others fared.
+        let has_unseen_peers = peers.is_empty()
+            && node.is_some_and(|node| {
+                let others =
+                    cluster.advertised().filter(|other| other.cluster == node.cluster && other.key() != node);
+                let mut endpoints = others.map(|other| other.node.endpoint());
+                endpoints.any(|other| other.and_then(|other| availability.at(other)).is_none())
+            });
+        // Attempts to connect show even where messages do not, as with TLS.
+        let blackouts = cluster.coverage().blackouts().iter();
+        let unseen: Duration =
+            blackouts.map(|gap| gap.intersection(attempts).duration().max(Duration::ZERO)).sum();
+        let is_total = attempts.duration() - unseen >= OUTAGE
+            && !(has_unseen_peers && is_controlled)
+            && !peers.iter().any(|peer| peer.answers.overlaps(Period::new(start + SECOND, end)));
+        Impact { led, is_controlled, has_unseen_peers, is_total }
+    }
+}
+
+fn explain_impact(finding: &mut Finding, down: &Down<'_>, impact: &Impact, cluster: &Cluster) {
+    let Impact { led, is_controlled, has_unseen_peers, is_total } = *impact;
+    let was_fenced =
+        down.has_left || down.node.is_some_and(|node| cluster.has_returned_since(node, down.attempts.start));
     if led >= FENCED && !was_fenced && !is_total {
         finding.because(
             format!(
@@ -139,13 +194,25 @@ fn judge(report: &mut Report<'_>, endpoint: Endpoint, uptime: &Uptime, outage: &
         finding
             .advise("If it was not a planned restart, look at the log of the broker to see what stopped it.");
     }
-    // Its return, or the Metadata that drops it, can be in what the capture lacks.
-    let untried = elapsed(end, until).unwrap_or_default();
-    let fails_to_the_end = !is_short && untried < length;
-    let is_open = !fails_to_the_end && !coverage.has_all_messages(endpoint, end, None);
-    // Clients stop connecting to a broker that leads nothing, and then would not notice its return.
+}
 
-    let is_given_up = untried >= length.max(OUTAGE);
+/// `until` is the time of its return, or else the end of the capture.
+fn rate_by_outcome(
+    finding: &mut Finding,
+    down: &Down<'_>,
+    impact: &Impact,
+    until: Option<Time>,
+    cluster: &Cluster,
+) {
+    let Down { endpoint, outage, attempts, has_left, .. } = *down;
+    let Period { start, end } = attempts;
+    let is_short = impact.led < OUTAGE && !impact.is_total;
+    let untried = until.unwrap_or(end) - end;
+    // Its return, or the Metadata that drops it, can be in what the capture lacks.
+    let fails_to_the_end = !is_short && untried < attempts.duration();
+    let is_open = !fails_to_the_end && !cluster.coverage().has_all_messages(endpoint, end, None);
+    // Clients stop connecting to a broker that leads nothing, and then would not notice its return.
+    let is_given_up = untried >= attempts.duration().max(OUTAGE);
     match outage.back {
         Some(back) => finding.and(format!("it answered again after {}", back - start)),
         None if has_left => finding.and("it left the cluster, and leads no partitions any more"),
@@ -153,7 +220,7 @@ fn judge(report: &mut Report<'_>, endpoint: Endpoint, uptime: &Uptime, outage: &
         None if is_given_up => finding.and(format!("no client tried it again in the last {untried}")),
         None => finding.and("it did not answer again"),
     };
-    let is_planned = is_short && is_controlled;
+    let is_planned = is_short && impact.is_controlled;
     let is_settled = outage.back.is_some() || has_left || is_open || is_given_up || is_planned;
     finding.rate(Warning, is_settled || is_short).rate(Info, is_settled && is_short);
     if !is_short {

@@ -4,6 +4,8 @@ use std::net::IpAddr;
 
 use super::prelude::*;
 use crate::analysis::events::Flow;
+use crate::analysis::findings::Finding;
+use crate::analysis::findings::availability::Uptime;
 use crate::analysis::findings::availability::identified;
 use crate::analysis::findings::episode_log::note;
 use crate::support::sort::IndexSort;
@@ -118,13 +120,16 @@ impl Observer for State {
 
     fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
         let Flow { retransmissions, .. } = closed.flows[0];
-        if let Some(times) = retransmissions.times.filter(|_| retransmissions.count >= RETRANSMISSIONS) {
+        if let Some(times) = retransmissions.times
+            && retransmissions.count >= RETRANSMISSIONS
+        {
             self.retransmissions.set((closed.connection.broker, closed.connection.number), times);
         }
     }
 
     fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Cluster) {
-        let (Some(delay), Some(times), broker) = (turn.delay, turn.times, exchange.broker) else { return };
+        let (Some(delay), Some(times)) = (turn.delay, turn.times) else { return };
+        let broker = exchange.broker;
         let operation = (broker, exchange.client, exchange.api);
         if delay < SILENT {
             if exchange.api != API_VERSIONS {
@@ -133,23 +138,17 @@ impl Observer for State {
             self.runs.remove(operation);
             return;
         }
-        match &exchange.details {
-            Details::Produce(produce) if produce.acks != Some(1) => {
-                for sent in &produce.partitions {
-                    self.waiting.set(
-                        (sent.partition, times.end.as_secs()),
-                        Write { partition: sent.partition, times, host: exchange.from.address },
-                    );
-                }
-                return;
+        if let Details::Produce(produce) = &exchange.details
+            && produce.acks != Some(1)
+        {
+            for sent in &produce.partitions {
+                let write = Write { partition: sent.partition, times, host: exchange.from.address };
+                self.waiting.set((sent.partition, times.end.as_secs()), write);
             }
-            // These wait for the followers of internal topics.
-            Details::Commit(_) | Details::Transaction(_) => return,
-            Details::Membership(_) if exchange.api != HEARTBEAT => return,
-            _ if exchange.response.is_none() && turn.idle >= Some(super::idle_connection_dropped::IDLE) => {
-                return;
-            }
-            _ => {}
+            return;
+        }
+        if has_other_reason_to_wait(exchange, turn) {
+            return;
         }
         let Some(Period { start, end }) = turn.silence.filter(|silence| silence.duration() >= SILENT) else {
             return;
@@ -178,9 +177,23 @@ impl Observer for State {
     }
 }
 
+/// Whether a late response says nothing about the broker itself.
+fn has_other_reason_to_wait(exchange: &Exchange, turn: &Turn) -> bool {
+    match exchange.details {
+        // These wait for the followers of internal topics.
+        Details::Commit(_) | Details::Transaction(_) => true,
+        Details::Membership(_) if exchange.api != HEARTBEAT => true,
+        // The network can have dropped an idle connection.
+        _ => {
+            exchange.response.is_none()
+                && turn.idle.is_some_and(|idle| idle >= super::idle_connection_dropped::IDLE)
+        }
+    }
+}
+
 impl State {
-    /// The pauses of brokers that are otherwise fast, in order.
-    fn pauses(&self) -> Vec<Silence> {
+    /// The silences of each broker in order. Those that overlap are joined.
+    fn joined_silences(&self) -> Vec<Silence> {
         let mut all: Vec<Silence> = self.silences.iter().map(|(_, silence)| silence.clone()).collect();
         all.index_sort_by_key(|silence| (silence.broker, silence.start));
         all.dedup_by(|next, known| {
@@ -197,14 +210,40 @@ impl State {
             }
             is_same
         });
-        let mut lengths = foldhash::HashMap::<_, usize>::default();
-        all.iter().for_each(|silence| *lengths.entry(silence.run).or_default() += 1);
-        all.retain(|silence| match silence.run {
-            Some(_) => lengths[&silence.run] < ALWAYS && self.fast.get(silence.broker).is_some(),
-            // One response can just get lost.
-            None => silence.evidence.count > 1,
-        });
         all
+    }
+
+    /// The silences in which a broker was frozen, by broker and in order.
+    fn find_freezes(&self, cluster: &Cluster) -> Vec<Silence> {
+        let mut all = self.joined_silences();
+        let mut run_lengths = foldhash::HashMap::<_, usize>::default();
+        all.iter().for_each(|silence| *run_lengths.entry(silence.run).or_default() += 1);
+        all.retain(|silence| {
+            self.is_pause_of_fast_broker(silence, run_lengths[&silence.run])
+                || silence.leaves_several_unanswered()
+        });
+        remove_waits_for_followers(&mut all, cluster);
+        all
+    }
+
+    /// Whether a late response ended a silence, and the broker is prompt at other times.
+    fn is_pause_of_fast_broker(&self, silence: &Silence, run_length: usize) -> bool {
+        silence.run.is_some() && run_length < ALWAYS && self.fast.get(silence.broker).is_some()
+    }
+
+    /// Whether a client began or ceased to retransmit to the broker during a silence.
+    fn is_retransmitted_in(&self, silence: &Silence) -> bool {
+        let during = Period::new(silence.start, silence.end);
+        self.retransmissions.iter().any(|((broker, _), times)| {
+            broker == silence.broker && (during.contains(times.start) || during.contains(times.end))
+        })
+    }
+}
+
+impl Silence {
+    /// Whether several requests waited, and none was answered. One response can just get lost.
+    fn leaves_several_unanswered(&self) -> bool {
+        self.run.is_none() && self.evidence.count > 1
     }
 }
 
@@ -226,26 +265,32 @@ fn remove_waits_for_followers(silences: &mut Vec<Silence>, cluster: &Cluster) {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    let mut pauses = state.pauses();
-    remove_waits_for_followers(&mut pauses, report.cluster);
+    let pauses = state.find_freezes(report.cluster);
     let mut writes: Vec<&Write> = state.waiting.iter().map(|(_, write)| write).collect();
     writes.index_sort_by_key(|write| write.times.end);
     let mut by_end: Vec<&Silence> = pauses.iter().collect();
     by_end.index_sort_by_key(|pause| pause.end);
     for near in pauses.chunk_by(|a, b| a.broker == b.broker && b.start - a.end < RECURRING) {
         for pause in near {
-            let company =
-                Company { recurs: near.len() > 1, is_shared: is_shared(pause, &by_end, report.cluster) };
-            judge(state, &writes, report, pause, company);
+            let context = Context {
+                recurs: near.len() > 1,
+                is_shared: is_shared(pause, &by_end, report.cluster),
+                is_retransmitted: state.is_retransmitted_in(pause),
+                writes: &writes,
+            };
+            describe(pause, &context, report);
         }
     }
 }
 
-/// The other pauses around one.
-#[derive(Clone, Copy)]
-struct Company {
+/// What else happened around a pause.
+struct Context<'s> {
+    /// Whether the broker has another one soon before or after.
     recurs: bool,
     is_shared: bool,
+    is_retransmitted: bool,
+    /// All slow writes, in the order of their ends.
+    writes: &'s [&'s Write],
 }
 
 /// Whether the pause of another broker ends together with this one. Two processes hardly wake up in the same
@@ -261,8 +306,7 @@ fn is_shared(pause: &Silence, by_end: &[&Silence], cluster: &Cluster) -> bool {
     near.any(|other| is_other_broker(other.broker))
 }
 
-/// `writes` are in the order of their ends.
-fn judge(state: &State, writes: &[&Write], report: &mut Report<'_>, pause: &Silence, company: Company) {
+fn describe(pause: &Silence, context: &Context<'_>, report: &mut Report<'_>) {
     let Report { cluster, availability, .. } = *report;
     let Silence { broker, start, end, .. } = *pause;
     let responses = View::from(broker).responses();
@@ -270,12 +314,13 @@ fn judge(state: &State, writes: &[&Write], report: &mut Report<'_>, pause: &Sile
     if length < SILENT {
         return;
     }
-    let (node, uptime) = (cluster.node_key_at(broker), availability.at(broker));
+    let node = cluster.node_key_at(broker);
+    let uptime = availability.at(broker);
     let back = uptime.and_then(|uptime| uptime.answers.next(end));
-    // A broker that wakes up finds that others have taken over, and refuses what was sent to it meanwhile.
-    let resigned =
-        uptime.zip(back).and_then(|(uptime, back)| uptime.resignations.period_before(back + SECOND));
-    let until = back.or(report.end()).max(resigned.map(|times| times.end));
+    let until = match uptime.zip(back) {
+        Some((uptime, back)) => Some(end_of_freeze(uptime, back)),
+        None => report.end(),
+    };
     let name = node.map_or(String::new(), |node| format!(" from broker {}", node.id));
     let detail = format!("no response of any kind{name} for at least {length}");
     let finding = report
@@ -288,7 +333,7 @@ fn judge(state: &State, writes: &[&Write], report: &mut Report<'_>, pause: &Sile
         .episode(back.is_some(), length.as_nanos())
         .known("nodeId", node.map(|node| node.id))
         .fact("silenceMs", length.as_millis())
-        .rate(Info, length < LONG && !company.recurs);
+        .rate(Info, length < LONG && !context.recurs);
     // A quota holds up only its own client.
     if pause.clients.iter().any(|client| Some(client) != pause.clients.first()) {
         finding.refutes(&[Id::Throttled]);
@@ -298,39 +343,60 @@ fn judge(state: &State, writes: &[&Write], report: &mut Report<'_>, pause: &Sile
     if availability.peers(broker, &hosts, cluster).iter().any(|peer| peer.answers.overlaps(middle)) {
         finding.and("other brokers answered meanwhile");
     }
-    let is_unreachable = state.retransmissions.iter().any(|((at, _), times)| {
-        at == broker && [times.start, times.end].iter().any(|time| (start..=end).contains(time))
-    });
-    if is_unreachable || pause.is_unacknowledged {
-        finding.because(
-            if is_unreachable { "TCP retransmits requests meanwhile" } else { "TCP acknowledges requests just as late" },
-            "Look at the network and at the host of the broker at that time. A host whose broker only pauses still acknowledges data.",
-        );
-    } else if company.is_shared {
+    explain(finding, pause, context);
+    add_waiting_writes(finding, pause, context.writes, &hosts, cluster);
+    if back.is_none() && cluster.coverage().has_all_messages(responses, end, None) {
+        finding.and("it did not answer again").rate(Error, length >= ENDLESS);
+    }
+}
+
+/// The time until which a pause has effects, if the broker answers again at `back`.
+fn end_of_freeze(uptime: &Uptime, back: Time) -> Time {
+    match uptime.resignations.period_before(back + SECOND) {
+        // A broker that wakes up finds that others have taken over, and refuses what was sent to it meanwhile.
+        Some(refusals) if refusals.end > back => refusals.end,
+        _ => back,
+    }
+}
+
+/// Adds the signs that the broker is not the one that pauses.
+fn explain(finding: &mut Finding, pause: &Silence, context: &Context<'_>) {
+    const NETWORK: &str = "Look at the network and at the host of the broker at that time. A host whose broker only \
+                           pauses still acknowledges data.";
+    if context.is_retransmitted {
+        finding.because("TCP retransmits requests meanwhile", NETWORK);
+    } else if pause.is_unacknowledged {
+        finding.because("TCP acknowledges requests just as late", NETWORK);
+    } else if context.is_shared {
         finding.and("another broker was silent until the same moment").lacks_cause(
             "Look at what they share: a host, a storage, a proxy, or the network to the client.",
         );
     }
+}
+
+/// Adds the acks=all writes that needed the broker as a replica. `hosts` are those of the clients that waited for it.
+fn add_waiting_writes(
+    finding: &mut Finding,
+    pause: &Silence,
+    writes: &[&Write],
+    hosts: &[IpAddr],
+    cluster: &Cluster,
+) {
+    let node = cluster.node_key_at(pause.broker);
     let mut topics = Vec::new();
-    let later = &writes[writes.partition_point(|write| write.times.end < start)..];
-    for &&Write { partition, times: Period { start: from, .. }, host } in
-        later.iter().take_while(|write| write.times.end - end < SECOND)
-    {
+    let later = &writes[writes.partition_point(|write| write.times.end < pause.start)..];
+    for write in later.iter().take_while(|write| write.times.end - pause.end < SECOND) {
+        let has_replica = node.and_then(|node| cluster.has_replica(node, write.partition));
         // Without Metadata, a write of the same host that waits just then is taken to need this broker.
-        let needs_it =
-            || node.and_then(|node| cluster.has_replica(node, partition)).unwrap_or(hosts.contains(&host));
-        if from < end && needs_it() {
-            finding.involves([Key::Partition(partition)]);
-            topics.push(cluster.topic_name(partition.topic));
+        if write.times.start < pause.end && has_replica.unwrap_or(hosts.contains(&write.host)) {
+            finding.involves([Key::Partition(write.partition)]);
+            topics.push(cluster.topic_name(write.partition.topic));
         }
     }
     topics.sort_unstable();
     topics.dedup();
     if !topics.is_empty() {
         finding.and(format!("acks=all writes to {} waited", listed(topics)));
-    }
-    if back.is_none() && cluster.coverage().has_all_messages(responses, end, None) {
-        finding.and("it did not answer again").rate(Error, length >= ENDLESS);
     }
 }
 

@@ -1,6 +1,7 @@
 //! Commits do not match what the consumer got.
 
 use super::prelude::*;
+use crate::analysis::findings::Finding;
 use crate::analysis::findings::imbalances::Imbalance;
 
 pub(super) static KIND: Kind = Kind {
@@ -32,12 +33,6 @@ const FINAL: Duration = Duration::from_secs(6);
 const LONGER: i64 = 2;
 
 pub(super) struct State(Rows<AccountKey, Commits, 128>);
-
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Cause {
-    Ahead,
-    Backward,
-}
 
 #[derive(Default)]
 struct Commits {
@@ -160,51 +155,73 @@ impl Observer for State {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    let mut mismatches = Vec::new();
-    for (key, commits) in state.0.iter() {
-        for (cause, mismatch) in [(Cause::Ahead, &commits.ahead), (Cause::Backward, &commits.backward)] {
-            if mismatch.evidence.count > 0 {
-                mismatches.push((key, cause, (mismatch, commits)));
-            }
-        }
-    }
-    for (cause, found) in report.imbalances(mismatches) {
-        // One request can take many partitions back or ahead, so one partition must show it often enough.
-        let recurs = found.parts.iter().any(|(_, (mismatch, _))| mismatch.evidence.count >= COMMITS);
-        let has_resumed = cause == Cause::Backward
-            && found.parts.iter().any(|(_, (_, commits))| commits.has_resumed_backward);
-        if (recurs || has_resumed) && !has_rival(&found) {
-            report_mismatch(cause, &found, report);
-        }
-    }
+    report_commits_ahead(state, report);
+    report_backward_commits(state, report);
     report_short_commits(state, report);
 }
 
-fn has_rival<T>(found: &Imbalance<'_, T>) -> bool {
-    found.parts.iter().any(|(account, _)| account.exceptions().rival.is_some())
+fn report_commits_ahead(state: &State, report: &mut Report<'_>) {
+    for found in imbalances(state, |commits| &commits.ahead, report) {
+        if !recurs(&found) || has_rival(&found) {
+            continue;
+        }
+        let (account, (&Mismatch { committed, expected, .. }, _)) = found.parts[0];
+        let partition = report.cluster.partition_name(account.partition);
+        let last = expected - 1;
+        let detail = format!(
+            "commits ahead of what it got: {committed} for {partition}, where it had read up to {last}"
+        );
+        add_mismatch(&found, committed, detail, report);
+    }
 }
 
-fn report_mismatch(cause: Cause, found: &Imbalance<'_, (&Mismatch, &Commits)>, report: &mut Report<'_>) {
-    let evidence = found.evidence(|(mismatch, _)| mismatch.evidence.clone());
-    let (account, (&Mismatch { committed, expected, .. }, _)) = found.parts[0];
-    let partition = report.cluster.partition_name(account.partition);
-    let detail = match cause {
-        Cause::Ahead => {
-            let last = expected - 1;
-            format!(
-                "commits ahead of what it got: {committed} for {partition}, where it had read up to {last}"
-            )
+fn report_backward_commits(state: &State, report: &mut Report<'_>) {
+    for found in imbalances(state, |commits| &commits.backward, report) {
+        let has_resumed = found.parts.iter().any(|(_, (_, commits))| commits.has_resumed_backward);
+        if !(recurs(&found) || has_resumed) || has_rival(&found) {
+            continue;
         }
-        Cause::Backward => format!("its commits go backward: {committed} after {expected} for {partition}"),
-    };
-    let finding =
-        report.add_imbalance(&KIND, found, &evidence, detail).fact("committed", committed).standing();
-    if cause == Cause::Backward {
-        finding.advise(
+        let (account, (&Mismatch { committed, expected, .. }, _)) = found.parts[0];
+        let partition = report.cluster.partition_name(account.partition);
+        let detail = format!("its commits go backward: {committed} after {expected} for {partition}");
+        add_mismatch(&found, committed, detail, report).advise(
             "Unless the application means to rewind, commit from one thread, and only up to the first unfinished \
              record, since a higher offset can lose it. Do not retry a commit after a later one.",
         );
     }
+}
+
+/// The partitions of one reader and topic with one kind of mismatch.
+type Mismatches<'r, 's> = Imbalance<'r, (&'s Mismatch, &'s Commits)>;
+
+fn imbalances<'r, 's>(
+    state: &'s State,
+    kind: fn(&Commits) -> &Mismatch,
+    report: &Report<'r>,
+) -> Vec<Mismatches<'r, 's>> {
+    let all = state.0.iter().filter(|(_, commits)| kind(commits).evidence.count > 0);
+    let found = report.imbalances(all.map(|(key, commits)| (key, (), (kind(commits), commits))));
+    found.into_iter().map(|((), found)| found).collect()
+}
+
+/// One request can take many partitions back or ahead, so one partition must show it often enough.
+fn recurs(found: &Mismatches<'_, '_>) -> bool {
+    found.parts.iter().any(|(_, (mismatch, _))| mismatch.evidence.count >= COMMITS)
+}
+
+/// Two consumers that commit for one partition disagree without a fault in either.
+fn has_rival<T>(found: &Imbalance<'_, T>) -> bool {
+    found.parts.iter().any(|(account, _)| account.exceptions().rival.is_some())
+}
+
+fn add_mismatch<'r>(
+    found: &Mismatches<'_, '_>,
+    committed: i64,
+    detail: String,
+    report: &'r mut Report<'_>,
+) -> &'r mut Finding {
+    let evidence = found.evidence(|(mismatch, _)| mismatch.evidence.clone());
+    report.add_imbalance(&KIND, found, &evidence, detail).fact("committed", committed).standing()
 }
 
 fn report_short_commits(state: &State, report: &mut Report<'_>) {

@@ -38,6 +38,26 @@ const USUAL_IDLE: Duration = Duration::from_secs(9 * 60);
 const OUTAGE: Duration = Duration::from_secs(10);
 
 pub(super) fn report(report: &mut Report<'_>) {
+    let Endings { logins, listeners } = sort_endings(report);
+    logins.iter().for_each(|ends| report_expired_logins(report, ends));
+    for ends in &listeners {
+        let find = |clock| equal_ends(ends, clock, report.lifetimes);
+        // A connection that is idle from its start has both readings, and idle timeouts are far more common.
+        if let Some(equal) = find(Clock::Idle).or_else(|| find(Clock::Age)) {
+            report_timer(report, &equal);
+        }
+    }
+}
+
+/// The connections that the side of a running broker has ended.
+struct Endings<'r> {
+    /// Those with an expired login, by client.
+    logins: Vec<Vec<&'r ConnectionEnding>>,
+    /// The others, by listener.
+    listeners: Vec<Vec<&'r ConnectionEnding>>,
+}
+
+fn sort_endings<'r>(report: &Report<'r>) -> Endings<'r> {
     let Report { cluster, lifetimes, availability, .. } = *report;
     let mut listeners: Vec<Vec<&ConnectionEnding>> = Vec::new();
     let mut logins: Vec<Vec<&ConnectionEnding>> = Vec::new();
@@ -61,15 +81,7 @@ pub(super) fn report(report: &mut Report<'_>) {
             groups[place].push(end);
         }
     }
-    logins.iter().for_each(|ends| report_expired_logins(report, ends));
-    for ends in &listeners {
-        // A connection that is idle from its start has both readings, and idle timeouts are far more common.
-        let equal =
-            equal_ends(ends, Clock::Idle, lifetimes).or_else(|| equal_ends(ends, Clock::Age, lifetimes));
-        if let Some(equal) = equal {
-            report_timer(report, &equal);
-        }
-    }
+    Endings { logins, listeners }
 }
 
 fn report_expired_logins(report: &mut Report<'_>, ends: &[&ConnectionEnding]) {

@@ -50,26 +50,43 @@ pub(super) fn report(report: &mut Report<'_>) {
         {
             continue;
         }
-        let committed = |partition| Some(cluster.group(life.group?)?.commits.get(&partition)?.value);
-        let has_more =
-            |partition, offset| cluster.high_watermark(partition).is_some_and(|end| end.value > offset);
-        let uncommitted = read.last_novelties().find(|one| committed(one.partition) <= Some(one.offset));
-        // Automatic commits on closing include the record that the application failed at.
-        let novelty = uncommitted.or_else(|| {
-            read.last_novelties().find(|one| {
-                let next = one.offset.saturating_add(1);
-                committed(one.partition) == Some(next) && has_more(one.partition, next)
-            })
-        });
         let is_relieved = life.group.is_some() && latest[&(life.group, topic)] > delivered;
-        let is_unfinished = committed(read.last.partition) < Some(read.last.next_offset)
-            && has_more(read.last.partition, read.last.next_offset);
-        // Consumers without a group read as much as they like.
-        let is_expected_to_go_on = life.group.is_some() || first_codec(read, life).is_some();
-        if novelty.is_some() || is_unfinished && is_expected_to_go_on && !is_relieved && !life.was_refused {
-            add(client, life, read, novelty, report);
+        if let Some(novelty) = find_fatal_novelty(life, read, cluster) {
+            add(client, life, read, Some(novelty), report);
+        } else if leaves_work_unfinished(life, read, cluster) && !is_relieved {
+            add(client, life, read, None, report);
         }
     }
+}
+
+/// A new kind of record among the last that a consumer got, and which it has not got past.
+fn find_fatal_novelty<'r>(life: &Life, read: &'r TopicRead, cluster: &Cluster) -> Option<&'r Novelty> {
+    let is_uncommitted =
+        |one: &&Novelty| committed(life, one.partition, cluster).is_none_or(|offset| offset <= one.offset);
+    // Automatic commits on closing include the record that the application failed at.
+    let is_last_committed = |one: &&Novelty| {
+        let next = one.offset.saturating_add(1);
+        committed(life, one.partition, cluster) == Some(next) && has_more(one.partition, next, cluster)
+    };
+    read.last_novelties().find(is_uncommitted).or_else(|| read.last_novelties().find(is_last_committed))
+}
+
+/// Whether a consumer has not committed its last records, although more are waiting and no error stopped it.
+fn leaves_work_unfinished(life: &Life, read: &TopicRead, cluster: &Cluster) -> bool {
+    let partition = read.last.partition;
+    let next = read.last.next_offset;
+    let is_uncommitted = committed(life, partition, cluster).is_none_or(|offset| offset < next);
+    // Consumers without a group read as much as they like.
+    let is_expected_to_go_on = life.group.is_some() || first_codec(read, life).is_some();
+    is_uncommitted && has_more(partition, next, cluster) && is_expected_to_go_on && !life.was_refused
+}
+
+fn committed(life: &Life, partition: PartitionKey, cluster: &Cluster) -> Option<i64> {
+    Some(cluster.group(life.group?)?.commits.get(&partition)?.value)
+}
+
+fn has_more(partition: PartitionKey, offset: i64, cluster: &Cluster) -> bool {
+    cluster.high_watermark(partition).is_some_and(|end| end.value > offset)
 }
 
 /// The codec of a consumer's records, if nothing shows that it can decompress them.

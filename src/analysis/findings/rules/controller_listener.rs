@@ -28,8 +28,15 @@ pub(super) static KIND: Kind = Kind {
     proof: Proof::fields("ApiKey"),
 };
 
-/// The responses of controllers to each client, and whether it went on to use them, as brokers and tools do.
-pub(super) struct State(Rows<(ClientKey, Endpoint), (Evidence, bool)>);
+/// The responses of controllers to each client.
+pub(super) struct State(Rows<(ClientKey, Endpoint), Visits>);
+
+#[derive(Default)]
+struct Visits {
+    responses: Evidence,
+    /// Whether the client went on to use the controller, as brokers and tools do.
+    is_served: bool,
+}
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
@@ -40,12 +47,12 @@ impl Observer for State {
         let key = (exchange.client, exchange.broker);
         match &exchange.details {
             Details::Versions(versions) if versions.is_controller => {
-                self.0.update(key, |found| found.0.add(exchange.last()))
+                self.0.update(key, |found| found.responses.add(exchange.last()))
             }
             Details::Versions(_) | Details::Metadata(_) | Details::Handshake(_) => {}
             _ => {
                 if let Some(found) = self.0.get_mut(key) {
-                    found.1 |= exchange.api != SASL_AUTHENTICATE && exchange.response.is_some();
+                    found.is_served |= exchange.api != SASL_AUTHENTICATE && exchange.response.is_some();
                 }
             }
         }
@@ -53,7 +60,7 @@ impl Observer for State {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for ((client, listener), (evidence, is_served)) in state.0.iter() {
+    for ((client, listener), Visits { responses: evidence, is_served }) in state.0.iter() {
         // The voters of a quorum keep connections to each other that they do not use.
         let is_voter = report.cluster.client_name(client).starts_with("raft-client");
         let is_observed = report.cluster.coverage().has_all_messages(client, evidence.last(), None);

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::prelude::*;
+use crate::analysis::profiles::TopicWritten;
 
 pub(super) static KIND: Kind = Kind {
     id: "duplicate-writes",
@@ -26,16 +27,27 @@ const VALUES: u64 = 20;
 /// A probe that reads its own records has fewer different ones than a loop.
 const LOOPING_VALUES: u64 = 3;
 
+/// Whether a producer reads its own topic, and the same records keep coming back.
+fn is_loop(written: &TopicWritten, reads_topic: bool) -> bool {
+    reads_topic && written.content.constants >= VALUES
+}
+
+/// Whether many values have a few copies each. One that comes all the time is a constant of the application.
+fn is_doubled(written: &TopicWritten) -> bool {
+    let content = &written.content;
+    content.copied_values >= VALUES && content.constants <= content.copies.records / 10
+}
+
 pub(super) fn report(report: &mut Report<'_>) {
     let Report { cluster, profiles, .. } = *report;
     let mut producers: BTreeMap<_, Vec<_>> = BTreeMap::new();
     profiles.written().for_each(|(client, topic, _)| producers.entry(topic).or_default().push(client));
     for (client, topic, written) in profiles.written() {
-        let (content, copies) = (&written.content, written.content.copies.records);
-        let is_loop = profiles.reads(client, topic) && content.constants >= VALUES;
-        let is_doubled = content.copied_values >= VALUES && content.constants <= copies / 10;
+        let content = &written.content;
+        let copies = content.copies.records;
+        let is_loop = is_loop(written, profiles.reads(client, topic));
         if copies < written.sampled / 4
-            || !(is_loop || is_doubled)
+            || !(is_loop || is_doubled(written))
             || !report.was_sent_once(client, topic, written)
         {
             continue;

@@ -83,44 +83,60 @@ pub(super) fn by_key(skew: &Skew<'_>, report: &Report<'_>) -> Option<String> {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    let Report { cluster, profiles, .. } = *report;
-    let skews = profiles.skews();
+    let skews = report.profiles.skews();
     let mut topics: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for (partition, written) in state.partitions.iter() {
         topics.entry(partition.topic).or_default().push((partition, written.episodes.worst()));
     }
     for (topic, written) in topics {
-        if let Some(skew) = skews.get(&topic)
-            && let Some(detail) = by_key(skew, report)
-        {
-            report
-                .add(&KIND, topic, &Evidence::of_batches(skew.written), detail)
-                .involves([Key::Partition(skew.partition), Key::Client(skew.client)])
-                .fact("partition", skew.partition.index);
-            continue;
+        let skew = skews.get(&topic);
+        match skew.and_then(|skew| Some((skew, by_key(skew, report)?))) {
+            Some((skew, detail)) => report_dominant_key(skew, detail, report),
+            None => report_uneven_bytes(topic, &written, skew, report),
         }
-        let mut episodes = written.iter().filter_map(|(partition, episode)| Some((*partition, (*episode)?)));
-        // Partitions that take turns share the work.
-        let (Some((hot, episode)), None) = (episodes.next(), episodes.next()) else { continue };
-        let share = 100.0 / (100.0 + episode.others_each());
-        let leader = |index| cluster.replicas(PartitionKey { topic, index })?.leader;
-        let is_captured = |index: &i32| {
-            leader(*index).is_some() && leader(*index) == leader(hot.index)
-                || report.shows_leader(PartitionKey { topic, index: *index })
-        };
-        let known = cluster.topic(topic).and_then(|topic| topic.partition_count).unwrap_or(0);
-        let count = (0..known as i32).filter(is_captured).count().max(written.len());
-        if count >= PARTITIONS {
-            let detail = format!(
-                "batches for partition {}, which has {:.0}% of the data of {count} partitions",
-                hot.index,
-                share * 100.0
-            );
-            let finding = report
-                .add(&KIND, topic, &episode.evidence, detail)
-                .involves([Key::Partition(hot)])
-                .fact("partition", hot.index);
-            match skews.get(&topic).map(|skew| skew.written) {
+    }
+}
+
+/// One key sends most records to a partition.
+fn report_dominant_key(skew: &Skew<'_>, detail: String, report: &mut Report<'_>) {
+    report
+        .add(&KIND, skew.partition.topic, &Evidence::of_batches(skew.written), detail)
+        .involves([Key::Partition(skew.partition), Key::Client(skew.client)])
+        .fact("partition", skew.partition.index);
+}
+
+/// One partition gets most bytes for long. `written` has each partition with data, and its longest such episode.
+fn report_uneven_bytes(
+    topic: TopicKey,
+    written: &[(PartitionKey, Option<&Episode<u64>>)],
+    skew: Option<&Skew<'_>>,
+    report: &mut Report<'_>,
+) {
+    let cluster = report.cluster;
+    let mut episodes = written.iter().filter_map(|(partition, episode)| Some((*partition, (*episode)?)));
+    // Partitions that take turns share the work.
+    let (Some((hot, episode)), None) = (episodes.next(), episodes.next()) else { return };
+    let share = 100.0 / (100.0 + episode.others_each());
+    let leader = |index| cluster.replicas(PartitionKey { topic, index })?.leader;
+    let is_captured = |index: &i32| {
+        leader(*index).is_some() && leader(*index) == leader(hot.index)
+            || report.shows_leader(PartitionKey { topic, index: *index })
+    };
+    let known = cluster.topic(topic).and_then(|topic| topic.partition_count).unwrap_or(0);
+    let count = (0..known as i32).filter(is_captured).count().max(written.len());
+    if count < PARTITIONS {
+        return;
+    }
+    let detail = format!(
+        "batches for partition {}, which has {:.0}% of the data of {count} partitions",
+        hot.index,
+        share * 100.0
+    );
+    let finding = report
+        .add(&KIND, topic, &episode.evidence, detail)
+        .involves([Key::Partition(hot)])
+        .fact("partition", hot.index);
+    match skew.map(|skew| skew.written) {
                 Some(written) if written.dominant_key().is_some() => finding,
                 Some(written) if 2 * written.keyless > written.sampled => finding.because(
                     "most of its records have no key",
@@ -129,10 +145,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 _ => finding.lacks_cause(
                     "Look for a partition that the application sets, and at the keys in `kdissect stats --by profile`. Another \
                      partitioning reorders the records of each key that moves.",
-                ),
-            };
-        }
-    }
+        ),
+    };
 }
 
 #[cfg(test)]

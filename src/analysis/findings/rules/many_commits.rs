@@ -1,7 +1,7 @@
 //! Offsets committed for almost every record.
 
 use super::prelude::*;
-use crate::analysis::profiles::Activity;
+use crate::analysis::profiles::{Activity, Rounds};
 
 pub(super) static KIND: Kind = Kind {
     id: "many-commits",
@@ -23,12 +23,16 @@ const COMMITS: u64 = 500;
 const LIMITING_COMMITS: u64 = 60;
 const LIMITING_TIME: Duration = Duration::from_secs(2);
 
+/// Whether a consumer spends half of its time waiting for commits. Then far fewer of them matter.
+fn holds_up_consumer(rounds: &Rounds) -> bool {
+    let is_long = elapsed(rounds.first.time, rounds.last).is_some_and(|time| time >= LIMITING_TIME);
+    rounds.is_limiting() && is_long && rounds.count >= LIMITING_COMMITS
+}
+
 pub(super) fn report(report: &mut Report<'_>) {
     for (client, rounds) in report.profiles.paced_by(Activity::Committing) {
-        let is_limiting = rounds.is_limiting()
-            && elapsed(rounds.first.time, rounds.last).is_some_and(|time| time >= LIMITING_TIME);
-        if rounds.records_each() > 2.0 || rounds.count < if is_limiting { LIMITING_COMMITS } else { COMMITS }
-        {
+        let is_too_often = rounds.count >= COMMITS || holds_up_consumer(&rounds);
+        if rounds.records_each() > 2.0 || !is_too_often {
             continue;
         }
         let detail = format!("OffsetCommit requests, {:.1} records for each commit", rounds.records_each());

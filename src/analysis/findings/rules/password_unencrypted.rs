@@ -20,12 +20,16 @@ pub(super) static KIND: Kind = Kind {
 /// SASL mechanisms that send a password or a token as it is.
 const READABLE: [&str; 2] = ["PLAIN", "OAUTHBEARER"];
 
-/// The logins of each client, and whether others are in a log that does not show TLS.
-pub(super) struct State(Rows<(ClientKey, &'static str), Evidence>, bool);
+pub(super) struct State {
+    /// By client and mechanism.
+    logins: Rows<(ClientKey, &'static str), Evidence>,
+    /// Whether others are in a log that does not show TLS.
+    has_unjudged: bool,
+}
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(Rows::new(budget), false)
+        State { logins: Rows::new(budget), has_unjudged: false }
     }
 
     fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
@@ -35,19 +39,19 @@ impl Observer for State {
             && exchange.succeeded()
             && let Some(mechanism) = READABLE.into_iter().find(|known| *known == handshake.mechanism)
         {
-            self.1 |= exchange.may_be_encrypted;
+            self.has_unjudged |= exchange.may_be_encrypted;
             if !exchange.may_be_encrypted {
-                self.0.update((exchange.client, mechanism), |evidence| evidence.add(exchange.last()));
+                self.logins.update((exchange.client, mechanism), |evidence| evidence.add(exchange.last()));
             }
         }
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    if state.1 {
+    if state.has_unjudged {
         report.not_judged("whether credentials are encrypted, since the log does not show if there is TLS");
     }
-    for ((client, mechanism), evidence) in state.0.iter() {
+    for ((client, mechanism), evidence) in state.logins.iter() {
         report
             .add(&KIND, client, evidence, format!("authentication by {mechanism}"))
             .fact("mechanism", mechanism);

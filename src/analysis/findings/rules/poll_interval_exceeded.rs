@@ -121,7 +121,7 @@ impl Observer for State {
                 .map(|topics| foldhash::fast::FixedState::default().hash_one(topics));
             (known.joined, known.topics, known.left) = (exchange.request.time, topics, None);
             if before.topics.is_none() || before.topics == topics {
-                self.infer(
+                self.judge_silent_leave(
                     before,
                     exchange.request.time,
                     if before.topics.is_some() { Duration::ZERO } else { PAUSE },
@@ -129,7 +129,7 @@ impl Observer for State {
                 );
             }
         } else if member.reason.contains("poll") {
-            self.add(before, exchange.request, true);
+            self.add_stated_timeout(before, exchange.request);
         } else if member.reason.is_empty() && exchange.request.is_whole {
             known.left = Some(exchange.request);
         }
@@ -153,14 +153,24 @@ impl Observer for State {
             && let Some(member) = self.members.remove(key)
             && member.joined.is_some()
         {
-            self.infer(member, closed.time().or(cluster.last_packet()), CLOSING, cluster);
+            self.judge_silent_leave(member, closed.time().or(cluster.last_packet()), CLOSING, cluster);
         }
     }
 }
 
 impl State {
+    /// Adds a member that names the poll timeout as its reason to leave.
+    fn add_stated_timeout(&mut self, member: Polling, request: Stamp) {
+        self.add(member, request, true);
+    }
     /// Judges a member that left without a reason and was still there at a later time.
-    fn infer(&mut self, member: Polling, time: Option<Time>, pause: Duration, cluster: &Cluster) {
+    fn judge_silent_leave(
+        &mut self,
+        member: Polling,
+        time: Option<Time>,
+        pause: Duration,
+        cluster: &Cluster,
+    ) {
         let Some((left, interval)) = member.left.zip(member.interval_ms) else { return };
         let last_poll = left.time.map(|time| time - Duration::from_millis(interval.into()));
         // The capture must not lack a later join, or the end of the connection.

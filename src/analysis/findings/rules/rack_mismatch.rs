@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::prelude::*;
+use crate::analysis::findings::Finding;
 use crate::support::budget::Table;
 
 pub(super) static KIND: Kind = Kind {
@@ -81,34 +82,50 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     let incomplete = with_unlisted_replicas(cluster);
     for (&(client, scope), reads) in state.0.iter() {
-        let (rack, racks) = (&reads.rack, racks(scope, cluster));
+        let racks = racks(scope, cluster);
         // Without racks, a cluster is in one place as far as it knows.
         // A selector of its own can understand other names than those of its racks.
         if racks.is_empty() || reads.was_redirected {
             continue;
         }
-        let was_known = cluster.advertised().any(|known| cluster.rack_of(known.key()) == Some(rack));
+        let was_known = cluster.advertised().any(|known| cluster.rack_of(known.key()) == Some(&reads.rack));
         // The only broker of a rack can be down.
         let finding = if !was_known && !incomplete.contains(&scope) {
-            let detail = format!(
-                "it states the rack {rack}, but the brokers are in {}, so it reads from the leaders",
-                listed(&racks)
-            );
-            report.add(&KIND, client, &Evidence::of(reads.first), detail)
+            add_unknown_rack(client, reads, &racks, report)
         } else if reads.distant.count >= RESPONSES {
-            let name = cluster.partition_name(reads.example);
-            let detail =
-                format!("it reads {name} from the leader, although its rack {rack} has an in-sync replica");
-            report.add(&KIND, client, &reads.distant, detail).rate(Info, true).advise(
-                "To let it read from the follower, set replica.selector.class of the brokers to RackAwareReplicaSelector. \
-                 Records then reach it a little later.",
-            )
+            add_distant_reads(client, reads, report)
         } else {
             continue;
         };
-        finding.fact("rack", &**rack).fact("brokerRacks", Vec::from_iter(racks));
+        finding.fact("rack", &*reads.rack).fact("brokerRacks", Vec::from_iter(racks));
     }
     report_placements(report);
+}
+
+/// A consumer states a rack that no broker has.
+fn add_unknown_rack<'r>(
+    client: ClientKey,
+    reads: &Reads,
+    racks: &BTreeSet<&str>,
+    report: &'r mut Report<'_>,
+) -> &'r mut Finding {
+    let detail = format!(
+        "it states the rack {}, but the brokers are in {}, so it reads from the leaders",
+        reads.rack,
+        listed(racks)
+    );
+    report.add(&KIND, client, &Evidence::of(reads.first), detail)
+}
+
+/// A consumer reads from a leader in another rack, although its own has a replica.
+fn add_distant_reads<'r>(client: ClientKey, reads: &Reads, report: &'r mut Report<'_>) -> &'r mut Finding {
+    let name = report.cluster.partition_name(reads.example);
+    let detail =
+        format!("it reads {name} from the leader, although its rack {} has an in-sync replica", reads.rack);
+    report.add(&KIND, client, &reads.distant, detail).rate(Info, true).advise(
+        "To let it read from the follower, set replica.selector.class of the brokers to RackAwareReplicaSelector. \
+         Records then reach it a little later.",
+    )
 }
 
 /// The clusters with a replica on a broker that no Metadata response has listed.
@@ -129,6 +146,7 @@ fn racks(scope: ClusterKey, cluster: &Cluster) -> BTreeSet<&str> {
     cluster.listed_nodes(scope).filter_map(|node| cluster.rack_of(node)).collect()
 }
 
+/// All replicas of a partition are in one of several racks.
 fn report_placements(report: &mut Report<'_>) {
     let cluster = report.cluster;
     let mut has_several = BTreeMap::new();

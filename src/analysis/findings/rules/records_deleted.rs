@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::prelude::*;
+use crate::analysis::findings::imbalances::Imbalance;
 
 pub(super) static KIND: Kind = Kind {
     id: "records-deleted",
@@ -44,6 +45,17 @@ struct Lost {
 }
 
 pub(super) fn report(report: &mut Report<'_>) {
+    let topics = find_unread_deletions(report);
+    for (topic, lost) in topics.iter().filter(|(_, lost)| lost.offsets >= DELETED) {
+        report_unread(*topic, lost, report);
+    }
+    for found in report.readings().iter().filter(|found| !topics.contains_key(&found.topic)) {
+        report_emptied(found, report);
+    }
+}
+
+/// The offsets that were written during the capture, and deleted before anybody in it read them.
+fn find_unread_deletions(report: &Report<'_>) -> BTreeMap<TopicKey, Lost> {
     let Report { cluster, ledger, .. } = *report;
     let mut topics: BTreeMap<TopicKey, Lost> = BTreeMap::new();
     for (partition, log) in ledger.logs().filter(|(_, log)| log.is_selected) {
@@ -74,57 +86,58 @@ pub(super) fn report(report: &mut Report<'_>) {
             });
         }
     }
-    for (topic, lost) in topics.iter().filter(|(_, lost)| lost.offsets >= DELETED) {
-        let producer = lost.producer.unwrap_or_default();
-        let detail = format!(
-            "{} records that {} wrote were deleted before anybody in the capture read them",
-            lost.offsets,
-            cluster.client_name(producer)
-        );
-        let finding = report
-            .add(&KIND, *topic, &lost.evidence, detail)
-            .involves(lost.partitions.iter().copied().map(Key::Partition))
-            .fact("topic", cluster.topic_name(*topic))
-            .fact("partitions", Vec::from_iter(lost.partitions.iter().map(|partition| partition.index)))
-            .fact("records", lost.offsets as i64)
-            .rate(Info, !lost.is_certain)
-            .standing();
-        if let Some(deletion) =
-            ledger.deletion(*topic).filter(|deletion| deletion.last.time >= lost.evidence.first())
-        {
-            finding.because(deletion.describe(cluster), ON_REQUEST).evidence.cite(deletion.last.number);
-        } else if let Some(age) = ledger
-            .sending(*topic, producer)
-            .and_then(|sending| sending.age.max())
-            .filter(|age| is_backdated(*age))
-        {
-            finding.and(format!("their timestamps were up to {:.1} days old when they were sent", age as f64 / DAY.as_nanos() as f64)).advise(
+    topics
+}
+
+fn report_unread(topic: TopicKey, lost: &Lost, report: &mut Report<'_>) {
+    let Report { cluster, ledger, .. } = *report;
+    let producer = lost.producer.unwrap_or_default();
+    let detail = format!(
+        "{} records that {} wrote were deleted before anybody in the capture read them",
+        lost.offsets,
+        cluster.client_name(producer)
+    );
+    let finding = report
+        .add(&KIND, topic, &lost.evidence, detail)
+        .involves(lost.partitions.iter().copied().map(Key::Partition))
+        .fact("topic", cluster.topic_name(topic))
+        .fact("partitions", Vec::from_iter(lost.partitions.iter().map(|partition| partition.index)))
+        .fact("records", lost.offsets as i64)
+        .rate(Info, !lost.is_certain)
+        .standing();
+    if let Some(deletion) =
+        ledger.deletion(topic).filter(|deletion| deletion.last.time >= lost.evidence.first())
+    {
+        finding.because(deletion.describe(cluster), ON_REQUEST).evidence.cite(deletion.last.number);
+    } else if let Some(age) =
+        ledger.sending(topic, producer).and_then(|sending| sending.age.max()).filter(|age| is_backdated(*age))
+    {
+        finding.and(format!("their timestamps were up to {:.1} days old when they were sent", age as f64 / DAY.as_nanos() as f64)).advise(
                 "Check the timestamps that the producer sets, which are in milliseconds. If they are right, increase \
                  retention.ms of the topic beyond their age.",
             );
-        }
     }
-    for found in report.readings().into_iter().filter(|found| !topics.contains_key(&found.topic)) {
-        let is_emptied = |account: &ReaderAccount| {
-            account.passed.count() == 0
-                && ledger.left(account) == Some(0)
-                && account.start.is_some_and(|start| start.reason == StartReason::Beginning)
-        };
-        let gone = found.sum(|account, ()| account.start.map_or(0, |start| start.to as u64));
-        if let Some(start) = found.parts[0]
-            .0
-            .start
-            .filter(|_| gone >= DELETED && found.parts.iter().all(|(one, ())| is_emptied(one)))
-        {
-            let detail = format!(
-                "starts at the beginning of {} and gets nothing, since all {gone} offsets were deleted",
-                found.place(cluster)
-            );
-            let finding =
-                report.add_imbalance(&KIND, &found, &Evidence::of_move(&start), detail).rate(Info, true);
-            if let Some(deletion) = ledger.deletion(found.topic) {
-                finding.because(deletion.describe(cluster), ON_REQUEST);
-            }
+}
+/// A reader starts at the beginning of a topic of which nothing is left.
+fn report_emptied(found: &Imbalance<'_, ()>, report: &mut Report<'_>) {
+    let Report { cluster, ledger, .. } = *report;
+    let is_emptied = |account: &ReaderAccount| {
+        account.passed.count() == 0
+            && ledger.left(account) == Some(0)
+            && account.start.is_some_and(|start| start.reason == StartReason::Beginning)
+    };
+    let gone = found.sum(|account, ()| account.start.map_or(0, |start| start.to as u64));
+    if let Some(start) = found.parts[0].0.start
+        && gone >= DELETED
+        && found.parts.iter().all(|(one, ())| is_emptied(one))
+    {
+        let detail = format!(
+            "starts at the beginning of {} and gets nothing, since all {gone} offsets were deleted",
+            found.place(cluster)
+        );
+        let finding = report.add_imbalance(&KIND, found, &Evidence::of_move(&start), detail).rate(Info, true);
+        if let Some(deletion) = ledger.deletion(found.topic) {
+            finding.because(deletion.describe(cluster), ON_REQUEST);
         }
     }
 }

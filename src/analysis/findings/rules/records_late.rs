@@ -47,9 +47,13 @@ struct Sending {
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 enum Stage {
+    /// The broker waits for the minimum of bytes that the request asks for.
     Held,
+    /// A read_committed consumer waits for the commit.
     Transaction,
+    /// The consumer is idle between its fetches.
     Consumer,
+    /// The consumer pauses since its queue is full.
     Prefetch,
 }
 
@@ -138,6 +142,12 @@ fn stage(delivery: &Delivery, fetch: &Fetch, latency: Duration) -> Option<(Stage
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
+    report_late_sending(state, report);
+    report_late_delivery(state, report);
+}
+
+/// Records that are old when their producer sends them.
+fn report_late_sending(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     let mut reported = foldhash::HashSet::default();
     for ((client, partition), episodes) in state.sent.iter() {
@@ -183,6 +193,11 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 .fact("delayMs", facts.longest.as_millis());
         }
     }
+}
+
+/// Records that wait at the broker, at one [`Stage`].
+fn report_late_delivery(state: &State, report: &mut Report<'_>) {
+    let cluster = report.cluster;
     let episodes =
         state.delivered.iter().filter_map(|((key, stage), episodes)| Some((key, stage, episodes.worst()?)));
     for (stage, found) in report.imbalances(episodes) {

@@ -245,6 +245,12 @@ fn cause(step: &Move, is_just_assigned: bool) -> Cause {
     }
 }
 
+pub(super) fn report(state: &State, report: &mut Report<'_>) {
+    report_expired_locks(state, report);
+    report_returns(state, report);
+}
+
+/// A share group gets records again, since a member did not acknowledge them in time.
 fn report_expired_locks(state: &State, report: &mut Report<'_>) {
     for (group, locks) in state.shares.iter() {
         let Some(timeout_ms) = locks.timeout_ms else { continue };
@@ -273,8 +279,8 @@ fn report_expired_locks(state: &State, report: &mut Report<'_>) {
     }
 }
 
-pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    report_expired_locks(state, report);
+/// A reader goes back, or shares a partition with another one, and gets records again.
+fn report_returns(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     let all =
         state.repeats.iter().filter(|((_, cause), repeats)| *cause != Cause::Other && repeats.records > 0);

@@ -95,6 +95,7 @@ pub(super) fn report(report: &mut Report<'_>) {
     }
 }
 
+/// What the fetches of a follower show: it gets no records, or too few.
 fn by_fetches(
     partition: PartitionKey,
     history: &PartitionHistory,
@@ -141,18 +142,14 @@ fn time_left(behind: &Behind) -> Option<Duration> {
     Some(behind.duration().scaled(lag as f64 / gain as f64))
 }
 
+/// What the lists of replicas in Metadata and DescribeTopicPartitions show.
 fn by_listings(
     report: &Report<'_>,
     partition: PartitionKey,
     history: &PartitionHistory,
     id: i32,
 ) -> Option<(Cause, Lagging)> {
-    let is_out = |period: &LeaderPeriod| {
-        let Replicas { leader, all, in_sync, .. } = &period.replicas;
-        // An ISR without the leader is not from a real controller.
-        all.contains(&id) && !in_sync.contains(&id) && leader.is_some_and(|leader| in_sync.contains(&leader))
-    };
-    if !history.listings().any(is_out) {
+    if !history.listings().any(|period| is_out(period, id)) {
         return None;
     }
     let (cluster, node) = (report.cluster, report.cluster.node_of(partition, id));
@@ -164,63 +161,127 @@ fn by_listings(
         return None;
     }
     let listings: Vec<&LeaderPeriod> = history.listings().collect();
-    let is_being_added = history.is_adding(id);
-    let lagging = |evidence, is_serious| Lagging {
-        partition,
-        evidence,
-        is_serious,
-        behind: None,
-        max_bytes: None,
-        is_being_added,
-    };
-    let is_offline = |period: &LeaderPeriod| period.replicas.offline.contains(&id);
+    let replica = ListedReplica { partition, node, history, listings };
     let is_absent = !cluster.listed_nodes(node.cluster).any(|listed| listed == node);
-    if is_absent || listings.iter().any(|period| is_offline(period) || period.replicas.leader.is_none()) {
-        let is_down = |period: &LeaderPeriod| is_out(period) && (is_absent || is_offline(period));
-        let evidence = last_run(&listings, is_down)?;
-        // DescribeTopicPartitions has replicas, but does not say which brokers run.
-        if !cluster.has_list_since(node.cluster, evidence.messages[0]) {
-            return None;
+    if is_absent {
+        replica.find_absent_broker(cluster)
+    } else if replica
+        .listings
+        .iter()
+        .any(|period| replica.is_offline(period) || period.replicas.leader.is_none())
+    {
+        replica.find_failed_disk(cluster)
+    } else {
+        replica.find_flapping().or_else(|| replica.find_out_of_sync(report))
+    }
+}
+
+/// Whether a period has a replica outside of its ISR.
+fn is_out(period: &LeaderPeriod, id: i32) -> bool {
+    let Replicas { leader, all, in_sync, .. } = &period.replicas;
+    // An ISR without the leader is not from a real controller.
+    all.contains(&id) && !in_sync.contains(&id) && leader.is_some_and(|leader| in_sync.contains(&leader))
+}
+
+/// A replica that some listing of its partition has outside of the ISR.
+struct ListedReplica<'h> {
+    partition: PartitionKey,
+    node: NodeKey,
+    history: &'h PartitionHistory,
+    listings: Vec<&'h LeaderPeriod>,
+}
+
+impl ListedReplica<'_> {
+    fn is_out(&self, period: &LeaderPeriod) -> bool {
+        is_out(period, self.node.id)
+    }
+
+    fn is_offline(&self, period: &LeaderPeriod) -> bool {
+        period.replicas.offline.contains(&self.node.id)
+    }
+
+    fn is_being_added(&self) -> bool {
+        self.history.is_adding(self.node.id)
+    }
+
+    fn lagging(&self, evidence: Evidence, is_serious: bool) -> Lagging {
+        Lagging {
+            partition: self.partition,
+            evidence,
+            is_serious,
+            behind: None,
+            max_bytes: None,
+            is_being_added: self.is_being_added(),
         }
+    }
+
+    /// The last listings that meet a condition, if the capture also shows which brokers run by then.
+    /// DescribeTopicPartitions has replicas, but does not say that.
+    fn down_since(&self, is_down: impl Fn(&LeaderPeriod) -> bool, cluster: &Cluster) -> Option<Evidence> {
+        last_run(&self.listings, is_down)
+            .filter(|evidence| cluster.has_list_since(self.node.cluster, evidence.messages[0]))
+    }
+
+    /// Its broker is not among the brokers of the cluster.
+    fn find_absent_broker(&self, cluster: &Cluster) -> Option<(Cause, Lagging)> {
+        let evidence = self.down_since(|period| self.is_out(period), cluster)?;
+        let was_never_listed = !cluster.has_left(self.node) && cluster.addresses_of(self.node).is_empty();
         // A restart takes a while, but a reassignment that waits for a broker can wait forever.
-        if is_absent {
-            let is_notable =
-                is_being_added || !cluster.has_left(node) && cluster.addresses_of(node).is_empty();
-            return is_notable.then(|| (Cause::BrokerAbsent, lagging(evidence, is_being_added)));
-        }
+        let is_serious = self.is_being_added();
+        (is_serious || was_never_listed).then(|| (Cause::BrokerAbsent, self.lagging(evidence, is_serious)))
+    }
+
+    /// It is offline, although its broker runs.
+    fn find_failed_disk(&self, cluster: &Cluster) -> Option<(Cause, Lagging)> {
+        let is_down = |period: &LeaderPeriod| self.is_out(period) && self.is_offline(period);
+        let evidence = self.down_since(is_down, cluster)?;
         // All replicas of a broker that stops are offline too, but then it is not listed.
         // Only Metadata shows both at the same moment.
-        let mut run = listings.iter().rev().take_while(|period| is_down(period));
-        let is_disk =
-            cluster.is_listed_since(node, evidence.messages[0]) && run.any(|period| period.is_in_metadata);
-        return is_disk.then(|| (Cause::DiskFailed, lagging(evidence, true)));
+        let mut run = self.listings.iter().rev().take_while(|period| is_down(period));
+        let is_disk = cluster.is_listed_since(self.node, evidence.messages[0])
+            && run.any(|period| period.is_in_metadata);
+        is_disk.then(|| (Cause::DiskFailed, self.lagging(evidence, true)))
     }
-    let mut drops = Evidence::default();
-    for pair in listings.windows(2).filter(|pair| pair[0].replicas.in_sync.contains(&id) && is_out(pair[1])) {
-        // Brokers learn of one change at different moments. A shutdown changes the epoch, but a slow follower does not.
-        let is_another = drops.count == 0
-            || elapsed(drops.last(), pair[1].first.time).is_some_and(|pause| pause >= SECOND);
-        if is_another && pair[0].replicas.leader == pair[1].replicas.leader {
-            drops.add(pair[1].first);
+
+    /// It leaves the ISR at least twice.
+    fn find_flapping(&self) -> Option<(Cause, Lagging)> {
+        let mut drops = Evidence::default();
+        let is_drop = |pair: &&[&LeaderPeriod]| {
+            pair[0].replicas.in_sync.contains(&self.node.id) && self.is_out(pair[1])
+        };
+        for pair in self.listings.windows(2).filter(is_drop) {
+            // Brokers learn of one change at different moments. A shutdown changes the epoch, but a slow follower does not.
+            let is_another = drops.count == 0
+                || elapsed(drops.last(), pair[1].first.time).is_some_and(|pause| pause >= SECOND);
+            if is_another && pair[0].replicas.leader == pair[1].replicas.leader {
+                drops.add(pair[1].first);
+            }
         }
+        if drops.count < 2 {
+            return None;
+        }
+        drops.extend_to(self.listings.last()?.last.time);
+        Some((Cause::Flapping, self.lagging(drops, true)))
     }
-    if drops.count >= 2 {
-        drops.extend_to(listings.last()?.last.time);
-        return Some((Cause::Flapping, lagging(drops, true)));
+
+    /// It is outside of the ISR in the last listings.
+    fn find_out_of_sync(&self, report: &Report<'_>) -> Option<(Cause, Lagging)> {
+        let evidence = last_run(&self.listings, |period| self.is_out(period))?;
+        let is_being_added = self.is_being_added();
+        let is_lasting = evidence.duration() >= OUT_OF_SYNC;
+        // A broker that stops leaves the ISRs first.
+        let is_moving = self.history.leader_changes().next().is_some()
+            || report
+                .cluster
+                .endpoints_of(self.node)
+                .filter_map(|at| report.availability.at(at))
+                .any(|known| known.resignations.last().is_some());
+        // A reassignment takes the time that it takes, and only the fetches show whether it gets on.
+        if !is_lasting && (is_being_added || is_moving) {
+            return None;
+        }
+        Some((Cause::OutOfSync, self.lagging(evidence, is_lasting && !is_being_added)))
     }
-    let evidence = last_run(&listings, is_out)?;
-    let is_lasting = evidence.duration() >= OUT_OF_SYNC;
-    // A broker that stops leaves the ISRs first.
-    let is_moving = history.leader_changes().next().is_some()
-        || cluster
-            .endpoints_of(node)
-            .filter_map(|at| report.availability.at(at))
-            .any(|known| known.resignations.last().is_some());
-    // A reassignment takes the time that it takes, and only the fetches show whether it gets on.
-    if !is_lasting && (is_being_added || is_moving) {
-        return None;
-    }
-    Some((Cause::OutOfSync, lagging(evidence, is_lasting && !is_being_added)))
 }
 
 /// The evidence of the last periods, as far back as they meet a condition.

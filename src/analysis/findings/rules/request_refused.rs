@@ -30,6 +30,12 @@ pub(super) static KIND: Kind = Kind {
 const GIVEN_UP: Duration = Duration::from_secs(10);
 
 pub(super) fn report(report: &mut Report<'_>) {
+    report_final_errors(report);
+    report_abandoned_changes(report);
+}
+
+/// The codes after which clients do not try again.
+fn report_final_errors(report: &mut Report<'_>) {
     for failure in
         report.failures.iter().filter(|failure| failure.meaning == Meaning::Final && !failure.has_own_rule())
     {
@@ -41,7 +47,10 @@ pub(super) fn report(report: &mut Report<'_>) {
         );
         add(report, &KIND, failure).rate(Info, is_gone);
     }
-    // Not every admin client repeats a request after a retriable error.
+}
+
+/// Not every admin client repeats a request after a retriable error.
+fn report_abandoned_changes(report: &mut Report<'_>) {
     for failure in
         report.failures.iter().filter(|failure| failure.request.is_admin && !failure.has_own_rule())
     {

@@ -118,22 +118,28 @@ impl Observer for State {
                 last_end: closed.time(),
             };
         };
-        if elapsed(due, closed.time()).is_some_and(|late| late >= OVERDUE) {
+        if is_overdue(due, closed.time()) {
             self.overdue.update(operation, |episodes| add(episodes, &LATE));
         } else if asked.max_wait_ms.is_none_or(|wait| wait > USUAL_WAIT_MS) {
-            // Connections that wait at the same time belong to a client that stops, or to several processes.
-            let is_equal =
-                self.equal.current(operation).is_some_and(|Episode { evidence, facts, .. }| {
-                    (waited - facts.waited).abs() <= waited / 5
-                        && elapsed(evidence.last(), request.time)
-                            .is_some_and(|apart| apart.abs() >= facts.waited)
-                });
-            if !is_equal {
+            if !self.equal.current(operation).is_some_and(|earlier| repeats_wait(earlier, request, waited)) {
                 self.equal.end(operation, End::Lapsed);
             }
             self.equal.update(operation, |episodes| add(episodes, &EQUAL));
         }
     }
+}
+
+/// Whether the broker should have answered well before the client gave up.
+fn is_overdue(due: Option<Time>, given_up: Option<Time>) -> bool {
+    elapsed(due, given_up).is_some_and(|late| late >= OVERDUE)
+}
+
+/// Whether a request was given up after about the same time as the one before it, which shows a timeout.
+fn repeats_wait(earlier: &Episode<Abandoned>, request: Stamp, waited: Duration) -> bool {
+    let is_equal = (waited - earlier.facts.waited).abs() <= waited / 5;
+    // Connections that wait at the same time belong to a client that stops, or to several processes.
+    let apart = elapsed(earlier.evidence.last(), request.time);
+    is_equal && apart.is_some_and(|apart| apart.abs() >= earlier.facts.waited)
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {

@@ -155,12 +155,11 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             "a retry put records out of order in {}: those at offset {offset} were first sent before those at {overtaker}",
             cluster.partition_name(*partition)
         );
-        let action = match report.library(client).has("enable.idempotence") {
-            true => KIND.action,
-            false => {
-                "Send the next records of a partition only after the previous ones are acknowledged. A retry \
+        let action = if report.library(client).has("enable.idempotence") {
+            KIND.action
+        } else {
+            "Send the next records of a partition only after the previous ones are acknowledged. A retry \
                  can still write records twice."
-            }
         };
         report
             .add(&KIND, client, evidence, detail)

@@ -17,21 +17,25 @@ pub(super) static KIND: Kind = Kind {
     proof: Proof::EXCHANGE,
 };
 
-/// The messages of each client, and the API key of the first. Also whether others are in a log that does not show TLS.
-pub(super) struct State(Rows<ClientKey, (Evidence, i16)>, bool);
+pub(super) struct State {
+    /// The messages of each client, and the API key of the first.
+    messages: Rows<ClientKey, (Evidence, i16)>,
+    /// Whether others are in a log that does not show TLS.
+    has_unjudged: bool,
+}
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(Rows::new(budget), false)
+        State { messages: Rows::new(budget), has_unjudged: false }
     }
 
     fn sent(&mut self, sent: &Sent) {
-        self.1 |= sent.stamp.has_secrets && sent.may_be_encrypted;
+        self.has_unjudged |= sent.stamp.has_secrets && sent.may_be_encrypted;
         if sent.stamp.has_secrets
             && !sent.may_be_encrypted
             && !sent.is_encrypted
             && let Api::Known { key, .. } = sent.api
-            && let Some((evidence, _)) = self.0.at_or(sent.client, || (Evidence::default(), key))
+            && let Some((evidence, _)) = self.messages.at_or(sent.client, || (Evidence::default(), key))
         {
             evidence.add(sent.stamp);
         }
@@ -39,10 +43,10 @@ impl Observer for State {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    if state.1 {
+    if state.has_unjudged {
         report.not_judged("whether secrets are encrypted, since the log does not show if there is TLS");
     }
-    for (client, (evidence, api)) in state.0.iter() {
+    for (client, (evidence, api)) in state.messages.iter() {
         let detail = format!("messages with secrets, the first of {}", report.catalogue.api_name(*api));
         report.add(&KIND, client, evidence, detail);
     }

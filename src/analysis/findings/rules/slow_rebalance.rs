@@ -102,6 +102,11 @@ impl Wait {
         self.end - self.start
     }
 
+    /// Whether it is too long for a rebalance, whatever the reason.
+    fn is_slow_join(&self) -> bool {
+        self.is_join && self.length() >= SLOW
+    }
+
     /// Whether it waits for the session of a member that is never heard again.
     fn is_for(&self, member: &Presence, cluster: &Cluster) -> bool {
         let Some(silence) = elapsed(member.seen.time, self.end) else { return false };
@@ -214,59 +219,83 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for wait in state.waits.iter().map(|(_, wait)| wait).chain(state.unassigned.iter().map(|(_, wait)| wait))
     {
-        let latest = (wait.group, Some(wait.end - NOTICEABLE));
-        let silent = members
-            [..members.partition_point(|(group, member)| (*group, member.seen.time) <= latest)]
-            .iter()
-            .rev()
-            .take(CANDIDATES)
-            .find(|(group, member)| {
-                *group == wait.group && wait.busy.is_none() && wait.is_for(member, cluster)
-            })
-            .map(|(_, member)| *member);
-        if silent.is_some() || wait.is_join && wait.length() >= SLOW {
+        let silent = find_silent_member(wait, &members, cluster);
+        if silent.is_some() || wait.is_slow_join() {
             groups.entry(wait.group).or_default().push((wait, silent));
         }
     }
-    groups.values().for_each(|waits| report_group(waits, report));
+    groups.values().for_each(|waits| report_waits(waits, report));
     members.retain(|(group, member)| member.protocol == Protocol::Classic && !groups.contains_key(group));
-    report_expiries(state, &members, report);
+    for expiry in find_expiries(state, &members, cluster) {
+        report_expiry(&expiry, report);
+    }
 }
 
-/// Reports the last member of each group whose silence ended in a rebalance, although nobody waited for long to join.
-fn report_expiries(state: &State, members: &[(GroupKey, &Presence)], report: &mut Report<'_>) {
+/// The member whose session a wait lasts for. `members` are in the order of their groups and their last messages.
+fn find_silent_member<'c>(
+    wait: &Wait,
+    members: &[(GroupKey, &'c Presence)],
+    cluster: &Cluster,
+) -> Option<&'c Presence> {
+    if wait.busy.is_some() {
+        return None;
+    }
+    let latest = (wait.group, Some(wait.end - NOTICEABLE));
+    let earlier = &members[..members.partition_point(|(group, member)| (*group, member.seen.time) <= latest)];
+    let mut candidates = earlier.iter().rev().take(CANDIDATES);
+    let (_, member) =
+        candidates.find(|(group, member)| *group == wait.group && wait.is_for(member, cluster))?;
+    Some(member)
+}
+
+/// A session that ran out, and the generation that replaced its member.
+struct Expiry<'s> {
+    group: GroupKey,
+    member: &'s Presence,
+    generation: &'s Generation,
+}
+
+/// The last member of each group whose silence ended in a rebalance, although nobody waited for long to join.
+fn find_expiries<'s>(
+    state: &'s State,
+    members: &[(GroupKey, &'s Presence)],
+    cluster: &Cluster,
+) -> Vec<Expiry<'s>> {
     let generations: BTreeMap<_, _> =
         state.generations.iter().map(|((group, _), one)| ((group, one.response.number), one)).collect();
     let mut expired = BTreeMap::new();
-    for (group, member) in members {
-        let mut later = generations.range((*group, member.seen.number + 1)..=(*group, u64::MAX));
-        if let Some((_, next)) = later.next()
-            && next.follows_expiry_of(member, report.cluster)
+    for &(group, member) in members {
+        let mut later = generations.range((group, member.seen.number + 1)..=(group, u64::MAX));
+        if let Some((_, &generation)) = later.next()
+            && generation.follows_expiry_of(member, cluster)
         {
-            expired.insert(*group, (*member, *next));
+            expired.insert(group, Expiry { group, member, generation });
         }
     }
-    for (group, (member, generation)) in expired {
-        let Some(silence) = elapsed(member.seen.time, generation.response.time) else { continue };
-        let mut evidence = Evidence::of(member.seen);
-        evidence.cite(generation.response.number);
-        evidence.extend_to(generation.response.time);
-        let cluster = report.cluster;
-        let finding = report
-            .add(&KIND, group, &evidence, format!("it takes {silence} until a member is replaced"))
-            .involves([
-                Key::Client(member.client),
-                Key::Client(generation.client),
-                Key::Broker(generation.coordinator),
-            ])
-            .rate(Info, silence < SLOW)
-            .fact("longestMs", silence.as_millis());
-        blame_silence(finding, member, cluster);
-    }
+    expired.into_values().collect()
+}
+
+fn report_expiry(expiry: &Expiry<'_>, report: &mut Report<'_>) {
+    let Expiry { group, member, generation } = *expiry;
+    let Some(silence) = elapsed(member.seen.time, generation.response.time) else { return };
+    let mut evidence = Evidence::of(member.seen);
+    evidence.cite(generation.response.number);
+    evidence.extend_to(generation.response.time);
+    let cluster = report.cluster;
+    let finding = report
+        .add(&KIND, group, &evidence, format!("it takes {silence} until a member is replaced"))
+        .involves([
+            Key::Client(member.client),
+            Key::Client(generation.client),
+            Key::Broker(generation.coordinator),
+        ])
+        .rate(Info, silence < SLOW)
+        .fact("longestMs", silence.as_millis());
+    blame_silence(finding, member, cluster);
 }
 
 /// Reports the waits of a group, each with its silent member, and explains the longest.
-fn report_group(waits: &[(&Wait, Option<&Presence>)], report: &mut Report<'_>) {
+fn report_waits(waits: &[(&Wait, Option<&Presence>)], report: &mut Report<'_>) {
     let cluster = report.cluster;
     let Some((longest, silent)) = waits.iter().max_by_key(|(wait, _)| wait.length()) else { return };
     let mut evidence = Evidence::default();

@@ -65,6 +65,11 @@ impl Observer for State {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
+    report_throttle_times(state, report);
+    report_refusals(state, report);
+}
+
+fn report_throttle_times(state: &State, report: &mut Report<'_>) {
     for ((client, cluster), Episode { evidence, facts, .. }) in state.0.iter() {
         let Throttled { start, end, longest_ms, api, brokers } = facts;
         let quota = match *api {
@@ -85,6 +90,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .episode((cluster, quota), i64::from(*longest_ms))
             .fact("throttleMs", *longest_ms);
     }
+}
+
+/// A refusal that is made up for later is part of the throttling, if that is reported.
+fn report_refusals(state: &State, report: &mut Report<'_>) {
     for failure in report.refused(&KIND) {
         if failure.success.is_none() || state.0.current((failure.client, failure.cluster)).is_none() {
             report.add_failure(&KIND, failure).advise(

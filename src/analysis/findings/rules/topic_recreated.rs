@@ -88,6 +88,21 @@ impl Observer for State {
     }
 
     fn advertised(&mut self, exchange: &Exchange, metadata: &Metadata) {
+        self.find_changed_ids(exchange, metadata);
+    }
+
+    fn produced(&mut self, exchange: &Exchange, produce: &Produce, cluster: &Cluster) {
+        self.find_moved_retries(exchange, produce, cluster);
+    }
+
+    fn fetched(&mut self, exchange: &Exchange, fetch: &Fetch, cluster: &Cluster) {
+        self.follow_consumer(exchange, fetch, cluster);
+    }
+}
+
+impl State {
+    /// Finds the names that Metadata gives another topic id.
+    fn find_changed_ids(&mut self, exchange: &Exchange, metadata: &Metadata) {
         let now = exchange.last().time;
         for (topic, id) in metadata
             .topics
@@ -110,8 +125,8 @@ impl Observer for State {
         }
     }
 
-    // In a capture that begins midstream, the retry of a batch links the old id to the name.
-    fn produced(&mut self, exchange: &Exchange, produce: &Produce, cluster: &Cluster) {
+    /// In a capture that begins midstream, the retry of a batch links the old id to the name.
+    fn find_moved_retries(&mut self, exchange: &Exchange, produce: &Produce, cluster: &Cluster) {
         for sent in &produce.partitions {
             let (key, topic) =
                 ((exchange.client, exchange.cluster, sent.partition.index), sent.partition.topic);
@@ -142,7 +157,8 @@ impl Observer for State {
         }
     }
 
-    fn fetched(&mut self, exchange: &Exchange, fetch: &Fetch, cluster: &Cluster) {
+    /// Notes where a consumer is told that its topic is gone, and whether it keeps its offset in the new one.
+    fn follow_consumer(&mut self, exchange: &Exchange, fetch: &Fetch, cluster: &Cluster) {
         for fetched in &fetch.partitions {
             let (key, topic) =
                 ((exchange.client, exchange.cluster, fetched.partition.index), fetched.partition.topic);
@@ -159,18 +175,10 @@ impl Observer for State {
             }
             let before = self.interrupted.get(key).copied();
             let continues = offset > 0 && before.is_some_and(|before| before.position == offset);
-            // In a capture that begins midstream, only the offset links the old id to the name.
-            if let Some(old) = before.map(|before| before.topic).filter(|old| continues && *old != topic)
-                && cluster.topic(old).is_some_and(|old| !old.is_named)
-                && let Some(id) = cluster.topic(topic).and_then(|new| new.id)
+            if let Some(before) = before
+                && continues
             {
-                let ids = [cluster.topic_name(old).to_owned(), URL_SAFE_NO_PAD.encode(id)];
-                self.changes.at_or(topic, || Change {
-                    ids,
-                    evidence: Evidence::of(exchange.request),
-                    former: Some(old),
-                    ..Change::default()
-                });
+                self.find_moved_fetch(before.topic, topic, exchange, cluster);
             }
             let Some(change) = self.changes.get_mut(topic) else { continue };
             change.was_read = true;
@@ -190,6 +198,18 @@ impl Observer for State {
                 });
                 change.evidence.cite(exchange.request.number);
             }
+        }
+    }
+
+    /// In a capture that begins midstream, only the offset at which a consumer continues links the old id to the name.
+    fn find_moved_fetch(&mut self, old: TopicKey, new: TopicKey, exchange: &Exchange, cluster: &Cluster) {
+        if old != new
+            && cluster.topic(old).is_some_and(|old| !old.is_named)
+            && let Some(id) = cluster.topic(new).and_then(|new| new.id)
+        {
+            let ids = [cluster.topic_name(old).to_owned(), URL_SAFE_NO_PAD.encode(id)];
+            let evidence = Evidence::of(exchange.request);
+            self.changes.at_or(new, || Change { ids, evidence, former: Some(old), ..Change::default() });
         }
     }
 }

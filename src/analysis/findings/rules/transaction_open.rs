@@ -1,7 +1,7 @@
 //! Transaction left open.
 
 use super::prelude::*;
-use crate::analysis::cluster::Fate;
+use crate::analysis::cluster::{Fate, Transaction};
 
 pub(super) static KIND: Kind = Kind {
     id: "transaction-open",
@@ -41,33 +41,56 @@ impl Observer for State {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let (cluster, end) = (report.cluster, report.end());
     for (id, transaction) in cluster.transactions().filter(|(id, _)| state.0.get(*id).is_some()) {
-        let (write, timeout_ms) = (transaction.last_write, transaction.timeout_ms);
-        let timeout = Duration::from_millis(timeout_ms.unwrap_or(TIMEOUT_MS).into());
-        let (first, detail) = if let Some(first) = transaction.timed_out(cluster) {
-            (first, format!("the coordinator aborted a transaction after its timeout of {timeout}"))
-        } else if let Some(first) = transaction.open.filter(|_| transaction.fate(cluster) == Some(Fate::Open))
-        {
-            // An accepted write shows that an unknown timeout had not passed, and may follow a missed EndTxn.
-            let is_known =
-                timeout_ms.is_some() && cluster.coverage().has_all_messages(write.client, first.time, end);
-            let since = if is_known { first.time } else { write.time };
-            let Some(age) = elapsed(since, end) else { continue };
-            if age <= timeout {
-                continue;
-            }
-            (first, format!("transaction without a commit or an abort in the last {age} of the capture"))
-        } else {
-            continue;
-        };
+        let found = find_timed_out(transaction, cluster).or_else(|| find_overdue(transaction, cluster));
+        let Some(Unfinished { first, detail }) = found else { continue };
         report
             .add(&KIND, id, &Evidence::of(first), detail)
             // A transaction is normal until its producer should have ended it.
             .may_begin_at(end)
             .lasts_until(end)
-            .involves([Key::Client(write.client)])
+            .involves([Key::Client(transaction.last_write.client)])
             .involves(transaction.first_offsets.iter().map(|(partition, _)| Key::Partition(*partition)))
-            .known("timeoutMs", timeout_ms);
+            .known("timeoutMs", transaction.timeout_ms);
     }
+}
+
+/// A transaction that its producer did not end in time, by its first request.
+struct Unfinished {
+    first: Stamp,
+    detail: String,
+}
+
+fn timeout_of(transaction: &Transaction) -> Duration {
+    Duration::from_millis(transaction.timeout_ms.unwrap_or(TIMEOUT_MS).into())
+}
+
+/// A transaction that the coordinator has aborted.
+fn find_timed_out(transaction: &Transaction, cluster: &Cluster) -> Option<Unfinished> {
+    let first = transaction.timed_out(cluster)?;
+    let timeout = timeout_of(transaction);
+    Some(Unfinished {
+        first,
+        detail: format!("the coordinator aborted a transaction after its timeout of {timeout}"),
+    })
+}
+
+/// A transaction that is older than its timeout when the capture ends.
+fn find_overdue(transaction: &Transaction, cluster: &Cluster) -> Option<Unfinished> {
+    let first = transaction.open?;
+    if transaction.fate(cluster) != Some(Fate::Open) {
+        return None;
+    }
+    let write = transaction.last_write;
+    let end = cluster.last_packet();
+    // An accepted write shows that an unknown timeout had not passed, and may follow a missed EndTxn.
+    let is_known = transaction.timeout_ms.is_some()
+        && cluster.coverage().has_all_messages(write.client, first.time, end);
+    let age = elapsed(if is_known { first.time } else { write.time }, end)?;
+    if age <= timeout_of(transaction) {
+        return None;
+    }
+    let detail = format!("transaction without a commit or an abort in the last {age} of the capture");
+    Some(Unfinished { first, detail })
 }
 
 #[cfg(test)]

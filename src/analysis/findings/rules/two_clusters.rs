@@ -55,6 +55,13 @@ struct Mixed {
     topics: Option<[TopicKey; 2]>,
 }
 
+/// One use of two clusters by a host. They can turn out to be the same.
+struct Sign {
+    host: IpAddr,
+    clusters: [ClusterKey; 2],
+    mixed: Mixed,
+}
+
 impl Observer for State {
     fn new(budget: &Budget) -> State {
         State { reached: Rows::new(budget), topics: Rows::new(budget) }
@@ -83,34 +90,45 @@ impl Observer for State {
 }
 
 impl State {
+    /// The strongest sign for each host and pair of clusters.
     fn mixed(&self, cluster: &Cluster) -> BTreeMap<(IpAddr, [ClusterKey; 2]), Mixed> {
         let mut all = BTreeMap::new();
-        let mut add = |host: IpAddr, [a, b]: [ClusterKey; 2], mixed: Mixed| {
+        let signs = self.find_clients_in_both(cluster).chain(self.find_topics_in_both(cluster));
+        for Sign { host, clusters: [a, b], mixed } in signs {
             if a != b {
                 let known: &mut Mixed = all.entry((host, [a.min(b), a.max(b)])).or_default();
                 *known = mixed.max(*known);
             }
-        };
-        let mut clients = foldhash::HashMap::default();
-        for ((client, scope), _) in self.reached.iter() {
-            let first = *clients.entry(client).or_insert(scope);
-            add(
-                cluster.client(client).address,
-                [first, scope],
-                Mixed { client: Some(client), ..Mixed::default() },
-            );
-        }
-        let mut names = foldhash::HashMap::default();
-        for ((host, topic), used) in
-            self.topics.iter().filter(|((_, topic), _)| !is_internal(cluster.topic_name(*topic)))
-        {
-            let (first, other) = *names.entry((host, cluster.topic_name(topic))).or_insert((topic, used));
-            let client = used.asked_by.iter().copied().find(|client| other.asked_by.contains(client));
-            let (is_written, topics) = (used.is_written && other.is_written, [first, topic]);
-            let mixed = Mixed { is_written, is_asked_by_one: client.is_some(), client, topics: Some(topics) };
-            add(host, topics.map(|topic| cluster.cluster_of_topic(topic)), mixed);
         }
         all
+    }
+
+    /// Pairs each cluster that has answered a client with the first one that did.
+    fn find_clients_in_both(&self, cluster: &Cluster) -> impl Iterator<Item = Sign> {
+        let mut firsts = foldhash::HashMap::default();
+        self.reached.iter().map(move |((client, scope), _)| Sign {
+            host: cluster.client(client).address,
+            clusters: [*firsts.entry(client).or_insert(scope), scope],
+            mixed: Mixed { client: Some(client), ..Mixed::default() },
+        })
+    }
+
+    /// Pairs each topic that a host uses with its first one of the same name.
+    fn find_topics_in_both(&self, cluster: &Cluster) -> impl Iterator<Item = Sign> {
+        let mut firsts = foldhash::HashMap::default();
+        let all = self.topics.iter().filter(|((_, topic), _)| !is_internal(cluster.topic_name(*topic)));
+        all.map(move |((host, topic), used)| {
+            let (first, other) = *firsts.entry((host, cluster.topic_name(topic))).or_insert((topic, used));
+            let client = used.asked_by.iter().copied().find(|client| other.asked_by.contains(client));
+            let topics = [first, topic];
+            let mixed = Mixed {
+                is_written: used.is_written && other.is_written,
+                is_asked_by_one: client.is_some(),
+                client,
+                topics: Some(topics),
+            };
+            Sign { host, clusters: topics.map(|topic| cluster.cluster_of_topic(topic)), mixed }
+        })
     }
 }
 

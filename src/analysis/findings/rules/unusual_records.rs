@@ -1,6 +1,7 @@
 //! Records that brokers accept, and that consumers or retention treat in an unexpected way.
 
 use super::prelude::*;
+use crate::analysis::profiles::{Marked, TopicWritten};
 
 pub(super) static KIND: Kind = Kind {
     id: "unusual-records",
@@ -23,32 +24,13 @@ const RECORDS: u64 = 10;
 
 pub(super) fn report(report: &mut Report<'_>) {
     for (client, topic, written) in report.profiles.written() {
-        let (content, name) = (&written.content, report.cluster.topic_name(topic));
-        let traits = [
-            (
-                content.last_nulls.records >= NULLS && content.nulls < written.sampled,
-                &content.last_nulls,
-                "have a null value, and they are the last that it sent",
-                "Unless it deletes these keys, check its serializer. Compaction removes the earlier records of each key, \
-                 and many consumers ignore null values.",
-            ),
-            (
-                content.in_seconds.records >= RECORDS,
-                &content.in_seconds,
-                "have a timestamp in seconds, which Kafka reads as January 1970",
-                "Set timestamps in milliseconds. Otherwise retention.ms deletes the records early, and searches by time \
-                 miss them.",
-            ),
-            (
-                content.backward.records >= RECORDS.max(written.sampled / 20)
-                    && report.was_sent_once(client, topic, written),
-                &content.backward,
-                "are older than the previous record with the same key, so they are out of order when they are sent",
-                "If the order matters, send the records of a key from one thread, in the order of their events. Kafka \
-                 keeps the order of sending, not that of timestamps.",
-            ),
+        let name = report.cluster.topic_name(topic);
+        let oddities = [
+            find_trailing_nulls(written),
+            find_timestamps_in_seconds(written),
+            find_backward_timestamps(written, report.was_sent_once(client, topic, written)),
         ];
-        for (_, marked, what, action) in traits.into_iter().filter(|(is_found, ..)| *is_found) {
+        for Oddity { marked, what, action } in oddities.into_iter().flatten() {
             let detail =
                 format!("{} of {} sampled records for {name} {what}", marked.records, written.sampled);
             report
@@ -59,6 +41,45 @@ pub(super) fn report(report: &mut Report<'_>) {
                 .fact("records", marked.records as i64);
         }
     }
+}
+
+/// Records that are unusual in the same way.
+struct Oddity<'w> {
+    marked: &'w Marked,
+    what: &'static str,
+    action: &'static str,
+}
+
+/// A producer that sends only null values deletes keys on purpose. One that turns to them can have a broken serializer.
+fn find_trailing_nulls(written: &TopicWritten) -> Option<Oddity<'_>> {
+    let marked = &written.content.last_nulls;
+    (marked.records >= NULLS && written.content.nulls < written.sampled).then_some(Oddity {
+        marked,
+        what: "have a null value, and they are the last that it sent",
+        action: "Unless it deletes these keys, check its serializer. Compaction removes the earlier records of each \
+                 key, and many consumers ignore null values.",
+    })
+}
+
+fn find_timestamps_in_seconds(written: &TopicWritten) -> Option<Oddity<'_>> {
+    let marked = &written.content.in_seconds;
+    (marked.records >= RECORDS).then_some(Oddity {
+        marked,
+        what: "have a timestamp in seconds, which Kafka reads as January 1970",
+        action: "Set timestamps in milliseconds. Otherwise retention.ms deletes the records early, and searches by \
+                 time miss them.",
+    })
+}
+
+/// A retry is older than the record before it too, so this needs records that were sent only once.
+fn find_backward_timestamps(written: &TopicWritten, was_sent_once: bool) -> Option<Oddity<'_>> {
+    let marked = &written.content.backward;
+    (marked.records >= RECORDS.max(written.sampled / 20) && was_sent_once).then_some(Oddity {
+        marked,
+        what: "are older than the previous record with the same key, so they are out of order when they are sent",
+        action: "If the order matters, send the records of a key from one thread, in the order of their events. \
+                 Kafka keeps the order of sending, not that of timestamps.",
+    })
 }
 
 #[cfg(test)]
