@@ -32,7 +32,7 @@ pub use transaction::TransactionCounts;
 
 use super::cluster::Cluster;
 use super::events::{Event, Sent};
-use super::ledger::{Entry, Ledger, Recount};
+use super::ledger::{Ledger, LedgerEntry, Recount};
 use super::{Table, TableKind};
 use crate::capture::Filter;
 use crate::support::budget::Budget;
@@ -115,7 +115,7 @@ impl Tables {
     /// Adds an event.
     pub fn event(&mut self, event: &Event<'_>, cluster: &Cluster, ledger: &Ledger) {
         for entry in ledger.news() {
-            if let Entry::Recounted(recount) = entry
+            if let LedgerEntry::Recounted(recount) = entry
                 && recount.is_selected
             {
                 self.counters.iter_mut().for_each(|counter| counter.recount(recount, cluster));

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::analysis::cluster::{Cluster, PartitionKey};
 use crate::analysis::events::{Details, Exchange, Listed};
-use crate::analysis::ledger::{AccountKey, Entry, Ledger};
+use crate::analysis::ledger::{AccountKey, Ledger, LedgerEntry};
 use crate::analysis::timeline::{Interval, Series};
 use crate::capture::Time;
 use crate::support::budget::{Budget, HeapSize, Table};
@@ -93,15 +93,15 @@ impl Offsets {
         };
         for entry in ledger.news() {
             match entry {
-                Entry::Written(_) if exchange.response.is_none() => {}
-                Entry::Written(write) => set(Curve::End(write.partition)),
-                Entry::Moved(key, _) => {
+                LedgerEntry::Written(_) if exchange.response.is_none() => {}
+                LedgerEntry::Written(write) => set(Curve::End(write.partition)),
+                LedgerEntry::Moved(key, _) => {
                     set(Curve::Position(*key));
                     set(Curve::Commit(*key));
                 }
-                Entry::Delivered(key, _) => set(Curve::Position(*key)),
-                Entry::Committed(key, _) => set(Curve::Commit(*key)),
-                Entry::Recounted(_) => {}
+                LedgerEntry::Delivered(key, _) => set(Curve::Position(*key)),
+                LedgerEntry::Committed(key, _) => set(Curve::Commit(*key)),
+                LedgerEntry::Recounted(_) => {}
             }
         }
         match &exchange.details {

@@ -1,6 +1,6 @@
 //! The commits of groups, compared with what they were given.
 
-use super::{AccountKey, Commit, Entry, Ledger};
+use super::{AccountKey, Commit, Ledger, LedgerEntry};
 use crate::analysis::cluster::Cluster;
 use crate::analysis::events::{Exchange, Offsets, Status};
 use crate::capture::elapsed;
@@ -91,6 +91,6 @@ impl Ledger {
         account.exact_commits += u64::from(given == Some(offset) && account.tally.delivered > 0);
         let member = cluster.sender().map(|sender| sender.key);
         account.member = member.or(account.member);
-        self.news.push(Entry::Committed(key, Commit { offset, before, given, member }));
+        self.news.push(LedgerEntry::Committed(key, Commit { offset, before, given, member }));
     }
 }

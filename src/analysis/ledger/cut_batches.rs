@@ -3,7 +3,7 @@
 //! Most clients drop such a batch and fetch it again. Only the next fetch offset tells which kind a client is.
 
 use super::readers::Used;
-use super::{AccountKey, Delivery, Entry, Ledger};
+use super::{AccountKey, Delivery, Ledger, LedgerEntry};
 use crate::analysis::events::{CutRecords, Exchange};
 
 impl Ledger {
@@ -26,7 +26,10 @@ impl Ledger {
         account.tally.compacted = account.tally.compacted.saturating_add(without_record);
         account.pass(offsets.clone());
         account.position = Some(cut.end_offset);
-        self.news.push(Entry::Delivered(key, Delivery { offsets, records, repeated, ..Delivery::default() }));
+        self.news.push(LedgerEntry::Delivered(
+            key,
+            Delivery { offsets, records, repeated, ..Delivery::default() },
+        ));
         Used { records, repeated }
     }
 }

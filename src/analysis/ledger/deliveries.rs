@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::delays::{Mark, age};
 use super::readers::Track;
-use super::{AccountKey, Delays, Delivery, Entry, Ledger, Reader, ReaderAccount, Transit};
+use super::{AccountKey, Delays, Delivery, Ledger, LedgerEntry, Reader, ReaderAccount, Transit};
 use crate::analysis::cluster::{ClientKey, Cluster, TopicKey};
 use crate::analysis::events::{Details, Exchange, Fetch, Fetched, Handling, Status, batches};
 use crate::analysis::intervals::length;
@@ -89,7 +89,7 @@ impl Ledger {
             if let Some((key, delivery)) = booked {
                 row.delivered += delivery.records + delivery.repeated;
                 row.repeated += delivery.repeated;
-                self.news.push(Entry::Delivered(key, Delivery { pause, ..delivery }));
+                self.news.push(LedgerEntry::Delivered(key, Delivery { pause, ..delivery }));
             }
         }
     }

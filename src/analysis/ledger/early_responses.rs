@@ -3,7 +3,7 @@
 //! Such a response does not say who gets it, so it waits for the next Fetch request of its connection, which has a
 //! client id and tells a follower from a consumer. If none comes, it is taken for a consumer's.
 
-use super::{Entry, Ledger, Recount};
+use super::{Ledger, LedgerEntry, Recount};
 use crate::analysis::cluster::{ClientKey, Cluster};
 use crate::analysis::events::{Details, Exchange, Fetched};
 
@@ -60,7 +60,7 @@ impl Ledger {
         for row in fetch.partitions.iter().filter(|row| row.account.is_some()) {
             let recount =
                 Recount { confirmed: row.delivered, repeated: row.repeated, ..recount(&exchange, row) };
-            self.news.push(Entry::Recounted(recount));
+            self.news.push(LedgerEntry::Recounted(recount));
         }
     }
 
@@ -73,7 +73,7 @@ impl Ledger {
         for row in &fetch.partitions {
             let recount =
                 Recount { client: request.client, replicated: row.delivered, ..recount(&exchange, row) };
-            self.news.push(Entry::Recounted(recount));
+            self.news.push(LedgerEntry::Recounted(recount));
         }
     }
 }

@@ -1,6 +1,6 @@
 //! A consumer that looked up no offset turns out to read for a group that already has an account.
 
-use super::{AccountKey, Delivery, Entry, Ledger, Move, Reader, ReaderAccount, Recount};
+use super::{AccountKey, Delivery, Ledger, LedgerEntry, Move, Reader, ReaderAccount, Recount};
 use crate::analysis::cluster::{ClientKey, Cluster};
 
 impl Ledger {
@@ -35,7 +35,7 @@ impl Ledger {
                     .all(|one| cluster.coverage().is_complete_since(*one, group.last.time));
             let mut step = Move::following(start, group.position);
             group.book(&mut step, None, is_observed);
-            self.news.push(Entry::Moved(key, step));
+            self.news.push(LedgerEntry::Moved(key, step));
         }
         own.tally.delivered -= again;
         own.tally.repeated += again;
@@ -48,7 +48,7 @@ impl Ledger {
         if again > 0 {
             let delivery =
                 Delivery { offsets: start.to..own.position?, repeated: again, ..Delivery::default() };
-            self.news.push(Entry::Delivered(key, delivery));
+            self.news.push(LedgerEntry::Delivered(key, delivery));
             let recount = Recount {
                 partition,
                 client,
@@ -56,7 +56,7 @@ impl Ledger {
                 is_selected: own.is_selected,
                 ..Recount::default()
             };
-            self.news.push(Entry::Recounted(recount));
+            self.news.push(LedgerEntry::Recounted(recount));
         }
         self.readers.tracks.get_mut(&(own.connection, partition))?.account = key;
         Some(())

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::delays::{Mark, Marks, age};
 use super::readers::SEARCHED;
-use super::{AccountKey, Delays, Entry, Ledger, OffsetRanges, Transit, Write};
+use super::{AccountKey, Delays, Ledger, LedgerEntry, OffsetRanges, Transit, Write};
 use crate::analysis::cluster::{Change, ClientKey, Cluster, PartitionKey, TopicKey};
 use crate::analysis::events::{Details, Exchange, Listed, Outcome, Produced, Stamp, Status};
 use crate::capture::{Duration, Time, elapsed};
@@ -181,7 +181,7 @@ impl Ledger {
         if let Some((offset, time)) = row.base_offset.zip(exchange.last().time) {
             self.mark_write(index, partition.topic, Mark { offset, time, client, records: records as u32 });
         }
-        self.news.push(Entry::Written(Write { partition, ages }));
+        self.news.push(LedgerEntry::Written(Write { partition, ages }));
     }
 
     fn mark_write(&mut self, log: usize, topic: TopicKey, mark: Mark) {

@@ -2,7 +2,7 @@
 //!
 //! A [`Log`] has what was written to a partition, and an [`ReaderAccount`] what one reader was given, skipped and
 //! committed there. Both keep ranges of offsets and a few samples of times, so memory follows the partitions and the
-//! readers, not the records. Rules, stories and charts follow the changes as [`Entry`] values.
+//! readers, not the records. Rules, stories and charts follow the changes as [`LedgerEntry`] values.
 //!
 //! This is the only model of readers. It sees each exchange before any table does, and writes into a Fetch response
 //! which records were new, so all of them agree.
@@ -55,7 +55,7 @@ pub struct Ledger {
     early_responses: Table<u64, Option<early_responses::EarlyResponse>>,
     /// What those own, and the ranges of readers that jump often.
     memory: Account,
-    news: Vec<Entry>,
+    news: Vec<LedgerEntry>,
     budget: Budget,
 }
 
@@ -73,7 +73,7 @@ struct Transit {
 
 /// A change in the ledger.
 #[derive(Clone, Debug)]
-pub enum Entry {
+pub enum LedgerEntry {
     Written(Write),
     /// A reader starts, or continues somewhere else than where it was.
     Moved(AccountKey, Move),
@@ -209,7 +209,7 @@ impl Ledger {
     }
 
     /// The changes by the last event.
-    pub fn news(&self) -> &[Entry] {
+    pub fn news(&self) -> &[LedgerEntry] {
         &self.news
     }
 

@@ -1,7 +1,7 @@
 //! Where a reader starts or jumps to, and why.
 
 use super::readers::{Answer, Lookup, Track, Used};
-use super::{Entry, Ledger, ReaderAccount};
+use super::{Ledger, LedgerEntry, ReaderAccount};
 use crate::analysis::cluster::{Cluster, MemberKey, PartitionKey};
 use crate::analysis::events::{Exchange, Fetch, Fetched, Stamp};
 use crate::capture::{Duration, SECOND};
@@ -215,7 +215,7 @@ impl Ledger {
                 lookups: [lookup.committed.message, listed],
             };
             account.book(&mut step, lookup.committed.offset, is_observed);
-            self.news.push(Entry::Moved(key, step));
+            self.news.push(LedgerEntry::Moved(key, step));
         }
         account.committed = lookup.committed.offset.or(account.committed);
         if has_resumed {

@@ -22,7 +22,7 @@ use super::Api;
 use super::cluster::{ClientKey, Cluster, GroupKey, TopicKey};
 use super::connections::{ConnectionHistories, ConnectionHistory};
 use super::events::{self, Details, Exchange, Outcome, Stamp};
-use super::ledger::{Entry, Ledger, Move};
+use super::ledger::{Ledger, LedgerEntry, Move};
 use super::names::short;
 use super::omissions::Omissions;
 use super::pipeline::{EventReceiver, EventSink, Patience};
@@ -288,7 +288,7 @@ impl Teller<'_> {
     fn moves(&mut self, exchange: &Exchange, cluster: &Cluster, ledger: &Ledger) {
         let Teller { selection, lacks_group, .. } = &*self;
         let moves = ledger.news().iter().filter_map(|entry| {
-            let Entry::Moved(key, step) = entry else { return None };
+            let LedgerEntry::Moved(key, step) = entry else { return None };
             let account = ledger.account(*key);
             let is_member =
                 ledger.reader_of(account).group().is_some_and(|group| selection.has_group(group, cluster));

@@ -144,14 +144,14 @@ impl PartitionHistory {
 }
 
 /// A history, with what is needed to change it.
-struct Entry<'c> {
+struct HistoryEditor<'c> {
     partition: PartitionKey,
     history: &'c mut PartitionHistory,
     account: &'c mut Account,
     changes: &'c mut Vec<(PartitionKey, Change)>,
 }
 
-impl Entry<'_> {
+impl HistoryEditor<'_> {
     fn add_period(&mut self, replicas: &Replicas, is_listed: bool, exchange: &Exchange) {
         if self.history.leaders.observe(replicas, is_listed, exchange.last(), self.account) {
             self.changes.push((self.partition, Change::Replicas));
@@ -199,7 +199,7 @@ impl Cluster {
         &self.changes
     }
 
-    fn entry(&mut self, partition: PartitionKey) -> Option<Entry<'_>> {
+    fn entry(&mut self, partition: PartitionKey) -> Option<HistoryEditor<'_>> {
         let incarnation = self.topics.named.get(partition.topic.0)?.incarnation;
         let history = &mut self.topics.partitions.get_or_default(&partition)?.history;
         if std::mem::replace(&mut history.incarnation, incarnation) != incarnation {
@@ -209,7 +209,7 @@ impl Cluster {
                 traffic.log.begin_again();
             }
         }
-        Some(Entry { partition, history, account: &mut self.owned, changes: &mut self.changes })
+        Some(HistoryEditor { partition, history, account: &mut self.owned, changes: &mut self.changes })
     }
 
     /// Adds what an exchange shows of leaders and logs. `frame` is the response.

@@ -30,8 +30,8 @@ impl Observer for State {
         State(Rows::new(budget))
     }
 
-    fn booked(&mut self, entry: &Entry, exchange: &Exchange, ledger: &Ledger) {
-        if let Entry::Delivered(key, delivery) = entry
+    fn booked(&mut self, entry: &LedgerEntry, exchange: &Exchange, ledger: &Ledger) {
+        if let LedgerEntry::Delivered(key, delivery) = entry
             && (delivery.aborted > 0 || delivery.records == 0 && ledger.account(*key).tally.aborted > 0)
         {
             self.0.update(*key, |evidence| evidence.add(exchange.last()));

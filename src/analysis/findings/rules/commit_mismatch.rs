@@ -103,9 +103,9 @@ impl Observer for State {
         State(Rows::new(budget))
     }
 
-    fn booked(&mut self, entry: &Entry, exchange: &Exchange, ledger: &Ledger) {
+    fn booked(&mut self, entry: &LedgerEntry, exchange: &Exchange, ledger: &Ledger) {
         match *entry {
-            Entry::Committed(key, Commit { offset, before, given: Some(given), .. }) => {
+            LedgerEntry::Committed(key, Commit { offset, before, given: Some(given), .. }) => {
                 let (account, request) = (ledger.account(key), exchange.request);
                 let has_gone_back =
                     account.tally.repeated > 0 || self.0.get(key).is_some_and(|all| all.has_gone_back);
@@ -124,7 +124,7 @@ impl Observer for State {
                     self.0.update(key, |commits| commits.short.is_further_behind = true);
                 }
             }
-            Entry::Delivered(key, ref delivery) if delivery.records > 0 => {
+            LedgerEntry::Delivered(key, ref delivery) if delivery.records > 0 => {
                 let Some(commits) = self.0.get_mut(key) else { return };
                 if std::mem::take(&mut commits.short.is_further_behind) {
                     commits.short.further_behind += 1;
@@ -135,7 +135,7 @@ impl Observer for State {
                     commits.ahead.add(request, offset, given);
                 }
             }
-            Entry::Moved(key, step) if step.reason == StartReason::Committed => {
+            LedgerEntry::Moved(key, step) if step.reason == StartReason::Committed => {
                 if let Some(commits) = self.0.get_mut(key) {
                     commits.has_resumed_backward |=
                         commits.is_by_member && step.to == commits.backward.committed;
@@ -146,7 +146,7 @@ impl Observer for State {
                     }
                 }
             }
-            Entry::Moved(key, step) if step.from > Some(step.to) => {
+            LedgerEntry::Moved(key, step) if step.from > Some(step.to) => {
                 self.0.update(key, |commits| commits.has_gone_back = true);
             }
             _ => {}

@@ -43,14 +43,14 @@ impl Observer for State {
         State(Rows::new(budget))
     }
 
-    fn booked(&mut self, entry: &Entry, exchange: &Exchange, _: &Ledger) {
+    fn booked(&mut self, entry: &LedgerEntry, exchange: &Exchange, _: &Ledger) {
         let now = exchange.last();
         match entry {
-            Entry::Delivered(key, delivery) if delivery.records > 0 => self.0.update(*key, |waits| {
+            LedgerEntry::Delivered(key, delivery) if delivery.records > 0 => self.0.update(*key, |waits| {
                 waits.since.get_or_insert(now);
                 waits.records += delivery.records;
             }),
-            Entry::Committed(key, _) => {
+            LedgerEntry::Committed(key, _) => {
                 let Some(waits) = self.0.get_mut(*key) else { return };
                 if let Some(since) = waits.since.take() {
                     waits.count += 1;
@@ -58,7 +58,7 @@ impl Observer for State {
                 }
                 (waits.records, waits.last_commit) = (0, now.time);
             }
-            Entry::Moved(key, _) => {
+            LedgerEntry::Moved(key, _) => {
                 let Some(waits) = self.0.get_mut(*key) else { return };
                 (waits.since, waits.records) = (None, 0);
             }

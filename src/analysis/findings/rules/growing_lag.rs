@@ -104,8 +104,8 @@ impl Observer for State {
         }
     }
 
-    fn booked(&mut self, entry: &Entry, exchange: &Exchange, ledger: &Ledger) {
-        if let Entry::Committed(key, commit) = entry {
+    fn booked(&mut self, entry: &LedgerEntry, exchange: &Exchange, ledger: &Ledger) {
+        if let LedgerEntry::Committed(key, commit) = entry {
             self.advance(ledger.account(*key), Measure::Committed, commit.offset, exchange);
         }
     }

@@ -31,7 +31,7 @@ mod prelude {
     pub(super) use crate::analysis::findings::{Evidence, Kind, Subject};
     pub(super) use crate::analysis::intervals::Samples;
     pub(super) use crate::analysis::ledger::{
-        AccountKey, Commit, Delivery, Entry, Ledger, Move, Reader, ReaderAccount, StartReason,
+        AccountKey, Commit, Delivery, Ledger, LedgerEntry, Move, Reader, ReaderAccount, StartReason,
     };
     pub(super) use crate::analysis::names::short;
     pub(super) use crate::capture::{
@@ -74,7 +74,7 @@ pub(super) trait Observer {
     fn member(&mut self, _: &Exchange, _: GroupKey, _: &Membership, _: &Cluster) {}
 
     /// A change in the ledger, with the exchange that made it.
-    fn booked(&mut self, _: &Entry, _: &Exchange, _: &Ledger) {}
+    fn booked(&mut self, _: &LedgerEntry, _: &Exchange, _: &Ledger) {}
 
     fn closed(&mut self, _: &Closed<'_>, _: &Cluster) {}
 
@@ -163,7 +163,7 @@ macro_rules! rules {
                 fetched(exchange: &Exchange, fetch: &Fetch, cluster: &Cluster)
                 read(exchange: &Exchange, fetch: &Fetch, row: &Fetched, account: &ReaderAccount)
                 member(exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster)
-                booked(entry: &Entry, exchange: &Exchange, ledger: &Ledger)
+                booked(entry: &LedgerEntry, exchange: &Exchange, ledger: &Ledger)
                 closed(closed: &Closed<'_>, cluster: &Cluster)
                 full_window(segment: &Segment<'_>)
                 note(note: &CaptureNote));

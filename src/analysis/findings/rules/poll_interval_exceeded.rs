@@ -135,8 +135,9 @@ impl Observer for State {
         }
     }
 
-    fn booked(&mut self, entry: &Entry, exchange: &Exchange, _: &Ledger) {
-        if let Entry::Committed(_, Commit { offset, before: Some(before), member: Some(key), .. }) = *entry
+    fn booked(&mut self, entry: &LedgerEntry, exchange: &Exchange, _: &Ledger) {
+        if let LedgerEntry::Committed(_, Commit { offset, before: Some(before), member: Some(key), .. }) =
+            *entry
             && offset > before
             && let Some(member) = self.members.get_mut(key)
         {

@@ -69,12 +69,12 @@ impl Observer for State {
         State { sent: Rows::new(budget), delivered: Rows::new(budget) }
     }
 
-    fn booked(&mut self, entry: &Entry, exchange: &Exchange, _: &Ledger) {
+    fn booked(&mut self, entry: &LedgerEntry, exchange: &Exchange, _: &Ledger) {
         match (entry, &exchange.details) {
-            (Entry::Written(write), _) => {
+            (LedgerEntry::Written(write), _) => {
                 self.written((exchange.client, write.partition), write.ages.unwrap_or_default(), exchange)
             }
-            (Entry::Delivered(key, delivery), Details::Fetch(fetch)) if delivery.records > 0 => {
+            (LedgerEntry::Delivered(key, delivery), Details::Fetch(fetch)) if delivery.records > 0 => {
                 let found = stage(delivery, fetch, exchange.latency().unwrap_or_default());
                 for stage in [Stage::Held, Stage::Transaction, Stage::Consumer, Stage::Prefetch] {
                     if let Some((_, waited)) = found.filter(|(found, _)| *found == stage) {

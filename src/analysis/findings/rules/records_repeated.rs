@@ -169,9 +169,9 @@ impl Observer for State {
         }
     }
 
-    fn booked(&mut self, entry: &Entry, exchange: &Exchange, ledger: &Ledger) {
+    fn booked(&mut self, entry: &LedgerEntry, exchange: &Exchange, ledger: &Ledger) {
         match entry {
-            Entry::Moved(key, step) if step.from > Some(step.to) => {
+            LedgerEntry::Moved(key, step) if step.from > Some(step.to) => {
                 let is_just_assigned = self.follows_assignment(ledger.account(*key), step);
                 let cause = cause(step, is_just_assigned);
                 self.causes.set(*key, cause);
@@ -197,7 +197,7 @@ impl Observer for State {
                     repeats.returns.merge(&Evidence::of_move(step));
                 });
             }
-            Entry::Delivered(key, delivery)
+            LedgerEntry::Delivered(key, delivery)
                 if delivery.repeated > 0 && ledger.account(*key).exceptions().rival.is_some() =>
             {
                 self.repeats.update((*key, Cause::Rival), |repeats| {
@@ -205,7 +205,7 @@ impl Observer for State {
                     repeats.records += delivery.repeated;
                 });
             }
-            Entry::Delivered(key, delivery) => {
+            LedgerEntry::Delivered(key, delivery) => {
                 if let Some(repeats) =
                     self.causes.get(*key).and_then(|cause| self.repeats.get_mut((*key, *cause)))
                 {

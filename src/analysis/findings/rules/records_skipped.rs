@@ -42,9 +42,9 @@ impl Observer for State {
         State(Rows::new(budget))
     }
 
-    fn booked(&mut self, entry: &Entry, _: &Exchange, ledger: &Ledger) {
+    fn booked(&mut self, entry: &LedgerEntry, _: &Exchange, ledger: &Ledger) {
         // A reset after OFFSET_OUT_OF_RANGE has its own rule.
-        if let Entry::Moved(key, step) = entry
+        if let LedgerEntry::Moved(key, step) = entry
             && (step.skipped > 0 || step.lacks_commit && step.reason == StartReason::End)
             && !step.was_out_of_range
             && self.0.get(*key).is_none_or(|(known, _)| distance(known) < distance(step))

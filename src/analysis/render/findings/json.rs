@@ -41,7 +41,7 @@ struct Entries<'f>(&'f [Finding], &'f Origin);
 
 impl Serialize for Entries<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_seq(self.0.iter().map(|finding| Entry {
+        serializer.collect_seq(self.0.iter().map(|finding| JsonFinding {
             id: finding.kind.id,
             severity: finding.severity.name(),
             title: finding.kind.title,
@@ -63,7 +63,7 @@ impl Serialize for Entries<'_> {
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Entry<'f> {
+struct JsonFinding<'f> {
     id: &'f str,
     severity: &'f str,
     title: &'f str,
