@@ -2,16 +2,17 @@
 
 use std::io;
 
-use super::availability::Availability;
-use super::cohorts::Cohorts;
 use super::diagnosis::diagnose;
-use super::failures::Failures;
-use super::not_judged::NotJudged;
-use super::report::Report;
+use super::report::not_judged::NotJudged;
+use super::report::{Report, advice};
 use super::rules::{Observer, Rules};
-use super::timers::Lifetimes;
-use super::turns::Turns;
-use super::{Conformance, Findings, Wording, advice, rows};
+use super::tools::rows;
+use super::views::availability::Availability;
+use super::views::cohorts::Cohorts;
+use super::views::failures::Failures;
+use super::views::timers::Lifetimes;
+use super::views::turns::Turns;
+use super::{Conformance, Findings, Wording};
 use crate::analysis::cluster::{ClientKey, Cluster};
 use crate::analysis::connections::ConnectionHistories;
 use crate::analysis::coverage::View;

@@ -1,42 +1,30 @@
 //! Findings: what is wrong, why, and what could be better.
 //!
-//! [`Check`] passes events to the `rules`, which judge them at the end of the input. `diagnosis` then puts
-//! consequences under their causes. Malformed and invalid bytes are findings too; see `conformance`.
+//! ```text
+//! events --> views, rules --> report --> diagnosis --> Findings
+//! ```
+//!
+//! [`Check`] passes events to the `views` and the `rules`. At the end of the input, each rule judges and adds its
+//! findings to the `report`. The `diagnosis` then puts consequences under their causes. Rules are built from `tools`,
+//! and described by a [`Kind`]. Malformed and invalid bytes are findings too; see `conformance`.
 
-mod advice;
-mod availability;
 mod check;
-mod cohorts;
 mod conformance;
-mod contrast;
 mod diagnosis;
-mod episode_log;
-mod episodes;
-mod evidence;
-mod failures;
-mod finding;
-mod imbalances;
 mod kind;
-#[cfg(test)]
-mod limit_tests;
-mod members;
-mod not_judged;
-mod profiled;
 mod report;
-mod rows;
 mod rules;
 #[cfg(test)]
-mod summary_tests;
-#[cfg(test)]
 mod testing;
-
-mod timers;
-mod turns;
+#[cfg(test)]
+mod tests;
+mod tools;
+mod views;
 
 pub use check::{Check, Listener};
 pub use conformance::Conformance;
 pub(crate) use conformance::Wording;
-pub use evidence::Evidence;
-pub use finding::{Fact, Finding, Findings, Subject};
 pub use kind::{Kind, Severity};
+pub use report::evidence::Evidence;
+pub use report::finding::{Fact, Finding, Findings, Subject};
 use rules::Id;

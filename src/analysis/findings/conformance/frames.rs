@@ -6,7 +6,7 @@ use super::kinds::{MALFORMED, PARTITIONS_DIFFER, WRONG_CORRELATION_ID, WRONG_SIZ
 use super::trees::is_plain;
 use crate::analysis::api_versions::is_removed;
 use crate::analysis::cluster::ClientKey;
-use crate::analysis::findings::failures::Meaning;
+use crate::analysis::findings::views::failures::Meaning;
 use crate::analysis::findings::{Id, Severity};
 use crate::capture::reader::Identified;
 use crate::capture::{Summary, TopicNames};

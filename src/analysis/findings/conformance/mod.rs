@@ -25,7 +25,7 @@ use faults::{Fault, FaultKey, FaultSender, InputFile};
 use fetched_records::FetchedRecords;
 use frame_pairs::FramePairs;
 
-use super::rows::Rows;
+use super::tools::rows::Rows;
 use crate::analysis::cluster::ClientKey;
 use crate::capture::reader::Identified;
 use crate::protocol::layout::Catalogue;

@@ -8,7 +8,7 @@ use crate::analysis::cluster::{
     ClientKey, Cluster, ClusterKey, GroupKey, NodeKey, PartitionKey, TopicKey, TransactionKey,
 };
 use crate::analysis::findings::Finding;
-use crate::analysis::findings::availability::identified;
+use crate::analysis::findings::views::availability::identified;
 use crate::capture::Endpoint;
 
 /// Something that a finding involves.

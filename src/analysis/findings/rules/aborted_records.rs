@@ -1,7 +1,7 @@
 //! Records of aborted transactions reach a consumer, or are all that it is sent.
 
 use super::prelude::*;
-use crate::analysis::findings::imbalances::Imbalance;
+use crate::analysis::findings::tools::imbalances::Imbalance;
 
 pub(super) static KIND: Kind = Kind {
     id: "aborted-records",

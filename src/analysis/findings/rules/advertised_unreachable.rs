@@ -2,7 +2,7 @@
 
 use super::prelude::*;
 use crate::analysis::cluster::{AddressSource, Advertised};
-use crate::analysis::findings::availability::Outage;
+use crate::analysis::findings::views::availability::Outage;
 
 pub(super) static KIND: Kind = Kind {
     id: "advertised-unreachable",

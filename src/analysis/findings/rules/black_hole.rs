@@ -1,7 +1,7 @@
 //! Data never arrives.
 
 use super::prelude::*;
-use crate::analysis::findings::episode_log::EpisodeLog;
+use crate::analysis::findings::tools::episode_log::EpisodeLog;
 use crate::analysis::intervals::Periods;
 
 pub(super) static KIND: Kind = Kind {

@@ -2,7 +2,7 @@
 
 use super::prelude::*;
 use crate::analysis::findings::Finding;
-use crate::analysis::findings::availability::{Outage, Uptime};
+use crate::analysis::findings::views::availability::{Outage, Uptime};
 
 pub(super) static KIND: Kind = Kind {
     id: "broker-down",

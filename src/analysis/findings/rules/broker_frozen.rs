@@ -5,9 +5,9 @@ use std::net::IpAddr;
 use super::prelude::*;
 use crate::analysis::events::Flow;
 use crate::analysis::findings::Finding;
-use crate::analysis::findings::availability::Uptime;
-use crate::analysis::findings::availability::identified;
-use crate::analysis::findings::episode_log::note;
+use crate::analysis::findings::tools::episode_log::note;
+use crate::analysis::findings::views::availability::Uptime;
+use crate::analysis::findings::views::availability::identified;
 use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {

@@ -2,7 +2,7 @@
 
 use super::prelude::*;
 use crate::analysis::findings::Finding;
-use crate::analysis::findings::imbalances::Imbalance;
+use crate::analysis::findings::tools::imbalances::Imbalance;
 
 pub(super) static KIND: Kind = Kind {
     id: "commit-mismatch",

@@ -1,7 +1,7 @@
 //! Many short connections.
 
 use super::prelude::*;
-use crate::analysis::findings::episode_log::{EpisodeLog, note};
+use crate::analysis::findings::tools::episode_log::{EpisodeLog, note};
 
 pub(super) static KIND: Kind = Kind {
     id: "connection-churn",

@@ -2,8 +2,8 @@
 
 use super::prelude::*;
 use crate::analysis::findings::Finding;
-use crate::analysis::findings::contrast::Listener;
-use crate::analysis::findings::timers::{Clock, ConnectionEnding, EqualEnds, equal_ends, tolerance};
+use crate::analysis::findings::report::contrast::Listener;
+use crate::analysis::findings::views::timers::{Clock, ConnectionEnding, EqualEnds, equal_ends, tolerance};
 
 pub(super) static KIND: Kind = Kind {
     id: "connection-timer",

@@ -1,7 +1,7 @@
 //! Consumer fetches the same records again and again.
 
 use super::prelude::*;
-use crate::analysis::findings::failures::Failure;
+use crate::analysis::findings::views::failures::Failure;
 
 pub(super) static KIND: Kind = Kind {
     id: "consumer-stuck",

@@ -1,7 +1,7 @@
 //! Data held back until a delayed acknowledgment.
 
 use super::prelude::*;
-use crate::analysis::findings::episode_log::note;
+use crate::analysis::findings::tools::episode_log::note;
 use crate::analysis::settings::Library;
 
 pub(super) static KIND: Kind = Kind {

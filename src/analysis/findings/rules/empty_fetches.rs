@@ -1,7 +1,7 @@
 //! Many Fetch requests without result.
 
 use super::prelude::*;
-use crate::analysis::findings::episodes::ConnectionEpisodes;
+use crate::analysis::findings::tools::episodes::ConnectionEpisodes;
 
 pub(super) static KIND: Kind = Kind {
     id: "empty-fetches",

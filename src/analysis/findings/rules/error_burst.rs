@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::prelude::*;
 use crate::analysis::cluster::ClusterKey;
-use crate::analysis::findings::failures::{Failure, Meaning};
+use crate::analysis::findings::views::failures::{Failure, Meaning};
 use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::prelude::*;
 use crate::analysis::Protocol;
 use crate::analysis::findings::Finding;
-use crate::analysis::findings::failures::view_since;
+use crate::analysis::findings::views::failures::view_since;
 
 pub(super) static KIND: Kind = Kind {
     id: "idle-members",

@@ -1,7 +1,7 @@
 //! Two members with the same group.instance.id.
 
 use super::prelude::*;
-use crate::analysis::findings::failures::combined;
+use crate::analysis::findings::views::failures::combined;
 
 pub(super) static KIND: Kind = Kind {
     id: "instance-fenced",

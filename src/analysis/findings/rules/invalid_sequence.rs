@@ -1,7 +1,7 @@
 //! Batches out of order or duplicated.
 
 use super::prelude::*;
-use crate::analysis::findings::failures::{Ending, Failure};
+use crate::analysis::findings::views::failures::{Ending, Failure};
 
 pub(super) static KIND: Kind = Kind {
     id: "invalid-sequence",

@@ -1,7 +1,7 @@
 //! Operation keeps failing.
 
 use super::prelude::*;
-use crate::analysis::findings::failures::Meaning;
+use crate::analysis::findings::views::failures::Meaning;
 
 pub(super) static KIND: Kind = Kind {
     id: "keeps-failing",

@@ -1,7 +1,7 @@
 //! Many Metadata requests.
 
 use super::prelude::*;
-use crate::analysis::findings::episode_log::EpisodeLog;
+use crate::analysis::findings::tools::episode_log::EpisodeLog;
 
 pub(super) static KIND: Kind = Kind {
     id: "metadata-storm",

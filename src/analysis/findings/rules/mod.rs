@@ -21,19 +21,19 @@ mod prelude {
         Sent, Stamp, Status, error_name, error_text,
     };
     pub(super) use crate::analysis::findings::Severity::{Error, Info, Warning};
-    pub(super) use crate::analysis::findings::availability::{address, is_local};
     pub(super) use crate::analysis::findings::diagnosis::{Key, Link};
-    pub(super) use crate::analysis::findings::episodes::{End, Episode, Episodes, Threshold};
     pub(super) use crate::analysis::findings::kind::{Codes, Harm, Proof};
-    pub(super) use crate::analysis::findings::report::{Report, Route, counted, listed, node_name};
-    pub(super) use crate::analysis::findings::rows::Rows;
-    pub(super) use crate::analysis::findings::turns::Turn;
+    pub(super) use crate::analysis::findings::report::{Report, Route, node_name};
+    pub(super) use crate::analysis::findings::tools::episodes::{End, Episode, Episodes, Threshold};
+    pub(super) use crate::analysis::findings::tools::rows::Rows;
+    pub(super) use crate::analysis::findings::views::availability::{address, is_local};
+    pub(super) use crate::analysis::findings::views::turns::Turn;
     pub(super) use crate::analysis::findings::{Evidence, Kind, Subject};
     pub(super) use crate::analysis::intervals::Samples;
     pub(super) use crate::analysis::ledger::{
         AccountKey, Commit, Delivery, Ledger, LedgerEntry, Move, Reader, ReaderAccount, StartReason,
     };
-    pub(super) use crate::analysis::names::short;
+    pub(super) use crate::analysis::names::{counted, listed, short};
     pub(super) use crate::capture::{
         CaptureNote, Duration, Endpoint, Period, SECOND, Segment, Side, Time, elapsed,
     };

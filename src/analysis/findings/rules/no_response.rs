@@ -3,7 +3,7 @@
 use super::prelude::*;
 use crate::analysis::api_versions::is_removed;
 use crate::analysis::findings::Finding;
-use crate::analysis::findings::episode_log::EpisodeLog;
+use crate::analysis::findings::tools::episode_log::EpisodeLog;
 use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {

@@ -2,7 +2,7 @@
 
 use super::prelude::*;
 use crate::analysis::events::ClientCertificate;
-use crate::analysis::findings::failures::Failure;
+use crate::analysis::findings::views::failures::Failure;
 
 pub(super) static KIND: Kind = Kind {
     id: "not-authorized",

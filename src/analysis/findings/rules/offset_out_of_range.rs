@@ -1,7 +1,7 @@
 //! Fetch offset out of range.
 
 use super::prelude::*;
-use crate::analysis::findings::failures::{Ending, combined, view_since};
+use crate::analysis::findings::views::failures::{Ending, combined, view_since};
 use crate::analysis::ledger::OffsetRanges;
 
 pub(super) static KIND: Kind = Kind {

@@ -4,7 +4,7 @@ use super::prelude::*;
 use crate::analysis::events::TransactionStep;
 use crate::analysis::events::{Producer, TransactionAction};
 use crate::analysis::findings::Finding;
-use crate::analysis::findings::failures::{Failure, combined};
+use crate::analysis::findings::views::failures::{Failure, combined};
 
 pub(super) static KIND: Kind = Kind {
     id: "producer-fenced",

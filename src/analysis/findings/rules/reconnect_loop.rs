@@ -1,7 +1,7 @@
 //! Connections that end without any response.
 
 use super::prelude::*;
-use crate::analysis::findings::episode_log::EpisodeLog;
+use crate::analysis::findings::tools::episode_log::EpisodeLog;
 use crate::capture::ConnectFailure;
 
 pub(super) static KIND: Kind = Kind {

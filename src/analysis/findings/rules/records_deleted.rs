@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::prelude::*;
-use crate::analysis::findings::imbalances::Imbalance;
+use crate::analysis::findings::tools::imbalances::Imbalance;
 
 pub(super) static KIND: Kind = Kind {
     id: "records-deleted",

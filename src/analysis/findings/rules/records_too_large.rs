@@ -1,7 +1,7 @@
 //! Records too large for the topic.
 
 use super::prelude::*;
-use crate::analysis::findings::failures::combined;
+use crate::analysis::findings::views::failures::combined;
 
 pub(super) static KIND: Kind = Kind {
     id: "records-too-large",

@@ -2,7 +2,7 @@
 
 use super::prelude::*;
 use crate::analysis::api_versions::is_removed;
-use crate::analysis::findings::episode_log::note;
+use crate::analysis::findings::tools::episode_log::note;
 use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {

@@ -3,7 +3,7 @@
 use super::prelude::*;
 use crate::analysis::Protocol;
 use crate::analysis::findings::Finding;
-use crate::analysis::findings::failures::{Ending, Failure, Meaning, described};
+use crate::analysis::findings::views::failures::{Ending, Failure, Meaning, described};
 
 pub(super) static KIND: Kind = Kind {
     id: "request-refused",

@@ -4,7 +4,7 @@ use std::{collections::VecDeque, hash::BuildHasher};
 
 use super::prelude::*;
 use crate::analysis::events::Batch;
-use crate::analysis::findings::episode_log::note;
+use crate::analysis::findings::tools::episode_log::note;
 use crate::capture::tcp::EndFlag;
 use crate::inspect::scrub::is_filler;
 use crate::protocol::codec::record::record;

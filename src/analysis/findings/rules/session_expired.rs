@@ -2,8 +2,8 @@
 
 use super::prelude::*;
 use crate::analysis::Protocol;
-use crate::analysis::findings::failures::MAX_MESSAGE;
-use crate::analysis::findings::members::session_timeout_config;
+use crate::analysis::findings::tools::members::session_timeout_config;
+use crate::analysis::findings::views::failures::MAX_MESSAGE;
 use crate::analysis::names::shortened;
 use crate::analysis::settings::Library;
 

@@ -1,7 +1,7 @@
 //! Several brokers advertise the same address.
 
 use super::prelude::*;
-use crate::analysis::findings::episode_log::note;
+use crate::analysis::findings::tools::episode_log::note;
 use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {

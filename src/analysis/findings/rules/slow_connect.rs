@@ -1,8 +1,8 @@
 //! Connecting takes long.
 
 use super::prelude::*;
-use crate::analysis::findings::cohorts::{PhaseKind, SlowPhases};
-use crate::analysis::findings::contrast::Listener;
+use crate::analysis::findings::report::contrast::Listener;
+use crate::analysis::findings::views::cohorts::{PhaseKind, SlowPhases};
 
 pub(super) static KIND: Kind = Kind {
     id: "slow-connect",

@@ -2,8 +2,8 @@
 
 use super::prelude::*;
 use crate::analysis::cluster::FetcherKey;
-use crate::analysis::findings::availability::identified;
-use crate::analysis::findings::episode_log::{EpisodeLog, note};
+use crate::analysis::findings::tools::episode_log::{EpisodeLog, note};
+use crate::analysis::findings::views::availability::identified;
 
 pub(super) static KIND: Kind = Kind {
     id: "slow-follower",

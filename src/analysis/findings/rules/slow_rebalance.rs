@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::prelude::*;
 use crate::analysis::Protocol;
 use crate::analysis::findings::Finding;
-use crate::analysis::findings::members::session_timeout_config;
+use crate::analysis::findings::tools::members::session_timeout_config;
 use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {

@@ -3,7 +3,7 @@
 use super::prelude::*;
 use crate::analysis::events::RoundTrip;
 use crate::analysis::findings::Finding;
-use crate::analysis::findings::episode_log::{EpisodeLog, note};
+use crate::analysis::findings::tools::episode_log::{EpisodeLog, note};
 use crate::analysis::intervals::Periods;
 
 pub(super) static KIND: Kind = Kind {

@@ -1,7 +1,7 @@
 //! Many Fetch responses with few records.
 
 use super::prelude::*;
-use crate::analysis::findings::episodes::ConnectionEpisodes;
+use crate::analysis::findings::tools::episodes::ConnectionEpisodes;
 
 pub(super) static KIND: Kind = Kind {
     id: "small-fetches",

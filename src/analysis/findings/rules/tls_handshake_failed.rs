@@ -2,7 +2,7 @@
 
 use super::prelude::*;
 use crate::analysis::events::ClientCertificate;
-use crate::analysis::findings::cohorts::Traits;
+use crate::analysis::findings::views::cohorts::Traits;
 
 pub(super) static KIND: Kind = Kind {
     id: "tls-handshake-failed",

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use super::prelude::*;
-use crate::analysis::findings::episode_log::note;
+use crate::analysis::findings::tools::episode_log::note;
 use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {

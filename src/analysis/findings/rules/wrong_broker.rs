@@ -2,7 +2,7 @@
 
 use super::prelude::*;
 use crate::analysis::findings::Finding;
-use crate::analysis::findings::failures::{Ending, Failure, combined};
+use crate::analysis::findings::views::failures::{Ending, Failure, combined};
 
 pub(super) static KIND: Kind = Kind {
     id: "wrong-broker",

@@ -1,7 +1,7 @@
 //! Receive window full.
 
 use super::prelude::*;
-use crate::analysis::findings::episode_log::note;
+use crate::analysis::findings::tools::episode_log::note;
 
 pub(super) static KIND: Kind = Kind {
     id: "zero-window",

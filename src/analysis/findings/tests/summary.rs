@@ -1,6 +1,6 @@
 //! The summary of a check.
 
-use super::testing::*;
+use crate::analysis::findings::testing::*;
 use crate::analysis::profiles::tests::batch;
 
 #[test]

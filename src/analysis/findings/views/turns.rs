@@ -1,9 +1,9 @@
 //! The time that a broker had for each request.
 
 use super::availability::Availability;
-use super::rows::Rows;
 use crate::analysis::cluster::Cluster;
 use crate::analysis::events::{Details, Exchange, MemberAction, Outcome, Sent};
+use crate::analysis::findings::tools::rows::Rows;
 use crate::capture::{Duration, Period, SECOND, Time};
 use crate::protocol::api_keys::API_VERSIONS;
 use crate::protocol::schema::Direction;
@@ -11,7 +11,7 @@ use crate::support::budget::Budget;
 
 /// The time that a broker had for a request. Brokers process the requests of a connection one after the other.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Turn {
+pub struct Turn {
     /// From the response before it, or from the request, to the first byte of its response or to the end of the
     /// connection. `None` if it never had its turn, or if the capture does not show it.
     pub times: Option<Period>,
@@ -26,7 +26,7 @@ pub(super) struct Turn {
 }
 
 /// Follows the open connections, and tells [`Availability`] what they show.
-pub(super) struct Turns {
+pub struct Turns {
     connections: Rows<u64, Connection, 0>,
 }
 

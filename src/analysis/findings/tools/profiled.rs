@@ -1,9 +1,9 @@
 //! What the rules on profiles have in common.
 
-use super::diagnosis::Key;
-use super::report::Report;
-use super::{Evidence, Finding, Kind};
 use crate::analysis::cluster::{ClientKey, PartitionKey, TopicKey};
+use crate::analysis::findings::diagnosis::Key;
+use crate::analysis::findings::report::Report;
+use crate::analysis::findings::{Evidence, Finding, Kind};
 use crate::analysis::profiles::{Marked, Rounds, TopicWritten};
 use crate::capture::Duration;
 
@@ -55,14 +55,14 @@ impl Report<'_> {
 
 impl Evidence {
     /// Records with something in common.
-    pub(super) fn of_marked(marked: &Marked) -> Evidence {
+    pub(in crate::analysis) fn of_marked(marked: &Marked) -> Evidence {
         let mut evidence = Evidence { count: marked.records, ..Evidence::of(marked.first) };
         evidence.extend_to(marked.last.time);
         evidence
     }
 
     /// The batches that a client sent to a topic.
-    pub(super) fn of_batches(written: &TopicWritten) -> Evidence {
+    pub(in crate::analysis) fn of_batches(written: &TopicWritten) -> Evidence {
         let mut evidence = Evidence { count: written.batches, ..Evidence::of(written.first) };
         evidence.extend_to(written.last);
         evidence

@@ -2,16 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::diagnosis::Key;
-use super::report::{Report, listed};
-use super::{Evidence, Finding, Kind};
 use crate::analysis::cluster::{Cluster, TopicKey};
+use crate::analysis::findings::diagnosis::Key;
+use crate::analysis::findings::report::Report;
+use crate::analysis::findings::{Evidence, Finding, Kind};
 use crate::analysis::ledger::{AccountKey, Move, Reader, ReaderAccount};
+use crate::analysis::names::listed;
 use crate::analysis::names::short;
 use crate::support::sort::IndexSort;
 
 /// The accounts of one reader in one topic that are out of balance in the same way, each with a rule's facts.
-pub(super) struct Imbalance<'r, T> {
+pub struct Imbalance<'r, T> {
     pub topic: TopicKey,
     pub reader: Reader,
     /// Never empty, and in the order of the partitions.
@@ -40,7 +41,7 @@ impl<T> Imbalance<'_, T> {
 
 impl Evidence {
     /// The request of a move, and the answers that led to it.
-    pub(super) fn of_move(step: &Move) -> Evidence {
+    pub(in crate::analysis) fn of_move(step: &Move) -> Evidence {
         let mut evidence = Evidence::of(step.request);
         step.lookups().for_each(|number| evidence.cite(number));
         evidence

@@ -1,28 +1,28 @@
 //! The connections that have ended, sorted into cohorts: those of one client that showed the same identity to the
 //! same listener, and had the same fate. The rules about failing connections read these.
 
-use super::Evidence;
-use super::report::Route;
-use super::rows::Rows;
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::connections::{ConnectionHistory, ConnectionIdentity, Fate, Phase};
+use crate::analysis::findings::Evidence;
+use crate::analysis::findings::report::Route;
+use crate::analysis::findings::tools::rows::Rows;
 use crate::analysis::intervals::Periods;
 use crate::capture::{Duration, Side, Time};
 use crate::support::budget::{Budget, HeapSize, Table};
 
 /// The length from which on a phase is slow. Each has a few round trips and little work.
-pub(super) const SLOW_PHASE: Duration = Duration::from_secs(1);
+pub const SLOW_PHASE: Duration = Duration::from_secs(1);
 /// The memory that a cohort is charged for its evidence and its periods.
 const COHORT_MEMORY: usize = 128;
 
-pub(super) struct Cohorts {
+pub struct Cohorts {
     all: Table<Traits, Cohort>,
     slow: Rows<(Route, PhaseKind), SlowPhases>,
 }
 
 /// What the connections of a cohort have in common.
 #[derive(Clone, PartialEq, Eq, Hash)]
-pub(super) struct Traits {
+pub struct Traits {
     /// The address is unspecified, and the client `None`, for the many that simply work without TLS and login.
     pub route: Route,
     pub client: Option<ClientKey>,
@@ -33,7 +33,7 @@ pub(super) struct Traits {
 }
 
 #[derive(Default)]
-pub(super) struct Cohort {
+pub struct Cohort {
     /// Its connections, each by the message at which it failed, or else by its start.
     pub evidence: Evidence,
     /// The starts of those on which both sides sent data, unless the client left instead of answering a ServerHello.
@@ -53,7 +53,7 @@ pub(super) struct Cohort {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) enum PhaseKind {
+pub enum PhaseKind {
     Tcp,
     Tls,
     Login,
@@ -61,7 +61,7 @@ pub(super) enum PhaseKind {
 
 /// The connections of a route in which one phase was slow. Times are sums.
 #[derive(Default)]
-pub(super) struct SlowPhases {
+pub struct SlowPhases {
     pub evidence: Evidence,
     pub length: Duration,
     pub at_broker: Duration,
@@ -83,7 +83,7 @@ impl HeapSize for Traits {
 impl Cohorts {
     pub fn new(budget: &Budget) -> Cohorts {
         Cohorts {
-            all: budget.table(super::rows::MISSING).with_value_heap(COHORT_MEMORY),
+            all: budget.table(crate::analysis::findings::tools::rows::MISSING).with_value_heap(COHORT_MEMORY),
             slow: Rows::new(budget),
         }
     }
@@ -228,7 +228,7 @@ impl SlowPhases {
 }
 
 /// Cohorts with something in common, in the order of their first appearance, and with the sum of their evidence.
-pub(super) struct Gathered<'c, K> {
+pub struct Gathered<'c, K> {
     pub key: K,
     pub evidence: Evidence,
     pub cohorts: Vec<(&'c Traits, &'c Cohort)>,

@@ -4,21 +4,25 @@
 //! the cause is unknown ([`Finding::lacks_cause`]). It writes `name`, `name=value` and `call()` as the Java client has
 //! them, and they are translated for the client's library and release.
 
-use super::diagnosis::Key;
-use super::report::Report;
-use super::{Finding, Subject};
+use super::Report;
 use crate::analysis::cluster::{ClientKey, Cluster};
+use crate::analysis::findings::diagnosis::Key;
+use crate::analysis::findings::{Finding, Subject};
 use crate::analysis::settings::{ClientLibrary, Config, Library, Setting};
 
 impl Finding {
     /// States a cause that the views show, and its remedy.
-    pub(super) fn because(&mut self, clause: impl AsRef<str>, remedy: impl Into<String>) -> &mut Finding {
+    pub(in crate::analysis) fn because(
+        &mut self,
+        clause: impl AsRef<str>,
+        remedy: impl Into<String>,
+    ) -> &mut Finding {
         self.and(clause).advise(remedy)
     }
 
     /// States that the rule sees no cause, and where to look for one. If another finding turns out to be the cause,
     /// the action refers to that instead.
-    pub(super) fn lacks_cause(&mut self, hint: &str) -> &mut Finding {
+    pub(in crate::analysis) fn lacks_cause(&mut self, hint: &str) -> &mut Finding {
         self.advise(format!("The capture does not show the cause. {hint}"));
         self.is_unexplained = true;
         self
@@ -26,7 +30,7 @@ impl Finding {
 }
 
 /// Replaces the hints of the findings whose cause the diagnosis has found.
-pub(super) fn refer_to_causes(findings: &mut [Finding]) {
+pub fn refer_to_causes(findings: &mut [Finding]) {
     for index in 0..findings.len() {
         if let Some(cause) = findings[index].cause
             && findings[index].is_unexplained
@@ -51,7 +55,7 @@ impl Report<'_> {
 }
 
 /// Rewrites the action for the client that a finding is about, or else for the library that its clients share.
-pub(super) fn adapt(finding: &mut Finding, cluster: &Cluster) {
+pub fn adapt(finding: &mut Finding, cluster: &Cluster) {
     let mut clients = finding.keys.iter().filter_map(|key| match key {
         Key::Client(client) => Some(library_of(cluster, *client)),
         _ => None,
@@ -212,8 +216,8 @@ impl<'a> Mention<'a> {
 
 #[cfg(test)]
 mod tests {
-    use super::Library::*;
     use super::*;
+    use crate::analysis::findings::Library::*;
 
     #[test]
     fn config_names_follow_the_library() {

@@ -6,7 +6,7 @@ use super::episodes::{End, Episode, Episodes};
 use super::rows::Rows;
 use crate::support::budget::Budget;
 
-pub(super) struct EpisodeLog<K, T = ()> {
+pub struct EpisodeLog<K, T = ()> {
     open: Rows<K, Episodes<T>, 128>,
     /// By their key and a serial number.
     ended: Rows<(K, u64), Episode<T>, 128>,
@@ -56,7 +56,7 @@ impl<K: Copy + Eq + Hash, T: Default> EpisodeLog<K, T> {
 }
 
 /// Notes a party to an episode. Beyond the first ones, a finding is not linked by them.
-pub(super) fn note<T: PartialEq>(parties: &mut Vec<T>, party: T) {
+pub fn note<T: PartialEq>(parties: &mut Vec<T>, party: T) {
     const KEPT: usize = 16;
     if parties.len() < KEPT && !parties.contains(&party) {
         parties.push(party);

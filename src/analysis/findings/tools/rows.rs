@@ -4,16 +4,16 @@ use std::hash::Hash;
 
 use crate::support::budget::{Account, Budget, HeapSize, Share, Table};
 
-pub(super) const MISSING: &str = "findings can be missing";
+pub const MISSING: &str = "findings can be missing";
 
 /// The account for the findings themselves. The tables can be full, but at the end the buffers are free.
-pub(super) fn report_account(budget: &Budget) -> Account {
+pub fn report_account(budget: &Budget) -> Account {
     budget.account(Share::Buffers, MISSING)
 }
 
 /// A [`Table`] with plain keys. Each row is also charged `HEAP` bytes for what its value owns, so rules need no
 /// bookkeeping for their examples and samples.
-pub(super) struct Rows<K, V, const HEAP: usize = 64>(Table<Plain<K>, V>);
+pub struct Rows<K, V, const HEAP: usize = 64>(Table<Plain<K>, V>);
 
 /// A key that can be copied, and so owns no memory.
 #[derive(Clone, PartialEq, Eq, Hash)]

@@ -30,20 +30,20 @@ impl Evidence {
     }
 
     /// The evidence of one message.
-    pub(super) fn of(message: Stamp) -> Evidence {
+    pub(in crate::analysis) fn of(message: Stamp) -> Evidence {
         let mut evidence = Evidence::default();
         evidence.add(message);
         evidence
     }
 
     /// Adds a message.
-    pub(super) fn add(&mut self, message: Stamp) {
+    pub(in crate::analysis) fn add(&mut self, message: Stamp) {
         self.cite(message.number);
         self.add_time(message.time);
     }
 
     /// Names a message without counting it.
-    pub(super) fn cite(&mut self, number: u64) {
+    pub(in crate::analysis) fn cite(&mut self, number: u64) {
         if self.messages.len() < MAX_MESSAGES
             && let Err(place) = self.messages.binary_search(&number)
         {
@@ -52,38 +52,38 @@ impl Evidence {
     }
 
     /// Adds something that is not in a message.
-    pub(super) fn add_time(&mut self, time: Option<Time>) {
+    pub(in crate::analysis) fn add_time(&mut self, time: Option<Time>) {
         self.count += 1;
         self.extend_to(time);
     }
 
     /// Includes a time without counting it.
-    pub(super) fn extend_to(&mut self, time: Option<Time>) {
+    pub(in crate::analysis) fn extend_to(&mut self, time: Option<Time>) {
         Period::extend(&mut self.times, time);
     }
 
     /// Adds the evidence of a later time.
-    pub(super) fn merge(&mut self, later: &Evidence) {
+    pub(in crate::analysis) fn merge(&mut self, later: &Evidence) {
         self.count += later.count;
         later.messages.iter().for_each(|number| self.cite(*number));
         self.times = self.times.into_iter().chain(later.times).reduce(Period::hull);
     }
 
-    pub(super) fn first(&self) -> Option<Time> {
+    pub(in crate::analysis) fn first(&self) -> Option<Time> {
         self.times.map(|times| times.start)
     }
 
-    pub(super) fn last(&self) -> Option<Time> {
+    pub(in crate::analysis) fn last(&self) -> Option<Time> {
         self.times.map(|times| times.end)
     }
 
     /// The time for which it is known to have lasted: from the first to the last one that has a time.
-    pub(super) fn duration(&self) -> Duration {
+    pub(in crate::analysis) fn duration(&self) -> Duration {
         self.times.map_or(Duration::ZERO, Period::duration)
     }
 
     /// The number of times per second. 0 if the duration is not known.
-    pub(super) fn rate(&self) -> f64 {
+    pub(in crate::analysis) fn rate(&self) -> f64 {
         let seconds = self.duration().as_secs_f64();
         if seconds > 0.0 { self.count as f64 / seconds } else { 0.0 }
     }

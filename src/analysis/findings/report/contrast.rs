@@ -4,19 +4,19 @@ use std::collections::BTreeSet;
 
 use foldhash::{HashMap, HashSet};
 
-use super::Finding;
-use super::cohorts::{Cohorts, Traits};
-use super::diagnosis::Key;
-use super::report::listed;
 use crate::analysis::cluster::{Cluster, ClusterKey};
 use crate::analysis::connections::{ConnectionIdentity, Fate};
 use crate::analysis::events::ClientCertificate;
+use crate::analysis::findings::Finding;
+use crate::analysis::findings::diagnosis::Key;
+use crate::analysis::findings::views::cohorts::{Cohorts, Traits};
+use crate::analysis::names::listed;
 use crate::capture::Endpoint;
 use crate::capture::tls::version_name;
 
 impl Finding {
     /// States that it is about connections which fail, so that it gets their differences from those that work.
-    pub(super) fn contrasted(&mut self) -> &mut Finding {
+    pub(in crate::analysis) fn contrasted(&mut self) -> &mut Finding {
         self.is_contrasted = true;
         self
     }
@@ -49,7 +49,7 @@ const ASPECTS: [Aspect; 8] = [
 
 /// One port of the brokers of a cluster, or of a single address if its cluster is unknown.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) enum Listener {
+pub enum Listener {
     OfCluster(ClusterKey, u16),
     Single(Endpoint),
 }
@@ -76,7 +76,7 @@ impl Shown {
 }
 
 /// Adds the differences to each finding about failing connections.
-pub(super) fn add(findings: &mut [Finding], cohorts: &Cohorts, cluster: &Cluster) {
+pub fn add(findings: &mut [Finding], cohorts: &Cohorts, cluster: &Cluster) {
     if !findings.iter().any(|finding| finding.is_contrasted) {
         return;
     }

@@ -3,8 +3,8 @@
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 
-use super::diagnosis::{Key, Span};
-use super::{Evidence, Kind, Severity};
+use crate::analysis::findings::diagnosis::{Key, Span};
+use crate::analysis::findings::{Evidence, Kind, Severity};
 use crate::capture::Time;
 use crate::support::budget::Incomplete;
 use crate::support::escape;
@@ -69,15 +69,20 @@ pub struct Finding {
     /// The offset of the record in the first message that it is about.
     pub(crate) record: Option<i64>,
     /// Whether its action only says where to look for a cause.
-    pub(super) is_unexplained: bool,
+    pub(in crate::analysis) is_unexplained: bool,
     /// Whether its connections are compared with those that work at the same listener.
-    pub(super) is_contrasted: bool,
-    pub(super) keys: Vec<Key>,
-    pub(super) span: Span,
+    pub(in crate::analysis) is_contrasted: bool,
+    pub(in crate::analysis) keys: Vec<Key>,
+    pub(in crate::analysis) span: Span,
 }
 
 impl Finding {
-    pub(super) fn new(kind: &'static Kind, subject: Subject, evidence: Evidence, detail: String) -> Finding {
+    pub(in crate::analysis) fn new(
+        kind: &'static Kind,
+        subject: Subject,
+        evidence: Evidence,
+        detail: String,
+    ) -> Finding {
         Finding {
             kind,
             severity: kind.severity,
@@ -96,38 +101,42 @@ impl Finding {
         }
     }
 
-    pub(super) fn fact(&mut self, name: &'static str, value: impl Into<Fact>) -> &mut Finding {
+    pub(in crate::analysis) fn fact(&mut self, name: &'static str, value: impl Into<Fact>) -> &mut Finding {
         self.facts.push((name, value.into()));
         self
     }
 
     /// Adds a fact if it is known.
-    pub(super) fn known(&mut self, name: &'static str, value: Option<impl Into<Fact>>) -> &mut Finding {
+    pub(in crate::analysis) fn known(
+        &mut self,
+        name: &'static str,
+        value: Option<impl Into<Fact>>,
+    ) -> &mut Finding {
         self.facts.extend(value.map(|value| (name, value.into())));
         self
     }
 
     /// Continues the detail with a clause.
-    pub(super) fn and(&mut self, clause: impl AsRef<str>) -> &mut Finding {
+    pub(in crate::analysis) fn and(&mut self, clause: impl AsRef<str>) -> &mut Finding {
         self.detail.push_str("; ");
         self.detail.push_str(clause.as_ref());
         self
     }
 
     /// Continues the detail with the explanation of a broker.
-    pub(super) fn quote(&mut self, message: &str) -> &mut Finding {
+    pub(in crate::analysis) fn quote(&mut self, message: &str) -> &mut Finding {
         self.and(format!("the broker says: \"{message}\"")).fact("errorMessage", message)
     }
 
     /// Replaces the general advice.
-    pub(super) fn advise(&mut self, action: impl Into<String>) -> &mut Finding {
+    pub(in crate::analysis) fn advise(&mut self, action: impl Into<String>) -> &mut Finding {
         self.action = action.into();
         self.is_unexplained = false;
         self
     }
 
     /// Sets the severity if a condition holds.
-    pub(super) fn rate(&mut self, severity: Severity, condition: bool) -> &mut Finding {
+    pub(in crate::analysis) fn rate(&mut self, severity: Severity, condition: bool) -> &mut Finding {
         if condition {
             self.severity = severity;
         }
@@ -135,7 +144,7 @@ impl Finding {
     }
 
     /// Adds clients, brokers, topics or groups that are involved besides the subject.
-    pub(super) fn involves(&mut self, keys: impl IntoIterator<Item = Key>) -> &mut Finding {
+    pub(in crate::analysis) fn involves(&mut self, keys: impl IntoIterator<Item = Key>) -> &mut Finding {
         self.keys.extend(keys);
         self
     }

@@ -1,11 +1,11 @@
 //! The ends of connections, and the timers behind them. Ends that cluster at one age, or after one idle time, have a
 //! clock as their cause.
 
-use super::report::Route;
-use super::rows::Rows;
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::connections::{ConnectionHistory, Timer, Unanswered};
 use crate::analysis::events::Stamp;
+use crate::analysis::findings::report::Route;
+use crate::analysis::findings::tools::rows::Rows;
 use crate::capture::tcp::EndFlag;
 use crate::capture::{Duration, Side, Time, elapsed};
 use crate::support::budget::Budget;
@@ -19,10 +19,10 @@ const ENDS: usize = 16;
 const REACTION: Duration = Duration::from_millis(250);
 
 /// The connections of each route that lasted for a while.
-pub(super) struct Lifetimes(Rows<Route, RouteLifetimes>);
+pub struct Lifetimes(Rows<Route, RouteLifetimes>);
 
 #[derive(Default)]
-pub(super) struct RouteLifetimes {
+pub struct RouteLifetimes {
     /// Those that the side of the broker ended.
     pub ends: Vec<ConnectionEnding>,
     /// The highest age and the longest idle time that a connection reached.
@@ -32,7 +32,7 @@ pub(super) struct RouteLifetimes {
 
 /// The end of a connection.
 #[derive(Clone)]
-pub(super) struct ConnectionEnding {
+pub struct ConnectionEnding {
     pub route: Route,
     pub number: u64,
     pub client: Option<ClientKey>,
@@ -50,13 +50,13 @@ pub(super) struct ConnectionEnding {
 
 /// What a timer measures.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Clock {
+pub enum Clock {
     Age,
     Idle,
 }
 
 /// Ends at the same reading of a clock.
-pub(super) struct EqualEnds<'e> {
+pub struct EqualEnds<'e> {
     pub clock: Clock,
     /// The median reading.
     pub time: Duration,
@@ -149,12 +149,12 @@ impl ConnectionEnding {
 }
 
 /// The difference up to which two readings are those of one timer. Brokers look at their timers a few times a second.
-pub(super) fn tolerance(reading: Duration) -> Duration {
+pub fn tolerance(reading: Duration) -> Duration {
     (reading / 20).max(Duration::from_millis(400))
 }
 
 /// The largest group of ends with about the same reading, if that cannot be chance.
-pub(super) fn equal_ends<'e>(
+pub fn equal_ends<'e>(
     ends: &[&'e ConnectionEnding],
     clock: Clock,
     lifetimes: &Lifetimes,

@@ -1,6 +1,6 @@
 //! Each fixed limit of the analysis is reported when it loses something, and not before.
 
-use super::testing::*;
+use crate::analysis::findings::testing::*;
 use crate::analysis::testing::marker;
 
 /// Asserts that a conversation is complete with `limit`, and incomplete with one more.

@@ -4,11 +4,11 @@ use std::net::IpAddr;
 
 use foldhash::HashMap;
 
-use super::Evidence;
-use super::episode_log::note;
-use super::rows::Rows;
 use crate::analysis::cluster::{Cluster, ClusterKey};
 use crate::analysis::events::{Closed, Details, Exchange, Node, Sent};
+use crate::analysis::findings::Evidence;
+use crate::analysis::findings::tools::episode_log::note;
+use crate::analysis::findings::tools::rows::Rows;
 use crate::analysis::intervals::Periods;
 use crate::capture::{ConnectFailure, Duration, Endpoint, Period, SECOND, Side, Time, elapsed};
 use crate::protocol::error_codes::{FENCED_LEADER_EPOCH, NOT_COORDINATOR, NOT_LEADER_OR_FOLLOWER};
@@ -29,7 +29,7 @@ const OUTAGE_MEMORY: usize = 2 * size_of::<Outage>() + 128;
 type Route = (IpAddr, Endpoint);
 
 /// The uptime of endpoints, regardless of a filter.
-pub(super) struct Availability {
+pub struct Availability {
     endpoints: Rows<Endpoint, Uptime, 512>,
     routes: Rows<Route, Use, 64>,
     /// The endpoints in `routes` by their host.
@@ -45,7 +45,7 @@ struct Use {
 }
 
 #[derive(Default)]
-pub(super) struct Uptime {
+pub struct Uptime {
     pub answers: Periods,
     pub outages: Vec<Outage>,
     pub is_kafka_port: bool,
@@ -65,7 +65,7 @@ pub(super) struct Uptime {
 
 /// An episode of failed attempts to connect.
 #[derive(Default)]
-pub(super) struct Outage {
+pub struct Outage {
     pub attempts: Evidence,
     refused: u64,
     /// The first hosts that failed to connect.
@@ -333,19 +333,19 @@ impl Outage {
 }
 
 /// The advertised address of a node.
-pub(super) fn address(node: &Node) -> String {
+pub fn address(node: &Node) -> String {
     let Node { host, port, .. } = node;
     let host = crate::analysis::names::short(host);
     if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
 }
 
 /// Whether a node advertises an address that only works on its own host.
-pub(super) fn is_local(node: &Node) -> bool {
+pub fn is_local(node: &Node) -> bool {
     node.host == "localhost"
         || node.host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback() || ip.is_unspecified())
 }
 
 /// The cluster of an endpoint, if it has an id. Only ids prove that two clusters are different.
-pub(super) fn identified(cluster: &Cluster, endpoint: Endpoint) -> Option<ClusterKey> {
+pub fn identified(cluster: &Cluster, endpoint: Endpoint) -> Option<ClusterKey> {
     cluster.cluster_at(endpoint).filter(|key| cluster.cluster_id(*key).is_some())
 }

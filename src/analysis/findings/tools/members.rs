@@ -1,9 +1,9 @@
 //! What the rules on members of groups have in common.
 
-use super::failures::view_since;
 use crate::analysis::Protocol;
 use crate::analysis::cluster::{Cluster, Presence};
 use crate::analysis::events::Exchange;
+use crate::analysis::findings::views::failures::view_since;
 use crate::capture::{Duration, Period};
 
 /// The lowest session timeout that brokers accept by default, for members whose own is not in the capture.
@@ -11,12 +11,12 @@ const SHORTEST_TIMEOUT_MS: i32 = 6000;
 
 impl Presence {
     /// Whether a silence can have ended its session.
-    pub(super) fn outlasts_session(&self, silence: Duration) -> bool {
+    pub(in crate::analysis) fn outlasts_session(&self, silence: Duration) -> bool {
         silence > Duration::from_millis(self.session_timeout_ms.unwrap_or(SHORTEST_TIMEOUT_MS).into())
     }
 
     /// The longest time before a request in which the member certainly sent no heartbeat.
-    pub(super) fn silence_before(&self, exchange: &Exchange, cluster: &Cluster) -> Duration {
+    pub(in crate::analysis) fn silence_before(&self, exchange: &Exchange, cluster: &Cluster) -> Duration {
         let Some(Period { start, end }) = self.longest_silence(exchange.request.time) else {
             return Duration::ZERO;
         };
@@ -26,7 +26,7 @@ impl Presence {
 }
 
 /// The config for the session timeout. Since KIP-848 it belongs to the broker, and clients refuse their own.
-pub(super) fn session_timeout_config(protocol: Protocol) -> &'static str {
+pub fn session_timeout_config(protocol: Protocol) -> &'static str {
     match protocol {
         Protocol::Classic => "session.timeout.ms",
         Protocol::Consumer => "the broker's group.consumer.session.timeout.ms",

@@ -13,15 +13,15 @@ mod tests;
 use foldhash::HashSet;
 
 use attempts::Attempts;
-pub(super) use attempts::view_since;
-pub(super) use failure::{Ending, Failure, MAX_MESSAGE, combined};
-pub(super) use meaning::{Meaning, described};
+pub(in crate::analysis::findings) use attempts::view_since;
+pub(in crate::analysis::findings) use failure::{Ending, Failure, MAX_MESSAGE, combined};
+pub(in crate::analysis::findings) use meaning::{Meaning, described};
 
-use super::rows::Rows;
 use crate::analysis::cluster::{
     ClientKey, Cluster, ClusterKey, GroupKey, PartitionKey, TopicKey, TransactionKey,
 };
 use crate::analysis::events::{Details, Exchange, MemberAction, Outcome, Produced, Refusal, Status};
+use crate::analysis::findings::tools::rows::Rows;
 use crate::capture::Endpoint;
 use crate::protocol::api_keys::{
     API_VERSIONS, FETCH, FIND_COORDINATOR, HEARTBEAT, JOIN_GROUP, LIST_OFFSETS, PRODUCE, SASL_AUTHENTICATE,
@@ -33,7 +33,7 @@ use crate::support::budget::Budget;
 /// The codes of one operation that are followed at a time. With one more, the outcome of the oldest is unknown.
 const CODES: usize = 6;
 
-pub(super) struct Failures {
+pub(in crate::analysis::findings) struct Failures {
     /// The episodes that go on, one for each error code.
     open: Rows<Operation, Vec<Attempts>, 1024>,
     /// The clients that have such episodes. Successes of others need not be looked at.

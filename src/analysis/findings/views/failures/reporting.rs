@@ -7,9 +7,9 @@ use crate::analysis::cluster::ClientKey;
 use crate::analysis::events::error_text;
 use crate::analysis::findings::Evidence;
 use crate::analysis::findings::kind::Codes;
-use crate::analysis::findings::report::{Report, listed};
+use crate::analysis::findings::report::Report;
 use crate::analysis::findings::{Finding, Kind};
-use crate::analysis::names::short;
+use crate::analysis::names::{listed, short};
 use crate::capture::{Duration, elapsed};
 use crate::protocol::api_keys::PRODUCE;
 

@@ -1,31 +1,35 @@
 //! What rules know at the end of the input, and where they put their findings.
 
+pub mod advice;
+pub mod contrast;
+pub mod evidence;
+pub mod finding;
+pub mod not_judged;
+
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 
-use super::advice;
-use super::availability::{Availability, address};
-use super::cohorts::Cohorts;
-use super::diagnosis::Key;
-use super::failures::Failure;
-use super::not_judged::NotJudged;
-use super::timers::Lifetimes;
-use super::{Evidence, Finding, Kind, Subject, contrast};
 use crate::analysis::cluster::{
     ClientKey, Cluster, GroupKey, NodeKey, PartitionKey, TopicKey, TransactionKey,
 };
+use crate::analysis::findings::diagnosis::Key;
+use crate::analysis::findings::views::availability::{Availability, address};
+use crate::analysis::findings::views::cohorts::Cohorts;
+use crate::analysis::findings::views::failures::Failure;
+use crate::analysis::findings::views::timers::Lifetimes;
+use crate::analysis::findings::{Evidence, Finding, Kind, Subject};
 use crate::analysis::ledger::{Ledger, Log};
-use crate::analysis::names::short;
-pub(super) use crate::analysis::names::{counted, listed};
+use crate::analysis::names::{listed, short};
 use crate::analysis::profiles::Profiles;
 use crate::capture::{Endpoint, Time};
 use crate::protocol::layout::Catalogue;
 use crate::support::budget::Account;
+use not_judged::NotJudged;
 
 /// The bytes that a finding takes with its texts.
 const FINDING_SIZE: usize = 1 << 10;
 
-pub(super) struct Report<'r> {
+pub struct Report<'r> {
     pub catalogue: &'r Catalogue,
     pub profiles: &'r Profiles,
     pub cluster: &'r Cluster,
@@ -44,7 +48,7 @@ pub(super) struct Report<'r> {
 }
 
 /// Something that a finding can be about.
-pub(super) trait About {
+pub trait About {
     fn describe(self, cluster: &Cluster) -> (Subject, Vec<Key>);
 }
 
@@ -148,7 +152,7 @@ fn qualify(finding: &mut Finding, cluster: &Cluster) {
 }
 
 /// A node id with the advertised address, if that is known.
-pub(super) fn node_name(cluster: &Cluster, key @ NodeKey { id, .. }: NodeKey) -> String {
+pub fn node_name(cluster: &Cluster, key @ NodeKey { id, .. }: NodeKey) -> String {
     let node = cluster.addresses_of(key).first().map(|known| &known.node);
     node.map_or_else(|| format!("broker {id}"), |node| format!("broker {id} ({})", address(node)))
 }
@@ -177,7 +181,7 @@ impl About for Endpoint {
 }
 
 /// The connections of a host to a broker.
-pub(super) type Route = (IpAddr, Endpoint);
+pub type Route = (IpAddr, Endpoint);
 
 impl About for Route {
     fn describe(self, _: &Cluster) -> (Subject, Vec<Key>) {

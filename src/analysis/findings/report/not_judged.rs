@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use super::diagnosis::Key;
-use super::report::{Report, counted, listed};
+use super::Report;
 use crate::analysis::events::Closed;
+use crate::analysis::findings::diagnosis::Key;
+use crate::analysis::names::{counted, listed};
 use crate::capture::{CaptureNote, Duration, Period, TlsNote};
 
 /// Below this duration, nothing can be seen to last.
@@ -13,7 +14,7 @@ const SHORT: Duration = Duration::from_secs(1);
 const SHOWN: usize = 10;
 
 #[derive(Default)]
-pub(super) struct NotJudged {
+pub struct NotJudged {
     encrypted: u64,
     /// Whether there is a key log, and whether it has failed for a connection.
     has_key_log: bool,

@@ -4,16 +4,16 @@
 //! observations draw on it. The episode ends when the balance is used up, and the next one starts from zero. So
 //! healthy traffic before or after an episode cannot dilute it, however long the capture is.
 
-use super::Evidence;
 use super::rows::Rows;
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::events::{Closed, Exchange, Stamp};
+use crate::analysis::findings::Evidence;
 use crate::capture::{Duration, SECOND, Time, elapsed};
 use crate::support::budget::Budget;
 
 /// The point from which occurrences are an episode, and what ends it.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Threshold {
+pub struct Threshold {
     count: u64,
     duration: Duration,
     /// The longest average time between occurrences.
@@ -70,7 +70,7 @@ impl Threshold {
 
 /// One stretch of a condition, with the facts that a rule notes about it.
 #[derive(Clone, Default, Debug)]
-pub(super) struct Episode<T = ()> {
+pub struct Episode<T = ()> {
     /// The occurrences. The first one is the start.
     pub evidence: Evidence,
     /// The healthy observations between the first occurrence and the last.
@@ -81,7 +81,7 @@ pub(super) struct Episode<T = ()> {
 
 /// The outcome of an episode.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
-pub(super) enum End {
+pub enum End {
     /// Nothing has ended it. The evidence says when it was last seen.
     #[default]
     Ongoing,
@@ -108,7 +108,7 @@ impl<T> Episode<T> {
 
 /// The episodes of one thing, in constant memory: the current one, the longest earlier one, and the evidence of all.
 #[derive(Clone, Default, Debug)]
-pub(super) struct Episodes<T = ()> {
+pub struct Episodes<T = ()> {
     current: Option<Current<T>>,
     past: Option<Box<Past<T>>>,
 }
@@ -237,7 +237,7 @@ impl<T: Default> Episodes<T> {
 
 /// Episodes that are judged for each connection and reported for each client. The replicas of a service can share a
 /// client id and an address, and their rates must not add up.
-pub(super) struct ConnectionEpisodes<T = ()> {
+pub struct ConnectionEpisodes<T = ()> {
     /// Each with the client of its first exchange. A connection can end with a cut request that names none.
     open: Rows<u64, (ClientKey, Episodes<T>), 128>,
     closed: Rows<ClientKey, Episodes<T>, 320>,

@@ -1,0 +1,4 @@
+//! Tests of a check as a whole. Those of a rule are in its file.
+
+mod limits;
+mod summary;

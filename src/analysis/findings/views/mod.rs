@@ -1,0 +1,15 @@
+//! The state that a check keeps once for all rules. They read it from the [`Report`](super::report::Report).
+//!
+//! | Module | The question that it answers |
+//! |---|---|
+//! | `availability` | When did an endpoint answer, and when could it not be reached? |
+//! | `cohorts` | Which connections showed the same identity, and how did they fare? |
+//! | `failures` | Which operations were refused, and what came of them? |
+//! | `timers` | At what age, and after what idle time, did connections end? |
+//! | `turns` | How much time did the broker have for a request? |
+
+pub mod availability;
+pub mod cohorts;
+pub mod failures;
+pub mod timers;
+pub mod turns;
