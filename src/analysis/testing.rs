@@ -59,6 +59,8 @@ pub struct Conversation<O> {
     pub response_transfer: i64,
     /// Whether the receiver of such a message announces a full window in the middle of it.
     pub fills_window: bool,
+    /// Whether the next packets have a time. Those of many logs have none.
+    pub has_times: bool,
     /// The TCP options of the next segment.
     options: Vec<u8>,
 }
@@ -121,6 +123,7 @@ impl<O: Sink> Conversation<O> {
             request_transfer: 0,
             response_transfer: 0,
             fills_window: false,
+            has_times: true,
             options: Vec::new(),
         }
     }
@@ -342,7 +345,7 @@ impl<O: Sink> Conversation<O> {
         self.packets += 1;
         let packet = Packet {
             number: self.packets,
-            time: Some(Time(START + self.now)),
+            time: self.has_times.then_some(Time(START + self.now)),
             link_type: 101,
             original_length: packet.len() as u32,
             data: &packet[..packet.len().min(self.snap_length)],

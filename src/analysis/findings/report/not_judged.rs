@@ -35,13 +35,9 @@ impl Report<'_> {
 
     /// Names a trend as not judged if the capture is shorter than the time that it takes to show.
     pub fn too_short(&mut self, trend: &'static str, needed: Duration) {
-        if self.capture_length() < needed {
+        if self.cluster.times().is_none_or(|times| times.duration() < needed) {
             self.not_judged.trends.insert(trend);
         }
-    }
-
-    fn capture_length(&self) -> Duration {
-        self.cluster.times().map_or(Duration::ZERO, Period::duration)
     }
 }
 
@@ -101,16 +97,35 @@ impl NotJudged {
         if self.others.len() > SHOWN {
             phrases.push(format!("{} more", self.others.len() - SHOWN));
         }
-        let length = report.capture_length();
+        let length = report.cluster.times().map(Period::duration);
         let trends = match Vec::from_iter(self.trends.iter().copied()).split_last() {
-            _ if length < SHORT => "lag, stalls and lasting errors".to_owned(),
+            _ if length.is_none_or(|length| length < SHORT) => "lag, stalls and lasting errors".to_owned(),
             Some((only, [])) => (*only).to_owned(),
             Some((last, others)) => format!("{} and {last}", others.join(", ")),
             None => return phrases,
         };
         if messages > 0 {
-            phrases.push(format!("{trends}, since the capture is too short ({length})"));
+            phrases.push(match length {
+                Some(length) => format!("{trends}, since the capture is too short ({length})"),
+                None => format!("{trends}, since the input has no times"),
+            });
         }
         phrases
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::analysis::findings::testing::*;
+
+    #[test]
+    fn an_input_without_times_is_not_called_short() {
+        for (has_times, reason) in [(true, "the capture is too short"), (false, "the input has no times")] {
+            let mut talk = checked();
+            talk.has_times = has_times;
+            talk.ping(50000);
+            let phrases = talk.finish().findings().not_judged;
+            assert!(matches!(&phrases[..], [only] if only.contains(reason)), "{phrases:?}");
+        }
     }
 }
