@@ -69,10 +69,9 @@ impl Ledger {
     fn commit(&mut self, key: AccountKey, offset: i64, exchange: &Exchange, cluster: &Cluster) {
         let account = self.accounts.at_mut(key.index());
         for delivery in account.deliveries.within(i64::MIN..offset) {
-            account.until_commit.add(
-                elapsed(delivery.time, exchange.last().time).unwrap_or_default(),
-                delivery.records.into(),
-            );
+            if let Some(delay) = elapsed(delivery.time, exchange.last().time) {
+                account.until_commit.add(delay, delivery.records.into());
+            }
         }
         account.deliveries.remove_before(offset);
         account.commits += 1;

@@ -148,7 +148,7 @@ impl Ledger {
         let readable = row.last_stable_offset.filter(|_| fetch.is_read_committed).or(row.high_watermark);
         let reaches_end = row.next_offset.or(Some(asked)) >= readable;
         let was_at_end = std::mem::replace(&mut account.at_end, response.time.filter(|_| reaches_end));
-        let since_end = was_at_end.map(|time| elapsed(time, response.time).unwrap_or_default());
+        let since_end = elapsed(was_at_end, response.time);
         let offsets = Some(asked..row.next_offset?).filter(|offsets| !offsets.is_empty())?;
         let waited = self.add_transits(key.index(), offsets.clone(), exchange);
         let account = self.accounts.at_mut(key.index());
@@ -195,10 +195,12 @@ impl Ledger {
 
     /// Measures the sampled writes that an account gets for the first time. Returns the longest delay.
     fn add_transits(&mut self, account: usize, offsets: Range<i64>, exchange: &Exchange) -> Option<Duration> {
-        let (account, mut longest) = (self.accounts.at(account).1, None);
+        let now = exchange.last().time?;
+        let account = self.accounts.at(account).1;
+        let mut longest = None;
         let new = account.passed.end().map_or(offsets.start, |end| end.max(offsets.start))..offsets.end;
         for write in self.logs.get(&account.partition)?.writes.within(new) {
-            let delay = elapsed(write.time, exchange.last().time).unwrap_or_default();
+            let delay = now - write.time;
             Transit::add(&mut self.transits, account, account.partition.topic, write, delay);
             longest = longest.max(Some(delay));
         }

@@ -388,3 +388,33 @@ fn each_stage_has_its_own_time() {
     ];
     assert_eq!(stages.map(|delays| delays.mean().unwrap() / 1_000_000), [20, 3, 400, 5000, 423]);
 }
+
+#[test]
+fn a_message_without_a_time_gives_no_delay() {
+    let measured = |timed_steps: usize| {
+        let mut talk = counted(TableKind::Flow);
+        talk.exchange(
+            50001,
+            ("Produce", 7),
+            3,
+            &[int("Acks", -1), ("TopicData.PartitionData.Records", records(4, 1, |_| {}))],
+            &[],
+        );
+        talk.has_times = timed_steps > 1;
+        talk.exchange(
+            50000,
+            ("Fetch", 11),
+            400,
+            &[int("ReplicaId", -1)],
+            &[("Responses.Partitions.Records", records(4, 1, |_| {}))],
+        );
+        talk.has_times = timed_steps > 2;
+        let commit = [("GroupId", Value::from("billing")), int("Topics.Partitions.CommittedOffset", 4)];
+        talk.exchange(50000, ("OffsetCommit", 7), 50, &commit, &[]);
+        let Table::Flows(rows) = talk.table() else { panic!("another table") };
+        let has_delivery = rows.iter().any(|row| row.counts.until_delivery.max().is_some());
+        let has_commit = rows.iter().any(|row| row.counts.until_commit.max().is_some());
+        [has_delivery, has_commit]
+    };
+    assert_eq!([1, 2, 3].map(measured), [[false, false], [true, false], [true, true]]);
+}
