@@ -2,6 +2,8 @@
 
 use crate::analysis::findings::Severity;
 use crate::protocol::api_keys::SYNC_GROUP;
+use crate::protocol::layout::Layout;
+use crate::protocol::schema::Slot;
 use crate::protocol::tree::{self, Tree};
 
 /// The first misfit that is worth a finding. Only outside of a capture does it count if it is just between members.
@@ -12,8 +14,9 @@ pub(super) fn first_misfit(tree: &Tree, is_lone_frame: bool) -> Option<&tree::Di
 
 /// The severity of a misfit in a message of an API.
 pub(super) fn severity(api: Option<i16>, tree: &Tree) -> Severity {
-    // These versions do not state the protocol type, so the group may have another one.
-    let is_guess = api == Some(SYNC_GROUP) && tree.root_layout().is_some_and(|body| body.version < 5);
+    // Older versions do not state the protocol type, so the group may have another one than the decoder assumes.
+    let states_type = |body: &Layout| body.fields.iter().any(|field| field.slot == Some(Slot::ProtocolType));
+    let is_guess = api == Some(SYNC_GROUP) && tree.root_layout().is_some_and(|body| !states_type(body));
     if is_guess { Severity::Warning } else { Severity::Error }
 }
 
@@ -25,9 +28,9 @@ fn is_surplus(misfit: &tree::Diagnostic) -> bool {
 /// Whether a misfit is in the fields that later versions have added to a subscription. The coordinator reads only those
 /// of version 0, so a group works as long as its members agree. kafka-go states version 1, but writes version 0.
 fn is_between_members(tree: &Tree, misfit: &tree::Diagnostic) -> bool {
-    tree.layout(misfit.layout).is_some_and(|layout| &*layout.name == "ConsumerProtocolSubscription")
-        && matches!(
-            &*tree.field(misfit.layout, misfit.field).name,
-            "OwnedPartitions" | "GenerationId" | "RackId"
-        )
+    let Some(layout) = tree.layout(misfit.layout) else { return false };
+    let is_at_top = || layout.steps_of(&layout.bodies[0]).iter().any(|step| step.field == misfit.field);
+    layout.name == "ConsumerProtocolSubscription"
+        && is_at_top()
+        && !tree.field(misfit.layout, misfit.field).versions.contains(0)
 }
