@@ -34,7 +34,8 @@ pub struct Kind {
     pub severity: Severity,
     /// A short description.
     pub title: &'static str,
-    /// The evidence that a finding needs.
+    /// The evidence that a finding needs: a line for each trigger, any of which is enough, and a last line on the
+    /// severity.
     pub when: &'static str,
     /// The reason why it matters.
     pub why: &'static str,
@@ -52,6 +53,14 @@ pub struct Kind {
     pub(in crate::analysis) proof: Proof,
 }
 
+/// The `when` of a kind. The severity is that of the rule; the diagnosis can change it for a cause or a consequence.
+macro_rules! when {
+    (any_of: [$($trigger:literal,)+], severity: $severity:literal,) => {
+        concat!($($trigger, "\n",)+ $severity)
+    };
+}
+pub(super) use when;
+
 impl Kind {
     /// All kinds. Among findings of the same severity, this is the order of a diagnosis.
     pub fn all() -> impl Iterator<Item = &'static Kind> {
@@ -66,6 +75,13 @@ impl Kind {
     /// The ids of the findings that it can be the cause of.
     pub fn explains(&self) -> impl Iterator<Item = &'static str> {
         self.explains.iter().flat_map(|(_, ids)| ids.iter().map(|id| id.kind().id))
+    }
+
+    /// The triggers, and the sentences on the severity.
+    pub(in crate::analysis) fn triggers_and_severity(&self) -> (Vec<&'static str>, &'static str) {
+        let mut lines: Vec<_> = self.when.lines().collect();
+        let severity = lines.pop().unwrap_or_default();
+        (lines, severity)
     }
 
     /// Whether it is one of some kinds.
@@ -160,6 +176,15 @@ mod tests {
             for text in [kind.why, kind.action] {
                 assert!(text.ends_with('.') && text.is_ascii() && text.len() < 160, "{}: {text}", kind.id);
             }
+        }
+    }
+
+    #[test]
+    fn each_kind_has_triggers_and_names_its_usual_severity() {
+        for kind in Kind::all() {
+            let (triggers, severity) = kind.triggers_and_severity();
+            assert!(!triggers.is_empty() && triggers.iter().all(|one| one.ends_with('.')), "{}", kind.id);
+            assert!(severity.contains(kind.severity.name()), "{}", kind.id);
         }
     }
 

@@ -1,7 +1,7 @@
 //! The kinds of findings about the bytes themselves.
 
 use crate::analysis::findings::diagnosis::Link;
-use crate::analysis::findings::kind::{Codes, Harm, Proof};
+use crate::analysis::findings::kind::{Codes, Harm, Proof, when};
 use crate::analysis::findings::{Id, Kind, Severity};
 use crate::capture::ConversationRule;
 
@@ -20,9 +20,15 @@ pub static MALFORMED: Kind = Kind {
     id: "malformed-message",
     severity: Severity::Error,
     title: "Malformed message",
-    when: "A message that was captured completely does not have the layout of its API and version. Extra bytes \
-           after a request are info, since Kafka ignores them, unless the body is that of another version. It is \
-           also reported if a subscription, an assignment or a record of an internal topic lacks a field.",
+    when: when! {
+        any_of: [
+            "A message that was captured completely does not have the layout of its API and version.",
+            "A subscription, an assignment or a record of an internal topic lacks a field.",
+        ],
+        severity: "It is an error. Extra bytes after a request are info, since Kafka ignores them, unless \
+                   the body is that of another version. A faulty assignment is a warning if its message \
+                   does not state the protocol type.",
+    },
     why: "The receiver gets wrong values, or cannot read it and usually closes the connection. Its values are not used \
           for other findings, unless only the content of a fetched batch is wrong.",
     action: "Correct the sender. If it has newer or private messages, pass their definitions with --schemas.",
@@ -62,8 +68,12 @@ pub static INVALID: Kind = Kind {
     id: "invalid-message",
     severity: Severity::Error,
     title: "Message violates a rule of Kafka",
-    when: "A well-formed message breaks a rule that does not depend on the state of the broker. It is a warning if \
-           Kafka tolerates that.",
+    when: when! {
+        any_of: [
+            "A well-formed message breaks a rule that does not depend on the state of the broker.",
+        ],
+        severity: "It is an error, or a warning if Kafka tolerates it.",
+    },
     why: "Sending it again gives the same result.",
     action: "Correct the field in the sender.",
     reference: "Kafka protocol guide",
@@ -77,7 +87,12 @@ pub static DAMAGED: Kind = Kind {
     id: "damaged-log",
     severity: Severity::Error,
     title: "Damaged file in a log directory",
-    when: "A segment, an index or another file of a broker is malformed, or contradicts the others.",
+    when: when! {
+        any_of: [
+            "A segment, an index or another file of a broker is malformed, or contradicts the others.",
+        ],
+        severity: "It is an error, or a warning if the broker can still read the file.",
+    },
     why: "Consumers fail at a damaged batch, and a broker that recovers the log truncates it there.",
     action: "Stop the broker and copy the directory. The finding has the repair for its kind of file; deleting \
              the wrong one loses records, or shows aborted ones to consumers.",
@@ -92,7 +107,13 @@ pub static UNFINISHED: Kind = Kind {
     id: "log-transaction-open",
     severity: Severity::Info,
     title: "Transaction without a marker in the log",
-    when: "A partition has transactional records that no commit or abort marker follows.",
+    when: when! {
+        any_of: [
+            "A partition in a log directory has transactional records that no commit or abort marker \
+             follows.",
+        ],
+        severity: "It is always info.",
+    },
     why: "That is normal while a producer is working. If it stays so, read_committed consumers wait at its first offset.",
     action: "If the records are older than transaction.max.timeout.ms, run kafka-transactions.sh find-hanging. \
              Abort only what it lists, since read_committed consumers never get the records of an aborted transaction.",
@@ -108,7 +129,12 @@ const OUT_OF_STEP: Proof = Proof::fields("correlation_id,size,Acks").with("pair"
 
 pub static RESPONSE_OUT_OF_ORDER: Kind = Kind {
     title: "Responses out of order",
-    when: "A response overtakes an earlier one.",
+    when: when! {
+        any_of: [
+            "A response overtakes that of an earlier request on its connection.",
+        ],
+        severity: "It is always an error.",
+    },
     explains: &[(Link::Broker, DISCONNECTS)],
     proof: OUT_OF_STEP,
     ..described(ConversationRule::ResponseOutOfOrder)
@@ -116,7 +142,13 @@ pub static RESPONSE_OUT_OF_ORDER: Kind = Kind {
 
 pub static WRONG_CORRELATION_ID: Kind = Kind {
     title: "Response with a wrong correlation id",
-    when: "A response has a correlation id that no unanswered request of its connection has.",
+    when: when! {
+        any_of: [
+            "A response has a correlation id that no unanswered request of its connection has.",
+        ],
+        severity: "It is an error in a capture. Among frames it is a warning, since the request may just be \
+                   missing.",
+    },
     explains: &[(Link::Broker, DISCONNECTS)],
     proof: OUT_OF_STEP,
     ..described(ConversationRule::WrongCorrelationId)
@@ -124,7 +156,12 @@ pub static WRONG_CORRELATION_ID: Kind = Kind {
 
 pub static RESPONSE_TO_ACKS_0: Kind = Kind {
     title: "Response to acks=0",
-    when: "A broker answers a request with acks=0.",
+    when: when! {
+        any_of: [
+            "A broker answers a Produce request with acks=0.",
+        ],
+        severity: "It is always an error.",
+    },
     explains: &[],
     proof: OUT_OF_STEP,
     ..described(ConversationRule::ResponseToAcks0)
@@ -132,7 +169,13 @@ pub static RESPONSE_TO_ACKS_0: Kind = Kind {
 
 pub static PARTITIONS_DIFFER: Kind = Kind {
     title: "Response about other partitions",
-    when: "A response leaves out a topic or partition of its request, or has one that was not requested.",
+    when: when! {
+        any_of: [
+            "A response leaves out a topic or partition of its request.",
+            "A response has a topic or partition that was not requested.",
+        ],
+        severity: "It is always an error.",
+    },
     explains: &[],
     proof: Proof::EXCHANGE,
     ..described(ConversationRule::PartitionsDiffer)
@@ -140,7 +183,12 @@ pub static PARTITIONS_DIFFER: Kind = Kind {
 
 pub static VERSION_NOT_OFFERED: Kind = Kind {
     title: "Version that the broker did not offer",
-    when: "A request ignores ApiVersions.",
+    when: when! {
+        any_of: [
+            "A request has a version that the ApiVersions response of the broker does not list.",
+        ],
+        severity: "It is always an error.",
+    },
     explains: &[(Link::Broker, DISCONNECTS)],
     proof: Proof::fields("request_api_version,request_api_key").with("pair"),
     ..described(ConversationRule::VersionNotOffered)
@@ -148,7 +196,12 @@ pub static VERSION_NOT_OFFERED: Kind = Kind {
 
 pub static REQUEST_ABANDONED: Kind = Kind {
     title: "Request inside an unfinished one",
-    when: "A request begins before the last has ended.",
+    when: when! {
+        any_of: [
+            "A request begins before the one before it has ended.",
+        ],
+        severity: "It is always an error.",
+    },
     explains: &[(Link::Broker, DISCONNECTS), (Link::Broker, &[Id::MalformedMessage])],
     proof: OUT_OF_STEP,
     ..described(ConversationRule::RequestAbandoned)
@@ -156,8 +209,16 @@ pub static REQUEST_ABANDONED: Kind = Kind {
 
 pub static WRONG_SIZE: Kind = Kind {
     title: "Wrong size field",
-    when: "A size field is missing, little-endian, smaller than its message, or larger than a message of which \
-           nothing is missing. Among frames, a missing one counts only for a response whose request has one.",
+    when: when! {
+        any_of: [
+            "The size field of a message is missing. Among frames, this counts only for a response whose \
+             request has one.",
+            "A size field is little-endian.",
+            "A size field is smaller than its message, or larger than a message of which nothing is \
+             missing.",
+        ],
+        severity: "It is always an error.",
+    },
     explains: &[(Link::Broker, DISCONNECTS), (Link::Broker, &[Id::MalformedMessage])],
     proof: OUT_OF_STEP,
     ..described(ConversationRule::WrongSize)

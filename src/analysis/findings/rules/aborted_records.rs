@@ -7,8 +7,14 @@ pub(super) static KIND: Kind = Kind {
     id: "aborted-records",
     severity: Info,
     title: "Consumer is sent aborted records",
-    when: "A consumer with read_uncommitted gets records that a marker then aborts, or one with read_committed gets \
-           nothing since all records, at least 5, were aborted.",
+    when: when! {
+        any_of: [
+            "A consumer with read_uncommitted gets records that a marker then aborts.",
+            "A consumer with read_committed gets no records of a topic, since all that it fetches are \
+             aborted. There must be at least 5.",
+        ],
+        severity: "It is always info.",
+    },
     why: "Aborted records stay in the log. With read_uncommitted they are processed, and again as duplicates if the \
           producer retries.",
     action: "Set isolation.level=read_committed. Records then arrive only when their transaction ends.",

@@ -6,7 +6,12 @@ pub(super) static KIND: Kind = Kind {
     id: "acks-one",
     severity: Info,
     title: "Records acknowledged by the leader only",
-    when: "A producer without idempotence sends 100 requests with acks=1.",
+    when: when! {
+        any_of: [
+            "A producer without idempotence sends at least 100 Produce requests with acks=1.",
+        ],
+        severity: "It is always info.",
+    },
     why: "Records are lost if the leader fails before another replica has them.",
     action: "Set acks=all with enable.idempotence=true, since retries without idempotence can duplicate and \
              reorder records. Each write then waits for the replicas.",

@@ -7,7 +7,12 @@ pub(super) static KIND: Kind = Kind {
     id: "acks-zero",
     severity: Warning,
     title: "Records sent without acknowledgment",
-    when: "A Produce request has acks=0.",
+    when: when! {
+        any_of: [
+            "A producer sends a Produce request with acks=0.",
+        ],
+        severity: "It is always a warning.",
+    },
     why: "The broker sends no response. Records are lost without notice if it fails or rejects them.",
     action: "Set acks=all with enable.idempotence=true, since retries without idempotence can duplicate and \
              reorder records. Each write then waits for the replicas.",

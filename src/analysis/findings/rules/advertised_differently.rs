@@ -10,9 +10,15 @@ pub(super) static KIND: Kind = Kind {
     id: "advertised-differently",
     severity: Warning,
     title: "Responses disagree on the address of a broker",
-    when: "A host gets one address for a broker from Metadata, and a different one from NodeEndpoints or \
-           FindCoordinator. It is an error if connections to that address fail, and info if it works or the \
-           broker may have moved.",
+    when: when! {
+        any_of: [
+            "A host gets one address for a broker from Metadata, and another one from FindCoordinator or \
+             NodeEndpoints that Metadata never has. Both go to the same client, or connections to the \
+             second address fail.",
+        ],
+        severity: "It is an error if those connections fail. It is info if the address works, or if one \
+                   address follows the other, as when a broker moves. Otherwise it is a warning.",
+    },
     why: "Clients use the address that they were given last. A proxy that rewrites only Metadata lets the \
           internal addresses through.",
     action: "Let the proxy rewrite the addresses in FindCoordinator and NodeEndpoints too, or put its addresses \

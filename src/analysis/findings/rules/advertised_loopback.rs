@@ -6,8 +6,14 @@ pub(super) static KIND: Kind = Kind {
     id: "advertised-loopback",
     severity: Error,
     title: "Broker advertises a loopback address",
-    when: "A client on another host is told that a broker is at localhost, and no client on that host \
-           produces, fetches or joins a group.",
+    when: when! {
+        any_of: [
+            "Metadata tells a client on another host that a broker is at localhost, or at a loopback or \
+             wildcard address. No client on its host produces, fetches or joins a group, and the capture \
+             goes on for at least 1 s.",
+        ],
+        severity: "It is always an error.",
+    },
     why: "After the bootstrap, clients connect to the advertised address, which on their host is not the \
           broker.",
     action: "Set advertised.listeners of the broker to a name or address that the clients can reach.",

@@ -8,8 +8,13 @@ pub(super) static KIND: Kind = Kind {
     id: "advertised-unreachable",
     severity: Error,
     title: "Advertised address cannot be reached",
-    when: "Connections to an address from Metadata, FindCoordinator or NodeEndpoints fail, and that address \
-           never answers.",
+    when: when! {
+        any_of: [
+            "Attempts to connect to an address from Metadata, FindCoordinator or NodeEndpoints fail. That \
+             address never answers in the capture, and its broker has not left the cluster.",
+        ],
+        severity: "It is always an error.",
+    },
     why: "The bootstrap works, but clients must send records and fetches to the advertised address of the \
           leader.",
     action: "Set advertised.listeners to an address that clients can reach. If it is right, the broker is \

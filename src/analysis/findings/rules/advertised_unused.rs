@@ -6,8 +6,14 @@ pub(super) static KIND: Kind = Kind {
     id: "advertised-unused",
     severity: Warning,
     title: "Client never gets beyond the bootstrap",
-    when: "A client requests metadata at least every 2 s for 3 s, the responses have no errors, and no \
-           client on its host uses the advertised brokers.",
+    when: when! {
+        any_of: [
+            "A client gets at least 5 Metadata responses without errors over 3 s or more, on average one \
+             every 2 s or faster. They advertise only other addresses than the one that it asks, and no \
+             client on its host produces, fetches or joins a group.",
+        ],
+        severity: "It is always a warning.",
+    },
     why: "Clients do this if they cannot resolve or reach the advertised address. A tool that only polls \
           metadata looks the same.",
     action: "Resolve the advertised name on the host of the client, and connect to its port. If that fails, \

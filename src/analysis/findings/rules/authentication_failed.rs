@@ -8,8 +8,16 @@ pub(super) static KIND: Kind = Kind {
     id: "authentication-failed",
     severity: Error,
     title: "Authentication failed",
-    when: "A broker refuses the mechanism or the credentials, does not expect SASL, or closes the \
-           connection after a token. It is info if the client logs in within 10 s.",
+    when: when! {
+        any_of: [
+            "A broker refuses the SASL mechanism or the credentials, or does not expect SASL at that point.",
+            "A broker closes the connection after a SASL token without a header, which is how it refuses \
+             such a token.",
+        ],
+        severity: "It is an error if the client does not log in afterwards, and info if it does within \
+                   10 s. It is a warning if the login comes later, if such refusals recur over 10 s, or if \
+                   the capture does not show their outcome.",
+    },
     why: "The broker closes the connection, and the client cannot send any other request.",
     action: "Compare sasl.mechanism and the credentials of the client with those that the broker knows.",
     reference: "KIP-152",

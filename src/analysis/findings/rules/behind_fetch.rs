@@ -6,7 +6,14 @@ pub(super) static KIND: Kind = Kind {
     id: "behind-fetch",
     severity: Info,
     title: "Requests wait behind a Fetch request",
-    when: "Three requests wait 100 ms behind a Fetch request, and are answered right after it.",
+    when: when! {
+        any_of: [
+            "Three requests of a client each wait at least 100 ms behind a Fetch request on their \
+             connection, and are answered within 5 ms after it. They are at most 2 minutes apart. Metadata, \
+             ApiVersions and telemetry do not count.",
+        ],
+        severity: "It is always info.",
+    },
     why: "Brokers answer the requests of a connection in order. Fetch waits up to fetch.max.wait.ms for \
           records.",
     action: "Use a separate connection for requests that cannot wait, or reduce fetch.max.wait.ms.",

@@ -8,8 +8,14 @@ pub(super) static KIND: Kind = Kind {
     id: "black-hole",
     severity: Warning,
     title: "Data never arrives",
-    when: "The last data of a connection is retransmitted three times and never acknowledged. It is an \
-           error if only large messages get lost, on two connections or more.",
+    when: when! {
+        any_of: [
+            "One side retransmits the last data of a connection at least three times, and the other side \
+             never acknowledges it.",
+        ],
+        severity: "It is an error if this happens on two or more connections, only to messages of at least \
+                   1200 bytes, while the broker answers other requests. Otherwise it is a warning.",
+    },
     why: "The network drops the packets without notice, so the sender waits until it times out. The load of \
           the broker plays no part.",
     action: "Check that the other host is up, and look at firewalls and routes on the way.",

@@ -8,9 +8,18 @@ pub(super) static KIND: Kind = Kind {
     id: "broker-down",
     severity: Error,
     title: "Broker down",
-    when: "Connections to a broker fail. The broker answered earlier, answers later, or disappears from the \
-           metadata. Each outage is judged separately: it is info if clients were without a leader for less \
-           than 3 s, and a warning if they recovered later.",
+    when: when! {
+        any_of: [
+            "Attempts to connect to a broker get no answer, or are refused for at least 20 ms. The broker \
+             answers at another time of the capture, or disappears from the metadata. Each outage is judged \
+             separately.",
+        ],
+        severity: "It is an error if clients lack a leader for 3 s or more, and still try the broker in \
+                   vain when the capture ends. It is info if they lack one for less than 3 s, and the \
+                   broker returns, leaves the cluster, has shut down in order, is no longer tried, or can \
+                   have returned unseen. Otherwise it is a warning, also if established connections still \
+                   work.",
+    },
     why: "Its partitions are unavailable until other brokers lead them. After a crash, that takes \
           broker.session.timeout.ms.",
     action: "If it was not a planned restart, look at the log of the broker and at its host. Stop brokers \

@@ -14,10 +14,19 @@ pub(super) static KIND: Kind = Kind {
     id: "broker-frozen",
     severity: Warning,
     title: "Broker stops answering",
-    when: "A broker that is otherwise fast sends no response of any kind for 2 s, although a response is due \
-           that depends on no other broker. Heartbeats alone do not count just after another broker has stopped, \
-           since a coordinator can wait for it. A pause below 3 s is info, unless there is another within a \
-           minute. It is an error if it has not ended after 10 s.",
+    when: when! {
+        any_of: [
+            "A broker that is prompt at other times sends no response on any connection for 2 s, and then \
+             answers a request that was due meanwhile. Requests that can wait for other brokers do not \
+             count: writes with acks=all, commits, transactions, rebalances, and heartbeats while another \
+             broker pauses. Three such silences without a prompt response in between are slow-responses \
+             instead.",
+            "A broker is silent in the same way, and never answers the requests that were due. There must \
+             be at least two.",
+        ],
+        severity: "It is info below 3 s, unless the broker pauses again within a minute. It is an error if \
+                   the broker is silent for 10 s and does not answer again. Otherwise it is a warning.",
+    },
     why: "Its clients wait, and so do acks=all writes to every partition that it follows.",
     action: "Look for a pause of the broker or of a proxy at that time: garbage collection, swapping, a stalled disk.",
     reference: "Kafka documentation, broker.session.timeout.ms",

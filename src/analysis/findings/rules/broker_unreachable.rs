@@ -8,9 +8,15 @@ pub(super) static KIND: Kind = Kind {
     id: "broker-unreachable",
     severity: Error,
     title: "Broker cannot be reached",
-    when: "Connections to a Kafka port fail, and the address neither answers nor is advertised in the \
-           capture. If other brokers answer the same clients it is info, or a warning if they keep trying \
-           this one for 20 s. It is also info if the capture has only the packets that the clients send.",
+    when: when! {
+        any_of: [
+            "Attempts to connect to a Kafka port fail, and the address neither answers nor is advertised in \
+             the capture.",
+        ],
+        severity: "It is an error if no other broker answers the host either. If others do, or the capture \
+                   does not show that, it is info, or a warning after 5 attempts over 20 s. It is always \
+                   info if the capture has only the packets that the host sends.",
+    },
     why: "Refused means that nothing listens there. No answer means that the host is down, or that a \
           firewall or a route drops the packets.",
     action: "Check that the broker runs and listens there. If it listens elsewhere, correct \

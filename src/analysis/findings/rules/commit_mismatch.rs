@@ -8,9 +8,17 @@ pub(super) static KIND: Kind = Kind {
     id: "commit-mismatch",
     severity: Warning,
     title: "Commits do not match what the consumer got",
-    when: "Three commits of a group are ahead of the records that it has received, or go backward without a \
-           seek. One backward commit is enough if the group then continues there. Or no commit is exact, most are one \
-           too low, and that recurs ten times or repeats a record twice. It is info until a record is repeated.",
+    when: when! {
+        any_of: [
+            "Three commits for a partition are ahead of the records that the group has received.",
+            "Three commits for a partition are lower than the one before, although the consumer did not go \
+             back. One is enough if a member made it and the group then continues there.",
+            "Commits are one too low, and none is exact. There are ten of them and none that is further \
+             behind, or three of them and the consumer gets the last record again twice.",
+        ],
+        severity: "It is a warning, except that commits which are one too low are info until a record is \
+                   repeated.",
+    },
     why: "After a restart or a rebalance, the group continues at its commit. A commit that is too high loses \
           records, and one that is too low repeats them.",
     action: "Commit the offset of the last processed record plus one, for each partition. A higher offset loses \

@@ -6,8 +6,14 @@ pub(super) static KIND: Kind = Kind {
     id: "commits-stopped",
     severity: Info,
     title: "Consumer gets records but has stopped committing",
-    when: "A member gets 20 records and commits none until the capture ends. This lasts for 12 s, and three \
-           times as long as any earlier wait for a commit in its group.",
+    when: when! {
+        any_of: [
+            "A member of a group that has committed at least twice gets 20 more records, and commits none \
+             of them although it keeps fetching. This lasts until the capture ends: for at least 12 s, and \
+             three times as long as any earlier wait for a commit in its group.",
+        ],
+        severity: "It is always info.",
+    },
     why: "Clients fetch and send heartbeats in the background, so an application that hangs keeps its partitions and \
           shows no error.",
     action: "Unless it commits this rarely on purpose, look for a blocked thread in the application. A \

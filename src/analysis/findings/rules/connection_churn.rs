@@ -7,7 +7,12 @@ pub(super) static KIND: Kind = Kind {
     id: "connection-churn",
     severity: Warning,
     title: "Many short connections",
-    when: "A client has 30 connections of less than 5 s within a minute.",
+    when: when! {
+        any_of: [
+            "A client has 30 connections within a minute that each last for at most 5 s.",
+        ],
+        severity: "It is always a warning.",
+    },
     why: "Each connection costs handshakes and metadata requests, and brokers limit the rate of new ones.",
     action: "Create the client once and reuse it, instead of one for each record or web request.",
     reference: "KIP-612",

@@ -9,8 +9,18 @@ pub(super) static KIND: Kind = Kind {
     id: "connection-timer",
     severity: Warning,
     title: "Connections ended by a timer",
-    when: "The side of the broker ends connections when their SASL login has expired, or at different times but at \
-           the same age or after the same idle time: three roughly, or two exactly. It is info if no request is lost.",
+    when: when! {
+        any_of: [
+            "The side of the broker closes a connection at the first request after its SASL login has \
+             expired.",
+            "The side of the broker ends three connections at about the same age, or two at exactly the \
+             same. The age is at least 2 s, they end at different moments, and no other connection between \
+             the same hosts gets older.",
+            "The side of the broker ends connections in the same way after the same idle time. An idle time \
+             of 9 minutes or more counts only if a request is lost.",
+        ],
+        severity: "It is a warning if a login expires or a request is lost, and otherwise info.",
+    },
     why: "Requests in flight fail, so a producer can write them twice or lose them, and the client must connect again.",
     action: "Look for this time in the settings of the broker, and of each load balancer, proxy and firewall on the way.",
     reference: "KIP-368",

@@ -9,9 +9,18 @@ pub(super) static KIND: Kind = Kind {
     id: "consumer-stopped",
     severity: Warning,
     title: "Consumer stops with records left",
-    when: "A consumer with records left neither fetches nor commits for the last 5 s or more of the capture. \
-           It is a warning if it had committed records before, and its last ones were new to it in some way: \
-           a codec, a format, a schema id, a null value or a large size.",
+    when: when! {
+        any_of: [
+            "A consumer stops right after a record that is new to it in some way: a codec, a format, a \
+             schema id, a null value or a large size. It neither fetches nor commits for the last 5 s or \
+             more of the capture.",
+            "A consumer stops in the same way right after any records, has not committed them, and more are \
+             waiting. No error explains that, and no other member takes over. Without a group, this counts \
+             only if its first records were compressed.",
+        ],
+        severity: "It is a warning if it stops at a new kind of record and has committed before. Otherwise \
+                   it is info.",
+    },
     why: "The remaining records are not processed. If a record is the reason, a restart stops at it again.",
     action: "Unless it was stopped on purpose, look in the application's log for an error or a blocked thread at \
              that time.",

@@ -7,8 +7,14 @@ pub(super) static KIND: Kind = Kind {
     id: "consumer-stuck",
     severity: Error,
     title: "Consumer fetches the same records again and again",
-    when: "A consumer goes back to the same offset four times over 2 s, although it got records there. It \
-           is info if it then commits past the offset or moves on.",
+    when: when! {
+        any_of: [
+            "A consumer goes back to the same offset four times over at least 2 s, although the broker \
+             sends it data there each time.",
+        ],
+        severity: "It is an error. It is info if the consumer then commits past the offset or reads on, or \
+                   if the capture can lack that.",
+    },
     why: "It makes no progress in the partition, so the later records wait.",
     action: "Look in the application's log for an error at that record, and handle it. Moving the stopped group's \
              offset past the record loses it, so copy it first.",

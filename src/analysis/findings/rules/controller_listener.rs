@@ -6,7 +6,13 @@ pub(super) static KIND: Kind = Kind {
     id: "controller-listener",
     severity: Error,
     title: "Client connects to a controller",
-    when: "A listener offers the APIs of a KRaft controller, and a client gets no other answer there.",
+    when: when! {
+        any_of: [
+            "A listener offers the APIs of a KRaft controller to a client, and serves it nothing but \
+             ApiVersions, Metadata and a login. The voters of the quorum do not count.",
+        ],
+        severity: "It is always an error.",
+    },
     why: "Controllers serve neither metadata nor records, so the client reports an unsupported API or times \
           out.",
     action: "Use the port of a broker listener in bootstrap.servers and advertised.listeners, not one of \

@@ -8,7 +8,13 @@ pub(super) static KIND: Kind = Kind {
     id: "delayed-ack",
     severity: Info,
     title: "Data held back until a delayed acknowledgment",
-    when: "Ten times, one side of a connection sends data right after a delayed acknowledgment.",
+    when: when! {
+        any_of: [
+            "Ten times on one connection, a side sends data within 1 ms after an acknowledgment that was \
+             delayed by 35 ms or more.",
+        ],
+        severity: "It is always info.",
+    },
     why: "Nagle's algorithm waits for the acknowledgment of earlier data, which can take 40 ms or more.",
     action: "Set TCP_NODELAY on the socket of the sender.",
     reference: "RFC 1122, sections 4.2.3.2 and 4.2.3.4",

@@ -9,9 +9,17 @@ pub(super) static KIND: Kind = Kind {
     id: "duplicate-writes",
     severity: Info,
     title: "Application writes identical records",
-    when: "Without retries, a quarter of the sampled records of a producer have the key and the value of a \
-           recent record. Either 20 different values occur two to four times each, or the producer also \
-           reads the topic.",
+    when: when! {
+        any_of: [
+            "A quarter of the sampled records of a producer have the key and the value of a recent record, \
+             and retries do not explain that. At least 20 different values occur two to four times each, \
+             and few occur more often.",
+            "A quarter of its sampled records are such copies, and the producer also reads the topic. At \
+             least 20 records have a value that keeps coming back, and at least 3 different values are \
+             copied.",
+        ],
+        severity: "It is always info.",
+    },
     why: "They are separate records to Kafka, so consumers get each copy. Idempotence covers only the retries of the \
           client library.",
     action: "Unless that is intended, look for two instances that send the same data, or for a retry in the \

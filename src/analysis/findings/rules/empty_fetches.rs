@@ -7,8 +7,13 @@ pub(super) static KIND: Kind = Kind {
     id: "empty-fetches",
     severity: Info,
     title: "Many Fetch requests without result",
-    when: "A consumer gets 200 empty responses on a connection, at 20 per second, and they are 80 % of its \
-           responses in that time.",
+    when: when! {
+        any_of: [
+            "A consumer gets 200 Fetch responses without records on one connection, at 20 or more per \
+             second. They are at least 80 % of its responses in that time.",
+        ],
+        severity: "It is always info.",
+    },
     why: "They cost client and broker CPU time, although there are no new records.",
     action: "Increase fetch.max.wait.ms.",
     reference: "Kafka documentation, fetch.max.wait.ms",

@@ -11,8 +11,14 @@ pub(super) static KIND: Kind = Kind {
     id: "error-burst",
     severity: Warning,
     title: "Many errors within a short time",
-    when: "20 responses to a client have errors of more than one kind within 10 s. It is info if they are \
-           all about a new leader or coordinator, or if each operation soon succeeds.",
+    when: when! {
+        any_of: [
+            "A client gets 20 responses with an error within 10 s, with at least two different codes. Codes \
+             that are a normal step or answer, such as REBALANCE_IN_PROGRESS, do not count.",
+        ],
+        severity: "It is a warning. It is info if all codes are those of a leader, a coordinator or a topic \
+                   that moves, or if each operation soon succeeds.",
+    },
     why: "Later errors are often consequences of the first one.",
     action: "Look at the first message with an error, and at what happened before it.",
     reference: "Kafka protocol guide, error codes",

@@ -7,8 +7,14 @@ pub(super) static KIND: Kind = Kind {
     id: "fetch-limited",
     severity: Info,
     title: "Fetch size and round trip limit a consumer",
-    when: "40 Fetch responses in a row reach the consumer's size limit and leave records behind. Each takes \
-           at least 5 ms, and the consumer spends half of its time waiting for them to begin.",
+    when: when! {
+        any_of: [
+            "At least 40 Fetch responses in a row reach the consumer's size limit and leave records behind. \
+             They take 5 ms or more on average, and the consumer spends at least half of its time waiting \
+             for them to begin.",
+        ],
+        severity: "It is always info.",
+    },
     why: "A consumer has one fetch in flight for each broker, so it gets at most its limit for each round trip.",
     action: "Increase max.partition.fetch.bytes and fetch.max.bytes. The consumer can need that much memory for each \
              partition and broker.",

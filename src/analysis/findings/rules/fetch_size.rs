@@ -6,7 +6,13 @@ pub(super) static KIND: Kind = Kind {
     id: "fetch-size",
     severity: Info,
     title: "Fetch limit below the size of a batch",
-    when: "Ten times in 5 minutes, the first batch of a partition is larger than the limit of the consumer.",
+    when: when! {
+        any_of: [
+            "Ten times within 5 minutes, the first batch in a Fetch response is larger than the consumer's \
+             limit for a partition of that topic.",
+        ],
+        severity: "It is always info.",
+    },
     why: "Each response then has a single batch of the partition.",
     action: "Increase max.partition.fetch.bytes above the size of batches. The consumer can need that much \
              memory for each partition.",

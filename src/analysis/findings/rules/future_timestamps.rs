@@ -6,7 +6,13 @@ pub(super) static KIND: Kind = Kind {
     id: "future-timestamps",
     severity: Warning,
     title: "Record timestamps in the future",
-    when: "A batch has a timestamp more than a minute after the time of capture.",
+    when: when! {
+        any_of: [
+            "A producer sends a batch with a timestamp that is more than a minute after the time of \
+             capture.",
+        ],
+        severity: "It is always a warning.",
+    },
     why: "Segments are kept longer than retention.ms, and brokers can reject the records.",
     action: "Compare the clocks of the producer and of the capturing host, and check the timestamps that \
              the application sets.",

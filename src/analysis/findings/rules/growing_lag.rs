@@ -18,8 +18,15 @@ pub(super) static KIND: Kind = Kind {
     id: "growing-lag",
     severity: Warning,
     title: "Consumer lag grows",
-    when: "Over at least 8 s, and in both halves of that time, records arrive in a partition 20 % faster \
-           than a group commits or a consumer fetches them. It is info if the consumer then catches up.",
+    when: when! {
+        any_of: [
+            "For at least 8 s, and in both halves of that time, records arrive in a partition 20 % faster \
+             than a group commits them or a consumer fetches them. The lag reaches what the reader consumes \
+             in 3 s, and 20 records in the topic.",
+        ],
+        severity: "It is a warning. It is info if the lag then shrinks, or if the consumer is catching up \
+                   in other partitions meanwhile.",
+    },
     why: "Records are processed later and later, and are lost once retention deletes them.",
     action: "Make processing faster, or add consumers, up to the number of partitions.",
     reference: "Kafka documentation, monitoring, records-lag-max",

@@ -9,9 +9,15 @@ pub(super) static KIND: Kind = Kind {
     id: "hot-partition",
     severity: Info,
     title: "Most data goes to one partition",
-    when: "In a topic with three or more partitions, one gets 1000 batches and 80 % of the bytes. Partitions \
-           without data count if their leader is in the capture. Or one of several partitions gets 80 % of \
-           200 records, most of them with one key.",
+    when: when! {
+        any_of: [
+            "One of several partitions gets 80 % of at least 200 records of a topic, and most of them have \
+             the same key.",
+            "One partition gets 1000 batches, and 80 % of the bytes of a topic with at least three \
+             partitions. Partitions without data count only if their leader is in the capture.",
+        ],
+        severity: "It is always info.",
+    },
     why: "Its leader and its consumer do most of the work.",
     action: "Use keys with more distinct values, or no key, but only if the order does not matter: records \
              that share a key today are then consumed in any order.",

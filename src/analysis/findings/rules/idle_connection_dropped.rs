@@ -9,8 +9,16 @@ pub(super) static KIND: Kind = Kind {
     id: "idle-connection-dropped",
     severity: Warning,
     title: "Idle connections dropped by the network",
-    when: "The first request after at least 5 s of silence is reset or never acknowledged, or twice gets no \
-           response, while new connections to the broker work.",
+    when: when! {
+        any_of: [
+            "After at least 5 s of silence on a connection, the next request is answered by a TCP reset, or \
+             is retransmitted and never acknowledged. New connections to the broker work, and busy ones \
+             lose fewer requests.",
+            "After such a silence, the next request gets no response while the broker answers others. This \
+             happens at least twice, 5 s or more apart.",
+        ],
+        severity: "It is always a warning.",
+    },
     why: "A NAT, firewall or load balancer forgets idle connections without telling the client, whose next \
           request fails or times out.",
     action: "Set connections.max.idle.ms of the client below the idle timeout of that device, or increase \

@@ -11,8 +11,15 @@ pub(super) static KIND: Kind = Kind {
     id: "idle-members",
     severity: Warning,
     title: "Group members without partitions",
-    when: "The last assignment of a consumer stays empty for 10 s. If the group has more members than \
-           partitions, it is reported as info after 2 s.",
+    when: when! {
+        any_of: [
+            "The last assignment of a member stays empty for 10 s. A member of a streams group counts only \
+             if the coordinator names a reason, since it can be a standby.",
+            "The last assignment of a member stays empty for 2 s, and the group has more members than \
+             partitions.",
+        ],
+        severity: "It is a warning from 10 s on, and info before.",
+    },
     why: "A member without partitions does nothing. That is only useful as a standby.",
     action: "Compare the members, their subscriptions and their partitions with kafka-consumer-groups.sh --describe --members --verbose.",
     reference: "Kafka documentation, partition.assignment.strategy",

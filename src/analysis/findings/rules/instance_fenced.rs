@@ -7,7 +7,16 @@ pub(super) static KIND: Kind = Kind {
     id: "instance-fenced",
     severity: Error,
     title: "Two members with the same group.instance.id",
-    when: "A response has FENCED_INSTANCE_ID or UNRELEASED_INSTANCE_ID.",
+    when: when! {
+        any_of: [
+            "A request of a static member is refused with FENCED_INSTANCE_ID: a newer member has taken its \
+             instance id.",
+            "It is refused with UNRELEASED_INSTANCE_ID: an older member still has that id.",
+        ],
+        severity: "A fenced member is always an error. An id that is not released is an error if the member \
+                   does not join afterwards, info if it does within 10 s and that does not recur, and \
+                   otherwise a warning.",
+    },
     why: "Only one member can have an instance id at a time. The other one loses its partitions, and its commits fail.",
     action: "Give each member its own group.instance.id, which stays the same across its restarts.",
     reference: "KIP-345",

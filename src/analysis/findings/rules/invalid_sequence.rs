@@ -7,8 +7,15 @@ pub(super) static KIND: Kind = Kind {
     id: "invalid-sequence",
     severity: Error,
     title: "Batches out of order or duplicated",
-    when: "A broker refuses the sequence number or the id of a producer. It is a warning if the producer \
-           recovers, and info if the batch only followed a refused one or was a duplicate.",
+    when: when! {
+        any_of: [
+            "A broker refuses a batch with OUT_OF_ORDER_SEQUENCE_NUMBER, DUPLICATE_SEQUENCE_NUMBER or \
+             UNKNOWN_PRODUCER_ID.",
+        ],
+        severity: "It is an error if the producer does not recover, and mostly a warning if it does. It is \
+                   info if the batch was a duplicate or only followed a refused one and the refusals do not \
+                   last, or if an unknown producer recovers within 10 s.",
+    },
     why: "The broker rejects the batches of an idempotent producer, since earlier ones are missing, or it \
           has them already.",
     action: "Check for an unclean leader election, which loses acknowledged records.",

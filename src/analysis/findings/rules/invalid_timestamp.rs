@@ -6,7 +6,13 @@ pub(super) static KIND: Kind = Kind {
     id: "invalid-timestamp",
     severity: Error,
     title: "Records rejected for their timestamps",
-    when: "A response has INVALID_TIMESTAMP.",
+    when: when! {
+        any_of: [
+            "A broker refuses a batch with INVALID_TIMESTAMP.",
+        ],
+        severity: "It is an error unless the same batch is accepted later. Then it is a warning, or info if \
+                   that takes less than 10 s and does not recur.",
+    },
     why: "The topic does not accept timestamps that are too far from the clock of the broker.",
     action: "Synchronize the clocks, and check that the application sets timestamps in milliseconds.",
     reference: "KIP-937",

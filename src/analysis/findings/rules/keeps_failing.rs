@@ -7,9 +7,17 @@ pub(super) static KIND: Kind = Kind {
     id: "keeps-failing",
     severity: Error,
     title: "Operation keeps failing",
-    when: "An operation gets a retriable error at least three times over 3 s, or a normally harmless code \
-           such as MEMBER_ID_REQUIRED for 15 s, and does not succeed afterwards. It is a warning if it \
-           succeeds after 10 s or more.",
+    when: when! {
+        any_of: [
+            "An operation gets a retriable error code that has no rule of its own at least three times over \
+             3 s, and does not succeed afterwards.",
+            "An operation gets such a code for 10 s or more before it succeeds.",
+            "An operation gets a code that is normal once, such as MEMBER_ID_REQUIRED, for 15 s, and does \
+             not succeed afterwards.",
+        ],
+        severity: "It is an error if the operation does not succeed, and a warning if it does or if a \
+                   member keeps being told to join again.",
+    },
     why: "Clients retry without telling the application, which only sees a timeout or no progress.",
     action: "See `kdissect errors` for the meaning of the code.",
     reference: "Kafka protocol guide, error codes",

@@ -7,8 +7,13 @@ pub(super) static KIND: Kind = Kind {
     id: "keys-spread",
     severity: Info,
     title: "Producer spreads a key over partitions",
-    when: "One producer sends 20 records with keys that change their partition at least twice, while the number of \
-           partitions stays the same.",
+    when: when! {
+        any_of: [
+            "One producer sends at least 20 records with keys that each change their partition twice or \
+             more, while the number of partitions stays the same.",
+        ],
+        severity: "It is always info.",
+    },
     why: "Kafka keeps the order only within a partition, so the records of a key are consumed out of order.",
     action: "If the order of a key matters, let partitioner.class hash the key and set no partition. Let consumers \
              catch up first, since the change moves keys.",

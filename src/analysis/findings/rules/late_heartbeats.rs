@@ -6,8 +6,15 @@ pub(super) static KIND: Kind = Kind {
     id: "late-heartbeats",
     severity: Warning,
     title: "Heartbeats near the session timeout",
-    when: "Two heartbeats of a member within 10 minutes come after more than 75 % of the session timeout. If the \
-           coordinator sets the interval, it is info after three times that.",
+    when: when! {
+        any_of: [
+            "Two heartbeats of a member, at most 10 minutes apart, each come after more than 75 % of its \
+             session timeout.",
+            "The coordinator sets the interval, as it does since KIP-848, and two such heartbeats each come \
+             after more than three times that interval.",
+        ],
+        severity: "It is a warning if it is measured by the session timeout, and info if by the interval.",
+    },
     why: "If the next one is a little later, the coordinator removes the member and the group rebalances.",
     action: "Check heartbeat.interval.ms, and look for long pauses of the client. A longer session.timeout.ms leaves \
              a dead member's partitions unread for longer.",

@@ -9,8 +9,14 @@ pub(super) static KIND: Kind = Kind {
     id: "leaders-not-preferred",
     severity: Info,
     title: "Leadership has not returned to a broker",
-    when: "A broker is the preferred replica of partitions and in sync, but leads at most half of them, and the capture \
-           does not show that it has just come back. It is a warning if that lasts for 10 minutes.",
+    when: when! {
+        any_of: [
+            "Other brokers lead at least half of the partitions that prefer a broker, although it is in \
+             sync for them. The capture shows no restart of it and no change of those partitions, or that \
+             state has lasted for 10 minutes.",
+        ],
+        severity: "It is a warning if it lasts for 10 minutes, and otherwise info.",
+    },
     why: "The other brokers carry its share of the load. Controllers move leaders back every 5 minutes, unless that is \
           turned off.",
     action: "Start a preferred leader election with `kafka-leader-election.sh --election-type preferred`, and check \

@@ -10,9 +10,15 @@ pub(super) static KIND: Kind = Kind {
     id: "log-truncated",
     severity: Error,
     title: "Log truncated, and records lost",
-    when: "Offsets that were acknowledged or committed lose their records: the leader says that their epoch ends before \
-           them, other records get them, or the end of the log falls. It is a warning if the capture shows no client \
-           that wrote or read them, or if the topic was deleted.",
+    when: when! {
+        any_of: [
+            "A leader says that an epoch ends before offsets that were acknowledged or committed in it.",
+            "Other records get offsets that were already acknowledged or committed.",
+            "The end of a log falls below such offsets.",
+        ],
+        severity: "It is an error. It is a warning if the capture shows no client that wrote or read the \
+                   lost records, or if the topic was deleted and created again.",
+    },
     why: "The records are gone, and others get their offsets. Consumers that had read them hold data that the log does not.",
     action: "The capture does not show the reason. Look in the logs of the brokers for an unclean election, a restart \
              without data, or a deleted topic.",

@@ -7,8 +7,15 @@ pub(super) static KIND: Kind = Kind {
     id: "many-commits",
     severity: Info,
     title: "Offsets committed for almost every record",
-    when: "A consumer's offsets advance by at most two records for each commit: 500 times at ten per second, or \
-           60 times over 2 s while it waits for commits half of the time.",
+    when: when! {
+        any_of: [
+            "A consumer sends 500 commits at ten or more per second, and its offsets advance by at most two \
+             records for each.",
+            "A consumer sends 60 such commits over at least 2 s, and spends half of its time waiting for \
+             them.",
+        ],
+        severity: "It is always info.",
+    },
     why: "Each commit is a request and a record in __consumer_offsets.",
     action: "Commit every few seconds, after processing; a crash then repeats the records since the last \
              commit, so processing must tolerate that.",

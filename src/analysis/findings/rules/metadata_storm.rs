@@ -7,7 +7,12 @@ pub(super) static KIND: Kind = Kind {
     id: "metadata-storm",
     severity: Warning,
     title: "Many Metadata requests",
-    when: "A connection has 30 Metadata requests within 10 s.",
+    when: when! {
+        any_of: [
+            "A client sends 30 Metadata requests within 10 s on one connection.",
+        ],
+        severity: "It is always a warning.",
+    },
     why: "Metadata is needed at the start, every 5 minutes by default, and after errors.",
     action: "If the responses have errors, correct their cause. If not, let the application keep the \
              metadata instead of asking again.",

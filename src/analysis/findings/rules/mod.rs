@@ -1,5 +1,6 @@
 //! The rules. Each file has the description (`KIND`), the thresholds, the `State` that it keeps while it observes
-//! events, `report`, which judges at the end, and tests with the nearest healthy case.
+//! events, `report`, which judges at the end, and tests with the nearest healthy case. A rule with several triggers has
+//! a function for each.
 //!
 //! Rules about error codes, leaders, followers and failing connections need no state: they judge the histories in the
 //! [`Report`].
@@ -22,7 +23,7 @@ mod prelude {
     };
     pub(super) use crate::analysis::findings::Severity::{Error, Info, Warning};
     pub(super) use crate::analysis::findings::diagnosis::{Key, Link};
-    pub(super) use crate::analysis::findings::kind::{Codes, Harm, Proof};
+    pub(super) use crate::analysis::findings::kind::{Codes, Harm, Proof, when};
     pub(super) use crate::analysis::findings::report::{Report, Route, node_name};
     pub(super) use crate::analysis::findings::tools::episodes::{End, Episode, Episodes, Threshold};
     pub(super) use crate::analysis::findings::tools::rows::Rows;

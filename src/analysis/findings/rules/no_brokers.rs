@@ -6,8 +6,14 @@ pub(super) static KIND: Kind = Kind {
     id: "no-brokers",
     severity: Error,
     title: "Metadata lists no brokers",
-    when: "Metadata responses have an empty list of brokers. It is a warning if there is only one such \
-           response or a later one has brokers, and info if they appear within 10 s.",
+    when: when! {
+        any_of: [
+            "A Metadata response has an empty list of brokers, and no error that explains it.",
+        ],
+        severity: "It is an error if there are several, and the capture shows that no later one has \
+                   brokers. It is a warning if there is only one. If a later one has brokers, or can be \
+                   missing, it is info within 10 s and a warning after that.",
+    },
     why: "The client has no broker to connect to. Brokers are listed only if they are unfenced and have the \
           listener that the client uses.",
     action: "Check that the brokers have registered with the controller, and that advertised.listeners has \

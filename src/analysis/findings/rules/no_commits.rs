@@ -6,8 +6,13 @@ pub(super) static KIND: Kind = Kind {
     id: "no-commits",
     severity: Info,
     title: "Group reads without committing",
-    when: "A group gets 20 records of a topic, and for 15 s sends no commit for it although its coordinator is in the \
-           capture.",
+    when: when! {
+        any_of: [
+            "A group gets at least 20 records of a topic, keeps fetching for 15 s, and sends no commit for \
+             that topic. The capture has its coordinator and lacks none of its messages.",
+        ],
+        severity: "It is always info.",
+    },
     why: "After a restart or a rebalance, it repeats or skips records, unless it stores its offsets elsewhere.",
     action: "With enable.auto.commit off, the application must commit. Do so after processing; a crash then repeats \
              only the records since the last commit.",

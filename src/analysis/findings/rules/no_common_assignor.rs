@@ -7,7 +7,14 @@ pub(super) static KIND: Kind = Kind {
     id: "no-common-assignor",
     severity: Error,
     title: "Member shares no assignor with its group",
-    when: "A member is refused with INCONSISTENT_GROUP_PROTOCOL or UNSUPPORTED_ASSIGNOR.",
+    when: when! {
+        any_of: [
+            "A member is refused with INCONSISTENT_GROUP_PROTOCOL or UNSUPPORTED_ASSIGNOR.",
+        ],
+        severity: "It is an error if the operation does not succeed afterwards. It is info if it succeeds \
+                   within 10 s, and a warning if it succeeds later, if such refusals recur over 10 s, or if \
+                   the capture does not show their outcome.",
+    },
     why: "It cannot join as long as the other members are in the group.",
     action: "Give all members a common partition.assignment.strategy, and change it in two rolling restarts.",
     reference: "KIP-429",

@@ -7,8 +7,15 @@ pub(super) static KIND: Kind = Kind {
     id: "no-coordinator",
     severity: Error,
     title: "No coordinator",
-    when: "COORDINATOR_NOT_AVAILABLE has lasted for at least 3 s when the capture ends. It is a warning if \
-           it ends after 10 s or more.",
+    when: when! {
+        any_of: [
+            "A client gets COORDINATOR_NOT_AVAILABLE at least twice over 3 s, and does not succeed \
+             afterwards.",
+            "A client gets that code for 10 s or more before it succeeds.",
+        ],
+        severity: "It is an error if the client does not succeed, and a warning if it does or if the \
+                   capture can lack that.",
+    },
     why: "Consumers cannot join their group or commit, and transactional producers cannot start.",
     action: "Describe the coordinator's internal topic. If it is missing, its replication factor exceeds \
              the number of brokers. If not, its replicas are down.",

@@ -8,8 +8,13 @@ pub(super) static KIND: Kind = Kind {
     id: "no-keys",
     severity: Info,
     title: "Records without keys arrive out of order",
-    when: "A producer sends 100 records, all without a key, to several partitions, and three times a \
-           consumer gets records of that topic after newer ones from another partition.",
+    when: when! {
+        any_of: [
+            "A producer sends at least 100 records, all without a key, to several partitions of a topic. \
+             Three times, a consumer gets records of that topic after newer ones from another partition.",
+        ],
+        severity: "It is always info.",
+    },
     why: "Kafka keeps the order only within a partition, and records without a key go to any of them.",
     action: "If the order matters, give the same key to records that belong together.",
     reference: "KIP-794",

@@ -6,8 +6,15 @@ pub(super) static KIND: Kind = Kind {
     id: "no-leader",
     severity: Error,
     title: "Partition without a leader",
-    when: "LEADER_NOT_AVAILABLE has lasted for at least 3 s when the capture ends. It is a warning if it \
-           ends after 10 s or more.",
+    when: when! {
+        any_of: [
+            "A client gets LEADER_NOT_AVAILABLE at least three times over 3 s, and does not succeed \
+             afterwards.",
+            "A client gets that code for 10 s or more before it succeeds.",
+        ],
+        severity: "It is an error if the client does not succeed, and a warning if it does or if the \
+                   capture can lack that.",
+    },
     why: "Nobody can write to the partition or read from it.",
     action: "Start the brokers with its replicas, the last in sync first. An unclean election is the last \
              resort: it loses the records that the new leader lacks.",

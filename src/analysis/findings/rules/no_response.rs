@@ -10,9 +10,15 @@ pub(super) static KIND: Kind = Kind {
     id: "no-response",
     severity: Error,
     title: "Broker closes the connection instead of answering",
-    when: "A broker closes a connection that has a request without a response, other than a long poll. If \
-           the client later gets an answer for that API, it is a warning. It is info if that happened at \
-           one moment only, or the broker had handed over its partitions.",
+    when: when! {
+        any_of: [
+            "A broker closes a connection on which a request has no response. Requests that brokers hold on \
+             purpose do not count: Fetch, ShareFetch, JoinGroup and SyncGroup.",
+        ],
+        severity: "It is an error if the client gets no later answer for that API. If it gets one, if the \
+                   capture can lack one, or if the broker had just handed over its partitions, it is info \
+                   for connections that all end within 2 s, and a warning if it recurs within 2 minutes.",
+    },
     why: "Brokers do so if they cannot read a request, do not support its version, have too many \
           connections, or shut down.",
     action: "Look at the logs of the broker and of proxies on the way at that time.",

@@ -6,7 +6,13 @@ pub(super) static KIND: Kind = Kind {
     id: "no-timestamps",
     severity: Warning,
     title: "Records without timestamps",
-    when: "A batch has neither a base timestamp nor a maximum timestamp. Brokers compute a missing maximum.",
+    when: when! {
+        any_of: [
+            "A producer sends a batch in which both the base timestamp and the maximum timestamp are -1. A \
+             missing maximum alone does not count, since brokers compute it.",
+        ],
+        severity: "It is always a warning.",
+    },
     why: "Searches by time do not find its records, and retention uses the time at which the segment was \
           last modified.",
     action: "Let the producer set timestamps. The topic's message.timestamp.type=LogAppendTime also helps, \

@@ -8,7 +8,14 @@ pub(super) static KIND: Kind = Kind {
     id: "not-authorized",
     severity: Error,
     title: "Access denied",
-    when: "A response has an authorization error. It is info if the operation succeeds within 10 s.",
+    when: when! {
+        any_of: [
+            "A broker refuses a request with an authorization error, such as TOPIC_AUTHORIZATION_FAILED.",
+        ],
+        severity: "It is an error if the operation does not succeed afterwards. It is info if it succeeds \
+                   within 10 s, and a warning if it succeeds later, if such refusals recur over 10 s, or if \
+                   the capture does not show their outcome.",
+    },
     why: "The principal of the client has no ACL for the operation, so its requests fail.",
     action: "If the client should have this access, add an ACL with kafka-acls.sh. The broker's authorizer \
              log names the operation.",

@@ -8,7 +8,13 @@ pub(super) static KIND: Kind = Kind {
     id: "not-enough-replicas",
     severity: Error,
     title: "Too few in-sync replicas to write",
-    when: "A response has NOT_ENOUGH_REPLICAS. It is info if writes succeed again within 10 s.",
+    when: when! {
+        any_of: [
+            "A broker refuses a request with NOT_ENOUGH_REPLICAS or NOT_ENOUGH_REPLICAS_AFTER_APPEND.",
+        ],
+        severity: "It is an error if no later attempt succeeds, a warning if one does after 10 s or more, \
+                   and otherwise info.",
+    },
     why: "Producers with acks=all cannot write to the partition until more replicas are in sync.",
     action: "Bring the replicas of the partition back in sync. A lower min.insync.replicas lets writes \
              through, but can lose acknowledged records.",

@@ -7,7 +7,13 @@ pub(super) static KIND: Kind = Kind {
     id: "other-protocol",
     severity: Error,
     title: "Something other than a broker answers",
-    when: "A Kafka request is answered in another protocol, such as HTTP.",
+    when: when! {
+        any_of: [
+            "A Kafka request is answered in another protocol, such as HTTP. A TLS alert is tls-expected \
+             instead.",
+        ],
+        severity: "It is always an error.",
+    },
     why: "The client reads the answer as the size of a huge response, and fails or runs out of memory.",
     action: "Compare the port in bootstrap.servers and advertised.listeners with the listeners of the broker.",
     reference: "Kafka documentation, listeners",

@@ -7,9 +7,14 @@ pub(super) static KIND: Kind = Kind {
     id: "packet-loss",
     severity: Warning,
     title: "Lost TCP segments",
-    when: "One side of a connection retransmits ten segments, and at least 1 % of those that it sends in \
-           that time. Those that the receiver reports as duplicates do not count, nor do packets that only \
-           the capture lacks or has twice.",
+    when: when! {
+        any_of: [
+            "One side of a connection retransmits at least ten segments, which are 1 % or more of those \
+             that it sends in that time. Segments that the receiver reports as duplicates do not count, nor \
+             do packets that only the capture lacks or has twice.",
+        ],
+        severity: "It is always a warning.",
+    },
     why: "The lost data, and everything after it, is delayed by a round trip, or by 200 ms or more.",
     action: "Look for congestion or faulty hardware between client and broker.",
     reference: "RFC 6298",

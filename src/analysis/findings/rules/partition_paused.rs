@@ -6,8 +6,14 @@ pub(super) static KIND: Kind = Kind {
     id: "partition-paused",
     severity: Warning,
     title: "Consumer stops fetching a partition",
-    when: "A consumer has committed all that it got of a partition, and leaves 10 records there for 10 s until the \
-           capture ends, while it gets others on the same connection and keeps its assignment.",
+    when: when! {
+        any_of: [
+            "A member has committed all that it got of a partition, and then leaves at least 10 records \
+             there for 10 s. Meanwhile it keeps the assignment, and gets records of other partitions on the \
+             same connection.",
+        ],
+        severity: "It is always a warning.",
+    },
     why: "These records are not processed, and no other member takes them over.",
     action: "Look for a pause without a resume in the application, or for a partition that it no longer assigns itself.",
     reference: "Kafka documentation, consumption flow control",

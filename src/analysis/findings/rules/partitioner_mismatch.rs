@@ -12,9 +12,15 @@ pub(super) static KIND: Kind = Kind {
     id: "partitioner-mismatch",
     severity: Warning,
     title: "The same key goes to different partitions",
-    when: "For three keys or more, two producers each send the key to a fixed partition, but not to the same \
-           one. The first 256 keys that each sends to a topic are compared, and 256 more when another \
-           producer connects (up to 32 times for a topic). It is info if partitions were added.",
+    when: when! {
+        any_of: [
+            "Two producers each send a key to a fixed partition, but not to the same one, and this holds \
+             for at least three keys. The first 256 keys that each sends to a topic are compared, and 256 \
+             more when another producer connects (up to 32 times for a topic).",
+        ],
+        severity: "It is a warning. It is info if the only difference is the number of partitions, as after \
+                   some were added.",
+    },
     why: "The records of a key lose their order, and compaction and joins no longer see them together.",
     action: "Use the same partitioner everywhere, but let consumers catch up first: the change moves keys, so new \
              records can overtake older ones.",

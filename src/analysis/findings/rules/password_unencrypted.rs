@@ -6,7 +6,12 @@ pub(super) static KIND: Kind = Kind {
     id: "password-unencrypted",
     severity: Warning,
     title: "Credentials sent without encryption",
-    when: "A broker accepts the mechanism PLAIN or OAUTHBEARER on a connection without TLS.",
+    when: when! {
+        any_of: [
+            "A broker accepts the SASL mechanism PLAIN or OAUTHBEARER on a connection without TLS.",
+        ],
+        severity: "It is always a warning.",
+    },
     why: "Everybody who can capture the traffic can read the password or the token.",
     action: "Connect to a listener with TLS and set security.protocol=SASL_SSL. Then replace the \
              credentials that were exposed.",

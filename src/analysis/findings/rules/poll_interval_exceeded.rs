@@ -9,9 +9,15 @@ pub(super) static KIND: Kind = Kind {
     id: "poll-interval-exceeded",
     severity: Warning,
     title: "Poll interval exceeded",
-    when: "A member leaves with the poll timeout as its reason. Or it gives no reason, leaves no sooner \
-           than its poll interval after joining, and later joins again with the same topics or stays \
-           connected for 5 s, unless its commits show that it kept working.",
+    when: when! {
+        any_of: [
+            "A member leaves its group, and names the poll timeout as its reason.",
+            "A member leaves without a reason, no sooner than its poll interval after it joined. It then \
+             joins again with the same topics, or stays connected for 5 s. This does not count if its \
+             commits show that it kept working, or if its library has no poll timer.",
+        ],
+        severity: "It is always a warning.",
+    },
     why: "The member leaves the group, and other members process its last records again.",
     action: "Poll more often, or increase max.poll.interval.ms, which also lets a hung member hold its \
              partitions for longer.",

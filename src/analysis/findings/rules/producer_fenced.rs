@@ -10,8 +10,16 @@ pub(super) static KIND: Kind = Kind {
     id: "producer-fenced",
     severity: Error,
     title: "Producer fenced",
-    when: "A response has PRODUCER_FENCED or INVALID_PRODUCER_EPOCH, or refuses a transaction that is older \
-           than its timeout. It is a warning if the producer commits again and no other one has its id.",
+    when: when! {
+        any_of: [
+            "A broker refuses a request with PRODUCER_FENCED or INVALID_PRODUCER_EPOCH.",
+            "A broker refuses a request with INVALID_TXN_STATE or TRANSACTION_ABORTABLE, after another \
+             producer has taken the transactional id or the transaction has outlasted its timeout.",
+        ],
+        severity: "It is an error if another producer has taken the id, or if the refused one does not \
+                   recover. It is a warning if it commits again or otherwise succeeds later. Only a \
+                   producer without transactions that soon recovers is info.",
+    },
     why: "The coordinator has aborted the transaction, so read_committed consumers never get its records.",
     action: "Give each instance its own transactional.id, which stays the same across its restarts, and \
              commit within transaction.timeout.ms.",

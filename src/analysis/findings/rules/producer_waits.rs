@@ -7,9 +7,15 @@ pub(super) static KIND: Kind = Kind {
     id: "producer-waits",
     severity: Info,
     title: "Producer waits for each response",
-    when: "A producer has one Produce request in flight at a time, and responses take at least 5 ms. It \
-           waits for half of its time over 60 requests with at most two records. For larger requests it must \
-           wait for 90 % of its time, and over 500 of them if they are below 8 KiB.",
+    when: when! {
+        any_of: [
+            "A producer has one Produce request in flight at a time, and responses take 5 ms or more. It \
+             spends half of its time waiting, over 60 requests with at most two records on average.",
+            "A producer sends more records in each such request, and spends 90 % of its time waiting. This \
+             takes 60 requests of at least 8 KiB on average, or 500 smaller ones.",
+        ],
+        severity: "It is always info.",
+    },
     why: "The round trip and the latency of the broker limit the throughput.",
     action: "Send without waiting for each record, but check each result and wait for flush() before exiting, or \
              records are lost. Increase batch.size and linger.ms.",

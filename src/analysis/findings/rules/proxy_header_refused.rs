@@ -6,8 +6,13 @@ pub(super) static KIND: Kind = Kind {
     id: "proxy-header-refused",
     severity: Error,
     title: "Broker does not accept the PROXY protocol",
-    when: "Connections begin with a PROXY header, and the broker closes them without an answer. No \
-           connection with such a header is answered.",
+    when: when! {
+        any_of: [
+            "A broker closes a connection that begins with a PROXY header without sending anything, and it \
+             answers no such connection from that host.",
+        ],
+        severity: "It is always an error.",
+    },
     why: "Kafka reads the header as the size of a huge request, and closes the connection.",
     action: "Turn off the PROXY protocol in the load balancer, such as send-proxy in HAProxy.",
     reference: "HAProxy documentation, the PROXY protocol",

@@ -10,8 +10,16 @@ pub(super) static KIND: Kind = Kind {
     id: "rack-mismatch",
     severity: Warning,
     title: "Racks have no effect",
-    when: "A consumer states a rack, and the brokers have others. It is info if a leader serves a consumer whose rack \
-           has an in-sync replica, or if all replicas of a partition are in one of several racks.",
+    when: when! {
+        any_of: [
+            "A consumer states a rack that no broker has, although the brokers have racks, and it is never \
+             sent to a follower.",
+            "A leader in another rack sends a consumer 5 responses with records, although the consumer's \
+             rack has an in-sync replica.",
+            "All replicas of a partition are in one rack, although the cluster has several.",
+        ],
+        severity: "An unknown rack is a warning. The other two are info.",
+    },
     why: "Records cross racks or zones, which costs time and often money, or one rack holds all copies.",
     action: "Set client.rack to exactly the broker.rack of the brokers next to the consumer.",
     reference: "KIP-392",

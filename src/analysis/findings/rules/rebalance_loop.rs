@@ -6,7 +6,13 @@ pub(super) static KIND: Kind = Kind {
     id: "rebalance-loop",
     severity: Warning,
     title: "Group rebalances again and again",
-    when: "A group has ten rebalances within 10 minutes, not counting those for members that start or stop.",
+    when: when! {
+        any_of: [
+            "A group has ten rebalances within 10 minutes. Those for a member that starts or stops do not \
+             count.",
+        ],
+        severity: "It is always a warning.",
+    },
     why: "During a rebalance, members stop consuming, at least from the partitions that move.",
     action: "Look for the reason of each rebalance in the coordinator's log.",
     reference: "KIP-345 and KIP-848",

@@ -8,7 +8,15 @@ pub(super) static KIND: Kind = Kind {
     id: "reconnect-loop",
     severity: Warning,
     title: "Connections that end without any response",
-    when: "Five connections in a row from a host to a broker end without a response.",
+    when: when! {
+        any_of: [
+            "Five connections in a row from a client to a broker end without any response, at most 2 \
+             minutes apart.",
+            "Five attempts in a row from a host to connect to a known broker are refused, at most 2 minutes \
+             apart.",
+        ],
+        severity: "It is always a warning.",
+    },
     why: "The client connects again and again, and none of its requests succeeds.",
     action: "Compare security.protocol with that of the listener, and look at the log of the broker.",
     reference: "Kafka documentation, reconnect.backoff.max.ms",

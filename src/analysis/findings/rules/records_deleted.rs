@@ -9,8 +9,17 @@ pub(super) static KIND: Kind = Kind {
     id: "records-deleted",
     severity: Warning,
     title: "Records deleted before they were read",
-    when: "The log start offset moves past 5 offsets that were written during the capture and that nobody in \
-           it has read. It is info unless their timestamps were old and a reader came too late.",
+    when: when! {
+        any_of: [
+            "The log start offset moves past at least 5 offsets of a topic that were written during the \
+             capture, and that nobody in it has read. A reader that runs into the new start is left to \
+             offset-out-of-range, unless the records were an hour old when they were sent.",
+            "A reader starts at the beginning of a topic and gets nothing, since all of its offsets, at \
+             least 5, were deleted.",
+        ],
+        severity: "It is a warning if the records were an hour old when they were sent and a reader in the \
+                   capture came too late for them. Otherwise it is info.",
+    },
     why: "Retention and DeleteRecords remove records whether or not they were read.",
     action: "Unless a client outside of the capture deleted them, increase retention.ms and retention.bytes of the topic \
              to cover the absence of a consumer.",

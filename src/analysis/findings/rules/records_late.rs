@@ -7,8 +7,22 @@ pub(super) static KIND: Kind = Kind {
     id: "records-late",
     severity: Info,
     title: "Records are delayed between producer and consumer",
-    when: "Records repeatedly spend about a second or more at one stage: in the producer, in a Fetch request that the \
-           broker holds, in an open transaction, or until a consumer asks for them.",
+    when: when! {
+        any_of: [
+            "Records are between 0.8 s and 5 minutes old when a producer sends them, because its batches \
+             wait to fill up or queue. This happens three times over 2 s, and to half of the batches of a \
+             partition.",
+            "The broker holds a Fetch request with records for 0.8 s or more, because it asks for a minimum \
+             of bytes. This happens twice, and to 30 % of the responses with records.",
+            "Records wait for 0.8 s or more until their transaction commits, and only then reach a \
+             read_committed consumer. This happens three times over 2 s, and to half of the responses with \
+             records.",
+            "Records wait as long and as often because the consumer is idle between its fetches.",
+            "A librdkafka consumer pauses as often for a second between its fetches, although records are \
+             waiting.",
+        ],
+        severity: "It is always info.",
+    },
     why: "They reach the application late, and no error points to the stage at which they wait.",
     action: "See where the time goes with `kdissect stats --by flow`.",
     reference: "Kafka documentation, linger.ms and fetch.min.bytes",

@@ -9,9 +9,18 @@ pub(super) static KIND: Kind = Kind {
     id: "records-repeated",
     severity: Warning,
     title: "Consumer gets records again",
-    when: "A reader gets 20 records again, or half of all that it got after a restart or a rebalance. It is info if it \
-           went back to a commit or by a seek, unless it keeps fetching each record three times or more. In a share group, it \
-           is reported if a member holds records for longer than their lock.",
+    when: when! {
+        any_of: [
+            "A reader gets at least 20 records of a topic again.",
+            "A reader goes back to its commit or to the beginning, and the records that it gets again are \
+             at least half as many as its new ones.",
+            "A member of a share group holds records for longer than their lock, and the group gets records \
+             again.",
+        ],
+        severity: "It is a warning if the group never commits, if two consumers keep reading one partition, \
+                   if a reader keeps seeking back and fetches each record three times or more, or if a lock \
+                   expires. Otherwise it is info, as after going back to a commit.",
+    },
     why: "The application processes them twice, unless the client had only fetched them ahead.",
     action: "Commit after processing, also before closing and when partitions are revoked. A crash still repeats the \
              records since the last commit.",

@@ -6,8 +6,17 @@ pub(super) static KIND: Kind = Kind {
     id: "records-skipped",
     severity: Warning,
     title: "Consumer skips records",
-    when: "A reader jumps over at least 5 offsets and does not come back to them. It is info if that can be on \
-           purpose: a new group that starts at the end, or a seek.",
+    when: when! {
+        any_of: [
+            "A reader jumps over at least 5 offsets of a topic, and does not come back to them. A reset \
+             after OFFSET_OUT_OF_RANGE is left to offset-out-of-range.",
+            "A group without a commit starts at the end of a topic, and leaves out at least 5 offsets. They \
+             must be 100, or half as many as it then reads.",
+        ],
+        severity: "It is info if that can be on purpose: a new group, or a seek. It is a warning if a group \
+                   starts again without a commit, continues at a commit beyond what it has read, or jumps \
+                   to the high watermark without asking for it.",
+    },
     why: "The application never sees these records, and no error or lag shows it.",
     action: "Look for a seek in the application. To get the records, stop the group and reset its offsets, which \
              repeats all that it has read since.",

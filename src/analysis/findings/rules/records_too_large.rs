@@ -7,8 +7,12 @@ pub(super) static KIND: Kind = Kind {
     id: "records-too-large",
     severity: Error,
     title: "Records too large for the topic",
-    when: "A response has MESSAGE_TOO_LARGE or RECORD_LIST_TOO_LARGE. It is a warning if the batch is then \
-           accepted, whole or split.",
+    when: when! {
+        any_of: [
+            "A broker refuses a batch with MESSAGE_TOO_LARGE or RECORD_LIST_TOO_LARGE.",
+        ],
+        severity: "It is an error. It is a warning if the batch is then accepted, whole or split.",
+    },
     why: "The broker rejects the batch. A batch with a single record is lost unless the application handles \
           the error.",
     action: "Make the records smaller, or increase max.message.bytes of the topic, which can stall \

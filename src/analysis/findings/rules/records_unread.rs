@@ -10,8 +10,14 @@ pub(super) static KIND: Kind = Kind {
     id: "records-unread",
     severity: Warning,
     title: "Records in partitions that are not read",
-    when: "A consumer goes on fetching from a topic for 5 s, while 10 records arrive in other partitions of it that its \
-           group does not read. It is info unless the capture has the assignment of the whole group.",
+    when: when! {
+        any_of: [
+            "A consumer fetches from a topic for 5 s, while at least 10 records arrive in other partitions \
+             of it. Nobody in its group is assigned those partitions or reads them.",
+        ],
+        severity: "It is a warning if the capture has the assignment of the whole group. Otherwise it is \
+                   info, since other consumers can be outside of the capture.",
+    },
     why: "These records are not processed, and the lag does not show them, since it covers only partitions with a commit.",
     action: "Subscribe to the topic instead of assigning partitions by hand. Set auto.offset.reset=earliest, or the \
              records that are already there are skipped.",

@@ -9,8 +9,13 @@ pub(super) static KIND: Kind = Kind {
     id: "removed-version",
     severity: Warning,
     title: "API versions that Kafka 4 removed",
-    when: "A request has a version that Kafka 4.0 removed. It is an error if the broker closes the \
-           connection, and never answers that version.",
+    when: when! {
+        any_of: [
+            "A request has a version that Kafka 4.0 removed.",
+        ],
+        severity: "It is a warning. It is an error if the broker closes the connection within 1 s, and \
+                   never answers that version.",
+    },
     why: "Brokers from 4.0 on reject these requests.",
     action: "Upgrade the client before the brokers. Java clients must be 2.1 or newer.",
     reference: "KIP-896",

@@ -11,10 +11,21 @@ pub(super) static KIND: Kind = Kind {
     id: "replica-behind",
     severity: Warning,
     title: "Replica does not catch up",
-    when: "A follower lacks committed records for 5 s, and mostly gets none or falls further behind. Or Metadata shows a \
-           running broker outside of the ISR for 10 s, leaving it twice or with an offline replica, or a reassignment \
-           to a broker that is down. It is info if the replica is catching up, was seen outside of the ISR only \
-           briefly, or is on a broker that is down throughout.",
+    when: when! {
+        any_of: [
+            "The fetches of a follower show that it lacks committed records for 5 s. It gets no records for \
+             5 s and half of that time, or it falls behind by 100 more offsets.",
+            "Metadata shows a replica as offline, although its broker is running.",
+            "Metadata shows a replica on a broker that is down throughout the capture, or that a \
+             reassignment waits for.",
+            "Metadata shows that a replica leaves the ISR twice under the same leader.",
+            "Metadata shows a running broker outside of the ISR. During a reassignment or a change of \
+             leaders, that must last for 10 s.",
+        ],
+        severity: "It is a warning. It is info if the follower has caught up or will within an hour, if its \
+                   broker is down and no reassignment waits for it, or if Metadata shows it outside of the \
+                   ISR for less than 10 s or while it is being added.",
+    },
     why: "The partition has fewer copies than it should, writes with acks=all can be refused, and a reassignment does not end.",
     action: "Look at the log, the disk and the network of the follower, or capture at the leader, which shows its \
              fetches.",

@@ -9,9 +9,18 @@ pub(super) static KIND: Kind = Kind {
     id: "request-refused",
     severity: Error,
     title: "Requests refused",
-    when: "A response has an error that clients do not retry, or refuses an admin operation, and no other \
-           finding covers it. Answers such as TOPIC_ALREADY_EXISTS, or SECURITY_DISABLED for DescribeAcls, \
-           do not count. It is info if the request succeeds within 10 s.",
+    when: when! {
+        any_of: [
+            "A response has an error code that clients do not retry, and that has no rule of its own. \
+             Answers such as TOPIC_ALREADY_EXISTS, or SECURITY_DISABLED for DescribeAcls, do not count.",
+            "An admin operation gets a retriable code, and the client does not try again in the remaining \
+             10 s or more of the capture.",
+        ],
+        severity: "It is an error if the operation does not succeed afterwards, and a warning if it \
+                   succeeds late, is given up after a retriable code, or the capture does not show its \
+                   outcome. It is info if it succeeds within 10 s and that does not recur, if it deletes \
+                   something that is already gone, or if it only timed out.",
+    },
     why: "The operation fails, and the application gets the error. Refused records are lost unless it \
           handles that.",
     action: "See `kdissect errors` for the meaning of the code.",

@@ -7,8 +7,14 @@ pub(super) static KIND: Kind = Kind {
     id: "request-timeout",
     severity: Warning,
     title: "Client gives up waiting for responses",
-    when: "A client closes a connection on which a response is 1 s overdue, or three times in a row after \
-           the same waiting time.",
+    when: when! {
+        any_of: [
+            "A client closes a connection on which a response is at least 1 s overdue.",
+            "A client closes three connections in a row after about the same waiting time for one API, of \
+             at least 50 ms. Fetch requests count only if they let the broker wait for more than 500 ms.",
+        ],
+        severity: "It is always a warning.",
+    },
     why: "The client cannot know whether the broker has carried out the request, and usually sends it \
           again.",
     action: "Find out why the broker or a proxy on the way does not answer in time. If the time is normal, \

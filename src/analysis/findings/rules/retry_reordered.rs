@@ -8,8 +8,13 @@ pub(super) static KIND: Kind = Kind {
     id: "retry-reordered",
     severity: Warning,
     title: "A retried batch is overtaken by a later one",
-    when: "A batch without a producer id fails, a later batch of the same producer is written to the \
-           partition, and then the retry of the first one succeeds.",
+    when: when! {
+        any_of: [
+            "A batch of a producer without idempotence fails, a later batch of that producer is written to \
+             the same partition, and then the retry of the first one succeeds.",
+        ],
+        severity: "It is always a warning.",
+    },
     why: "The records are not in the log in the order in which they were sent.",
     action: "Set enable.idempotence=true with acks=all. Or set max.in.flight.requests.per.connection=1, which lowers \
              the throughput.",

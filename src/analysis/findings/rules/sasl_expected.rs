@@ -6,8 +6,13 @@ pub(super) static KIND: Kind = Kind {
     id: "sasl-expected",
     severity: Error,
     title: "Broker probably expects SASL",
-    when: "At least twice, a broker closes a new connection at the first request after ApiVersions, and it \
-           serves no new connection without SASL.",
+    when: when! {
+        any_of: [
+            "A broker closes at least two new connections of a host at the first request after ApiVersions, \
+             without a SaslHandshake before it. It serves no new connection without SASL.",
+        ],
+        severity: "It is always an error.",
+    },
     why: "A SASL listener does this to clients that do not authenticate. So does a broker that cannot read \
           the request; its log says which.",
     action: "Set sasl.mechanism, the credentials, and security.protocol=SASL_SSL, or SASL_PLAINTEXT if the \

@@ -7,7 +7,13 @@ pub(super) static KIND: Kind = Kind {
     id: "secrets-unencrypted",
     severity: Warning,
     title: "Secrets sent without encryption",
-    when: "A message without TLS has a secret other than those of an authentication.",
+    when: when! {
+        any_of: [
+            "A message on a connection without TLS has a secret that is not part of a login, such as a \
+             password in a config or a delegation token.",
+        ],
+        severity: "It is always a warning.",
+    },
     why: "Everybody who can capture the traffic can read the passwords in configs, tokens and credentials.",
     action: "Use a listener with TLS for administration. Then replace the secrets that were exposed.",
     reference: "Kafka documentation, security.protocol",

@@ -9,7 +9,13 @@ pub(super) static KIND: Kind = Kind {
     id: "separate-groups",
     severity: Info,
     title: "Each instance reads in a group of its own",
-    when: "Groups whose names differ only in a number or a random part each get the same 10 records.",
+    when: when! {
+        any_of: [
+            "Two groups get the same 10 or more offsets of a topic, and their names differ only in a number \
+             or a random part.",
+        ],
+        severity: "It is always info.",
+    },
     why: "Each group gets all records and has its own offsets, so instances process them twice instead of sharing them.",
     action: "Use one fixed group.id per application; a new id skips or repeats records. Different \
              applications that share an id lose records to each other.",

@@ -11,8 +11,13 @@ pub(super) static KIND: Kind = Kind {
     id: "session-expired",
     severity: Warning,
     title: "Member removed for missing heartbeats",
-    when: "A member is silent for longer than its session timeout, and then learns that the group no longer \
-           knows it.",
+    when: when! {
+        any_of: [
+            "A member sends no heartbeat for longer than its session timeout, and then gets \
+             UNKNOWN_MEMBER_ID. If the capture lacks the timeout, 6 s are assumed.",
+        ],
+        severity: "It is always a warning.",
+    },
     why: "The group rebalances, the commits of the member fail, and its last records are processed again.",
     action: "Look for a pause of the client, or processing that blocks its heartbeats.",
     reference: "KIP-62",

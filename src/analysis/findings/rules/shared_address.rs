@@ -8,8 +8,14 @@ pub(super) static KIND: Kind = Kind {
     id: "shared-address",
     severity: Error,
     title: "Several brokers advertise the same address",
-    when: "A Metadata response has one address for different node ids. It is info unless requests keep \
-           reaching the wrong broker, since a proxy that understands Kafka can route them.",
+    when: when! {
+        any_of: [
+            "A Metadata response has the same host and port for different node ids.",
+        ],
+        severity: "It is an error if a client then gets three errors about the leader or the coordinator \
+                   over at least 1 s. Otherwise it is info, since a proxy that understands Kafka can route \
+                   the requests.",
+    },
     why: "Clients must reach the specific broker that leads a partition. A load balancer cannot know which \
           one they mean.",
     action: "Give each broker its own host or port in advertised.listeners, and use the load balancer only \

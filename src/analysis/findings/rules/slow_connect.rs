@@ -8,8 +8,15 @@ pub(super) static KIND: Kind = Kind {
     id: "slow-connect",
     severity: Warning,
     title: "Connecting takes long",
-    when: "The TCP handshake, the TLS handshake or the login takes 1 s or more, on two connections of a host to a \
-           listener, or the client gives up after 0.5 s. It is info if they take less than 2 s, or if more connections are quick.",
+    when: when! {
+        any_of: [
+            "On two connections of a host to a listener, the same phase takes 1 s or more: the TCP \
+             handshake, the TLS handshake or the login. A phase that the client gives up counts from 0.5 s \
+             on.",
+        ],
+        severity: "It is a warning. It is info if more connections are quick than slow, or if the phase \
+                   takes less than 2 s on average and the client never gives up.",
+    },
     why: "Each new connection waits for that, and clients give up after their timeout for connecting.",
     action: "Look at the load of the broker, and at the network on the way.",
     reference: "KIP-601",

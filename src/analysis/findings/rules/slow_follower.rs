@@ -9,8 +9,14 @@ pub(super) static KIND: Kind = Kind {
     id: "slow-follower",
     severity: Warning,
     title: "A follower holds up acks=all",
-    when: "Writes with acks=all take over 250 ms while a follower does not fetch, or lets the leader wait for \
-           more data, and these waits add up to 1 s. It is info below 3 s. The capture must include the replication traffic.",
+    when: when! {
+        any_of: [
+            "Writes with acks=all take 250 ms or more, and for at least half of that time a follower does \
+             not fetch, or lets the leader wait for more data. These writes add up to 1 s. The capture must \
+             include the replication traffic.",
+        ],
+        severity: "It is a warning if they add up to 3 s, and otherwise info.",
+    },
     why: "The leader answers only when all in-sync replicas have the records. A slow one stays in sync for \
           replica.lag.time.max.ms.",
     action: "Look at the follower, not at the leader: its garbage collection, its disk, and its network.",

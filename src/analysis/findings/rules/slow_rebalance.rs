@@ -12,9 +12,17 @@ pub(super) static KIND: Kind = Kind {
     id: "slow-rebalance",
     severity: Warning,
     title: "Rebalance waits for a member",
-    when: "A JoinGroup request waits for 15 s. Or a member waits for 5 s, to join or for its first \
-           partitions, until the session of a silent member expires. Or a rebalance comes just as such a session \
-           expires, which is info if that took less than 15 s.",
+    when: when! {
+        any_of: [
+            "A JoinGroup request waits for 15 s or more.",
+            "A member waits for 5 s or more, to join or for its first partitions, until the session of a \
+             silent member expires.",
+            "A member of a classic group falls silent, and the next rebalance comes just as its session \
+             expires.",
+        ],
+        severity: "It is a warning. It is info if nobody waited to join, and the silent member was replaced \
+                   in less than 15 s.",
+    },
     why: "The coordinator waits until every known member has joined again or timed out. With eager \
           assignors, nobody consumes meanwhile.",
     action: "Look for a member that is busy and must poll sooner, or one that stopped without leaving the \

@@ -10,10 +10,15 @@ pub(super) static KIND: Kind = Kind {
     id: "slow-responses",
     severity: Warning,
     title: "Slow responses",
-    when: "Responses begin after more than 250 ms, not counting the time that their requests ask the broker \
-           to wait, or the network takes 1 s to transfer them and their requests. Either one takes 2 s, or \
-           those of an episode take 3 s in total. An episode lasts while they make up 5 % of the responses \
-           for the same clients and partitions. It is info below 5 s in total.",
+    when: when! {
+        any_of: [
+            "One response is late by 2 s or more. Its delay is the time until its first byte, less what the \
+             request asks the broker to wait, plus the transfer of both messages if that takes 1 s or more.",
+            "Responses of one broker for one API are each late by 250 ms or more, and by 3 s in total. They \
+             add up as long as they are 5 % of the responses for the same clients and partitions.",
+        ],
+        severity: "It is a warning if the delays add up to 5 s, and otherwise info.",
+    },
     why: "Later requests of the connection wait too, and clients time out.",
     action: "Look at the load of the broker or of a proxy on the way, and at the network between them and the client.",
     reference: "Kafka documentation, monitoring, TotalTimeMs",

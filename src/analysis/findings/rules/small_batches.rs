@@ -7,8 +7,14 @@ pub(super) static KIND: Kind = Kind {
     id: "small-batches",
     severity: Info,
     title: "Records sent almost without batching",
-    when: "A producer sends 1000 batches on a connection, 100 per second, with fewer than two records on \
-           average. It is a warning if, for 2 s, they wait a second behind 100 or more of its other requests.",
+    when: when! {
+        any_of: [
+            "A producer sends 1000 batches on one connection, at 100 or more per second, with fewer than \
+             two records on average.",
+        ],
+        severity: "It is info. It is a warning if, for 2 s, its requests each wait a second behind 100 or \
+                   more others.",
+    },
     why: "Each request costs the same for one record as for hundreds, and a broker handles those of a connection one \
           at a time.",
     action: "Increase linger.ms, and wait for flush() only before exiting: records that wait in the producer are \

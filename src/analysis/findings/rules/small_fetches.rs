@@ -7,8 +7,13 @@ pub(super) static KIND: Kind = Kind {
     id: "small-fetches",
     severity: Info,
     title: "Many Fetch responses with few records",
-    when: "A consumer with fetch.min.bytes=1 gets 1000 responses on a connection, 100 per second, with at \
-           most 1 KiB of records on average.",
+    when: when! {
+        any_of: [
+            "A consumer with fetch.min.bytes=1 gets 1000 responses with records on one connection, at 100 \
+             or more per second, with at most 1 KiB of records on average.",
+        ],
+        severity: "It is always info.",
+    },
     why: "Each request costs the same for one record as for hundreds.",
     action: "Increase fetch.min.bytes. Latency grows by at most fetch.max.wait.ms.",
     reference: "Kafka documentation, fetch.min.bytes",

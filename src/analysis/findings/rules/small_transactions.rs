@@ -7,8 +7,13 @@ pub(super) static KIND: Kind = Kind {
     id: "small-transactions",
     severity: Info,
     title: "A transaction for almost every record",
-    when: "A producer ends 40 transactions in a row with at most two records on average, four per second or as fast \
-           as the responses allow.",
+    when: when! {
+        any_of: [
+            "A producer ends 40 transactions in a row that have at most two records on average. It ends \
+             four or more per second, or spends half of its time waiting for the responses.",
+        ],
+        severity: "It is always info.",
+    },
     why: "Each transaction takes several round trips, writes to the transaction log, and a marker in each partition.",
     action: "Put more records into each transaction. They are then aborted together, and read_committed consumers \
              see them later.",

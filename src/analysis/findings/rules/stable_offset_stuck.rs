@@ -8,9 +8,15 @@ pub(super) static KIND: Kind = Kind {
     id: "stable-offset-stuck",
     severity: Warning,
     title: "An open transaction blocks consumers",
-    when: "For 8 s, a read_committed consumer waits at a last stable offset below the high watermark. It is \
-           info if the offset then moves, or while the transaction is still being written to and is far \
-           from its timeout.",
+    when: when! {
+        any_of: [
+            "A read_committed consumer waits for 8 s at the same last stable offset, while the high \
+             watermark is beyond it.",
+        ],
+        severity: "It is a warning. It is info if the transaction then ends, if its producer is still \
+                   writing and has used less than half of its timeout, or if an earlier transaction took \
+                   about as long and ended.",
+    },
     why: "With isolation.level=read_committed, nothing after the first record of an open transaction is \
           delivered, whoever wrote it.",
     action: "Find out why the producer does not commit. Abort a transaction only if `kafka-transactions.sh \

@@ -7,7 +7,13 @@ pub(super) static KIND: Kind = Kind {
     id: "throttled",
     severity: Warning,
     title: "Client throttled by a quota",
-    when: "A response has a throttle time.",
+    when: when! {
+        any_of: [
+            "A response has a throttle time.",
+            "A broker refuses a request with THROTTLING_QUOTA_EXCEEDED.",
+        ],
+        severity: "It is a warning. A refusal is info if the request succeeds within 10 s.",
+    },
     why: "The client waits before it sends the next request.",
     action: "Send less, or increase the quota with kafka-configs.sh, which leaves less of the broker to \
              other clients.",

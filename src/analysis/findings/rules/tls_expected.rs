@@ -7,7 +7,12 @@ pub(super) static KIND: Kind = Kind {
     id: "tls-expected",
     severity: Error,
     title: "Broker expects TLS",
-    when: "A broker sends a TLS alert in reply to an unencrypted request.",
+    when: when! {
+        any_of: [
+            "A broker answers an unencrypted request with a TLS alert.",
+        ],
+        severity: "It is always an error.",
+    },
     why: "The client sends requests without TLS. The broker answers with an alert and closes the \
           connection.",
     action: "Set security.protocol=SSL, or SASL_SSL if the listener also needs a login.",

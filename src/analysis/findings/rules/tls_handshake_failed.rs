@@ -8,9 +8,14 @@ pub(super) static KIND: Kind = Kind {
     id: "tls-handshake-failed",
     severity: Error,
     title: "TLS handshake failed",
-    when: "The client or the broker ends the handshake with a fatal alert. No key log is needed. Ports of \
-           well-known other services are skipped. It is a warning if the failures end with a handshake that \
-           succeeds.",
+    when: when! {
+        any_of: [
+            "The client or the broker ends a TLS handshake with a fatal alert. No key log is needed, and \
+             the ports of well-known other services are skipped.",
+        ],
+        severity: "It is an error. It is a warning if a handshake of the same host succeeds within 10 s \
+                   after the last failure, and none did between the failures.",
+    },
     why: "The client cannot send any request.",
     action: "Look at the log of the side that sent the alert. Check the issuer, the host names and the \
              validity period of the certificates.",

@@ -6,8 +6,14 @@ pub(super) static KIND: Kind = Kind {
     id: "tls-refused",
     severity: Error,
     title: "TLS connection not accepted",
-    when: "A ClientHello has no answer. If the port answers other handshakes it is info, or a warning if \
-           those without a server name keep failing for 3 s.",
+    when: when! {
+        any_of: [
+            "A ClientHello gets no answer. If the port answers other handshakes, the connection must also \
+             have ended.",
+        ],
+        severity: "It is an error if the port answers no handshake. If it answers others, it is info, or a \
+                   warning if hellos without a server name keep failing for 3 s.",
+    },
     why: "The client begins with TLS, and the broker does not answer. The port may expect Kafka without \
           TLS.",
     action: "Compare security.protocol of the client with listener.security.protocol.map of the broker.",

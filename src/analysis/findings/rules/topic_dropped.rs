@@ -6,8 +6,14 @@ pub(super) static KIND: Kind = Kind {
     id: "topic-dropped",
     severity: Info,
     title: "Group no longer subscribes to a topic",
-    when: "A group has fetched from a topic, but all its members in the capture now subscribe only to other \
-           topics, and 10 records have been waiting there for 5 s.",
+    when: when! {
+        any_of: [
+            "A group has fetched from a topic, but all its members in the capture now subscribe only to \
+             other topics. At least 10 records have been waiting there for 5 s, and the client that read \
+             them is still a member.",
+        ],
+        severity: "It is always info.",
+    },
     why: "These records are not processed. A call of subscribe() replaces the earlier subscription.",
     action: "If the topic is still needed, subscribe to all topics in one call.",
     reference: "Kafka documentation, subscribe() of KafkaConsumer",

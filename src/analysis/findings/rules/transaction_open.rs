@@ -7,8 +7,15 @@ pub(super) static KIND: Kind = Kind {
     id: "transaction-open",
     severity: Warning,
     title: "Transaction left open",
-    when: "A producer does not end a transaction within its timeout, or within 60 s of its last write if \
-           the timeout is unknown. The capture must have the requests to its coordinator.",
+    when: when! {
+        any_of: [
+            "The coordinator aborts a transaction because it has outlasted its timeout.",
+            "A transaction is still open when the capture ends, and is older than its timeout. If the \
+             timeout is unknown, its last write must be more than 60 s ago. The capture must have the \
+             requests to its coordinator, so that it would show the end.",
+        ],
+        severity: "It is always a warning.",
+    },
     why: "Consumers with isolation.level=read_committed wait at its first record, until the coordinator \
           aborts it and discards its records.",
     action: "Commit or abort each transaction, also after errors. If it needs more time, increase \

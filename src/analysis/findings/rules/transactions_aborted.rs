@@ -6,8 +6,14 @@ pub(super) static KIND: Kind = Kind {
     id: "transactions-aborted",
     severity: Warning,
     title: "Transactions aborted often",
-    when: "A producer aborts at least five transactions, which are at least a fifth of its transactions in \
-           that time. It is info if it then keeps committing, or if it commits others and no error forces the aborts.",
+    when: when! {
+        any_of: [
+            "A producer aborts at least five transactions, which are at least a fifth of its transactions \
+             in that time.",
+        ],
+        severity: "It is a warning. It is info if the producer then keeps committing, or if it commits \
+                   others and no error forces the aborts.",
+    },
     why: "Their records stay in the log, and read_committed consumers never get them unless they are sent again.",
     action: "Look at the errors before the EndTxn requests, and at the log of the application.",
     reference: "KIP-98",

@@ -8,8 +8,14 @@ pub(super) static KIND: Kind = Kind {
     id: "tunnel-refused",
     severity: Error,
     title: "Proxy refuses the tunnel to a broker",
-    when: "A SOCKS5 or HTTP proxy refuses to connect a client to an address at which a broker is expected. \
-           It is info if a later tunnel to that address is opened, or if the capture may have missed one.",
+    when: when! {
+        any_of: [
+            "A SOCKS5 or HTTP proxy refuses to connect a client to an address at which a broker is \
+             expected. A request for credentials does not count if a later tunnel is opened.",
+        ],
+        severity: "It is an error. It is info if a later tunnel to that address is opened, or if the \
+                   capture can have missed one.",
+    },
     why: "The client reaches the proxy, but not the broker behind it.",
     action: "Check that the broker is running, and that the proxy can resolve and reach this address.",
     reference: "RFC 1928, section 6; RFC 9110, section 9.3.6",

@@ -11,9 +11,15 @@ pub(super) static KIND: Kind = Kind {
     id: "two-clusters",
     severity: Warning,
     title: "Clients reach two different clusters",
-    when: "Metadata responses to a host have two cluster ids, for the same client or topic. It is info \
-           unless one client asks both for the topic by name, or the host writes the topic to both. The \
-           internal topics of Kafka and MirrorMaker do not count.",
+    when: when! {
+        any_of: [
+            "One client gets Metadata responses with two different cluster ids.",
+            "A host looks up or writes a topic of the same name in two clusters. The internal topics of \
+             Kafka and MirrorMaker do not count.",
+        ],
+        severity: "It is a warning if one client asks both clusters for the topic by name, or if the host \
+                   writes the topic to both. Otherwise it is info.",
+    },
     why: "A client uses the cluster that it happens to reach, so records and offsets are split between them. \
           Tools that mirror use two on purpose.",
     action: "Check that all entries of bootstrap.servers, and all addresses that they resolve to, belong to \

@@ -9,9 +9,18 @@ pub(super) static KIND: Kind = Kind {
     id: "unclean-election",
     severity: Warning,
     title: "Leader elected from outside of the ISR",
-    when: "A replica becomes the leader that was not in the ISR, had no time to join it, and was no eligible \
-           leader replica (KIP-966): DescribeTopicPartitions says so, it has missed a write with acks=all, \
-           or the cluster has none. If the capture shows what was lost, that is log-truncated instead.",
+    when: when! {
+        any_of: [
+            "A replica becomes the leader that was not in the ISR, and had no time to join it. It was no \
+             eligible leader replica either (KIP-966): DescribeTopicPartitions says so, it has missed a \
+             write with acks=all, or the cluster has none.",
+            "A new leader is reported as recovering.",
+            "An administrator asks for an unclean election, and the capture does not show that the winner \
+             was in sync or eligible.",
+        ],
+        severity: "It is always a warning. If the capture shows what was lost, log-truncated reports it \
+                   instead.",
+    },
     why: "The new leader lacks what was committed while it was out of sync, and other records get those offsets.",
     action: "Compare the topic with the source of its records. Turn off unclean.leader.election.enable; a partition \
              without an in-sync replica is then offline.",

@@ -7,7 +7,13 @@ pub(super) static KIND: Kind = Kind {
     id: "uncompressed",
     severity: Info,
     title: "Records sent without compression",
-    when: "A producer sends 10 MiB in uncompressed batches of at least 1 KiB, ten or more a minute.",
+    when: when! {
+        any_of: [
+            "A producer sends 10 MiB in uncompressed batches of at least 1 KiB, at ten or more batches a \
+             minute.",
+        ],
+        severity: "It is always info.",
+    },
     why: "They use more bandwidth, and more disk space on each replica.",
     action: "Set compression.type=lz4 if all consumers have that codec, since one without it stops at the \
              first such batch. Values that are compressed already gain nothing.",

@@ -7,9 +7,19 @@ pub(super) static KIND: Kind = Kind {
     id: "unfinished-work",
     severity: Info,
     title: "Client sets up its work and does not finish it",
-    when: "Without any error, a producer ends before it has sent records, seen their response or ended its \
-           transaction. Or a consumer ends before it has fetched. Or either does nothing for 10 s after setting up. \
-           Each run of a client is judged by itself.",
+    when: when! {
+        any_of: [
+            "Without any error, a producer closes its connections in an open transaction, or without \
+             waiting for the response to its last records.",
+            "Without any error, a producer asks for a producer id or looks up a topic, and ends without \
+             sending a record. With both a producer id and a topic, 10 s without a record count too.",
+            "Without any error, a consumer is assigned partitions and never fetches, until it ends or for \
+             10 s.",
+            "Without any error, a consumer looks for its coordinator or asks to join, and ends before it \
+             has partitions.",
+        ],
+        severity: "It is always info, and each run of a client is judged by itself.",
+    },
     why: "Clients send and join in the background. An application that does not wait for them loses records or \
           gets none, without an error.",
     action: "Wait for flush() before the application closes a producer or exits, and check the result of each send.",

@@ -6,8 +6,14 @@ pub(super) static KIND: Kind = Kind {
     id: "unknown-topic",
     severity: Warning,
     title: "Requests for a topic or partition that does not exist",
-    when: "A topic or partition is unknown ten times over at least 1 s, or for the last 3 s of the capture. \
-           It is info if it exists within 10 s.",
+    when: when! {
+        any_of: [
+            "A client is told ten times over at least 1 s that a topic or partition is unknown.",
+            "A client is told so three times over 3 s and does not succeed afterwards, or for 10 s before \
+             it does.",
+        ],
+        severity: "It is a warning. It is info if the topic or partition exists within 10 s.",
+    },
     why: "The client repeats the request until it gives up or somebody creates the topic.",
     action: "Create the topic or correct its name. Brokers only create topics if auto.create.topics.enable \
              is set.",

@@ -6,7 +6,14 @@ pub(super) static KIND: Kind = Kind {
     id: "unsubscribed-assignment",
     severity: Error,
     title: "Member assigned a topic that it did not subscribe to",
-    when: "A SyncGroup response has partitions of a topic that is not in the subscription of the member.",
+    when: when! {
+        any_of: [
+            "A SyncGroup response assigns a member partitions of a topic that is not in its subscription. \
+             Kafka Streams does not count, since it also assigns its internal topics.",
+        ],
+        severity: "It is an error. It is a warning if a later assignment of that member has only its own \
+                   topics.",
+    },
     why: "The member ignores these partitions or joins again, so nobody reads them. Some assignors only \
           look at the topics of the leader.",
     action: "Let all members of a group subscribe to the same topics.",

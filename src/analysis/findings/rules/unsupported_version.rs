@@ -8,8 +8,15 @@ pub(super) static KIND: Kind = Kind {
     id: "unsupported-version",
     severity: Error,
     title: "API version not supported by the broker",
-    when: "A response has UNSUPPORTED_VERSION. For ApiVersions it counts if the client gets no further for \
-           15 s. It is info if the client succeeds within 10 s.",
+    when: when! {
+        any_of: [
+            "A broker refuses a request other than ApiVersions with UNSUPPORTED_VERSION.",
+            "A broker refuses ApiVersions with that code, and the client gets no further for 15 s.",
+        ],
+        severity: "It is an error if the operation does not succeed afterwards. It is info if it succeeds \
+                   within 10 s, and a warning if it succeeds later, if such refusals recur over 10 s, or if \
+                   the capture does not show their outcome.",
+    },
     why: "The broker rejects the request, and the client cannot use the API.",
     action: "Upgrade the client or the broker. Clients that send ApiVersions first select a common version.",
     reference: "KIP-35",

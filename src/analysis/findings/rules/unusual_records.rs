@@ -7,9 +7,15 @@ pub(super) static KIND: Kind = Kind {
     id: "unusual-records",
     severity: Info,
     title: "Producer sends unusual records",
-    when: "The last 50 sampled records of a producer have a null value, unlike earlier ones. Or 10 have a \
-           timestamp in seconds. Or at least 10, and 5 % of the sample, are older than the previous record \
-           with the same key.",
+    when: when! {
+        any_of: [
+            "The last 50 sampled records of a producer for a topic have a null value, unlike earlier ones.",
+            "At least 10 of its sampled records have a timestamp in seconds instead of milliseconds.",
+            "At least 10 of its sampled records, and 5 % of them, are older than the previous record with \
+             the same key. Retries do not explain that.",
+        ],
+        severity: "It is always info.",
+    },
     why: "Brokers accept them, but records then seem to be missing or out of order.",
     action: "Check how the application sets the values and the timestamps of its records.",
     reference: "Kafka documentation, message format",

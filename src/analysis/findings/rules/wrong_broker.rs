@@ -8,8 +8,16 @@ pub(super) static KIND: Kind = Kind {
     id: "wrong-broker",
     severity: Warning,
     title: "Requests sent to the wrong broker repeatedly",
-    when: "A client gets five errors about the leader or the coordinator, over at least 1 s. It is info if \
-           it always finds the right broker within 10 s, and an error if it never does.",
+    when: when! {
+        any_of: [
+            "A client gets five errors about the leader or the coordinator over at least 1 s, such as \
+             NOT_LEADER_OR_FOLLOWER or NOT_COORDINATOR.",
+            "A client gets three such errors over 3 s and does not succeed afterwards, or gets them for \
+             10 s before it does.",
+        ],
+        severity: "It is an error if they go on for 3 s and the client never finds the right broker. It is \
+                   info if it always finds it within 10 s. Otherwise it is a warning.",
+    },
     why: "Only the leader of a partition and the coordinator of a group answer. The client uses old \
           metadata.",
     action: "Check that clients reach every broker at its advertised.listeners, and that leaders do not \

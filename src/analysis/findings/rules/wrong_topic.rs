@@ -9,8 +9,13 @@ pub(super) static KIND: Kind = Kind {
     id: "wrong-topic",
     severity: Info,
     title: "Producer and consumer use different topics",
-    when: "For 5 s, a consumer gets nothing from a topic that nothing is written to, while 5 records go to a topic with \
-           a similar name that nobody in the capture reads.",
+    when: when! {
+        any_of: [
+            "For 5 s, a consumer gets nothing from a topic that nothing is written to. At least 5 records \
+             go to a topic with a similar name that nobody in the capture reads.",
+        ],
+        severity: "It is always info.",
+    },
     why: "A misspelled topic is created automatically, so producer and consumer both work without an error.",
     action: "Compare the topic names of both. Turning off the broker's auto.create.topics.enable makes a \
              wrong name an error, but breaks clients that rely on it.",

@@ -7,7 +7,12 @@ pub(super) static KIND: Kind = Kind {
     id: "zero-window",
     severity: Warning,
     title: "Receive window full",
-    when: "One side of a connection announces a full receive window five times within a minute.",
+    when: when! {
+        any_of: [
+            "One side of a connection announces a full receive window five times within a minute.",
+        ],
+        severity: "It is always a warning.",
+    },
     why: "The sender must stop until the receiver has read its data.",
     action: "Find out why the receiver does not read. A larger receive buffer only helps with short bursts.",
     reference: "RFC 9293, section 3.8.6",

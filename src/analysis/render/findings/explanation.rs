@@ -20,7 +20,10 @@ pub fn write_explanation<'k>(
     let mut text = Text::new(width);
     for kind in kinds {
         text.heading(kind.severity, kind, theme);
-        parts(kind).for_each(|(name, part)| text.paragraph(&format!("{name}: {part}"), "  "));
+        for Part { name, sentences, items } in parts(kind) {
+            text.paragraph(&format!("{name}: {sentences}"), "  ");
+            items.iter().for_each(|item| text.paragraph(&format!("- {item}"), "    "));
+        }
     }
     out.write_all(&text.out)
 }
@@ -43,21 +46,38 @@ pub fn write_reference(out: &mut dyn Write) -> io::Result<()> {
     for kind in Kind::all() {
         writeln!(out, "\n## {}\n", kind.id)?;
         let mut text = Text::new(110);
-        parts(kind).for_each(|(name, part)| text.paragraph(&format!("- **{name}:** {part}"), ""));
+        for Part { name, sentences, items } in parts(kind) {
+            text.paragraph(&format!("- **{name}:** {sentences}"), "");
+            items.iter().for_each(|item| text.paragraph(&format!("- {item}"), "  "));
+        }
         out.write_all(&text.out)?;
     }
     Ok(())
 }
 
-fn parts(kind: &Kind) -> impl Iterator<Item = (&'static str, String)> {
+/// A named part of an explanation, which can end in a list.
+struct Part {
+    name: &'static str,
+    sentences: String,
+    items: Vec<&'static str>,
+}
+
+fn parts(kind: &Kind) -> impl Iterator<Item = Part> {
     let mut seen = HashSet::new();
     let consequences = Vec::from_iter(kind.explains().filter(|id| seen.insert(*id)));
+    let part = |name, sentences: &str| Part { name, sentences: sentences.to_owned(), items: Vec::new() };
+    let (triggers, severity) = kind.triggers_and_severity();
+    let when = match triggers[..] {
+        [only] => part("when", only),
+        _ => Part { items: triggers, ..part("when", "Any of these:") },
+    };
     let parts = [
-        ("when", kind.when.to_owned()),
-        ("why", kind.why.to_owned()),
-        ("action", kind.action.to_owned()),
-        ("can lead to", consequences.join(", ")),
-        ("see", kind.reference.to_owned()),
+        when,
+        part("severity", severity),
+        part("why", kind.why),
+        part("action", kind.action),
+        part("can lead to", &consequences.join(", ")),
+        part("see", kind.reference),
     ];
-    parts.into_iter().filter(|(_, part)| !part.is_empty())
+    parts.into_iter().filter(|part| !part.sentences.is_empty())
 }
