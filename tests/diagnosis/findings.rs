@@ -211,11 +211,20 @@ fn ignored_findings_are_not_shown_and_do_not_fail() {
 #[test]
 fn a_rule_explains_itself() {
     let text = kdissect(["check", "--explain", "sasl-expected"]).run().ok();
-    assert!(text.contains("when: A broker closes at least two") && text.contains("can lead to: no-response"), "{text}");
+    assert!(
+        text.contains("when: A broker closes at least two") && text.contains("can lead to: no-response"),
+        "{text}"
+    );
     let several = kdissect(["check", "--explain", "throttled"]).run().ok();
-assert!(several.contains("when: Any of these:\n    - A response has a throttle time.\n    - "), "{several}");
-assert!(several.contains("\n  severity: It is a warning.") && !text.contains("Any of these"), "{several}");
-assert_eq!(kdissect(["check", "--explain", "sasl"]).run().status, 2);
+    assert!(
+        several.contains("when: Any of these:\n    - A response has a throttle time.\n    - "),
+        "{several}"
+    );
+    assert!(
+        several.contains("\n  severity: It is a warning.") && !text.contains("Any of these"),
+        "{several}"
+    );
+    assert_eq!(kdissect(["check", "--explain", "sasl"]).run().status, 2);
 }
 
 /// The escape sequence before the first occurrence of a text in the colored output of a command.

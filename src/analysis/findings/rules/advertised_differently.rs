@@ -111,7 +111,9 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         if failed.is_none() && usual.client != told.client {
             continue;
         }
-        let (source, other, listed) = (source.name(), address(&told.node), address(&usual.node));
+        let source = source.name();
+        let other = address(&told.node);
+        let listed = address(&usual.node);
         let detail = format!("{source} advertises broker {} as {other}, and Metadata as {listed}", node.id);
         let works = told.node.endpoint().is_some_and(|endpoint| availability.has_worked((host, endpoint)));
         let may_have_moved =

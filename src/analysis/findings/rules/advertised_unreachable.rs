@@ -65,7 +65,9 @@ pub(super) fn report(report: &mut Report<'_>) {
         };
         let mut evidence = outage.attempts.clone();
         evidence.cite(known.message);
-        let (id, advertised, source) = (known.node.id, address(&known.node), known.source.name());
+        let id = known.node.id;
+        let advertised = address(&known.node);
+        let source = known.source.name();
         let answering = availability.iter().map(|(at, _)| at).filter(|at| availability.has_answered(*at));
         let answering = listed(answering.filter(|at| cluster.cluster_at(*at) == Some(known.cluster)));
         let detail = format!("{source} advertises broker {id} as {advertised}, where {}", outage.failure());

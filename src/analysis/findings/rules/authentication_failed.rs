@@ -105,14 +105,21 @@ fn report_raw_tokens(report: &mut Report<'_>) {
     let logins = cohorts.gather(|traits| Some((traits.client?, traits.route.1.port)));
     let logins: foldhash::HashMap<_, _> =
         logins.into_iter().map(|found| (found.key, found.cohorts)).collect();
-    for found in cohorts.gather(|traits| traits.client.filter(|_| traits.fate == Fate::ClosedAfterToken)) {
-        let (client, evidence, first) = (found.key, &found.evidence, found.cohorts[0].0);
+    let closed = cohorts.gather(|traits| match traits.fate {
+        Fate::ClosedAfterToken => traits.client,
+        _ => None,
+    });
+    for found in closed {
+        let client = found.key;
+        let evidence = &found.evidence;
+        let first = found.cohorts[0].0;
         let broker = first.route.1;
         let later = logins.get(&(client, broker.port)).into_iter().flatten();
         let login = later.filter_map(|(_, cohort)| cohort.served.next(evidence.first()?)).min();
         // With logins between the failures, several processes share the client id, and one of them still fails.
         let login = login.filter(|login| Some(*login) > evidence.last());
-        let (may_be_older, end) = (report.may_lack_earlier(client, evidence), report.end());
+        let may_be_older = report.may_lack_earlier(client, evidence);
+        let end = report.end();
         let finding = report
             .add(&KIND, client, evidence, "connections closed by the broker after a SASL token")
             .contrasted()

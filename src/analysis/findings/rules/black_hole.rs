@@ -105,7 +105,8 @@ impl Observer for State {
                 evidence.extend_to(last);
                 let size = message.map_or(0, |message| message.size);
                 lost.smallest = Some(lost.smallest.unwrap_or(size).min(size));
-                (lost.certain, lost.end) = (lost.certain.or(last), lost.end.max(closed.time()));
+                lost.certain = lost.certain.or(last);
+                lost.end = lost.end.max(closed.time());
             });
         }
     }

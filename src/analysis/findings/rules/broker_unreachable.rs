@@ -77,7 +77,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .known("from", cut_off.as_ref().or(outage.callers.first()).map(|host| host.to_string()));
         let is_insistent = attempts.count >= INSISTENT_ATTEMPTS && attempts.duration() >= INSISTENT_TIME;
         let is_unseen = |host| {
-            let (coverage, view) = (cluster.coverage(), View::from(host).responses());
+            let coverage = cluster.coverage();
+            let view = View::from(host).responses();
             !coverage.has_all_messages(view, attempts.first(), attempts.last())
                 && coverage.observed(view, attempts.first(), attempts.last()) <= attempts.duration() / 2
         };

@@ -102,7 +102,8 @@ impl ShortCommits {
 impl Mismatch {
     fn add(&mut self, request: Stamp, committed: i64, expected: i64) {
         self.evidence.add(request);
-        (self.committed, self.expected) = (committed, expected);
+        self.committed = committed;
+        self.expected = expected;
     }
 }
 
@@ -114,7 +115,8 @@ impl Observer for State {
     fn booked(&mut self, entry: &LedgerEntry, exchange: &Exchange, ledger: &Ledger) {
         match *entry {
             LedgerEntry::Committed(key, Commit { offset, before, given: Some(given), .. }) => {
-                let (account, request) = (ledger.account(key), exchange.request);
+                let account = ledger.account(key);
+                let request = exchange.request;
                 let has_gone_back =
                     account.tally.repeated > 0 || self.0.get(key).is_some_and(|all| all.has_gone_back);
                 if let Some(before) = before.filter(|before| *before > offset && !has_gone_back) {

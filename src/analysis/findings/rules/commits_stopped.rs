@@ -62,11 +62,13 @@ impl Observer for State {
                     waits.count += 1;
                     waits.longest = waits.longest.max(elapsed(since.time, now.time).unwrap_or_default());
                 }
-                (waits.records, waits.last_commit) = (0, now.time);
+                waits.records = 0;
+                waits.last_commit = now.time;
             }
             LedgerEntry::Moved(key, _) => {
                 let Some(waits) = self.0.get_mut(*key) else { return };
-                (waits.since, waits.records) = (None, 0);
+                waits.since = None;
+                waits.records = 0;
             }
             _ => {}
         }
@@ -108,8 +110,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         }
     }
     for (client, found) in report.imbalances(stopped) {
-        let (records, (_, (_, _, silence, usual))) =
-            (found.sum(|_, (_, records, ..)| *records), &found.parts[0]);
+        let records = found.sum(|_, (_, records, ..)| *records);
+        let (_, (_, _, silence, usual)) = &found.parts[0];
         if records >= RECORDS {
             let detail = format!(
                 "{} got {records} records of {} and has committed none for {silence}; other commits came within {usual}",

@@ -71,7 +71,8 @@ fn sort_endings<'r>(report: &Report<'r>) -> Endings<'r> {
     let Report { cluster, lifetimes, availability, .. } = *report;
     let mut listeners: Vec<Vec<&ConnectionEnding>> = Vec::new();
     let mut logins: Vec<Vec<&ConnectionEnding>> = Vec::new();
-    let (mut by_listener, mut by_client) = (foldhash::HashMap::default(), foldhash::HashMap::default());
+    let mut by_listener = foldhash::HashMap::default();
+    let mut by_client = foldhash::HashMap::default();
     for ((_, broker), route) in lifetimes.iter() {
         let is_stopping = |end: &ConnectionEnding| {
             availability.at(broker).is_some_and(|uptime| {

@@ -105,7 +105,8 @@ fn first_codec(read: &TopicRead, life: &Life) -> Option<Change> {
 }
 
 fn add(client: ClientKey, life: &Life, read: &TopicRead, novelty: Option<&Novelty>, report: &mut Report<'_>) {
-    let (cluster, end) = (report.cluster, report.end());
+    let cluster = report.cluster;
+    let end = report.end();
     let last = (read.last.partition, read.last.next_offset, read.last.response);
     let (partition, offset, response) = novelty.map_or(last, |one| (one.partition, one.offset, one.response));
     let left = cluster.lag_at(partition, offset).map_or(0, |lag| lag.records);

@@ -118,7 +118,10 @@ impl Returns {
             _ => {}
         }
         let is_rounded = fetched.offset != Some(offset);
-        let past = fetched.next_offset.filter(|_| is_rounded).unwrap_or(offset.saturating_add(1));
+        let past = match fetched.next_offset {
+            Some(next) if is_rounded => next,
+            _ => offset.saturating_add(1),
+        };
         let obstacle = if fetched.delivered > 0 || !response.is_whole {
             Obstacle::Record
         } else if fetched.received.count == 0 {
@@ -214,7 +217,9 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         }
         match obstacle {
             Obstacle::Record => {
-                finding.record = Some(offset).filter(|_| !is_rounded);
+                if !is_rounded {
+                    finding.record = Some(offset);
+                }
                 match (novelty, setback) {
                     (Some(_), _) => &mut *finding,
                     (None, Some(failure)) => finding.because(

@@ -42,7 +42,9 @@ impl Observer for State {
         super::packet_loss::collect(&mut self.segments, closed, |flow| {
             Some(&flow.held_back).filter(|held| held.count >= COUNT)
         });
-        if let Some(client) = closed.client.filter(|_| closed.flows[0].held_back.count >= COUNT) {
+        if let Some(client) = closed.client
+            && closed.flows[0].held_back.count >= COUNT
+        {
             self.clients.update(route(closed), |clients| note(clients, client));
         }
     }

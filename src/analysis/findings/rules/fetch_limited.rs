@@ -30,9 +30,10 @@ const FETCHES: u64 = 40;
 
 pub(super) fn report(report: &mut Report<'_>) {
     for (client, rounds) in report.profiles.paced_by(Activity::Fetching) {
-        let Some(limit) = rounds.limit.filter(|_| rounds.count >= FETCHES && rounds.is_limiting()) else {
+        let Some(limit) = rounds.limit else { continue };
+        if rounds.count < FETCHES || !rounds.is_limiting() {
             continue;
-        };
+        }
         let detail = format!("Fetch responses are cut at its limit of {} bytes", limit.bytes);
         let action = format!("Increase {}. The consumer then needs more memory.", limit.setting);
         report.add_rounds(&KIND, client, &rounds, detail).fact("limit", limit.bytes).advise(action);

@@ -42,8 +42,8 @@ impl Observer for State {
 
     fn fetched(&mut self, exchange: &Exchange, fetch: &Fetch, _: &Cluster) {
         for fetched in &fetch.partitions {
-            let (size, limit) =
-                (i64::from(fetched.first_batch_size), i64::from(fetched.max_bytes.unwrap_or(0)));
+            let size = i64::from(fetched.first_batch_size);
+            let limit = i64::from(fetched.max_bytes.unwrap_or(0));
             if limit > 0 && size > limit {
                 self.0.update((exchange.client, fetched.partition.topic), |episodes| {
                     let largest = episodes.add(exchange.last(), &OFTEN);

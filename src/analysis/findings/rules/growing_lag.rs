@@ -132,7 +132,8 @@ impl State {
     fn advance(&mut self, account: &ReaderAccount, measure: Measure, offset: i64, exchange: &Exchange) {
         let Some(log) = self.logs.at(account.partition) else { return };
         self.positions.update((account.key, measure), |position| {
-            (position.client, position.connection) = (exchange.client, exchange.connection);
+            position.client = exchange.client;
+            position.connection = exchange.connection;
             if log.holds(offset) {
                 position.progress.restart(&log.ends);
             }
@@ -206,11 +207,10 @@ impl Read<'_> {
         let Position { client, progress, .. } = self.position;
         let since = progress.evidence.last();
         let Laggard::Group(group) = laggard else { return false };
-        let Some(group) =
-            cluster.group(group).filter(|_| elapsed(since, until).is_some_and(|time| time >= TREND))
-        else {
+        let Some(group) = cluster.group(group) else { return false };
+        if elapsed(since, until).is_none_or(|time| time < TREND) {
             return false;
-        };
+        }
         // Without a rebalance in the capture, assignments are unknown and have not changed.
         let mut assignments = cluster
             .live_members(group)
@@ -375,7 +375,8 @@ impl Lagging<'_> {
         } else {
             listed(partitions().map(|partition| cluster.partition_name(partition)))
         };
-        let (arriving, consumed) = (self.sum(|trend| trend.arriving), self.consumed());
+        let arriving = self.sum(|trend| trend.arriving);
+        let consumed = self.consumed();
         let digits = usize::from(arriving < 5.0);
         let detail = |verb| {
             format!(
@@ -423,11 +424,15 @@ impl Lagging<'_> {
                 .advise("If the delay matters, find out what held up the consumer at that time.");
         } else if self.awaits_turn(all, &evidence) {
             finding.and("the consumer is catching up in other partitions").rate(Info, true);
-        } else if let Some(novelty) = novelty.filter(|_| consumed * STALLED < arriving) {
+        } else if let Some(novelty) = novelty
+            && consumed * STALLED < arriving
+        {
             finding
                 .and(format!("at offset {} it gets its first {}", novelty.offset, novelty.change))
                 .advise(super::consumer_stopped::remedy(novelty.change));
-        } else if let Some(cause) = cause.filter(|_| consumed > 0.0) {
+        } else if let Some(cause) = cause
+            && consumed > 0.0
+        {
             finding.and(cause.clause).advise(cause.action);
         } else if matches!(laggard, Laggard::Group(_))
             && transfers.is_slow(read.position.connection, &evidence)

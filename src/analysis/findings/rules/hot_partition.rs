@@ -75,14 +75,19 @@ impl Observer for State {
 
 /// A clause on the key behind a skew. `None` unless there is one, and the topic has other partitions.
 pub(super) fn by_key(skew: &Skew<'_>, report: &Report<'_>) -> Option<String> {
-    let (cluster, hot) = (report.cluster, skew.partition);
-    let key = skew.written.dominant_key().filter(|_| skew.records >= KEYED_RECORDS)?;
+    let cluster = report.cluster;
+    let hot = skew.partition;
+    if skew.records < KEYED_RECORDS {
+        return None;
+    }
+    let key = skew.written.dominant_key()?;
     let has_others = match cluster.topic(hot.topic)?.partition_count {
         Some(count) => (0..count as i32)
             .any(|index| index != hot.index && report.shows_leader(PartitionKey { index, ..hot })),
         None => hot.index > 0 || cluster.high_watermark(PartitionKey { index: 1, ..hot }).is_some(),
     };
-    let (partition, producer) = (cluster.partition_name(hot), cluster.client_name(skew.client));
+    let partition = cluster.partition_name(hot);
+    let producer = cluster.client_name(skew.client);
     (has_others || skew.percent < 100).then(|| {
         format!("{partition} gets {}% of the captured records, since {producer} sends {key}", skew.percent)
     })

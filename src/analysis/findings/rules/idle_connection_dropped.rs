@@ -69,7 +69,9 @@ impl Observer for State {
             Outcome::Unanswered(Some(end)) if end.by == Side::Broker => true,
             _ => exchange.response.is_none() && turn.delay >= Some(SECOND),
         };
-        if let Some(Period { start: sent, end }) = turn.times.filter(|_| is_lost) {
+        if let Some(Period { start: sent, end }) = turn.times
+            && is_lost
+        {
             let Exchange { client, request, .. } = *exchange;
             let route = (exchange.from.address, exchange.broker);
             self.lost.set(
@@ -80,13 +82,15 @@ impl Observer for State {
     }
 
     fn closed(&mut self, closed: &Closed<'_>, cluster: &Cluster) {
-        let (connection, flow) = (closed.connection, &closed.flows[0]);
+        let connection = closed.connection;
+        let flow = &closed.flows[0];
         let Some(lost) = self.lost.get_mut(connection.number) else { return };
         if connection.has_handshake
             && elapsed(connection.first.time, lost.sent).is_none_or(|age| age < SECOND)
         {
             // A client in a loop has thousands of these, so only their times are kept.
-            let (route, sent) = (lost.route, lost.sent);
+            let route = lost.route;
+            let sent = lost.sent;
             self.lost.remove(connection.number);
             self.unanswered.update(route, |times| times.add(Some(sent)));
             return;

@@ -30,7 +30,8 @@ pub(super) static KIND: Kind = Kind {
 const REMEMBERED: u32 = 5;
 
 pub(super) fn report(report: &mut Report<'_>) {
-    let (coverage, start) = (report.cluster.coverage(), report.cluster.start());
+    let coverage = report.cluster.coverage();
+    let start = report.cluster.start();
     let mut others: foldhash::HashMap<_, Vec<&Failure>> = Default::default();
     for other in
         report.failures.iter().filter(|other| other.api == PRODUCE && !KIND.codes.contains(other.code))

@@ -29,7 +29,10 @@ const RECORDS: u64 = 20;
 pub(super) fn report(report: &mut Report<'_>) {
     for (client, topic, written) in report.profiles.written() {
         let records: u64 = written.spread_keys().map(|key| key.records).sum();
-        let Some(example) = written.spread_keys().next().filter(|_| records >= RECORDS) else { continue };
+        if records < RECORDS {
+            continue;
+        }
+        let Some(example) = written.spread_keys().next() else { continue };
         let name = report.cluster.topic_name(topic);
         let detail = format!(
             "sends the same key to different partitions of {name}, as a round-robin or random partitioner does ({} of {} that were followed)",

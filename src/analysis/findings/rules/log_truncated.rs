@@ -143,11 +143,13 @@ impl Loss<'_> {
 fn judge(report: &mut Report<'_>, topic: TopicKey, reason: Reason, losses: &[Loss<'_>]) {
     let Report { cluster, ledger, .. } = *report;
     let end = report.end();
-    let (first, truncation) = (&losses[0], losses[0].truncation);
+    let first = &losses[0];
+    let truncation = losses[0].truncation;
     let sum = |count: fn(&Truncation) -> u64| {
         losses.iter().map(|loss| count(loss.truncation)).fold(0, u64::saturating_add)
     };
-    let (acknowledged, delivered) = (sum(|one| one.acknowledged.count()), sum(|one| one.delivered.count()));
+    let acknowledged = sum(|one| one.acknowledged.count());
+    let delivered = sum(|one| one.delivered.count());
     let mut evidence = Evidence::default();
     for loss in losses {
         evidence.add(loss.truncation.shown);

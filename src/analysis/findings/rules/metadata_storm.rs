@@ -57,7 +57,8 @@ impl Observer for State {
         self.0.update(exchange.connection, |episodes| {
             let Episode { evidence, facts: storm, .. } = episodes.add_time(exchange.request.time, &REQUESTS);
             evidence.cite(exchange.request.number);
-            (storm.client, storm.broker) = (exchange.client, Some(exchange.broker));
+            storm.client = exchange.client;
+            storm.broker = Some(exchange.broker);
             if evidence.count <= USUAL {
                 storm.onset = exchange.last().time;
             }
@@ -79,7 +80,7 @@ impl Observer for State {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (_, Episode { evidence, facts: storm, .. }) in state.0.iter() {
         let is_for_all = storm.for_all_topics > evidence.count / 2;
-        let error = storm.last_error.filter(|_| storm.refused >= storm.succeeded).map(error_text);
+        let error = if storm.refused >= storm.succeeded { storm.last_error.map(error_text) } else { None };
         let scope = if is_for_all { ", for all topics" } else { "" };
         let detail = format!("{:.0} Metadata requests per second{scope}", evidence.rate());
         // An error explains the requests only if it recurs for most of their time.

@@ -30,11 +30,12 @@ const SILENCE: Duration = Duration::from_secs(15);
 pub(super) fn report(report: &mut Report<'_>) {
     let cluster = report.cluster;
     for found in report.readings() {
-        let (records, (account, ())) = (found.sum(|account, ()| account.tally.delivered), found.parts[0]);
-        let Some(start) = account.start.filter(|_| found.reader.group().is_some() && records >= RECORDS)
-        else {
+        let records = found.sum(|account, ()| account.tally.delivered);
+        let (account, ()) = found.parts[0];
+        if found.reader.group().is_none() || records < RECORDS {
             continue;
-        };
+        }
+        let Some(start) = account.start else { continue };
         let last = found.parts.iter().filter_map(|(account, ())| report.ledger.last_fetch(account)).max();
         let Some(observed) = elapsed(start.request.time, last) else { continue };
         let has_tried = found.parts.iter().any(|(account, ())| account.has_tried_to_commit);

@@ -34,7 +34,10 @@ pub(super) fn report(report: &mut Report<'_>) {
     for (client, topic, written) in profiles.written() {
         let is_spread =
             written.keyless >= RECORDS && written.keyless == written.sampled && written.partitions.len() > 1;
-        let Some(reader) = readers.get(&topic).filter(|_| is_spread) else { continue };
+        if !is_spread {
+            continue;
+        }
+        let Some(reader) = readers.get(&topic) else { continue };
         let name = cluster.topic_name(topic);
         let detail = format!(
             "sends records with no key to {} partitions of {name}; {} gets them out of order",

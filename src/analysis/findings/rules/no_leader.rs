@@ -50,7 +50,9 @@ pub(super) fn report(report: &mut Report<'_>) {
             let listings =
                 cluster.history(partition).into_iter().flat_map(|history| history.listings().rev());
             let in_sync = listings.map(|period| &period.replicas.in_sync).find(|nodes| !nodes.is_empty());
-            if let Some(in_sync) = in_sync.filter(|_| replicas.all.len() > 1) {
+            if let Some(in_sync) = in_sync
+                && replicas.all.len() > 1
+            {
                 finding.and(format!("the last known ISR was {}", listed(in_sync)));
             }
             if replicas.all.len() == 1 {

@@ -91,7 +91,8 @@ impl Observer for State {
     }
 
     fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
-        let (operation, request) = ((exchange.client, exchange.cluster, exchange.api), exchange.request);
+        let operation = (exchange.client, exchange.cluster, exchange.api);
+        let request = exchange.request;
         if request.size >= SMALL && exchange.outcome == Outcome::Answered {
             self.largest.update(exchange.broker, |size| *size = request.size.max(*size));
         }
@@ -106,9 +107,11 @@ impl Observer for State {
                 self.found.update(((exchange.from.address, exchange.broker), operation), |episodes| {
                     let found = episodes.add(request, &CLOSED);
                     if request.size > found.request.size {
-                        (found.request, found.version) = (request, exchange.version);
+                        found.request = request;
+                        found.version = exchange.version;
                     }
-                    (found.first_end, found.last_end) = (found.first_end.or(end), found.last_end.max(end));
+                    found.first_end = found.first_end.or(end);
+                    found.last_end = found.last_end.max(end);
                 });
             }
             _ => {}
@@ -141,7 +144,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
 fn judge(report: &mut Report<'_>, parts: &[Part<'_>], is_once: bool) {
     let Report { cluster, availability, .. } = *report;
     let Some(main) = parts.iter().rev().max_by_key(|part| part.evidence.count) else { return };
-    let (route @ (host, broker), closed) = (main.route, parts[0].facts.first_end);
+    let route @ (host, broker) = main.route;
+    let closed = parts[0].facts.first_end;
     let mut evidence = Evidence::default();
     parts.iter().for_each(|part| evidence.merge(part.evidence));
     let has_recovered = |part: &&Part<'_>| {
@@ -159,7 +163,8 @@ fn judge(report: &mut Report<'_>, parts: &[Part<'_>], is_once: bool) {
         (part.answered.is_some() || is_once && part.evidence.count == 1)
             && !cluster.coverage().has_all_messages(part.client, part.facts.last_end, None)
     };
-    let (api, size) = (report.catalogue.api_name(main.api).into_owned(), main.facts.request.size);
+    let api = report.catalogue.api_name(main.api).into_owned();
+    let size = main.facts.request.size;
     let detail = format!(
         "requests without a response, most often {api} v{} of up to {size} bytes",
         main.facts.version

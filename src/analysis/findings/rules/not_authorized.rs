@@ -28,7 +28,10 @@ pub(super) static KIND: Kind = Kind {
 
 pub(super) fn report(report: &mut Report<'_>) {
     let Report { cluster, catalogue, .. } = *report;
-    let denied = report.cohorts.gather(|traits| traits.client.filter(|_| traits.fate == Fate::Denied));
+    let denied = report.cohorts.gather(|traits| match traits.fate {
+        Fate::Denied => traits.client,
+        _ => None,
+    });
     let denied: foldhash::HashMap<_, _> = denied.iter().map(|found| (found.key, found)).collect();
     for failure in report.refused(&KIND) {
         let principal = cluster.principal(failure.client);

@@ -33,7 +33,10 @@ pub(super) fn collect(
     closed: &Closed<'_>,
     select: impl Fn(&Flow) -> Option<&Occurrences>,
 ) {
-    for (flow, side) in closed.flows.iter().zip(["client", "broker"]).filter(|_| closed.connection.is_kafka) {
+    if !closed.connection.is_kafka {
+        return;
+    }
+    for (flow, side) in closed.flows.iter().zip(["client", "broker"]) {
         if let Some(&Occurrences { count, times }) = select(flow) {
             found.update((route(closed), side), |all| {
                 all.merge(&Evidence { count, times, messages: Vec::new() })

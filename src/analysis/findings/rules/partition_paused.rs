@@ -38,7 +38,8 @@ pub(super) fn report(report: &mut Report<'_>) {
         }
         let members = || group.members.iter().map(|(_, member)| member);
         for (account, ()) in found.parts {
-            let (since, until) = (ledger.neglected_since(account), latest[&account.connection]);
+            let since = ledger.neglected_since(account);
+            let until = latest[&account.connection];
             // A rebalance in the capture would have shown an assignment.
             let is_assigned = || {
                 members().all(|member| member.assignment.is_none())

@@ -169,7 +169,8 @@ struct Partitioner {
 impl KeyedProducer {
     /// `None` if a key is in two partitions.
     fn of(sample: &[(Placement, &Sighting)]) -> Option<KeyedProducer> {
-        let (mut places, mut repeated) = (BTreeMap::new(), 0);
+        let mut places = BTreeMap::new();
+        let mut repeated = 0;
         for (Placement { key, partition, .. }, sighting) in sample {
             let place =
                 places.entry(*key).or_insert(Place { partition: *partition, request: sighting.first });
@@ -258,7 +259,8 @@ fn conflicts<'p>(producers: &'p [KeyedProducer], cluster: &Cluster) -> Vec<Confl
             by_key.entry(key).or_default().push((index, *place));
         }
     }
-    let (mut conflicts, mut sizes) = (Vec::<Conflict<'_>>::new(), BTreeMap::new());
+    let mut conflicts = Vec::<Conflict<'_>>::new();
+    let mut sizes = BTreeMap::new();
     for mut all in by_key.into_values() {
         all.index_sort_by_key(|(index, place)| (!producers[*index].is_certain(), place.request.number));
         let of_key = conflicts.len();

@@ -104,10 +104,8 @@ impl Observer for State {
 
     fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, cluster: &Cluster) {
         if !matches!(member.action, MemberAction::Joins | MemberAction::Leaves) {
-            if let Some(found) = self
-                .found
-                .get_mut((exchange.client, group))
-                .filter(|_| member.action == MemberAction::Heartbeat)
+            if let Some(found) = self.found.get_mut((exchange.client, group))
+                && member.action == MemberAction::Heartbeat
             {
                 found.returned = found.returned.or(exchange.last().time);
             }
@@ -125,7 +123,9 @@ impl Observer for State {
                 .subscription
                 .as_ref()
                 .map(|topics| foldhash::fast::FixedState::default().hash_one(topics));
-            (known.joined, known.topics, known.left) = (exchange.request.time, topics, None);
+            known.joined = exchange.request.time;
+            known.topics = topics;
+            known.left = None;
             if before.topics.is_none() || before.topics == topics {
                 self.judge_silent_leave(
                     before,
@@ -204,7 +204,8 @@ impl State {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    let (cluster, end) = (report.cluster, report.end());
+    let cluster = report.cluster;
+    let end = report.end();
     for ((client, group), found) in state.found.iter() {
         let library = report.library(client);
         if !found.is_stated && WITHOUT_POLL_TIMER.contains(&library) {

@@ -99,7 +99,7 @@ impl Usage {
         match step(exchange) {
             Some(step) if step.action == TransactionAction::Initializes => {
                 let is_takeover = self.producer.is_some() || self.timeout_ms.is_some();
-                let producer = step.producer.filter(|_| exchange.succeeded());
+                let producer = if exchange.succeeded() { step.producer } else { None };
                 if exchange.response.is_some() && self.renewal != Some(exchange.request.number) {
                     self.start = Some(Start {
                         client: exchange.client,
@@ -109,12 +109,15 @@ impl Usage {
                     });
                 }
                 if exchange.succeeded() {
-                    (self.timeout_ms, self.began, self.may_be_committed) = (step.timeout_ms, None, false);
+                    self.timeout_ms = step.timeout_ms;
+                    self.began = None;
+                    self.may_be_committed = false;
                 }
             }
             _ if !exchange.succeeded() || exchange.api == FIND_COORDINATOR => {}
             Some(step) if step.action == TransactionAction::Ends => {
-                (self.began, self.may_be_committed) = (None, false);
+                self.began = None;
+                self.may_be_committed = false;
                 if step.is_commit {
                     self.committed = exchange.last().time;
                 }

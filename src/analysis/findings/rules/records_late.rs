@@ -221,7 +221,8 @@ fn report_late_delivery(state: &State, report: &mut Report<'_>) {
             continue;
         };
         let Waiting { longest, min_bytes, max_wait_ms } = *facts;
-        let (place, client) = (found.place(cluster), cluster.client_name(account.client));
+        let place = found.place(cluster);
+        let client = cluster.client_name(account.client);
         let detail = match stage {
             Stage::Prefetch if report.library(account.client) != Library::Librdkafka => {
                 continue;

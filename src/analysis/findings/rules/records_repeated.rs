@@ -294,8 +294,8 @@ fn report_returns(state: &State, report: &mut Report<'_>) {
     let all =
         state.repeats.iter().filter(|((_, cause), repeats)| *cause != Cause::Other && repeats.records > 0);
     for (cause, found) in report.imbalances(all.map(|((key, cause), repeats)| (key, cause, repeats))) {
-        let (records, evidence) =
-            (found.sum(|_, repeats| repeats.records), found.evidence(|repeats| repeats.returns.clone()));
+        let records = found.sum(|_, repeats| repeats.records);
+        let evidence = found.evidence(|repeats| repeats.returns.clone());
         let is_half = 2 * records >= found.sum(|account, _| account.tally.delivered);
         let has_resumed = matches!(cause, Cause::NoCommit | Cause::OldCommit);
         if records < REPEATED && !(is_half && has_resumed) {

@@ -93,7 +93,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         if skipped < SKIPPED || is_head_start {
             continue;
         }
-        let (place, (account, (step, is_high_watermark))) = (found.place(cluster), found.parts[0]);
+        let place = found.place(cluster);
+        let (account, (step, is_high_watermark)) = found.parts[0];
         let how = match cause {
             Cause::NewGroup => format!("had no committed offset, and started at the end of {place}"),
             Cause::RestartWithoutCommit => {

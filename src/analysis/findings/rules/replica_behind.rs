@@ -84,7 +84,8 @@ pub(super) fn report(report: &mut Report<'_>) {
             |node, (cause, lagging)| found.entry((partition.topic, node, cause)).or_default().push(lagging);
         let mut judged = Vec::new();
         for follower in history.followers() {
-            let (node, behind) = (follower.fetcher.node, cluster.behind(follower));
+            let node = follower.fetcher.node;
+            let behind = cluster.behind(follower);
             let lagging = behind.and_then(|behind| by_fetches(partition, history, follower, behind));
             // One that gains on the leader is doing what it should.
             if lagging.is_some()
@@ -163,7 +164,8 @@ fn by_listings(
     if !history.listings().any(|period| is_out(period, id)) {
         return None;
     }
-    let (cluster, node) = (report.cluster, report.cluster.node_of(partition, id));
+    let cluster = report.cluster;
+    let node = report.cluster.node_of(partition, id);
     // A broker that clients fail to reach has its own rule.
     if cluster
         .endpoints_of(node)
@@ -304,13 +306,13 @@ fn last_run(listings: &[&LeaderPeriod], condition: impl Fn(&LeaderPeriod) -> boo
 }
 
 fn judge(report: &mut Report<'_>, topic: TopicKey, id: i32, cause: Cause, all: &[Lagging]) {
-    let (cluster, first, end) = (report.cluster, &all[0], report.end());
+    let cluster = report.cluster;
+    let first = &all[0];
+    let end = report.end();
     let mut evidence = Evidence::default();
     all.iter().for_each(|one| evidence.merge(&one.evidence));
-    let (node, names) = (
-        cluster.node_of(first.partition, id),
-        listed(all.iter().map(|one| cluster.partition_name(one.partition))),
-    );
+    let node = cluster.node_of(first.partition, id);
+    let names = listed(all.iter().map(|one| cluster.partition_name(one.partition)));
     let time = first.evidence.duration();
     let what = match cause {
         Cause::DiskFailed => format!("is running, but its replica of {names} is offline"),

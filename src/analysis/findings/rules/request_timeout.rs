@@ -89,7 +89,9 @@ impl Observer for State {
                 Details::Fetch(fetch) => asked.max_wait_ms = Some(fetch.max_wait_ms),
                 Details::Produce(produce) => {
                     let first = produce.partitions.first();
-                    asked.replicated = first.filter(|_| produce.acks == Some(-1)).map(|sent| sent.partition);
+                    if produce.acks == Some(-1) {
+                        asked.replicated = first.map(|sent| sent.partition);
+                    }
                     asked.can_double =
                         first.and_then(|sent| sent.batch).is_some_and(|batch| batch.producer.is_none());
                 }

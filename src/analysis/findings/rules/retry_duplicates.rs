@@ -149,7 +149,10 @@ impl Observer for State {
 
     fn requested(&mut self, exchange: &Exchange, frame: &[u8], _: &Cluster) {
         let Details::Produce(produce) = &exchange.details else { return };
-        for sent in produce.partitions.iter().filter(|_| produce.acks != Some(0)) {
+        if produce.acks == Some(0) {
+            return;
+        }
+        for sent in &produce.partitions {
             let Some(batch) = sent.batch.filter(|batch| batch.producer.is_none()) else { continue };
             let Some(writer) = self.writers.at((exchange.client, sent.partition)) else { return };
             let records = frame.get(sent.place.clone()).and_then(|bytes| records_of(&batch, bytes));
@@ -189,7 +192,10 @@ impl Observer for State {
                 has_timed_out: false,
                 twin: None,
             };
-            if let Some(records) = records.filter(|_| batch.codec != 0 && batch.magic == 2) {
+            if let Some(records) = records
+                && batch.codec != 0
+                && batch.magic == 2
+            {
                 self.copies.add(content.hash, records);
             }
             // The oldest batch is retried first, so it is the one to keep.
@@ -219,8 +225,9 @@ impl Observer for State {
         let now = exchange.last().time;
         for sent in &produce.partitions {
             let Some(writer) = self.writers.get_mut((exchange.client, sent.partition)) else { continue };
-            let (end, end_time) = (writer.end, writer.end_time);
-            let base = sent.base_offset.filter(|_| sent.status == Status::Succeeded);
+            let end = writer.end;
+            let end_time = writer.end_time;
+            let base = if sent.status == Status::Succeeded { sent.base_offset } else { None };
             if let Some(base) = base {
                 writer.end = sent.batch.map(|_| base.saturating_add_unsigned(sent.sent.records));
                 writer.end_time = now;
@@ -256,7 +263,9 @@ impl Observer for State {
                 if found.involved.is_empty() {
                     found.involved = vec![Key::Partition(sent.partition), Key::Broker(exchange.broker)];
                 }
-                if let Some(offset) = twin.offset.filter(|_| is_certain) {
+                if let Some(offset) = twin.offset
+                    && is_certain
+                {
                     found.offsets.get_or_insert((sent.partition, offset.min(base), offset.max(base)));
                 }
             });
@@ -281,7 +290,7 @@ pub(super) fn records_of<'b>(batch: &Batch, bytes: &'b [u8]) -> Option<&'b [u8]>
         1 => MESSAGE_OVERHEAD + size_of::<i64>(),
         _ => RECORD_BATCH_OVERHEAD,
     };
-    bytes.get(header..).filter(|_| bytes.len() >= batch.size as usize)
+    if bytes.len() < batch.size as usize { None } else { bytes.get(header..) }
 }
 
 impl Attempt {

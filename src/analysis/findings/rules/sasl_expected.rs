@@ -36,13 +36,16 @@ pub(super) fn report(report: &mut Report<'_>) {
     for found in
         cohorts.gather(|traits| matches!(traits.fate, Fate::ClosedBeforeLogin { .. }).then_some(traits.route))
     {
-        let (route, evidence, first) = (found.key, &found.evidence, found.cohorts[0].0);
+        let route = found.key;
+        let evidence = &found.evidence;
+        let first = found.cohorts[0].0;
         if let Fate::ClosedBeforeLogin { api } = first.fate
             && let Some(client) = first.client
             && evidence.count >= CLOSED
             && !open.contains(&route.1)
         {
-            let (api, name) = (report.catalogue.api_name(api), report.cluster.client_name(client));
+            let api = report.catalogue.api_name(api);
+            let name = report.cluster.client_name(client);
             let detail =
                 format!("{name} sends {api} without a SaslHandshake, and the broker closes the connection");
             let action = match report

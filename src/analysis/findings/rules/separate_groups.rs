@@ -49,7 +49,9 @@ pub(super) fn report(report: &mut Report<'_>) {
                     .sum()
             })
         });
-        if let Some(start) = second.parts[0].0.start.filter(|_| both >= RECORDS) {
+        if let Some(start) = second.parts[0].0.start
+            && both >= RECORDS
+        {
             let names = listed(family.iter().map(|(name, _)| name));
             let detail = format!(
                 "gets {both} offsets of {} that another group also got; the groups are {names}",

@@ -102,7 +102,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         }
         let mean =
             |time: fn(&SlowPhases) -> Duration| all().map(time).sum::<Duration>() / evidence.count as i64;
-        let (length, at_broker) = (mean(|slow| slow.length), mean(|slow| slow.at_broker));
+        let length = mean(|slow| slow.length);
+        let at_broker = mean(|slow| slow.at_broker);
         let is_broker_slow = at_broker >= length / 2;
         let name = match kind {
             PhaseKind::Tcp => "TCP handshake",

@@ -78,7 +78,8 @@ impl Observer for State {
         });
         let Some((partition, late)) = late else { return };
         self.0.update((exchange.broker, late.node), |episodes| {
-            let (waits, time) = (episodes.add(exchange.last(), &WAITS), times.duration());
+            let waits = episodes.add(exchange.last(), &WAITS);
+            let time = times.duration();
             waits.start.get_or_insert(times.start);
             waits.longest = waits.longest.max(time);
             waits.total += time;
@@ -151,8 +152,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let is_followed =
             |key: &PartitionKey| cluster.has_replica(cluster.node_of(*key, node), *key) != Some(false);
         let Some(first) = waits.partitions.iter().copied().find(is_followed) else { continue };
-        let (partition, follower) =
-            (cluster.partition_name(first), node_name(cluster, cluster.node_of(first, node)));
+        let partition = cluster.partition_name(first);
+        let follower = node_name(cluster, cluster.node_of(first, node));
         let detail = format!(
             "acks=all writes to {partition} wait up to {} for {follower} to fetch from {leader}",
             waits.longest

@@ -201,9 +201,11 @@ impl State {
         member: &Membership,
         cluster: &Cluster,
     ) {
-        let Some(times @ Period { end: now, .. }) = exchange.times().filter(|_| exchange.succeeded()) else {
+        if !exchange.succeeded() {
             return;
-        };
+        }
+        let Some(times) = exchange.times() else { return };
+        let now = times.end;
         let known = self
             .unassigned
             .remove(key)

@@ -200,9 +200,11 @@ impl Observer for State {
                 }
             }
             if delay > delays.longest {
-                (delays.longest, delays.is_pending) = (delay, is_pending);
+                delays.longest = delay;
+                delays.is_pending = is_pending;
                 delays.round_trip = exchange.round_trip;
-                delays.slowest = written.first().filter(|_| is_replicated).map(|sent| sent.partition);
+                delays.slowest =
+                    if is_replicated { written.first().map(|sent| sent.partition) } else { None };
             }
         });
     }
@@ -215,7 +217,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         report.not_judged(format!("{requests} without a response, whose connection can have ended unseen"));
     }
     for ((broker, api), Episode { evidence, others, facts: delays, .. }) in state.late.iter() {
-        let (name, late) = (report.catalogue.api_name(api).into_owned(), evidence.count);
+        let name = report.catalogue.api_name(api).into_owned();
+        let late = evidence.count;
         let longest = delays.longest;
         let detail = match late {
             1 => format!("1 {name} response is late, by {longest}"),

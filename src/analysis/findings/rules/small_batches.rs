@@ -79,7 +79,8 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (client, longest, evidence) in state.batches.clients() {
-        let (average, rate) = (longest.others_each(), longest.evidence.rate());
+        let average = longest.others_each();
+        let rate = longest.evidence.rate();
         let detail = format!("{average:.1} records per batch on average, {rate:.0} batches per second");
         let finding = report.add(&KIND, client, &evidence, detail);
         let queue = state.queues.get(client).and_then(Episodes::worst).filter(|queue| {

@@ -54,7 +54,8 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (client, longest, evidence) in state.0.clients() {
-        let (rate, size) = (longest.evidence.rate(), longest.others_each());
+        let rate = longest.evidence.rate();
+        let size = longest.others_each();
         let detail = format!("{rate:.0} responses per second with {size:.0} bytes of records on average");
         report.add(&KIND, client, &evidence, detail);
     }

@@ -72,7 +72,9 @@ impl Observer for State {
                 && let Some(waits) = self.0.at(fetched.partition)
             {
                 let wait = waits.add(response, &WAITING);
-                (wait.client, wait.offset, wait.high_watermark) = (exchange.client, offset, end);
+                wait.client = exchange.client;
+                wait.offset = offset;
+                wait.high_watermark = end;
                 wait.held_back.add(response.time, end.saturating_sub(offset));
             }
         }
@@ -90,7 +92,8 @@ struct Open<'c> {
 impl Open<'_> {
     /// Whether it explains a wait as the interval between the commits of a working producer.
     fn is_at_work(&self, offset: i64, wait: &Evidence, cluster: &Cluster) -> bool {
-        let (write, began) = (self.state.last_write, self.state.open.and_then(|open| open.time));
+        let write = self.state.last_write;
+        let began = self.state.open.and_then(|open| open.time);
         let coverage = cluster.coverage();
         let may_lack_first_write = !coverage.is_whole(write.client) || !coverage.has_beginning(write.client);
         let is_holder = self.first_offset == offset
@@ -175,8 +178,10 @@ fn add<'r>(
     report: &'r mut Report<'_>,
 ) -> &'r mut Finding {
     let Wait { client, offset, high_watermark, .. } = *wait;
-    let (cluster, partition) = (report.cluster, report.named(partition));
-    let (name, time) = (cluster.partition_name(partition), evidence.duration());
+    let cluster = report.cluster;
+    let partition = report.named(partition);
+    let name = cluster.partition_name(partition);
+    let time = evidence.duration();
     let detail = format!("waits with read_committed at the last stable offset {offset} of {name} for {time}");
     let finding = report.add(&KIND, client, evidence, detail);
     finding.series = Some(("records held back", wait.held_back.points().to_vec()));

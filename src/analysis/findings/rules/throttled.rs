@@ -62,7 +62,8 @@ impl Observer for State {
                 throttled.start = throttled.start.or(exchange.request.time);
                 throttled.end = throttled.end.max(exchange.last().time.map(|time| time + wait));
                 if exchange.throttle_ms > throttled.longest_ms {
-                    (throttled.longest_ms, throttled.api) = (exchange.throttle_ms, exchange.api);
+                    throttled.longest_ms = exchange.throttle_ms;
+                    throttled.api = exchange.api;
                 }
                 note(&mut throttled.brokers, exchange.broker);
             });

@@ -42,8 +42,10 @@ pub(super) fn report(report: &mut Report<'_>) {
         _ => None,
     });
     for found in failed {
-        let ((route, by, alert), evidence) = (found.key, &found.evidence);
-        let (side, by_client) = (by.word(), by == Side::Client);
+        let (route, by, alert) = found.key;
+        let evidence = &found.evidence;
+        let side = by.word();
+        let by_client = by == Side::Client;
         let expiry = found.cohorts.iter().find_map(|(_, cohort)| cohort.expiry);
         let name = alert.map_or("an encrypted alert".to_owned(), |name| format!("the alert {name}"));
         let finding = report
@@ -75,7 +77,9 @@ pub(super) fn report(report: &mut Report<'_>) {
                 format!("the client certificate {subject} has expired"),
                 "Renew the certificate of the client. If that is done, restart the client, which has loaded the old one.",
             );
-        } else if let Some(subject) = subject.filter(|_| !by_client) {
+        } else if let Some(subject) = subject
+            && !by_client
+        {
             finding.and(format!("the client shows the certificate {subject}")).advise(
                 "The broker rejects the certificate of the client. Check that it has not expired, that its usage allows \
                  clientAuth, and that the broker's ssl.truststore.location has its CA.",

@@ -36,7 +36,8 @@ pub(super) fn report(report: &mut Report<'_>) {
         .cohorts
         .gather(|traits| matches!(traits.fate, Fate::HelloUnanswered { .. }).then_some(traits.route));
     for found in unanswered {
-        let (route, evidence) = (found.key, &found.evidence);
+        let route = found.key;
+        let evidence = &found.evidence;
         let has_ended =
             found.cohorts.iter().any(|(traits, _)| traits.fate == Fate::HelloUnanswered { has_ended: true });
         let is_plaintext = report.availability.at(route.1).is_some_and(|uptime| uptime.is_plaintext);

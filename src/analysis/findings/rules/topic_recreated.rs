@@ -137,8 +137,8 @@ impl State {
     /// In a capture that begins midstream, the retry of a batch links the old id to the name.
     fn find_moved_retries(&mut self, exchange: &Exchange, produce: &Produce, cluster: &Cluster) {
         for sent in &produce.partitions {
-            let (key, topic) =
-                ((exchange.client, exchange.cluster, sent.partition.index), sent.partition.topic);
+            let key = (exchange.client, exchange.cluster, sent.partition.index);
+            let topic = sent.partition.topic;
             let Some((id, batch)) = sent.topic_id.zip(sent.batch.as_ref()) else { continue };
             if sent.status.code() == Some(UNKNOWN_TOPIC_ID) {
                 if cluster.topic(topic).is_some_and(|topic| !topic.is_named) {
@@ -153,8 +153,8 @@ impl State {
                 && timestamp == batch.base_timestamp
                 && cluster.topic_name(old) != cluster.topic_name(topic)
             {
-                let (ids, mut evidence) =
-                    ([cluster.topic_name(old).to_owned(), URL_SAFE_NO_PAD.encode(id)], Evidence::of(refusal));
+                let ids = [cluster.topic_name(old).to_owned(), URL_SAFE_NO_PAD.encode(id)];
+                let mut evidence = Evidence::of(refusal);
                 evidence.cite(exchange.request.number);
                 self.changes.at_or(topic, || Change {
                     ids,
@@ -169,8 +169,8 @@ impl State {
     /// Notes where a consumer is told that its topic is gone, and whether it keeps its offset in the new one.
     fn follow_consumer(&mut self, exchange: &Exchange, fetch: &Fetch, cluster: &Cluster) {
         for fetched in &fetch.partitions {
-            let (key, topic) =
-                ((exchange.client, exchange.cluster, fetched.partition.index), fetched.partition.topic);
+            let key = (exchange.client, exchange.cluster, fetched.partition.index);
+            let topic = fetched.partition.topic;
             let Some(offset) = fetched.offset else { continue };
             if let Some(UNKNOWN_TOPIC_ID | UNKNOWN_TOPIC_OR_PARTITION | INCONSISTENT_TOPIC_ID) =
                 fetched.status.code()
@@ -224,7 +224,8 @@ impl State {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    let (cluster, end) = (report.cluster, report.end());
+    let cluster = report.cluster;
+    let end = report.end();
     for (topic, Change { ids: [old, new], evidence, before, former, kept, was_read }) in state.changes.iter()
     {
         let finding = report.add(&KIND, topic, evidence, format!("its topic id changed from {old} to {new}"));
@@ -239,7 +240,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         }
         if let Some(Kept { client, partition, offset }) = *kept {
             finding.involves([Key::Client(client)]);
-            let (client, partition) = (cluster.client_name(client), cluster.partition_name(partition));
+            let client = cluster.client_name(client);
+            let partition = cluster.partition_name(partition);
             finding
                 .and(format!("{client} kept offset {offset} of {partition}, and skips the records before it"))
                 .fact("skipped", offset)

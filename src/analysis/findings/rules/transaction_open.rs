@@ -46,7 +46,8 @@ impl Observer for State {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    let (cluster, end) = (report.cluster, report.end());
+    let cluster = report.cluster;
+    let end = report.end();
     for (id, transaction) in cluster.transactions().filter(|(id, _)| state.0.get(*id).is_some()) {
         let found = find_timed_out(transaction, cluster).or_else(|| find_overdue(transaction, cluster));
         let Some(Unfinished { first, detail }) = found else { continue };

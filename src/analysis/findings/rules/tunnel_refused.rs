@@ -66,7 +66,8 @@ impl Observer for State {
                 attempts.refused.add_time(refused.time);
                 attempts.is_for_broker |= refused.is_for_broker;
                 if *connection > attempts.last_refused {
-                    (attempts.last_refused, attempts.reply) = (*connection, Some(refused.reply));
+                    attempts.last_refused = *connection;
+                    attempts.reply = Some(refused.reply);
                 }
             }
             ConnectionNote::Preamble(preamble) if preamble.server().is_some() => {

@@ -50,7 +50,9 @@ pub(super) fn report(report: &mut Report<'_>) {
                 "The topic with this id was deleted. If it was created again, restart clients that \
                  keep the old topic id.",
             );
-        } else if let Some(count) = count.filter(|_| !missing.is_empty()) {
+        } else if let Some(count) = count
+            && !missing.is_empty()
+        {
             finding
                 .and(format!(
                     "the topic exists with {}, and the client asks for partition {missing}",

@@ -48,10 +48,10 @@ impl Observer for State {
         if exchange.api == JOIN_GROUP && exchange.request.is_whole && exchange.succeeded() {
             self.joins.set(exchange.connection, exchange.request.time);
         }
-        let Some(assignment) = member.member.assignment.as_ref().filter(|_| exchange.api == SYNC_GROUP)
-        else {
+        if exchange.api != SYNC_GROUP {
             return;
-        };
+        }
+        let Some(assignment) = &member.member.assignment else { return };
         // A join that the capture lacks can have changed the subscription.
         let has_join = self.joins.remove(exchange.connection).is_some_and(|time| {
             cluster.coverage().has_all_messages(exchange.connection, time, exchange.request.time)
@@ -78,7 +78,8 @@ impl Observer for State {
             };
             if let Some(found) = self.found.at_or(key, new) {
                 found.evidence.add(exchange.last());
-                (found.member, found.corrected) = (member, None);
+                found.member = member;
+                found.corrected = None;
             }
         } else if let Some(found) =
             self.found.get_mut(key).filter(|found| found.member == member && !assignment.is_empty())
@@ -93,10 +94,12 @@ impl Observer for State {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    let (cluster, end) = (report.cluster, report.end());
+    let cluster = report.cluster;
+    let end = report.end();
     for ((group, client), Foreign { evidence, topic, subscription, corrected, .. }) in state.found.iter() {
         let keys = [Key::Client(client), Key::Topic(*topic)];
-        let (client, topic) = (cluster.client_name(client), cluster.topic_name(*topic));
+        let client = cluster.client_name(client);
+        let topic = cluster.topic_name(*topic);
         let finding = report
             .add(
                 &KIND,

@@ -72,7 +72,8 @@ fn explain(finding: &mut Finding, failure: &Failure, partition: PartitionKey, cl
     let Some((leader, refusing)) = current.replicas.leader.zip(cluster.node_at(failure.broker)) else {
         return;
     };
-    let (name, changes) = (cluster.partition_name(partition), history.leader_changes().count());
+    let name = cluster.partition_name(partition);
+    let changes = history.leader_changes().count();
     if changes as u64 >= REPEATED {
         finding.and(format!("{name} changed its leader {changes} times")).advise(
             "Look in the log of the controller for why leaders move so often, such as brokers that miss their heartbeats.",

@@ -33,18 +33,22 @@ const COMPARED: usize = 64;
 
 pub(super) fn report(report: &mut Report<'_>) {
     let Report { cluster, ledger, .. } = *report;
-    let (producers, read) =
-        (ledger.producers(), BTreeSet::from_iter(ledger.accounts().map(|one| one.partition.topic)));
+    let producers = ledger.producers();
+    let read = BTreeSet::from_iter(ledger.accounts().map(|one| one.partition.topic));
     let unread = producers.iter().filter(|(topic, _)| !read.contains(topic));
     let mut unread = Vec::from_iter(
         unread.map(|(topic, all)| (all.iter().map(|(_, one)| one.records).sum::<u64>(), *topic, all[0].0)),
     );
     unread.sort_unstable();
     for found in report.readings() {
-        let (name, (account, ())) = (cluster.topic_name(found.topic), found.parts[0]);
+        let name = cluster.topic_name(found.topic);
+        let (account, ()) = found.parts[0];
         let is_idle =
             !producers.contains_key(&found.topic) && found.sum(|account, ()| account.passed.count()) == 0;
-        let Some(start) = account.start.filter(|_| is_idle) else { continue };
+        if !is_idle {
+            continue;
+        }
+        let Some(start) = account.start else { continue };
         let Some((records, other, producer)) =
             unread.iter().rev().take(COMPARED).find(|(records, other, _)| {
                 *records >= RECORDS
@@ -55,7 +59,8 @@ pub(super) fn report(report: &mut Report<'_>) {
             continue;
         };
         if cluster.coverage().longest_observed(account.client, start.request.time, None) >= WAITING {
-            let (other, producer) = (cluster.topic_name(*other), cluster.client_name(*producer));
+            let other = cluster.topic_name(*other);
+            let producer = cluster.client_name(*producer);
             let detail = format!(
                 "gets no records from {name}, while {producer} writes {records} to {other}, which nobody in the capture reads"
             );

@@ -48,7 +48,8 @@ impl Observer for State {
     }
 
     fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
-        let (client, broker) = (closed.connection.client, closed.connection.broker);
+        let client = closed.connection.client;
+        let broker = closed.connection.broker;
         for ends @ [sender, _] in [[client, broker], [broker, client]] {
             if let Some(full) = self.open.remove(ends)
                 && closed.connection.is_kafka

@@ -7,8 +7,7 @@ use crate::analysis::findings::diagnosis::Key;
 use crate::analysis::findings::report::Report;
 use crate::analysis::findings::{Evidence, Finding, Kind};
 use crate::analysis::ledger::{AccountKey, Move, Reader, ReaderAccount};
-use crate::analysis::names::listed;
-use crate::analysis::names::short;
+use crate::analysis::names::{listed, short};
 use crate::support::sort::IndexSort;
 
 /// The accounts of one reader in one topic that are out of balance in the same way, each with a rule's facts.

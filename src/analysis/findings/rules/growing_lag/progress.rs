@@ -97,7 +97,9 @@ impl Progress {
         let Some((time, end)) = last(log).filter(|newest| Some(*newest) != known) else { return };
         self.ends.add(Some(time), end);
         let surplus = surplus(end as f64, self.offsets.at(time));
-        if let Some((before, _)) = known.filter(|_| self.base.is_some_and(|base| surplus <= base)) {
+        if let Some((before, _)) = known
+            && self.base.is_some_and(|base| surplus <= base)
+        {
             let arriving = rate(&self.ends, before, time);
             if self.ends.at(before) - self.offsets.at(before) > HEALTHY_DELAY * arriving {
                 self.gain = Some((time, rate(&self.offsets, before, time) - arriving));
@@ -137,7 +139,8 @@ impl Progress {
             return None;
         }
         let grows = |Period { start, end }: Period, read_until: Time| {
-            let (middle, consumed) = (start + (end - start) / 2, rate(&self.offsets, first, read_until));
+            let middle = start + (end - start) / 2;
+            let consumed = rate(&self.offsets, first, read_until);
             // One burst is no trend, so records must arrive faster in both halves.
             let slower_half = rate(&ends, start, middle).min(rate(&ends, middle, end));
             if end - start < TREND / 4
@@ -169,10 +172,14 @@ impl Progress {
             || known_until - peak >= TREND && FASTER * lag(known_until) < lag(peak);
         // The ends can stop long before the commits do. Hence this compares rates, each over its own time.
         let start = known_from.max(first.min(known_until - TREND));
-        grows(Period::new(start, known_until), latest).filter(|_| !has_recovered).or_else(|| {
-            let trend = grows(Period::new(start, peak), peak).filter(|_| peak - first >= TREND)?;
-            Some(Trend { has_recovered: has_recovered || lag(latest) == 0.0, ..trend })
-        })
+        if !has_recovered && let Some(trend) = grows(Period::new(start, known_until), latest) {
+            return Some(trend);
+        }
+        if peak - first < TREND {
+            return None;
+        }
+        let trend = grows(Period::new(start, peak), peak)?;
+        Some(Trend { has_recovered: has_recovered || lag(latest) == 0.0, ..trend })
     }
 
     /// The ends of the episode. Those of the log are coarser, but reach before the first position and after the last.
