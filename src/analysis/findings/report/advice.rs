@@ -217,7 +217,7 @@ impl<'a> Mention<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::analysis::findings::Library::*;
+    use crate::analysis::settings::Library::*;
 
     #[test]
     fn config_names_follow_the_library() {
