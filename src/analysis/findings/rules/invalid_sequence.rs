@@ -12,9 +12,10 @@ pub(super) static KIND: Kind = Kind {
             "A broker refuses a batch with OUT_OF_ORDER_SEQUENCE_NUMBER, DUPLICATE_SEQUENCE_NUMBER or \
              UNKNOWN_PRODUCER_ID.",
         ],
-        severity: "It is an error if the producer does not recover, and mostly a warning if it does. It is \
-                   info if the batch was a duplicate or only followed a refused one and the refusals do not \
-                   last, or if an unknown producer recovers within 10 s.",
+        severity: "It is an error if the producer does not recover, and a warning if it does. It is info if \
+                   the batch was a duplicate or only followed a refused one, unless the refusals last. A \
+                   recovery within 10 s is also info after UNKNOWN_PRODUCER_ID, or if the capture can lack \
+                   an earlier refusal.",
     },
     why: "The broker rejects the batches of an idempotent producer, since earlier ones are missing, or it \
           has them already.",

@@ -12,11 +12,11 @@ pub(super) static KIND: Kind = Kind {
             "An operation gets a retriable error code that has no rule of its own at least three times over \
              3 s, and does not succeed afterwards.",
             "An operation gets such a code for 10 s or more before it succeeds.",
-            "An operation gets a code that is normal once, such as MEMBER_ID_REQUIRED, for 15 s, and does \
-             not succeed afterwards.",
+            "An operation gets a code that is normal once, such as MEMBER_ID_REQUIRED, at least three times \
+             over 15 s, and does not succeed afterwards.",
         ],
-        severity: "It is an error if the operation does not succeed, and a warning if it does or if a \
-                   member keeps being told to join again.",
+        severity: "It is an error if the operation does not succeed. It is a warning if it does, if the \
+                   capture can lack that, or if a member keeps being told to join again.",
     },
     why: "Clients retry without telling the application, which only sees a timeout or no progress.",
     action: "See `kdissect errors` for the meaning of the code.",

@@ -13,11 +13,13 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A broker closes a connection on which a request has no response. Requests that brokers hold on \
-             purpose do not count: Fetch, ShareFetch, JoinGroup and SyncGroup.",
+             purpose do not count: Fetch, ShareFetch, JoinGroup and SyncGroup. Nor does a request that is \
+             answered in another protocol.",
         ],
-        severity: "It is an error if the client gets no later answer for that API. If it gets one, if the \
-                   capture can lack one, or if the broker had just handed over its partitions, it is info \
-                   for connections that all end within 2 s, and a warning if it recurs within 2 minutes.",
+        severity: "It is an error if the client gets no later answer for that API. If it gets one, or the \
+                   capture can lack one, it is info if the connections all end within 2 s, and a warning if \
+                   that recurs within 2 minutes. It is also info if they all end within 2 s and the broker \
+                   had just handed over its partitions.",
     },
     why: "Brokers do so if they cannot read a request, do not support its version, have too many \
           connections, or shut down.",

@@ -12,8 +12,9 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A broker refuses a request with NOT_ENOUGH_REPLICAS or NOT_ENOUGH_REPLICAS_AFTER_APPEND.",
         ],
-        severity: "It is an error if no later attempt succeeds, a warning if one does after 10 s or more, \
-                   and otherwise info.",
+        severity: "It is an error if the capture shows that no later attempt succeeds. If one does, or the \
+                   capture can lack it, it is a warning after at least three refusals over 10 s, and \
+                   otherwise info.",
     },
     why: "Producers with acks=all cannot write to the partition until more replicas are in sync.",
     action: "Bring the replicas of the partition back in sync. A lower min.insync.replicas lets writes \

@@ -13,8 +13,8 @@ pub(super) static KIND: Kind = Kind {
             "A broker refuses a Fetch request with OFFSET_OUT_OF_RANGE. The next fetch, if it is captured, \
              shows how many offsets are skipped or read again.",
         ],
-        severity: "It is a warning. It is an error if the refusals go on for 3 s and do not end, and info \
-                   if the same offset is served within 10 s.",
+        severity: "It is a warning. It is an error if at least three refusals go on for 3 s and no fetch \
+                   succeeds afterwards, and info if the same offset is served within 10 s.",
     },
     why: "The consumer continues where auto.offset.reset says, and therefore skips or repeats records.",
     action: "Check whether the consumer lags behind retention.ms and retention.bytes, or whether the topic \

@@ -16,7 +16,7 @@ pub(super) static KIND: Kind = Kind {
              sent to a follower.",
             "A leader in another rack sends a consumer 5 responses with records, although the consumer's \
              rack has an in-sync replica.",
-            "All replicas of a partition are in one rack, although the cluster has several.",
+            "A partition has several replicas, and all are in one rack, although the cluster has more racks.",
         ],
         severity: "An unknown rack is a warning. The other two are info.",
     },

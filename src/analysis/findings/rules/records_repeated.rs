@@ -12,8 +12,8 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A reader gets at least 20 records of a topic again.",
-            "A reader goes back to its commit or to the beginning, and the records that it gets again are \
-             at least half as many as its new ones.",
+            "A reader goes back to its commit, or to the beginning because it has none, and the records that \
+             it gets again are at least half as many as its new ones.",
             "A member of a share group holds records for longer than their lock, and the group gets records \
              again.",
         ],

@@ -16,9 +16,10 @@ pub(super) static KIND: Kind = Kind {
             "An admin operation gets a retriable code, and the client does not try again in the remaining \
              10 s or more of the capture.",
         ],
-        severity: "It is an error if the operation does not succeed afterwards, and a warning if it \
-                   succeeds late, is given up after a retriable code, or the capture does not show its \
-                   outcome. It is info if it succeeds within 10 s and that does not recur, if it deletes \
+        severity: "It is an error if the operation does not succeed afterwards. It is a warning if it \
+                   succeeds late, if only a different request succeeds, if it is given up after a retriable \
+                   code, if the capture does not show its outcome, or if a consumer commits without a member \
+                   id. It is info if it succeeds within 10 s and that does not recur, if it deletes \
                    something that is already gone, or if it only timed out.",
     },
     why: "The operation fails, and the application gets the error. Refused records are lost unless it \

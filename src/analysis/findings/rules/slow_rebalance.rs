@@ -16,12 +16,13 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A JoinGroup request waits for 15 s or more.",
             "A member waits for 5 s or more, to join or for its first partitions, until the session of a \
-             silent member expires.",
+             silent member expires. If the session timeout is unknown, the wait must last for 11 s. If it is \
+             known and the rebalance does not end, the wait must last for 15 s.",
             "A member of a classic group falls silent, and the next rebalance comes just as its session \
              expires.",
         ],
-        severity: "It is a warning. It is info if nobody waited to join, and the silent member was replaced \
-                   in less than 15 s.",
+        severity: "It is a warning. It is info if only the time of the next rebalance shows the expiry, and \
+                   the silent member was replaced in less than 15 s.",
     },
     why: "The coordinator waits until every known member has joined again or timed out. With eager \
           assignors, nobody consumes meanwhile.",

@@ -16,6 +16,8 @@ pub(super) static KIND: Kind = Kind {
              request asks the broker to wait, plus the transfer of both messages if that takes 1 s or more.",
             "Responses of one broker for one API are each late by 250 ms or more, and by 3 s in total. They \
              add up as long as they are 5 % of the responses for the same clients and partitions.",
+            "A response is at least 5 s late when the capture ends, and the capture shows that its \
+             connection is still open.",
         ],
         severity: "It is a warning if the delays add up to 5 s, and otherwise info.",
     },

@@ -10,8 +10,10 @@ pub(super) static KIND: Kind = Kind {
     title: "API version not supported by the broker",
     when: when! {
         any_of: [
-            "A broker refuses a request other than ApiVersions with UNSUPPORTED_VERSION.",
-            "A broker refuses ApiVersions with that code, and the client gets no further for 15 s.",
+            "A broker refuses a request with UNSUPPORTED_VERSION. ApiVersions, GetTelemetrySubscriptions and \
+             ConsumerGroupDescribe do not count, since clients have a fallback for them.",
+            "A broker refuses ApiVersions with that code at least three times over 15 s, and the client does \
+             not succeed afterwards.",
         ],
         severity: "It is an error if the operation does not succeed afterwards. It is info if it succeeds \
                    within 10 s, and a warning if it succeeds later, if such refusals recur over 10 s, or if \
