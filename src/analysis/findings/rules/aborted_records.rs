@@ -10,8 +10,8 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A consumer with read_uncommitted gets records that a marker then aborts.",
-            "A consumer with read_committed gets no records of a topic, since all that it fetches are \
-             aborted. There must be at least 5.",
+            "A consumer with read_committed fetches at least 5 records of a topic, and gets none of them \
+             since all are aborted.",
         ],
         severity: "It is always info.",
     },

@@ -21,8 +21,8 @@ pub(super) static KIND: Kind = Kind {
              count: writes with acks=all, commits, transactions, rebalances, and heartbeats while another \
              broker pauses. Three such silences without a prompt response in between are slow-responses \
              instead.",
-            "A broker is silent in the same way, and never answers the requests that were due. There must \
-             be at least two.",
+            "A broker sends no response on any connection for 2 s, and never answers two or more requests \
+             that were due meanwhile.",
         ],
         severity: "It is info below 3 s, unless the broker pauses again within a minute. It is an error if \
                    the broker is silent for 10 s and does not answer again. Otherwise it is a warning.",

@@ -13,8 +13,9 @@ pub(super) static KIND: Kind = Kind {
             "Three commits for a partition are ahead of the records that the group has received.",
             "Three commits for a partition are lower than the one before, although the consumer did not go \
              back. One is enough if a member made it and the group then continues there.",
-            "Commits are one too low, and none is exact. There are ten of them and none that is further \
-             behind, or three of them and the consumer gets the last record again twice.",
+            "A consumer commits the offset of its last record, and never the next offset as it should. It \
+             does so ten times without a commit that is further behind, or it does so three times and twice \
+             gets its last record again.",
         ],
         severity: "It is a warning, except that commits which are one too low are info until a record is \
                    repeated.",

@@ -16,8 +16,8 @@ pub(super) static KIND: Kind = Kind {
             "A client gets 20 responses with an error within 10 s, with at least two different codes. Codes \
              that are a normal step or answer, such as REBALANCE_IN_PROGRESS, do not count.",
         ],
-        severity: "It is a warning. It is info if all codes are those of a leader, a coordinator or a topic \
-                   that moves, or if each operation soon succeeds.",
+        severity: "It is a warning. It is info if all codes are normal while a leader, a coordinator or a \
+                   topic moves, or if each operation soon succeeds.",
     },
     why: "Later errors are often consequences of the first one.",
     action: "Look at the first message with an error, and at what happened before it.",

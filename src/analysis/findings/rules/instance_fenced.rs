@@ -11,7 +11,8 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A request of a static member is refused with FENCED_INSTANCE_ID: a newer member has taken its \
              instance id.",
-            "It is refused with UNRELEASED_INSTANCE_ID: an older member still has that id.",
+            "A request of a static member is refused with UNRELEASED_INSTANCE_ID: an older member still has \
+             that id.",
         ],
         severity: "A fenced member is always an error. An id that is not released is an error if the member \
                    does not join afterwards, info if it does within 10 s and that does not recur, and \

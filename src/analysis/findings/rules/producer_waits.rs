@@ -11,8 +11,8 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A producer has one Produce request in flight at a time, and responses take 5 ms or more. It \
              spends half of its time waiting, over 60 requests with at most two records on average.",
-            "A producer sends more records in each such request, and spends 90 % of its time waiting. This \
-             takes 60 requests of at least 8 KiB on average, or 500 smaller ones.",
+            "A producer sends more records in each such request, and spends 90 % of its time waiting. It \
+             does so over 60 requests of at least 8 KiB on average, or over 500 smaller ones.",
         ],
         severity: "It is always info.",
     },

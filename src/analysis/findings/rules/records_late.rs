@@ -17,9 +17,10 @@ pub(super) static KIND: Kind = Kind {
             "Records wait for 0.8 s or more until their transaction commits, and only then reach a \
              read_committed consumer. This happens three times over 2 s, and to half of the responses with \
              records.",
-            "Records wait as long and as often because the consumer is idle between its fetches.",
-            "A librdkafka consumer pauses as often for a second between its fetches, although records are \
-             waiting.",
+            "Records wait for 0.8 s or more because the consumer is idle between its fetches. This happens \
+             three times over 2 s, and to half of the responses with records.",
+            "A librdkafka consumer pauses for a second between its fetches, although records are waiting. \
+             This happens three times over 2 s, and before half of the responses with records.",
         ],
         severity: "It is always info.",
     },

@@ -19,13 +19,14 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A producer without idempotence sends the same records again while they have no response: on a \
-             new connection, or after 1 s on the same. The retry is written, and the offsets do not rule \
-             out that the first attempt was written too.",
-            "It does the same after REQUEST_TIMED_OUT or NOT_ENOUGH_REPLICAS_AFTER_APPEND.",
+             new connection, or after 1 s on the same. The retry is written, and the offsets do not rule out \
+             that the first attempt was written too.",
+            "Such a producer sends the same records again after REQUEST_TIMED_OUT or \
+             NOT_ENOUGH_REPLICAS_AFTER_APPEND, with the same outcome.",
         ],
-        severity: "It is an error if the offsets show that both attempts were written, and a warning if \
-                   they do not show it. It is info if, in addition, the only reply to the first attempt was \
-                   a TCP reset.",
+        severity: "It is an error if the offsets show that both attempts were written, and a warning if they \
+                   do not show it. It is info if, in addition, the only reply to the first attempt was a TCP \
+                   reset.",
     },
     why: "The broker cannot recognize the retry. If it wrote the first attempt, consumers get the records twice.",
     action: "Set enable.idempotence=true and acks=all, and find out why the first attempt was not acknowledged in time.",

@@ -12,13 +12,13 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "Metadata gives a topic another topic id than before, within one cluster.",
-            "A producer is refused for a topic id whose name is not in the capture, and sends the same \
-             batch to a topic with another id.",
+            "A producer is refused for a topic id whose name is not in the capture, and sends the same batch \
+             to a topic with another id.",
             "A consumer is refused for such an id, and continues at the same offset in a topic with another \
              id.",
         ],
         severity: "It is an error if a consumer keeps its old offset in the new topic, a warning if one \
-                   reads the new topic from elsewhere, and info if none reads it.",
+                   reads the new topic from another offset, and info if none reads it.",
     },
     why: "The old records are gone and offsets start at 0. A consumer that keeps its offset skips the first \
           records of the new topic.",

@@ -9,8 +9,8 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A client is told ten times over at least 1 s that a topic or partition is unknown.",
-            "A client is told so three times over 3 s and does not succeed afterwards, or for 10 s before \
-             it does.",
+            "A client gets such an error three times over 3 s and does not succeed afterwards, or for 10 s \
+             before it does.",
         ],
         severity: "It is a warning. It is info if the topic or partition exists within 10 s.",
     },
