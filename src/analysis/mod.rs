@@ -24,10 +24,8 @@ mod latencies;
 pub mod ledger;
 mod names;
 mod omissions;
-
 mod pipeline;
 mod profiles;
-
 mod rebalances;
 pub mod render;
 mod rows;

@@ -80,7 +80,7 @@ pub struct Exchange {
 }
 
 impl Rebalance {
-    /// The duration, in nanoseconds.
+    /// The time from its first request to its last response.
     pub fn duration(&self) -> Duration {
         self.times.duration()
     }

@@ -1,4 +1,5 @@
 //! An offset over time, in constant memory.
+
 use crate::capture::{Duration, Period, Time};
 
 /// An offset over time: the first value, the last one, and evenly spread ones in between.

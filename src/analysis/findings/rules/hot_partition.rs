@@ -148,14 +148,14 @@ fn report_uneven_bytes(
         .involves([Key::Partition(hot)])
         .fact("partition", hot.index);
     match skew.map(|skew| skew.written) {
-                Some(written) if written.dominant_key().is_some() => finding,
-                Some(written) if 2 * written.keyless > written.sampled => finding.because(
-                    "most of its records have no key",
-                    "Check whether the application sets the partition, and which partitioner.class it uses.",
-                ),
-                _ => finding.lacks_cause(
-                    "Look for a partition that the application sets, and at the keys in `kdissect stats --by profile`. Another \
-                     partitioning reorders the records of each key that moves.",
+        Some(written) if written.dominant_key().is_some() => finding,
+        Some(written) if 2 * written.keyless > written.sampled => finding.because(
+            "most of its records have no key",
+            "Check whether the application sets the partition, and which partitioner.class it uses.",
+        ),
+        _ => finding.lacks_cause(
+            "Look for a partition that the application sets, and at the keys in `kdissect stats --by \
+             profile`. Another partitioning reorders the records of each key that moves.",
         ),
     };
 }

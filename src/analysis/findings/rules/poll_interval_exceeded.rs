@@ -170,6 +170,7 @@ impl State {
     fn add_stated_timeout(&mut self, member: Polling, request: Stamp) {
         self.add(member, request, true);
     }
+
     /// Judges a member that left without a reason and was still there at a later time.
     fn judge_silent_leave(
         &mut self,

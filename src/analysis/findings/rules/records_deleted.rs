@@ -127,6 +127,7 @@ fn report_unread(topic: TopicKey, lost: &Lost, report: &mut Report<'_>) {
             );
     }
 }
+
 /// A reader starts at the beginning of a topic of which nothing is left.
 fn report_emptied(found: &Imbalance<'_, ()>, report: &mut Report<'_>) {
     let Report { cluster, ledger, .. } = *report;
