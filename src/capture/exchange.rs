@@ -58,6 +58,8 @@ pub struct Exchange<T> {
     suspicion: Suspicion,
     pending: PendingRequests<T, Time>,
     unexpected: Option<Box<Unexpected<T>>>,
+    /// The correlation id of the request that was answered last.
+    answered: Option<i32>,
     /// The last token of the client.
     token: Option<Question>,
 }
@@ -107,6 +109,7 @@ impl<T> Default for Exchange<T> {
             unexpected: None,
             raw_tokens: false,
             unanswered_tokens: 0,
+            answered: None,
             token: None,
             is_handshaking: false,
             is_new: true,
@@ -246,6 +249,7 @@ impl<T: Default> Exchange<T> {
             unexpected.overtaken.push(oldest);
             unexpected.overtaken_by = request.number;
         }
+        self.answered = Some(request.correlation_id);
         let heading = request.response(decoder, frame, tree);
         if tree.is_doubted() {
             // Its request shows that it is a message of its own, but the bytes after it can be secret.
@@ -258,6 +262,37 @@ impl<T: Default> Exchange<T> {
             self.unanswered_tokens = 0;
         }
         (heading, Identity::Response(request))
+    }
+
+    /// Decodes a frame with a correlation id that no request has as the response to the oldest one, as a client takes it.
+    /// Returns `None` if it is clearly something else. No message of the connection may be missing.
+    #[cold]
+    pub fn response_in_turn(
+        &mut self,
+        decoder: &mut Decoder<'_>,
+        frame: Frame<'_>,
+        tree: &mut Tree,
+    ) -> Option<(Heading, Identity<T>)> {
+        let id = response_id(frame)?;
+        let oldest = self.pending.oldest()?;
+        let is_known =
+            self.expects(id) || self.unexpected.as_ref().is_some_and(|unexpected| unexpected.has(id));
+        let is_repeated = self.answered == Some(id);
+        if is_known || is_repeated || self.expects_token_responses() || frame.bytes.len() > COMPARED_WITH_ALL
+        {
+            return None;
+        }
+        let fits = responses(decoder.catalogue(), frame);
+        let is_clear = |best: &Candidate| {
+            best.fit.grade == Grade::Sound && best.fit.has_strings && best.fit.is_significant()
+        };
+        if fits.first().is_some_and(is_clear) && fits.iter().all(|found| found.api_key != oldest.api_key) {
+            return None;
+        }
+        let request = self.pending.pop()?;
+        self.answered = Some(request.correlation_id);
+        self.raw_tokens = request.tokens_follow();
+        Some((request.presumed_response(decoder, frame, tree), Identity::Response(request)))
     }
 
     /// Removes the oldest pending request that was not overtaken.
@@ -291,6 +326,11 @@ impl<T: Default> Exchange<T> {
 }
 
 impl<T: Default> Unexpected<T> {
+    fn has(&self, correlation_id: i32) -> bool {
+        self.overtaken.find(correlation_id).is_some()
+            || self.unwanted.iter().any(|request| request.correlation_id == correlation_id)
+    }
+
     #[cold]
     fn take(&mut self, correlation_id: i32) -> Option<PendingRequest<T>> {
         if let Some(request) = self.overtaken.take(correlation_id) {

@@ -140,10 +140,11 @@ impl Message<'_> {
         })
     }
 
-    /// What the request of a flawed response has asked for. Other responses are not searched, and need not pay for it.
+    /// What the request of a response has asked for, if that is flawed or has another correlation id. Other responses are
+    /// not searched, and need not pay for it.
     pub(crate) fn asked(&self) -> Option<&Asked> {
         let Identity::Response(request) = self.identity else { return None };
-        if !is_flawed(self.tree) {
+        if !is_flawed(self.tree) && self.heading.correlation_id == Some(request.correlation_id) {
             return None;
         }
         let RequestInfo { partitions, asked, .. } = &request.info;
@@ -153,10 +154,19 @@ impl Message<'_> {
     /// Whether the message is malformed. If parts of it were not sent, or had not arrived when the capture ended, only
     /// a fault before them counts. Always `false` if parts were not kept.
     pub fn is_malformed(&self) -> bool {
+        if self.lacks_size() {
+            return true;
+        }
         if self.not_kept > 0 || self.tree.is_sound() {
             return false;
         }
         !self.lacks_end() || self.has_fault_before_cut()
+    }
+
+    /// Whether it was sent without its size field. Outside of captures, whoever copied the bytes may have left that out.
+    pub fn lacks_size(&self) -> bool {
+        let is_captured = self.first.number > 0;
+        !self.frame.sized && is_captured
     }
 
     /// Whether it is well-formed, and has an error code that is no [failure](Summary::has_failure).

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::inspect::matching::repair::{Asked, Suspect, is_flawed};
+use crate::inspect::matching::repair::{Asked, Suspect};
 use crate::render::message::repair::{self, Block, Repair};
 use crate::render::{Theme, View};
 
@@ -21,7 +21,7 @@ pub(super) struct Circumstances {
 impl Circumstances {
     /// Those of a message, if it is flawed.
     pub fn of(suspect: &Suspect<'_>, lacks_size: bool) -> Option<Box<Circumstances>> {
-        if !lacks_size && !is_flawed(suspect.tree) {
+        if !lacks_size && !suspect.has_flaw() {
             return None;
         }
         let kept = suspect.input.len().min(suspect.frame.bytes.len() + MAX_FOLLOWING);

@@ -7,7 +7,7 @@ use std::borrow::Cow;
 pub(crate) use super::pending::Pending;
 pub(crate) use super::pending::{PendingRequests, response_id};
 use super::recent_requests::RecentRequests;
-use crate::inspect::matching::guess::{conceal_as_nearest, decode_response, decode_unrecognized};
+use crate::inspect::matching::guess::{decode_response, decode_unrecognized};
 pub use crate::inspect::matching::ranking::Wanted;
 use crate::inspect::matching::ranking::{Choices, Clues, Flaw, Ranking, SizeField, Subject, rank};
 use crate::inspect::matching::{Candidate, Grade, names_client, suspected_secrets};
@@ -87,6 +87,8 @@ pub struct Conversation {
     searches: usize,
     /// The number of [`FULL_RANKINGS`] that are left.
     full_rankings: usize,
+    /// The number of frames whose real end may still be looked for.
+    missized_left: usize,
 }
 
 impl Conversation {
@@ -110,6 +112,7 @@ impl Conversation {
             has_dropped: false,
             searches: 0,
             full_rankings: FULL_RANKINGS,
+            missized_left: answers::MAX_MISSIZED,
         }
     }
 
@@ -446,12 +449,11 @@ impl Conversation {
             }
         };
         self.answered = Some(request);
+        if self.is_presumed {
+            return Some(request.presumed_response(decoder, frame, tree));
+        }
         let mut heading = request.response(decoder, frame, tree);
         decoder.conceal_as_request(frame, tree);
-        if self.is_presumed && !tree.is_sound() {
-            conceal_as_nearest(decoder, frame, tree);
-            tree.conceal_named(frame.bytes);
-        }
         forget_hidden(frame, &mut heading, tree);
         Some(heading)
     }

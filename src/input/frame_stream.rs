@@ -28,6 +28,8 @@ pub struct FrameStream<R> {
     /// The number of bytes of the last returned frame: in the buffer, and still to be skipped in the input.
     current: usize,
     left: u64,
+    /// The number of bytes after that frame that belong to its message, although its size field leaves them out.
+    rest: usize,
     /// Whether the size field of that frame is invalid.
     has_bad_size: bool,
     /// Whether the end of the input has been reached.
@@ -62,6 +64,7 @@ impl<R: Read> FrameStream<R> {
             start: 0,
             current: 0,
             left: 0,
+            rest: 0,
             has_bad_size: false,
             is_over: false,
             titles: VecDeque::new(),
@@ -141,7 +144,27 @@ impl<R: Read> FrameStream<R> {
     pub fn end_frame_after(&mut self, len: usize) {
         self.current = len.min(self.buffer.len() - self.done);
         self.left = 0;
+        self.rest = 0;
         self.has_bad_size = false;
+    }
+
+    /// Lets the message of the last frame have `len` bytes. Those that its size field leaves out stay apart, since a
+    /// reader does not get them, and are [taken](FrameStream::take_rest) next.
+    pub(crate) fn end_message_after(&mut self, len: usize) {
+        match len.checked_sub(self.current) {
+            Some(rest) => self.rest = rest,
+            None => self.end_frame_after(len),
+        }
+    }
+
+    /// Advances to the bytes of the last message that its size field leaves out. Returns whether there are any.
+    pub(crate) fn take_rest(&mut self) -> bool {
+        if self.rest == 0 {
+            return false;
+        }
+        self.done += self.current;
+        self.end_frame_after(self.rest);
+        true
     }
 
     /// Skips the rest of a frame that exceeded the budget.

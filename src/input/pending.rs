@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use crate::inspect::matching::guess::conceal_as_nearest;
 use crate::protocol::codec::frame::response_header;
+use crate::protocol::decode::conceal::forget_hidden;
 use crate::protocol::decode::{Decoder, Frame, Heading};
 use crate::protocol::schema::{Direction, Rules};
 use crate::protocol::tree::Tree;
@@ -52,6 +54,24 @@ impl<Info, Time: Copy> Pending<Info, Time> {
     #[inline]
     pub(crate) fn response(&self, decoder: &mut Decoder<'_>, frame: Frame<'_>, tree: &mut Tree) -> Heading {
         decoder.response_with(frame, (self.api_key, self.api_version), self.enveloped, tree)
+    }
+
+    /// Decodes a frame with another correlation id as its response. The frame may be another message after all, so the
+    /// secrets of that are hidden too.
+    pub(crate) fn presumed_response(
+        &self,
+        decoder: &mut Decoder<'_>,
+        frame: Frame<'_>,
+        tree: &mut Tree,
+    ) -> Heading {
+        let mut heading = self.response(decoder, frame, tree);
+        decoder.conceal_as_request(frame, tree);
+        if !tree.is_sound() {
+            conceal_as_nearest(decoder, frame, tree);
+            tree.conceal_named(frame.bytes);
+        }
+        forget_hidden(frame, &mut heading, tree);
+        heading
     }
 
     /// Whether SASL tokens without a header follow its response.

@@ -104,7 +104,7 @@ impl<'p> Printer<'p> {
     }
 
     /// Whether the output is the text of the annotated view.
-    pub(crate) fn is_dump(&self) -> bool {
+    pub fn is_dump(&self) -> bool {
         self.is_annotated && self.form.has_dump()
     }
 
@@ -204,15 +204,12 @@ impl<'p> Printer<'p> {
 
     fn text_frame(&self, out: &mut dyn Write, view: View<'_>, about: &AboutFrame) -> io::Result<()> {
         // The legend is about the page, so it follows a diagnosis.
-        let block = self.block(view);
-        let is_legend_late = about.is_first && block.is_some();
+        let is_legend_late = about.is_first && self.block(view).is_some();
         if !is_legend_late {
             self.begin_input(out, about.is_first)?;
         }
         about.notes.iter().try_for_each(|note| self.note(out, note))?;
-        if let Some(block) = block {
-            block.in_input(&about.source).write(out, &self.theme)?;
-        }
+        self.diagnosis(out, view, &about.source)?;
         if is_legend_late {
             self.begin_input(out, true)?;
         }
@@ -237,6 +234,20 @@ impl<'p> Printer<'p> {
     /// The diagnosis with which a message opens, if it has one. Only text for the terminal has a place for it.
     pub fn block<'v>(&self, view: View<'v>) -> Option<Block<'v>> {
         if self.form.is_plain_text() && !self.is_annotated { Block::of(view) } else { None }
+    }
+
+    /// Writes the diagnosis with which a message of an input opens, if it has one. An annotated dump must stay readable as
+    /// input, so it has only the cause, as a comment.
+    pub fn diagnosis(&self, out: &mut dyn Write, view: View<'_>, source: &str) -> io::Result<()> {
+        if let Some(block) = self.block(view) {
+            return block.in_input(source).write(out, &self.theme);
+        }
+        match Block::of(view) {
+            Some(block) if self.is_dump() => {
+                self.comments(out, Role::Diagnostic, &crate::support::escape::line(&block.summary()))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Writes the separator before each frame or file: the legend, or an empty line.

@@ -63,6 +63,21 @@ fn a_wrong_correlation_id_needs_all_requests() {
 }
 
 #[test]
+fn a_response_with_a_wrong_correlation_id_answers_the_request_in_turn() {
+    let [[first, answer], [second, next], [_, other]] = [1, 2, 700].map(heartbeat);
+    let wrong = Wire::open().client(&first).broker(&other).client(&second).broker(&next);
+    check(&wrong, &[("wrong-correlation-id", Broker, "id 700, but Heartbeat request #1 has 1")]);
+    assert_eq!(wrong.read().requests, [None, Some(1), None, Some(3)]);
+    // A response that is sent twice, and one whose request may precede the capture, take no other's request.
+    let twice = Wire::open().client(&first).client(&second).broker(&answer).broker(&answer).broker(&next);
+    assert_eq!(twice.read().requests, [None, None, Some(1), None, Some(2)]);
+    assert_eq!(
+        Wire::joined(9092).client(&first).broker(&other).broker(&answer).read().requests.last(),
+        Some(&Some(1))
+    );
+}
+
+#[test]
 fn acks_0_gets_no_response() {
     let answered = Wire::open().exchange(produce(1, 0, &[0], &[0]));
     check(&answered, &[("response-to-acks-0", Broker, "Produce request #1")]);
@@ -274,6 +289,28 @@ fn a_size_that_is_too_small_zero_or_missing_is_named_and_loses_no_message() {
         let wire = Wire::open().client(&mistake(&produce(1, 1, &[0], &[0])[0])).exchange(heartbeat(2));
         check(&wire, &[("wrong-size", Client, text)]);
         assert_eq!(wire.read().requests, [None, None, Some(2)]);
+    }
+}
+
+#[test]
+fn a_size_that_is_too_small_is_named_if_the_rest_comes_in_later_packets() {
+    let [asked, answer] = produce(1, 1, &[0], &[0]);
+    let should = answer.len() - 4;
+    for left_out in [1, 4, 12] {
+        let size = (should - left_out) as u32;
+        let (counted, rest) = answer[4..].split_at(should - left_out);
+        let begun = Wire::open().client(&asked).broker(&size.to_be_bytes()).broker(counted);
+        for piece in [1, 12] {
+            let wire = begun.clone().pieces(Broker, rest, piece).exchange(heartbeat(2));
+            check(&wire, &[("wrong-size", Broker, &format!("size field is {size}, expected {should}"))]);
+            assert_eq!(wire.read().requests, [None, Some(1), None, Some(3)]);
+        }
+        // If the rest never comes, the size is right, and the next message is not taken for the rest.
+        let [request, response] = heartbeat(2);
+        let wire = Wire::open().client(&asked).client(&request).broker(&size.to_be_bytes()).broker(counted);
+        let wire = wire.pieces(Broker, &response[..4], 4).broker(&response[4..]);
+        check(&wire, &[]);
+        assert_eq!(wire.read().malformed, [false, false, true, false], "{left_out}");
     }
 }
 

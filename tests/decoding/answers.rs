@@ -181,9 +181,11 @@ fn only_a_flawed_response_gets_the_values_of_its_request() {
     assert_eq!(take(&[&request, &sized(b"\0\0\0\x03\0\0\0")])[1].asked, Some(expected));
     assert_eq!(take(&[&request, &sized(b"\0\0\0\x03\0\0\0\0")])[1].asked, None);
 
-    let taken = take(&[&message(Request, (FETCH, 16), 3), &sized(b"\0\0\0\x03\0")]);
-    let asked = taken[1].asked.as_ref().unwrap();
-    assert!(asked.topics.is_empty() && !asked.topic_ids.is_empty(), "{asked:?}");
+    let asked = |api| take(&[&message(Request, api, 3), &sized(b"\0\0\0\x03\0")]).remove(1).asked.unwrap();
+    let by_id = asked((PRODUCE, 13));
+    assert!(by_id.topics.is_empty() && !by_id.topic_ids.is_empty(), "{by_id:?}");
+    // This request continues a session, so its response can have any topic of that session.
+    assert_eq!(asked((FETCH, 16)), Asked { correlation_id: 3, ..Asked::default() });
 }
 
 #[test]

@@ -50,6 +50,10 @@ fn reports(ran: &Ran, expected: Option<&str>) -> bool {
     }
     let report = Value::from(ran.json_lines());
     match expected {
+        // This mistake has a finding of its own.
+        Some(hint) if hint.starts_with("correlation_id") && !hint.contains("; also") => {
+            ran.text().contains("wrong-correlation-id")
+        }
         Some(hint) => texts(&report).iter().any(|text| cause(text).contains(hint)),
         None => !ran.text().contains("--repair"),
     }

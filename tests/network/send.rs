@@ -221,6 +221,19 @@ fn a_failed_question_for_versions_is_named_with_the_way_around_it() {
 }
 
 #[test]
+fn a_malformed_answer_to_the_question_for_versions_gets_its_hint() {
+    for size in [15u8, 20] {
+        let port = broker(move |mut stream, _| {
+            _ = stream.read(&mut [0; 64]);
+            _ = stream.write_all(&[0, 0, 0, size, 0, 0, 0, 1, 0, 0, 0, 0, 0, 1, 0, 3, 0, 0, 0, 9]);
+        });
+        let ran = send(port, &["--api", "Metadata"]);
+        assert!(ran.errors.contains(&format!("size field is {size}, expected 16")), "{}", ran.errors);
+        assert!(ran.status == 2 && ran.errors.contains("--api-version"), "{}", ran.errors);
+    }
+}
+
+#[test]
 fn a_response_without_its_size_field_is_named_and_shown() {
     let answer = |id| frame("response", "Metadata", 9, id, cluster("127.0.0.1", &[9092]));
     let exchange = |id, answer: Vec<u8>| {
@@ -239,6 +252,7 @@ fn a_response_without_its_size_field_is_named_and_shown() {
             ran.errors
         );
         assert!(ran.status == 1 && ran.text().contains("orchard"), "{}", ran.text());
+        assert!(ran.text().contains("error: the size field is missing"), "{}", ran.text());
         assert!(exchange(id, answer(id)).ok().contains("orchard"));
     }
 }

@@ -318,11 +318,20 @@ impl Framer {
         self.buffer.push(mine, packet, self.kept(whole));
         self.position += mine.len() as u64;
         if self.buffer.at == whole {
-            if self.has_all_bytes()
-                && let surplus @ 1.. = self.surplus(&self.buffer.bytes, rest, bytes.len(), receiver)
-            {
+            let surplus = if self.has_all_bytes() {
+                self.surplus(&self.buffer.bytes, rest, bytes.len(), receiver)
+            } else {
+                0
+            };
+            if surplus > 0 {
                 self.buffer.push(&rest[..surplus], packet, u64::MAX);
                 self.position += surplus as u64;
+            }
+            if surplus == rest.len() && self.may_go_on(receiver) {
+                self.leave_open(OpenEnd::SmallSize);
+                return &[];
+            }
+            if surplus > 0 {
                 self.end_here(receiver);
                 return &rest[surplus..];
             }
@@ -399,8 +408,7 @@ impl Framer {
                 self.framing(rest, packet, receiver)
             }
             Begin::Open(open_end) => {
-                self.open_end = Some(open_end);
-                self.whole = Some(self.buffer.at + self.limits.gathered as u64);
+                self.leave_open(open_end);
                 self.framing(rest, packet, receiver)
             }
             Begin::Wait if in_place => {

@@ -70,6 +70,8 @@ pub struct Identified<'f> {
     pub alternatives: Vec<Alternative>,
     /// Whether its size field is missing although nothing said so.
     pub lacks_size: bool,
+    /// Whether it is no message, but the bytes of the one before it that a wrong size field leaves out.
+    pub is_rest: bool,
 }
 
 impl Frames {
@@ -103,6 +105,17 @@ impl Frames {
         decoder: &mut Decoder<'_>,
         tree: &mut Tree,
     ) -> io::Result<Option<(Identified<'f>, Streamed<'f>)>> {
+        if stream.take_rest() {
+            let mut place = stream.current();
+            place.frame.sized = false;
+            let heading = self.conversation.decode_rest(decoder, place.frame, tree);
+            let found = Identified {
+                reason: Reason::Nothing,
+                is_rest: true,
+                ..Identified::certain(place.frame, heading)
+            };
+            return Ok(Some((found, place)));
+        }
         let catalogue = decoder.catalogue();
         let title = stream.titles.pop_front();
         let titled_part = title.as_ref().and_then(|title| title.part(catalogue));
@@ -136,7 +149,19 @@ impl Frames {
             return Ok(Some((self.decode(place.frame, place.following, None, decoder, tree), place)));
         }
         let input = is_whole.then_some(first.following);
-        let ranking = self.conversation.rank_extents(decoder, first.frame, input, self.takes_parts);
+        let mut ranking = self.conversation.rank_extents(decoder, first.frame, input, self.takes_parts);
+        let is_part =
+            ranking.as_ref().and_then(Ranking::best).is_some_and(|best| best.part(catalogue).is_some());
+        if !is_part
+            && !has_no_size(ranking.as_ref())
+            && let Some(len) = self.conversation.missized(catalogue, first.frame, first.following)
+        {
+            // The readings are those of a longer frame.
+            if len < first.frame.bytes.len() {
+                ranking = None;
+            }
+            stream.end_message_after(len);
+        }
         let mut place =
             if is_whole && has_no_size(ranking.as_ref()) { stream.take_whole() } else { stream.current() };
         place.frame.sized = !has_no_size(ranking.as_ref());
@@ -309,10 +334,11 @@ impl Frames {
     fn asked(&self, catalogue: &Catalogue) -> Option<Asked> {
         let (correlation_id, request) = self.conversation.answered()?;
         let Some(request) = request else { return Some(Asked { correlation_id, ..Asked::default() }) };
-        let (mut decoder, mut tree) = (Decoder::new(catalogue), Tree::new());
+        let mut decoder = Decoder::new(catalogue);
         decoder.limits.records = false;
-        decoder.request(request, &mut tree);
-        Some(Asked::of_request(correlation_id, request, &tree))
+        let mut tree = Tree::new();
+        let heading = decoder.request(request, &mut tree);
+        Some(Asked::of_request(correlation_id, request, &heading, &tree))
     }
 }
 
@@ -345,6 +371,7 @@ impl<'f> Identified<'f> {
             ranking: Ranking::default(),
             alternatives: Vec::new(),
             lacks_size: false,
+            is_rest: false,
         }
     }
 
@@ -370,6 +397,9 @@ impl<'f> Identified<'f> {
         // The smallest message of an API has no text, and is not other data either.
         let is_smallest = || self.frame.content().iter().all(|byte| matches!(byte, 0..=2 | 0xff));
         let doubt = match &self.reason {
+            _ if self.is_rest => {
+                Some("these bytes belong to the message before, whose size field leaves them out".to_owned())
+            }
             Reason::Fits(candidates) if candidates[0].fit.is_weak(self.frame.content().len()) => {
                 Some(format!(
                     "weak guess: the request is unknown, and the values say little for {} ({ADVICE})",
@@ -421,7 +451,7 @@ impl<'f> Identified<'f> {
         let is_whole =
             self.frame.size().is_some_and(|size| usize::try_from(size) == Ok(self.frame.content().len()));
         let is_named = bad_size(self.frame.bytes, MIN_RESPONSE_SIZE).flatten().is_some();
-        (self.reason == Reason::Nothing && !is_whole && !is_named && self.ranking.parts().is_empty()).then_some(
+        (self.reason == Reason::Nothing && !self.is_rest && !is_whole && !is_named && self.ranking.parts().is_empty()).then_some(
             "if the bytes are a part of a message, use --no-size, --body --api NAME --api-version N, or --payload NAME",
         )
     }

@@ -71,9 +71,25 @@ impl<'c> MessageDecoder<'c> {
         let side = conn.side(flow);
         let (heading, identity) = match side {
             Side::Client => conn.exchange.request(&mut self.decoder, frame, &mut self.tree),
-            Side::Broker => conn.exchange.response(&mut self.decoder, frame, &mut self.tree),
+            Side::Broker => self.response(frame, conn),
         };
         DecodedFrame { number: self.count, frame, input: bytes, extent, flow, side, heading, identity }
+    }
+
+    #[inline]
+    fn response(
+        &mut self,
+        frame: Frame<'_>,
+        conn: &mut SessionConnection,
+    ) -> (Heading, Identity<RequestInfo>) {
+        if !conn.exchange.awaits(frame)
+            && conn.has_all_requests()
+            && !conn.may_be_mispaired()
+            && let Some(response) = conn.exchange.response_in_turn(&mut self.decoder, frame, &mut self.tree)
+        {
+            return response;
+        }
+        conn.exchange.response(&mut self.decoder, frame, &mut self.tree)
     }
 
     /// Collects the topic names, the summary and the partitions of the message.

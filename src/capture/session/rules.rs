@@ -64,6 +64,9 @@ impl SessionState<'_> {
         match &message.identity {
             Identity::Request => self.check_version(conn, &message.heading),
             Identity::Response(request) => {
+                if message.heading.correlation_id.is_some_and(|id| id != request.correlation_id) {
+                    self.wrong_correlation_id(&message.heading, Some(request));
+                }
                 if let Some(irregularity) = conn.exchange.take_irregularity() {
                     self.irregular(conn, request, irregularity);
                 }
@@ -147,11 +150,18 @@ impl SessionState<'_> {
     #[cold]
     fn unmatched(&mut self, conn: &SessionConnection, heading: &Heading) {
         let oldest = conn.exchange.pending().next();
-        let id = heading.correlation_id;
-        if !conn.has_all_requests() || conn.may_be_mispaired() || id.is_none() && oldest.is_none() {
-            return;
+        let is_about_id = heading.correlation_id.is_some() || oldest.is_some();
+        if is_about_id && conn.has_all_requests() && !conn.may_be_mispaired() {
+            self.wrong_correlation_id(heading, oldest);
         }
-        let id = id.map_or("an unknown correlation id".to_owned(), |id| format!("correlation id {id}"));
+    }
+
+    /// `oldest` is the request that is next in turn.
+    #[cold]
+    fn wrong_correlation_id(&mut self, heading: &Heading, oldest: Option<&PendingRequest<RequestInfo>>) {
+        let id = heading
+            .correlation_id
+            .map_or("an unknown correlation id".to_owned(), |id| format!("correlation id {id}"));
         let expected = match oldest {
             Some(request) => format!("{} has {}", self.request(request), request.correlation_id),
             None => "no request waits for a response".to_owned(),

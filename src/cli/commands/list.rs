@@ -125,6 +125,7 @@ pub fn show(
         source => return args.records.run(source, capture, (catalogue, filter), report, is_json),
     };
     source.product = Product::Messages;
+    source.records = hints.is_some();
     let failed = |path, error| Error(format!("{}: {error}", escape::file_name(path)));
     let columns: Vec<Column> = args.columns.iter().flat_map(ColumnArg::columns).copied().collect();
     let clock = Clock::new(capture.filter.time_form());
@@ -170,7 +171,9 @@ impl Lines<'_> {
     /// Adds the cause of a message's flaw, if it is wanted and known.
     fn hint(&mut self, message: &Message<'_>) -> io::Result<()> {
         let Some((catalogue, hints)) = &mut self.hints else { return Ok(()) };
-        let diagnosis = message.suspect().and_then(|suspect| hints.diagnose(catalogue, &suspect));
+        let diagnosis = message
+            .suspect()
+            .and_then(|suspect| hints.diagnose_frame(catalogue, &suspect, message.lacks_size()));
         let Some(hint) = diagnosis.as_ref().and_then(Diagnosis::words) else { return Ok(()) };
         if self.json.is_some() {
             self.flush()?;
@@ -228,6 +231,6 @@ impl Sink for Lines<'_> {
 
 impl SessionSink for Lines<'_> {
     fn needs_records(&self) -> bool {
-        false
+        self.hints.is_some()
     }
 }

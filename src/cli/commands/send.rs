@@ -327,14 +327,17 @@ fn exchange(
     let heading = Decoder::new(catalogue).request(Frame::split(request).0, &mut Tree::new());
     let timeout = if heading.answered { target.timeout } else { target.timeout.min(REFUSAL) };
     let Reply { mut bytes, end } = client.exchange(request, timeout).map_err(Error)?;
-    if end == End::Frame && is_malformed(catalogue, &heading, &bytes) {
+    if end == End::Frame && is_malformed(catalogue, &heading, Frame { bytes: &bytes, sized: true }) {
         client.read_rest(&mut bytes).map_err(Error)?;
     }
     drop(client);
+    let is_whole = bytes.len() > 4 && !is_malformed(catalogue, &heading, Frame::unsized_bytes(&bytes[4..]));
     let because = |cause: Option<String>| cause.map(|cause| format!(": {cause}")).unwrap_or_default();
     let (broker, received) = (target.address, bytes.len());
     let complaint = match (end, client::cause_of_silence(request)) {
         (End::Frame, _) => None,
+        // Only the size field is too large, as the diagnosis will say.
+        (End::Closed | End::Silence, _) if is_whole => None,
         (End::Unsized, _) => {
             Some(format!("the response of {broker} lacks its size field: it begins with the correlation id"))
         }
@@ -377,15 +380,17 @@ fn exchange(
     main.input.no_size = !has_size;
     let response = Source::Frames(Input { name: "response".to_owned(), bytes: Ok(bytes) });
     let wanted = Wanted::Responses(heading.api_key.zip(heading.api_version));
-    let given = Given { wanted, asked: client::asked(catalogue, request), ..Given::default() };
+    let given =
+        Given { wanted, asked: client::asked(catalogue, request), lacks_size: !has_size, ..Given::default() };
     Ok(dissect::show(&main, catalogue, vec![response], given)?.max(outcome))
 }
 
 /// Whether a frame is a malformed response to a request.
-fn is_malformed(catalogue: &Catalogue, request: &Heading, bytes: &[u8]) -> bool {
+fn is_malformed(catalogue: &Catalogue, request: &Heading, frame: Frame<'_>) -> bool {
     let Some((key, version)) = request.api_key.zip(request.api_version) else { return false };
-    let (mut decoder, mut tree) = (Decoder::new(catalogue), Tree::new());
+    let mut decoder = Decoder::new(catalogue);
+    let mut tree = Tree::new();
     decoder.limits.records = false;
-    decoder.response(Frame { bytes, sized: true }, key, version, &mut tree);
+    decoder.response(frame, key, version, &mut tree);
     !tree.is_sound()
 }

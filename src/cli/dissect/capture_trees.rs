@@ -149,10 +149,6 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
             let entry = entry(message, printer.catalogue, &mut self.clock, hint);
             return printer.entry(&mut self.dissector.out, entry, Flaw::add(flaw.as_ref(), view), None);
         }
-        if flaw.is_some() {
-            let view = Flaw::add(flaw.as_ref(), printer.view(message.tree, message.frame, message.heading));
-            self.dissector.keep_cause(view, format_args!("message {}", message.number));
-        }
         let is_first = self.dissector.is_first();
         let about = About::of(message, printer, &mut self.clock, is_first, hint);
         let nodes = message.tree.nodes.len();
@@ -226,7 +222,12 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
             query.keep_shown_records(message.tree, message.frame.bytes, message.direction);
         }
         let number = message.number;
+        let is_on_screen = flaw.is_some() && {
+            let view = printer.view(message.tree, message.frame, message.heading);
+            self.dissector.keep_cause(Flaw::add(flaw.as_ref(), view), format_args!("message {number}"))
+        };
         match hint {
+            _ if is_on_screen => self.show(message, names, None, flaw),
             Some(hint) if self.dissector.printer.is_text() => {
                 self.show(message, names, None, flaw)?;
                 self.show_note(&format!("#{number}: hint: {hint}"))
@@ -238,7 +239,7 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
     /// Shows a message as its sender meant it.
     fn present_repaired(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
         let Examined { hint, diagnosis, repaired, remark, is_withheld } = match message.suspect() {
-            Some(suspect) => self.dissector.examine(&suspect, !message.frame.sized),
+            Some(suspect) => self.dissector.examine(&suspect, message.lacks_size()),
             None => self.dissector.without_repair(None, &"a part of the message is missing"),
         };
         if let Some(repaired) = &repaired {
@@ -312,12 +313,12 @@ impl<'scope, 'a: 'scope> Sink for Trees<'_, 'scope, '_, 'a> {
         }
         let has_hints = self.dissector.at.is_none() && !self.dissector.printer.form.is_binary();
         let diagnosis = match message.suspect() {
-            Some(suspect) if has_hints => self.dissector.hints.diagnose(self.dissector.catalogue, &suspect),
+            Some(suspect) if has_hints => {
+                self.dissector.hints.diagnose_frame(self.dissector.catalogue, &suspect, message.lacks_size())
+            }
             _ => None,
         };
-        // The reader of a page has no command line to which an option could be added.
-        let is_page = self.dissector.printer.form.is_document();
-        let hint = diagnosis.as_ref().and_then(if is_page { Diagnosis::words } else { Diagnosis::advice });
+        let hint = diagnosis.as_ref().and_then(|diagnosis| diagnosis.hint_in(self.dissector.printer.form));
         self.present(message, names, hint, diagnosis.map(Box::new).map(Flaw::Diagnosed))
     }
 
@@ -354,8 +355,10 @@ impl<'scope, 'a: 'scope> SessionSink for Trees<'_, 'scope, '_, 'a> {
 
 /// Writes the diagnosis with which a message opens, if it has one.
 fn write_block(out: &mut dyn Write, printer: &Printer<'_>, view: View<'_>) -> io::Result<()> {
-    let Some(block) = printer.block(view) else { return Ok(()) };
-    block.in_input(&format!("message {}", view.number)).write(out, &printer.theme)
+    if view.diagnosis.is_none() {
+        return Ok(());
+    }
+    printer.diagnosis(out, view, &format!("message {}", view.number))
 }
 
 /// Messages and notes that one thread formats.

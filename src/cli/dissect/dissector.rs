@@ -14,7 +14,7 @@ use crate::cli::inputs::capture_reader::say_notes;
 use crate::cli::inputs::pasted_text::say_reading;
 use crate::cli::inputs::sources::Source;
 use crate::cli::output::output_files;
-use crate::cli::terminal::streams::{Output, say};
+use crate::cli::terminal::streams::{Output, say, say_wrapped};
 use kdissect::capture::reader::Frames;
 use kdissect::capture::{Filter, TopicNames};
 use kdissect::input::frame_stream::FrameStream;
@@ -40,6 +40,8 @@ pub(super) struct Dissector<'a> {
     pub(super) live: Option<Filter>,
     /// See [`super::Given::asked`].
     pub(super) asked: Option<Asked>,
+    /// See [`super::Given::lacks_size`].
+    pub(super) lacks_size: bool,
     pub(super) printer: &'a Printer<'a>,
     /// Whether the format shows only the first section of a message.
     pub(super) is_undivided: bool,
@@ -213,7 +215,7 @@ impl Dissector<'_> {
     /// Says something about an input on standard error. Flushes standard output first, to keep the order.
     pub(super) fn remark(&mut self, place: &str, text: &str) -> io::Result<()> {
         self.out.flush()?;
-        say(format!("{place}: {text}"));
+        say_wrapped(format!("{place}: {text}"));
         Ok(())
     }
 }

@@ -56,6 +56,7 @@ impl Dissector<'_> {
     fn frame(&mut self, name: &str, mut found: Identified<'_>, place: Option<String>) -> io::Result<Shown> {
         self.frames += 1;
         found.asked = found.asked.or(self.asked.take());
+        found.lacks_size |= self.lacks_size;
         let mut tree = std::mem::take(&mut self.tree);
         let doubts = found.notes(self.catalogue);
         let is_match =
@@ -68,7 +69,9 @@ impl Dissector<'_> {
         let advice = found.advice().filter(|_| self.frames == 1).map(str::to_owned);
         let others = found.about_parts(self.catalogue);
         let suspect = Suspect { topic: self.decoder.topic, ..found.suspect(&tree) };
-        let examined = self.examine(&suspect, found.lacks_size);
+        // The rest of a message has no mistake of its own.
+        let is_rest = found.is_rest;
+        let examined = if is_rest { Examined::default() } else { self.examine(&suspect, found.lacks_size) };
         let Examined { hint, diagnosis, repaired, remark, is_withheld } = &examined;
         let hint = hint.clone().or(advice);
         let Identified {
@@ -84,7 +87,9 @@ impl Dissector<'_> {
             query.keep_shown_records(&mut tree, frame.bytes, heading.direction);
         }
         let mut diagnostics = Diagnostics::default();
-        diagnostics.add(&tree);
+        if !is_rest {
+            diagnostics.add(&tree);
+        }
         let mut notes: Vec<String> = place.iter().map(|place| format!("-- {place}")).collect();
         notes.extend(doubts);
         if !payloads.is_empty() {
@@ -131,7 +136,8 @@ impl Dissector<'_> {
             }
         }
         if !is_on_screen {
-            if lacks_size && repaired.is_none() {
+            // Whoever has found that the size is missing has said so.
+            if lacks_size && repaired.is_none() && !self.lacks_size {
                 self.complain(place, NO_SIZE)?;
             }
             self.report(place, diagnostics, examined.is_explained())?;

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{self, Read, Write};
 
 use super::at::At;
-use super::repair::{Examined, MAX_FOR_HINT};
+use super::repair::MAX_FOR_HINT;
 use super::{Dissector, RunError};
 use crate::cli::budget;
 use crate::cli::exit::Error;
@@ -13,8 +13,8 @@ use kdissect::input::log::{LogFileKind, TextKind};
 use kdissect::protocol::decode::Frame;
 use kdissect::protocol::tree::Tree;
 use kdissect::render::View;
-use kdissect::render::log::LogPrinter;
 use kdissect::render::log::text::HEADING;
+use kdissect::render::log::{FileFlaw, LogPrinter};
 use kdissect::render::message::diagnostics::malformed_texts;
 use kdissect::render::printer::{AboutFrame, Form, Printer};
 
@@ -66,19 +66,15 @@ impl Dissector<'_> {
         if is_segment && self.args.output.repair.is_some() {
             return self.repair_batches(input, read);
         }
-        // A broker has not written a file with another name, so an error in it may be the mistake of an encoder.
-        let is_of_sender = input.file.kind == LogFileKind::Segment && input.file.offset.is_none();
-        if !is_of_sender {
-            return self.show_log(input, read, &[]);
+        if !input.file.is_of_sender() {
+            return self.show_log(input, read, None);
         }
         let mut start = Vec::new();
         let taken = read.take(MAX_FOR_HINT as u64 + 1).read_to_end(&mut start);
         let is_whole = taken.map_err(|error| unreadable(&input.name, &error))? <= MAX_FOR_HINT;
-        let mut block = Vec::new();
-        let found =
-            if is_whole { self.examine_batches(input, &start, &mut block) } else { Examined::default() };
+        let (found, flaw) = if is_whole { self.examine_batches(input, &start) } else { Default::default() };
         self.errors_left = if found.is_explained() { 1 } else { usize::MAX };
-        self.show_log(input, &mut start.chain(read), &block)?;
+        self.show_log(input, &mut start.chain(read), flaw.as_ref())?;
         self.errors_left = usize::MAX;
         if let Some(hint) = found.hint {
             self.remark(&input.name, &format!("hint: {hint}"))?;
@@ -86,17 +82,19 @@ impl Dissector<'_> {
         Ok(())
     }
 
-    /// Shows a file below the `block` of its diagnosis, which may be empty.
+    /// Shows a file below its diagnosis, if it has a known `flaw`.
     pub(super) fn show_log(
         &mut self,
         input: &LogInput,
         read: &mut dyn Read,
-        block: &[u8],
+        flaw: Option<&FileFlaw>,
     ) -> Result<(), RunError> {
         let is_first = self.is_first();
         self.printer.begin_input(&mut self.out, is_first)?;
-        self.out.write_all(block)?;
-        let mut writer = LogPrinter::new(self.printer, &input.name, &input.file);
+        if let Some(flaw) = flaw {
+            self.out.write_all(&flaw.opening)?;
+        }
+        let mut writer = LogPrinter::new(self.printer, &input.name, &input.file).with_flaw(flaw);
         if self.at.is_none() {
             writer.begin(&mut self.out, input.size)?;
         }

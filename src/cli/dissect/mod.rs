@@ -68,6 +68,8 @@ pub struct Given {
     pub live: Option<Filter>,
     /// What the request has asked for, if the input is only its response.
     pub asked: Option<Asked>,
+    /// Whether that response should have a size field, and has none.
+    pub lacks_size: bool,
 }
 
 /// Shows inputs that are open.
@@ -80,7 +82,7 @@ pub fn show(
     inputs: Vec<Source>,
     given: Given,
 ) -> Result<Outcome, Error> {
-    let Given { part, wanted, live, asked } = given;
+    let Given { part, wanted, live, asked, lacks_size } = given;
     let filter = FrameFilter::new(args, &inputs, catalogue)?;
     let query = args.filter.query(catalogue)?;
     conflicts::check_topics(&args.input, &inputs, part.is_some())?;
@@ -101,6 +103,7 @@ pub fn show(
         filter,
         live,
         asked,
+        lacks_size,
         printer: &printer,
         is_undivided,
         at: At::new(&args.output)?,

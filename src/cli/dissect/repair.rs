@@ -18,8 +18,10 @@ use kdissect::protocol::decode::fragment::whole_entries;
 use kdissect::protocol::schema::{Payload, Topic};
 use kdissect::protocol::tree::Tree;
 use kdissect::render::View;
+use kdissect::render::log::FileFlaw;
 use kdissect::render::message::marks::ByteMarks;
-use kdissect::render::message::repair::{Diagnosis, Repair};
+use kdissect::render::message::repair::{Block, Diagnosis, Repair};
+use kdissect::render::printer::Form;
 
 /// The maximum size of a file of batches in which a mistake is searched.
 const MAX_BATCHES: usize = 16 << 20;
@@ -44,8 +46,8 @@ pub(super) struct Examined {
 
 impl Examined {
     /// For a message that is not to be repaired.
-    pub fn of(diagnosis: Option<Diagnosis>) -> Examined {
-        let hint = diagnosis.as_ref().and_then(Diagnosis::advice);
+    fn of(diagnosis: Option<Diagnosis>, form: Form) -> Examined {
+        let hint = diagnosis.as_ref().and_then(|diagnosis| diagnosis.hint_in(form));
         Examined { hint, diagnosis: diagnosis.map(Box::new), ..Examined::default() }
     }
 
@@ -65,7 +67,7 @@ impl Dissector<'_> {
     pub(super) fn examine(&mut self, suspect: &Suspect<'_>, lacks_size: bool) -> Examined {
         let suspect = &Suspect { is_stored: self.is_stored, ..*suspect };
         let diagnosis = self.hints.diagnose_frame(self.catalogue, suspect, lacks_size);
-        let Some(wanted) = self.args.output.repair else { return Examined::of(diagnosis) };
+        let Some(wanted) = self.args.output.repair else { return Examined::of(diagnosis, self.printer.form) };
         let Some(diagnosis) = diagnosis else {
             let refusal = suspect.tree.violations().find(|(_, found)| !found.rule.is_tolerated);
             let remark = refusal
@@ -88,15 +90,16 @@ impl Dissector<'_> {
         Examined { hint: Some(hint), repaired: Some(repaired), remark, ..Examined::default() }
     }
 
-    /// Keeps the cause of a message for the end, if a terminal shows its diagnosis and is standard error too. Returns
-    /// whether that is so. The lines on standard error would then repeat the diagnosis.
+    /// Keeps the cause of a message for the end, if a terminal shows the message and is standard error too. Returns
+    /// whether that has the whole diagnosis. The lines on standard error would then repeat it.
     pub(super) fn keep_cause(&self, view: View<'_>, place: impl Display) -> bool {
-        let Some(block) = self.printer.block(view) else { return false };
-        let is_on_screen = self.out.get_ref().is_terminal() && io::stderr().is_terminal();
-        if is_on_screen {
+        let Some(block) = Block::of(view) else { return false };
+        let has_block = self.printer.block(view).is_some();
+        let is_terminal = self.out.get_ref().is_terminal() && io::stderr().is_terminal();
+        if is_terminal && (has_block || self.printer.is_dump()) {
             keep_cause(|| format!("{place}: {}", block.summary()));
         }
-        is_on_screen
+        is_terminal && has_block
     }
 
     /// Gives up the repair of a message.
@@ -108,7 +111,7 @@ impl Dissector<'_> {
             hint,
             remark: Some(format!("not repaired: {reason}")),
             is_withheld,
-            ..Examined::of(diagnosis)
+            ..Examined::of(diagnosis, self.printer.form)
         }
     }
 
@@ -142,7 +145,7 @@ impl Dissector<'_> {
         if !self.gives_bytes()
             && self.with_batches(input, batches, |_, suspect| is_sound(suspect)) == Some(true)
         {
-            return self.show_log(input, &mut &bytes[..], &[]);
+            return self.show_log(input, &mut &bytes[..], None);
         }
         if zeros > 0 {
             self.remark(name, &format!("the {zeros} zeros after the last batch are left out"))?;
@@ -159,24 +162,25 @@ impl Dissector<'_> {
         result
     }
 
-    /// Searches the mistake in the batches of a file, and appends the block with which the file opens, if it has one.
-    pub(super) fn examine_batches(&mut self, input: &LogInput, bytes: &[u8], text: &mut Vec<u8>) -> Examined {
-        let examined = self.with_batches(input, bytes, |this, suspect| {
+    /// Searches the mistake in the batches of a file. Also returns what the views of the file show of it, if it is known.
+    pub(super) fn examine_batches(&mut self, input: &LogInput, bytes: &[u8]) -> (Examined, Option<FileFlaw>) {
+        let found = self.with_batches(input, bytes, |this, suspect| {
             let examined = this.examine(suspect, false);
-            let view = this.printer.view(suspect.tree, suspect.frame, suspect.heading);
-            let view = view.with_diagnosis(examined.diagnosis.as_deref());
             // Without a cause, the pieces of the file have their errors.
-            if let Some(block) = this.printer.block(view)
-                && examined.is_explained()
-                && this.at.is_none()
-            {
+            let Some(diagnosis) = examined.diagnosis.as_deref().filter(|found| found.is_explanation()) else {
+                return (examined, None);
+            };
+            let view = this.printer.view(suspect.tree, suspect.frame, suspect.heading);
+            let view = view.with_diagnosis(Some(diagnosis));
+            let mut flaw = FileFlaw::new(diagnosis, suspect.tree);
+            if this.at.is_none() {
                 // Writing to memory does not fail.
-                _ = block.in_input(&input.name).write(text, &this.printer.theme);
+                _ = this.printer.diagnosis(&mut flaw.opening, view, &input.name);
                 this.keep_cause(view, &input.name);
             }
-            examined
+            (examined, Some(flaw))
         });
-        examined.unwrap_or_default()
+        found.unwrap_or_default()
     }
 
     /// Decodes the batches of a file as one message, for `judge`.

@@ -6,6 +6,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use kdissect::capture::{
     Endpoint, Identity, Latency, Message, PendingRequest, RequestInfo, Side, Summary, Time, tcp::PacketRef,
 };
+use kdissect::inspect::matching::repair::Asked;
 use kdissect::protocol::decode::{Decoder, Frame, Heading, Interpretation};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::Direction;
@@ -50,6 +51,8 @@ pub struct IndexedMessage {
     pub is_malformed: bool,
     /// The bytes after a malformed frame, which its size field may leave out. Empty if there are many.
     pub following: Vec<u8>,
+    /// What the request has asked for, if it is a response with a flaw.
+    pub asked: Option<Box<Asked>>,
     /// How it is decoded.
     pub form: Form,
     /// Where its bytes are.
@@ -137,6 +140,7 @@ impl IndexedMessage {
             client_id: message.client_id.map(str::to_owned),
             latency: message.latency,
             is_malformed: message.is_malformed(),
+            asked: message.suspect().and_then(|suspect| suspect.asked).cloned().map(Box::new),
             ..IndexedMessage::of_frame(
                 message.frame,
                 message.input,
@@ -199,6 +203,7 @@ impl IndexedMessage {
             summary,
             is_malformed: false,
             following: Vec::new(),
+            asked: None,
             form,
             place: BytesPlace { file: None, at: 0, len: 0 },
         }

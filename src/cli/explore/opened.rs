@@ -9,18 +9,20 @@ use super::entry::{Form, Identified, IndexedMessage};
 use super::index::{Index, Shared};
 use super::read::logs::ENTRIES;
 use kdissect::capture::TopicNames;
-use kdissect::input::log::{Index as LogIndex, LogFileKind, Segment};
+use kdissect::input::log::{Index as LogIndex, LogFile, LogFileKind, Segment};
 use kdissect::inspect::explain;
+use kdissect::inspect::matching::Part;
 use kdissect::inspect::matching::repair::{Suspect, is_flawed};
 use kdissect::inspect::query::Search;
 use kdissect::protocol::decode::records::DecodedRecord;
 use kdissect::protocol::decode::{Decoder, Frame, Heading};
 use kdissect::protocol::layout::{Flags, Kind};
+use kdissect::protocol::schema::Payload;
 use kdissect::protocol::tree::{Severity, Tree};
 use kdissect::render::View;
 use kdissect::render::log::text::HEADING;
 use kdissect::render::message::marks::ByteMarks;
-use kdissect::render::message::region::color_runs;
+use kdissect::render::message::region::{color_runs, unpacked_color_runs};
 use kdissect::render::message::repair::{Diagnosis, Hints};
 use kdissect::render::message::tree::Place;
 use kdissect::render::message::tree::parts::{Line, each_line};
@@ -42,6 +44,8 @@ pub struct Opened {
     pub bytes: Vec<u8>,
     /// Its nodes.
     pub tree: Tree,
+    /// Whether it is a batch that no broker has written.
+    is_of_sender: bool,
     heading: Heading,
     names: TopicNames,
     /// The first node that is shown. The root of a part of a log file stands for the file.
@@ -54,9 +58,9 @@ pub struct Opened {
     pub selected: usize,
     /// The ranges of secret bytes, as nodes have them, in ascending order.
     pub secrets: Vec<Range<u32>>,
-    /// The ends of runs of bytes of the same color.
+    /// The ends of runs of bytes of the same color, once it is [prepared](Opener::prepare).
     pub colors: Vec<(u32, Role)>,
-    /// The cause of its flaw, once it has been [searched](Opener::diagnose).
+    /// The cause of its flaw, once it is prepared.
     pub diagnosis: Option<Diagnosis>,
 }
 
@@ -83,15 +87,20 @@ impl Opener {
         let bytes = known.bytes(entry.place)?;
         let heading = self.decode(&known, &entry, &bytes, &mut tree)?;
         let names = known.names.of_message(&tree, tree.data(&bytes));
+        let is_of_sender = match entry.form {
+            Form::Part { file, .. } => known.files[file].log.as_ref().is_some_and(LogFile::is_of_sender),
+            Form::Frame { .. } => false,
+        };
         drop(known);
         let first = usize::from(matches!(entry.form, Form::Part { .. }) && tree.nodes.len() > 1);
         let secrets = if self.show_secrets { Vec::new() } else { secrets(&tree, &bytes) };
         let mut opened = Opened {
             index,
-            colors: color_runs(&tree, entry.direction, true),
+            colors: Vec::new(),
             entry,
             bytes,
             tree,
+            is_of_sender,
             heading,
             names,
             first,
@@ -108,21 +117,50 @@ impl Opener {
         Ok(opened)
     }
 
-    /// Searches the mistake in a frame that is about to be shown. One with missing bytes may have had none.
-    pub fn diagnose(&self, opened: &mut Opened) {
+    /// Finds the colors and the mistake of a message that is about to be shown. A search opens many others.
+    pub fn prepare(&mut self, opened: &mut Opened) {
+        opened.colors = color_runs(&opened.tree, opened.entry.direction, true);
+        opened.colors.extend(unpacked_color_runs(&opened.tree, opened.entry.direction));
+        opened.diagnosis = match opened.entry.form {
+            Form::Frame { .. } => self.diagnose_frame(opened),
+            Form::Part { start, .. } => self.diagnose_batch(opened, start),
+        };
+    }
+
+    fn diagnose_frame(&self, opened: &Opened) -> Option<Diagnosis> {
         let entry = &opened.entry;
+        // A frame with missing bytes may have had no mistake.
         let is_whole = entry.lost == [0; 2] || entry.is_malformed && entry.interrupted_by.is_some();
-        if !is_whole || !matches!(entry.form, Form::Frame { .. }) || !is_flawed(&opened.tree) {
-            return;
+        if !is_whole || entry.asked.is_none() && !is_flawed(&opened.tree) {
+            return None;
         }
         let view = self.view(opened);
         let suspect = Suspect {
             input: &[&opened.bytes[..], &entry.following].concat(),
             is_guess: entry.identified == Identified::Guess,
+            asked: entry.asked.as_deref(),
             ..Suspect::certain(view.frame, view.heading, view.tree)
         };
-        let diagnosis = Hints::default().diagnose(view.catalogue, &suspect);
-        opened.diagnosis = diagnosis;
+        Hints::default().diagnose(view.catalogue, &suspect)
+    }
+
+    /// Searches the mistake in a batch at an offset of a file that a sender has written.
+    fn diagnose_batch(&mut self, opened: &Opened, start: u64) -> Option<Diagnosis> {
+        if !opened.is_of_sender || !is_flawed(&opened.tree) {
+            return None;
+        }
+        let catalogue = self.decoder.catalogue();
+        let frame = Frame::unsized_bytes(&opened.bytes);
+        let mut tree = Tree::new();
+        let records = Part::Payload(Payload::named("records", catalogue)?, None);
+        let (heading, _) = records.decode(&mut self.decoder, frame, &mut tree);
+        let mut found = Hints::default().diagnose(catalogue, &Suspect::certain(frame, &heading, &tree))?;
+        if start > 0
+            && let Some(hint) = &mut found.hint
+        {
+            hint.insert_str(0, "counted from the start of the batch, ");
+        }
+        Some(found)
     }
 
     fn decode(

@@ -115,7 +115,7 @@ impl Explorer {
             return false;
         };
         self.list.selected = place;
-        self.opener.diagnose(&mut opened);
+        self.opener.prepare(&mut opened);
         (self.opened, self.unreadable) = (Some(opened), None);
         self.select_node(found);
         true

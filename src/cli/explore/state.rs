@@ -148,7 +148,7 @@ impl Explorer {
         let Some(index) = index else { return };
         match self.opener.open(&self.shared, index, std::mem::take(&mut self.spare)) {
             Ok(mut opened) => {
-                self.opener.diagnose(&mut opened);
+                self.opener.prepare(&mut opened);
                 let error = opened.first_error();
                 if let Some(node) = error.or_else(|| opened.body()) {
                     opened.select(node);

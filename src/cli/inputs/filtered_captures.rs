@@ -117,6 +117,8 @@ pub struct Source {
     /// Whether messages are checked against the rules beyond their layout.
     pub rules: bool,
     /// What the sink makes of the messages.
+    /// Whether records are decoded, so that mistakes within batches show.
+    pub records: bool,
     pub product: Product,
 }
 
@@ -163,6 +165,7 @@ impl Source {
             ports: args.filter.port.clone(),
             first: args.filter.first,
             rules: false,
+            records: false,
             product: Product::Summary,
         })
     }
@@ -189,7 +192,10 @@ impl Source {
         let has_packets = self.has_packets();
         let is_live = has_packets && !self.is_files();
         let mut reader = reader_with(catalogue, &self.ports, self.keys);
-        reader = reader.filter(filter).first(self.first).without_records().rules(self.rules);
+        reader = reader.filter(filter).first(self.first).rules(self.rules);
+        if !self.records {
+            reader = reader.without_records();
+        }
         if needs_groups {
             reader = reader.keep_summaries(KeptSummaries::Groups);
         }

@@ -36,6 +36,16 @@ pub fn say_lines(message: impl Display) {
     say_escaped(&escape::lines(&message.to_string()));
 }
 
+/// Like [`say`], for a long sentence. A terminal would break it within words.
+pub fn say_wrapped(message: impl Display) {
+    match terminal() {
+        Some((columns, _)) if io::stderr().is_terminal() => {
+            write_error(&(wrapped(&format!("kdissect: {message}"), columns).join("\n") + "\n"));
+        }
+        _ => say(message),
+    }
+}
+
 /// The cause of the first malformed message that a terminal has shown.
 static FIRST_CAUSE: OnceLock<String> = OnceLock::new();
 
@@ -46,8 +56,8 @@ pub fn keep_cause(cause: impl FnOnce() -> String) {
 
 /// Repeats the first cause at the very end, so that it remains on the screen after a pager or a long page.
 pub fn say_first_cause() {
-    if let (Some(cause), Some((columns, _))) = (FIRST_CAUSE.get(), terminal()) {
-        write_error(&(wrapped(&format!("kdissect: {cause}"), columns).join("\n") + "\n"));
+    if let Some(cause) = FIRST_CAUSE.get() {
+        say_wrapped(cause);
     }
 }
 

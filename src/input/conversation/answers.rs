@@ -10,23 +10,27 @@
 use super::{Conversation, Pending, Wanted, has_plausible_size, response_id};
 use crate::inspect::matching::evidence::End;
 use crate::inspect::matching::ranking::{Flaw, Ranking, Reading};
+use crate::inspect::matching::repair::{is_near_id, real_len};
 use crate::inspect::matching::{Grade, names_client, request, response};
 use crate::protocol::api_keys::PRODUCE;
-use crate::protocol::decode::Frame;
+use crate::protocol::codec::frame::request_header;
+use crate::protocol::decode::conceal::Suspicion;
 use crate::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
+use crate::protocol::decode::{Decoder, Frame, Heading};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
+use crate::protocol::tree::Tree;
 
 /// A stream has not always been read to the end of a frame of this length when the one before it is decoded.
 const LONG_FRAME: usize = 32 << 10;
 /// The number of bytes by which a second size field may miss the end of its frame.
 const SIZE_TOLERANCE: usize = 8;
-/// Correlation ids that differ by no more can come from the same counter.
-const NEAR_IDS: u32 = 1024;
 /// Shorter responses without text are a few small numbers, which some layout matches by chance.
 const MIN_NUMBERS_LEN: usize = 32;
 /// The number of bytes in which the next request is searched after a response without a size field.
 const MAX_SEARCHED: usize = 1 << 20;
+/// The number of frames of a conversation whose real end is looked for. Each look reads up to 64 KiB.
+pub(super) const MAX_MISSIZED: usize = 100;
 
 impl Conversation {
     /// Returns the length of the response that `input` begins with, if that lacks its size field. `frame` is what its
@@ -64,6 +68,49 @@ impl Conversation {
             }
         }
         Some(len)
+    }
+
+    /// Returns the length of the message that `input` begins with, if its size field states another. `frame` is what
+    /// that delimits.
+    pub(crate) fn missized(
+        &mut self,
+        catalogue: &Catalogue,
+        frame: Frame<'_>,
+        input: &[u8],
+    ) -> Option<usize> {
+        let is_confirmed = is_whole(frame) && begins_with_frame(&input[frame.bytes.len()..]);
+        if is_confirmed || self.token_from.is_some() || self.missized_left == 0 {
+            return None;
+        }
+        let all = Frame { bytes: input, sized: true };
+        let message = match (self.wanted, self.expected(all)) {
+            (Wanted::Responses(Some((key, version))), _) => (Direction::Response, key, version),
+            (Wanted::Any | Wanted::Requests, _) if self.has_plain_header(catalogue, all) => {
+                let (_, header) = request_header(all.content()).ok()?;
+                (Direction::Request, header.api_key, header.api_version)
+            }
+            (_, Some(request)) => (Direction::Response, request.api_key, request.api_version),
+            _ => return None,
+        };
+        self.missized_left -= 1;
+        real_len(catalogue, input, message)
+    }
+
+    /// Decodes the bytes of the last message that its size field leaves out.
+    pub(crate) fn decode_rest(
+        &mut self,
+        decoder: &mut Decoder<'_>,
+        rest: Frame<'_>,
+        tree: &mut Tree,
+    ) -> Heading {
+        self.seen += 1;
+        self.answered = None;
+        self.is_presumed = false;
+        if self.may_continue || self.suspicion != Suspicion::None {
+            decoder.unrecognized_secret(rest, tree)
+        } else {
+            decoder.unrecognized(rest, tree)
+        }
     }
 
     /// Whether a message can end before `rest`.
@@ -121,8 +168,7 @@ impl Conversation {
         if !is_frame {
             return None;
         }
-        // Files can lack frames. A sender that does not copy the id usually leaves it at 0.
-        let is_near = id != 0 && id.abs_diff(request.correlation_id) <= NEAR_IDS;
+        let is_near = is_near_id(id, request.correlation_id);
         let is_other = ranking.best().is_some_and(|best| {
             if best.direction() != Some(Direction::Response) {
                 return false;

@@ -92,6 +92,11 @@ impl LogFile {
         Some(LogFile { offset, epoch, fate: fate.map(|(_, words)| *words), ..LogFile::of_kind(kind, path) })
     }
 
+    /// Whether it has batches, but not the name that a broker gives them. An error in it may be the mistake of an encoder.
+    pub fn is_of_sender(&self) -> bool {
+        self.kind == LogFileKind::Segment && self.offset.is_none()
+    }
+
     /// A file of a known kind, regardless of its name.
     pub fn of_kind(kind: LogFileKind, path: &Path) -> LogFile {
         let name = path.file_name().unwrap_or(OsStr::new("")).to_string_lossy().into_owned();

@@ -16,7 +16,7 @@ pub use login::{Login, Mechanism};
 
 use super::link::Link;
 use super::{Address, Tls, tls};
-use crate::inspect::matching::repair::Asked;
+use crate::inspect::matching::repair::{Asked, Suspect};
 use crate::protocol::api_keys::API_VERSIONS;
 use crate::protocol::codec::{frame, primitive};
 use crate::protocol::decode::frame::bad_size;
@@ -27,6 +27,7 @@ use crate::protocol::layout::value::Value;
 use crate::protocol::layout::{Catalogue, Kind, default};
 use crate::protocol::schema::{Direction, ErrorCode, Versions};
 use crate::protocol::tree::Tree;
+use crate::render::message::repair::Hints;
 use crate::support::escape;
 
 const NAME: &str = "kdissect";
@@ -219,17 +220,43 @@ impl Client<'_> {
     fn ask(&mut self, key: i16, version: i16, fields: &[(&str, Value)]) -> Result<Answer, String> {
         let Target { catalogue, address, timeout, .. } = *self.target;
         let api = catalogue.api_name(key);
-        let Reply { bytes, end } = self.exchange(&request(catalogue, key, version, fields)?, timeout)?;
+        let request = request(catalogue, key, version, fields)?;
+        let Reply { mut bytes, end } = self.exchange(&request, timeout)?;
         let mut tree = Tree::new();
         Decoder::new(catalogue).response(Frame { bytes: &bytes, sized: true }, key, version, &mut tree);
-        match end {
-            End::Frame if tree.is_sound() => Ok(Answer { bytes, tree }),
-            End::Frame => Err(format!("the {api} response of {address} is malformed")),
-            End::Unsized => Err(format!("the {api} response of {address} lacks its size field")),
-            End::Closed => Err(format!("{address} closed the connection after the {api} request")),
-            End::Silence => Err(format!("{address} did not answer the {api} request within {timeout:?}")),
+        let reason = match end {
+            End::Frame if tree.is_sound() => return Ok(Answer { bytes, tree }),
+            End::Frame => {
+                self.read_rest(&mut bytes)?;
+                format!("the {api} response of {address} is malformed")
+            }
+            End::Unsized => return Err(format!("the {api} response of {address} lacks its size field")),
+            End::Closed if bytes.is_empty() => {
+                format!("{address} closed the connection after the {api} request")
+            }
+            End::Silence if bytes.is_empty() => {
+                format!("{address} did not answer the {api} request within {timeout:?}")
+            }
+            End::Closed | End::Silence => format!("the {api} response of {address} is incomplete"),
+        };
+        match mistake_in(catalogue, &request, &bytes) {
+            Some(cause) => Err(format!("{reason}: {cause}")),
+            None => Err(reason),
         }
     }
+}
+
+/// The hint for a flawed response to a request, as the same bytes get it from a file.
+fn mistake_in(catalogue: &Catalogue, request: &[u8], response: &[u8]) -> Option<String> {
+    let mut decoder = Decoder::new(catalogue);
+    let mut tree = Tree::new();
+    let sent = decoder.request(Frame::split(request).0, &mut tree);
+    let frame = Frame::split(response).0;
+    let heading = decoder.response(frame, sent.api_key?, sent.api_version?, &mut tree);
+    let asked = asked(catalogue, request);
+    let suspect =
+        Suspect { input: response, asked: asked.as_ref(), ..Suspect::certain(frame, &heading, &tree) };
+    Hints::default().diagnose(catalogue, &suspect)?.words()
 }
 
 impl Answer {
@@ -267,9 +294,10 @@ impl Answer {
 
 /// What a request says about its response.
 pub fn asked(catalogue: &Catalogue, request: &[u8]) -> Option<Asked> {
-    let (frame, mut tree) = (Frame::split(request).0, Tree::new());
+    let frame = Frame::split(request).0;
+    let mut tree = Tree::new();
     let heading = Decoder::new(catalogue).request(frame, &mut tree);
-    Some(Asked::of_request(heading.correlation_id?, frame, &tree))
+    Some(Asked::of_request(heading.correlation_id?, frame, &heading, &tree))
 }
 
 fn correlation_id(request: &[u8]) -> Option<i32> {

@@ -23,6 +23,8 @@ pub(crate) struct Converted {
 pub(crate) struct Losses {
     /// The fields and tags that the new version lacks.
     pub dropped: BTreeSet<String>,
+    /// Whether an error code other than 0 is among them.
+    pub drops_error: bool,
     /// The fields that have their default, since the old version lacks them.
     pub added: BTreeSet<String>,
     /// The indexes of those in the layout of the body.
@@ -104,6 +106,10 @@ impl Converter<'_> {
             }
         }
         new.tagged.index_sort_by_key(|(tag, _)| *tag);
+        self.losses.drops_error |= old.iter().any(|(step, value)| {
+            let meaning = old_layout.fields[usize::from(step.field)].meaning;
+            meaning.is_some_and(|meaning| meaning.is_error_code()) && *value != Value::Int(0)
+        });
         self.losses.dropped.extend(old.iter().map(|(step, _)| name(old_layout, step).to_owned()));
         new
     }

@@ -14,6 +14,8 @@ use crate::render::View;
 use crate::render::json_writer::JsonText;
 use crate::render::message::diagnostics::{DiagnosticTexts, malformed_texts, note_text};
 use crate::render::message::json::write_entry;
+use crate::render::message::json::write_suggestions;
+use crate::render::message::repair::Diagnosis;
 use crate::support::escape;
 
 /// An object that is being written.
@@ -143,7 +145,7 @@ fn value(json: &mut Json<'_>, tree: &Tree, index: usize, data: Data<'_>) -> io::
     }
 }
 
-/// Writes the object at the end of a segment.
+/// Writes the object at the end of a segment. It has the corrections of the whole file.
 ///
 /// # Errors
 /// If `out` cannot be written to.
@@ -152,6 +154,8 @@ pub(crate) fn write_summary(
     name: &str,
     file: &LogFile,
     summary: &Summary,
+    diagnosis: Option<&Diagnosis>,
+    shows_secrets: bool,
 ) -> io::Result<()> {
     let mut json = begin(out, name, file, "summary", None)?;
     for (key, number) in [
@@ -194,6 +198,9 @@ pub(crate) fn write_summary(
             json.close(b'}')?;
         }
         json.close(b']')?;
+    }
+    if let Some(diagnosis) = diagnosis {
+        write_suggestions(&mut json, diagnosis, shows_secrets)?;
     }
     end(json)
 }

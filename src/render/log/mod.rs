@@ -1,10 +1,13 @@
 //! Log files of a broker, as text, as JSON, as HTML and as nodes.
 
+mod flaw;
 mod html;
 pub mod json;
 pub mod text;
 
 use std::io::{self, Write};
+
+pub use flaw::FileFlaw;
 
 use super::View;
 use super::message::nodes::write_nodes;
@@ -21,6 +24,7 @@ pub struct LogPrinter<'p> {
     printer: &'p Printer<'p>,
     name: &'p str,
     file: &'p LogFile,
+    flaw: Option<&'p FileFlaw>,
     writer: Writer<'p>,
 }
 
@@ -51,7 +55,13 @@ impl<'p> LogPrinter<'p> {
             | Form::Svg
             | Form::Raw => text(false),
         };
-        LogPrinter { printer, name, file, writer }
+        LogPrinter { printer, name, file, flaw: None, writer }
+    }
+
+    /// Sets the mistake of the file, if it has a known one.
+    #[must_use]
+    pub fn with_flaw(self, flaw: Option<&'p FileFlaw>) -> LogPrinter<'p> {
+        LogPrinter { flaw, ..self }
     }
 
     /// Writes the heading of the file. `size` is its size in bytes, if known.
@@ -70,6 +80,8 @@ impl<'p> LogPrinter<'p> {
 
     /// Writes a part of a segment or an index.
     pub fn part(&mut self, out: &mut dyn Write, part: Part, view: View<'_>) -> io::Result<()> {
+        let marks = self.flaw.map(|flaw| flaw.marks_of(part, view.tree));
+        let view = marks.as_ref().map_or(view, |marks| view.with_marks(marks));
         let base_offset = self.file.base_offset();
         if let (Writer::Text(text), Some(outline), PartKind::Tree) =
             (&mut self.writer, &self.printer.outline, part.kind)
@@ -150,7 +162,10 @@ impl<'p> LogPrinter<'p> {
         match &mut self.writer {
             Writer::Text(text) => write_note(self.printer, out, |out| text.summary(out, summary)),
             Writer::Nodes => Ok(()),
-            Writer::Json => json::write_summary(out, self.name, self.file, summary),
+            Writer::Json => {
+                let diagnosis = self.flaw.map(|flaw| &flaw.diagnosis);
+                json::write_summary(out, self.name, self.file, summary, diagnosis, self.printer.show_secrets)
+            }
         }
     }
 

@@ -75,6 +75,23 @@ impl Region {
 /// Runs of bytes of one color: where each ends, and its role. If it `shades_fields`, each field is a run, and the fields
 /// of a region alternate between its two shades.
 pub fn color_runs(tree: &Tree, direction: Direction, shades_fields: bool) -> Vec<(u32, Role)> {
+    runs_of(tree, direction, shades_fields, Node::is_in_frame)
+}
+
+/// The [runs](color_runs) of the decompressed bytes, whose offsets follow those of the frame.
+pub fn unpacked_color_runs(tree: &Tree, direction: Direction) -> Vec<(u32, Role)> {
+    let mut runs = runs_of(tree, direction, true, |node| !node.is_in_frame());
+    // Data that is compressed twice has its nodes among those of the outer data.
+    runs.sort_by_key(|(end, _)| *end);
+    runs
+}
+
+fn runs_of(
+    tree: &Tree,
+    direction: Direction,
+    shades_fields: bool,
+    is_wanted: impl Fn(&Node) -> bool,
+) -> Vec<(u32, Role)> {
     let mut runs: Vec<(u32, Role)> = Vec::new();
     // The regions of the ancestors, and the index of the node after their subtrees.
     let mut parents: Vec<(usize, Region)> = Vec::new();
@@ -87,7 +104,7 @@ pub fn color_runs(tree: &Tree, direction: Direction, shades_fields: bool) -> Vec
         if node.span() > 1 {
             parents.push((tree.end(index), region));
         }
-        if !node.is_in_frame() || !tree.is_leaf(index) {
+        if !is_wanted(node) || !tree.is_leaf(index) {
             continue;
         }
         match runs.last_mut() {

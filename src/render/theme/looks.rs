@@ -56,7 +56,7 @@ const LIGHT: Colors = Colors {
 };
 /// Colors of medium brightness, which are legible on dark and on light.
 const UNKNOWN: Colors =
-    Colors { names: [244, 133, 32, 29, 64, 31, 130], gray: 244, red: 167, green: 29, ..LIGHT };
+    Colors { names: [244, 133, 32, 29, 64, 31, 130], gray: 244, red: 167, green: 29, amber: 130, ..LIGHT };
 
 impl Look {
     /// The look of a role on a background.
@@ -79,8 +79,8 @@ impl Look {
             Role::Branch | Role::Location | Role::Doc | Role::Misread => text(colors.gray),
             Role::Diagnostic if is_known => Look(true, Some(colors.red), None),
             Role::Diagnostic => Look(true, Some(WHITE), Some(LIGHT.red)),
-            Role::Note if is_known => Look(true, Some(colors.amber), None),
-            Role::Value | Role::Heading | Role::Note => Look(true, None, None),
+            Role::Note => Look(true, Some(colors.amber), None),
+            Role::Value | Role::Heading => Look(true, None, None),
             Role::Removed => text(colors.red),
             Role::Added => text(colors.green),
             Role::Match => Look(true, Some(BLACK), Some(YELLOW)),

@@ -171,3 +171,69 @@ fn the_cause_remains_after_the_pager() {
     let last = sent.rsplit_once("kdissect: ").expect(&sent).1;
     assert!(common::folded(last).contains("error: the length of GroupId at 0x0010 is 16"), "{sent}");
 }
+
+#[test]
+fn an_annotated_dump_opens_with_the_cause_and_can_be_read_back() {
+    let ran = kdissect(["--view", "annotated", "--hex", HEARTBEAT]).run();
+    assert!(ran.text().starts_with("# error: the length of GroupId at 0x0010 is 16"), "{}", ran.text());
+    assert_eq!(digits(&kdissect(["--format", "raw", "-"]).run_with(&ran.bytes).bytes), HEARTBEAT);
+    let sound = HEARTBEAT.replace("00106f", "00066f");
+    assert!(!kdissect(["--view", "annotated", "--hex", &sound]).run().ok().contains("error:"));
+}
+
+#[test]
+fn the_frames_after_a_wrong_size_field_are_found() {
+    let request = HEARTBEAT.replace("00106f", "00066f");
+    let response = |size: u32| format!("{size:08x}000000010000");
+    for (size, frames) in [(6, 6), (5, 9), (4, 9), (7, 6), (10, 6), (0, 6)] {
+        let ran =
+            kdissect(["--format", "json", "--hex", &(request.clone() + &response(size)).repeat(3)]).run();
+        let lines = ran.json_lines();
+        let known = lines.iter().filter(|line| line["apiName"] == "Heartbeat").count();
+        assert_eq!((known, lines.len()), (6, frames), "size {size}: {}", ran.errors);
+        // Each mistake has one line with its error, and one with its hint.
+        let count = |text: &str| ran.errors.lines().filter(|line| line.contains(text)).count();
+        let mistakes = if size == 6 { 0 } else { 3 };
+        assert_eq!(
+            (count("hint: size field is"), count("at offset")),
+            (mistakes, 2 * mistakes),
+            "{}",
+            ran.errors
+        );
+    }
+}
+
+#[test]
+fn a_wrong_correlation_id_alone_is_shown_and_repaired() {
+    let request = "0000000a0012000012345678ffff";
+    let response = |id: &str| format!("00000010{id}000000000001001200000004");
+    let run = |id: &str, options: &[&str]| {
+        kdissect(["--hex", &(request.to_owned() + &response(id))]).args(options).run()
+    };
+    let shown = run("00000007", &[]);
+    assert!(shown.text().contains("warning: correlation_id at 0x0004 is 7"), "{}", shown.text());
+    let repaired = run("00000007", &["--repair", "--format", "raw"]);
+    assert_eq!(digits(&repaired.bytes), request.to_owned() + &response("12345678"), "{}", repaired.errors);
+    assert!(!run("12345678", &[]).ok().contains("warning:"));
+}
+
+#[test]
+fn a_file_of_batches_has_marks_and_suggestions_at_its_own_offsets() {
+    let json = r#"{"direction":"request","apiKey":0,"apiVersion":9,"correlationId":1,"body":{"acks":1,"topicData":[
+        {"name":"orders","partitionData":[{"index":0,"records":[{"records":[{"key":"k","value":"some value"}]}]}]}]}}"#;
+    let frame = kdissect(["encode", "-"]).run_with(json.as_bytes()).bytes;
+    let batch = kdissect(["--format", "raw", "--at", "RecordBatch[0]", "-"]).run_with(&frame).bytes;
+    let mut wrong = batch.clone();
+    // The checksum is little-endian.
+    wrong[17..21].reverse();
+    let run = |second: &[u8], options: &[&str]| {
+        kdissect(["--input", "segment", "-"]).args(options).run_with(&[&batch[..], second].concat())
+    };
+    let summary = run(&wrong, &["--format", "json"]).json_lines().pop().unwrap();
+    assert_eq!(summary["suggestions"][0]["edits"][0]["offset"], batch.len() + 17, "{summary}");
+    assert!(run(&batch, &["--format", "json"]).json_lines().pop().unwrap().get("suggestions").is_none());
+    let red = |second: &[u8]| {
+        run(second, &["--view", "annotated", "--color", "always"]).text().contains("48;5;160;1m")
+    };
+    assert!(red(&wrong) && !red(&batch));
+}

@@ -3,6 +3,7 @@
 //! | The size field | Evidence | The frame ends |
 //! |---|---|---|
 //! | is too small | the frame is malformed, and the rest of its packet is no message | before the next message, or with the packet |
+//! | is too small, and the frame is written in pieces | the frame is malformed, and ends with a packet | where it is well-formed, before the next message, or with its sender's turn |
 //! | is a little too large | the bytes so far are a message, and nothing or the next message follows | there |
 //! | is invalid or missing | the header of a message that is due | where it is well-formed, or with its sender's turn |
 
@@ -23,6 +24,8 @@ const MIN_FULL_PACKET: usize = 536;
 pub(super) enum OpenEnd {
     InvalidSize,
     NoSize,
+    /// The size may leave out pieces that its sender has yet to write.
+    SmallSize,
 }
 
 impl Framer {
@@ -45,15 +48,50 @@ impl Framer {
         self.emit(Completeness::Whole, receiver);
     }
 
-    /// Ends a frame whose size is too large, if the bytes of the next packet begin another message.
+    /// Lets a frame go on in later packets.
+    pub(super) fn leave_open(&mut self, open_end: OpenEnd) {
+        self.open_end = Some(open_end);
+        self.whole = Some(self.buffer.at + self.limits.gathered as u64);
+    }
+
+    /// Whether a frame that ends with its packet may go on, although its size says otherwise. Only a sender that writes
+    /// piece by piece is suspected of this, so that other frames are not decoded twice.
+    #[inline]
+    pub(super) fn may_go_on<R: FrameReceiver>(&self, receiver: &R) -> bool {
+        let is_in_pieces = self.buffer.packet.is_some_and(|(first, last)| first.number != last.number);
+        is_in_pieces
+            && self.buffer.at < MIN_FULL_PACKET as u64
+            && !self.is_open_ended()
+            && self.has_all_bytes()
+            && self.is_message_due(receiver)
+            && receiver.is_broken(self.buffered())
+            && !self.holds_whole_message(receiver)
+    }
+
+    /// Ends a frame whose size is wrong, if the bytes of the next packet begin another message.
     #[inline]
     pub(super) fn end_before<R: FrameReceiver>(&mut self, next: &[u8], receiver: &mut R) {
-        if self.lacks_little()
-            && judge_sized(next, receiver) == Plausibility::Likely
-            && self.is_complete(receiver)
-        {
+        let is_ended = if self.open_end == Some(OpenEnd::SmallSize) {
+            self.begins_next_message(next, receiver)
+        } else {
+            self.lacks_little()
+                && judge_sized(next, receiver) == Plausibility::Likely
+                && self.is_complete(receiver)
+        };
+        if is_ended {
             self.end_here(receiver);
         }
+    }
+
+    /// Whether a packet after a frame that [may go on](Framer::may_go_on) is rather the first piece of another.
+    fn begins_next_message<R: FrameReceiver>(&self, next: &[u8], receiver: &R) -> bool {
+        if judge_sized(next, receiver) == Plausibility::Likely {
+            return true;
+        }
+        // Such a sender writes a size field alone. The last int32 of the frame looks the same, unless it completes that.
+        let is_size_alone = next.len() == 4 && size_field(next).is_some_and(|size| self.is_size(size));
+        let with_next = [&self.buffer.bytes[..], next].concat();
+        is_size_alone && !receiver.is_whole_message(Frame { bytes: &with_next, sized: true })
     }
 
     /// Whether the bytes so far are all of a message, although its size field announces more.

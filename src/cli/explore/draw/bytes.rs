@@ -99,13 +99,8 @@ impl Painter<'_> {
     }
 
     fn style(&self, at: u32) -> Style {
-        let role = match self.space.codec {
-            Some(_) => Role::Bytes(Region::Record),
-            None => {
-                let run = self.opened.colors.partition_point(|(end, _)| *end <= at);
-                self.opened.colors.get(run).map_or(Role::Bytes(Region::Frame), |(_, role)| *role)
-            }
-        };
+        let run = self.opened.colors.partition_point(|(end, _)| *end <= at);
+        let role = self.opened.colors.get(run).map_or(Role::Bytes(Region::Frame), |(_, role)| *role);
         let emphasis = self.opened.marks().at(at);
         let style = self.palette.style(emphasis.map_or(role, Emphasis::of_bytes));
         match self.byte {

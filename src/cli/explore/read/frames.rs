@@ -50,6 +50,7 @@ impl Reader<'_> {
                 message.summary,
             );
             entry.place = BytesPlace { file, at: offset, len: message.frame.bytes.len() };
+            entry.asked = found.asked.clone().map(Box::new);
             entry.identified = identified(message.heading, &found.reason);
             let request = message.response_to.map(|number| frame_indexes[number as usize - 1]);
             frame_indexes.push(shared.lock().len());

@@ -81,8 +81,6 @@ pub struct Alignment<'l, 'b> {
     pub has_wrong_checksum: bool,
     /// Whether that or another value contradicts those that it follows from.
     pub has_doubts: bool,
-    /// Whether an error code is not zero.
-    pub has_error: bool,
 }
 
 impl<'l, 'b> Alignment<'l, 'b> {
@@ -100,7 +98,6 @@ impl<'l, 'b> Alignment<'l, 'b> {
             cost_of_size,
             has_wrong_checksum: walk.has_wrong_checksum(),
             has_doubts: walk.has_doubts(),
-            has_error: walk.has_error(),
         }
     }
 

@@ -43,7 +43,7 @@ mod verdict;
 mod versions;
 mod walk;
 
-pub use asked::Asked;
+pub use asked::{Asked, is_near_id};
 pub use difference::{Cause, Difference, Extent, Shifts, Unpacked, replacements};
 pub(crate) use edit::{Change, Kinship, Reach};
 pub(crate) use formats::Duty;
@@ -54,6 +54,7 @@ pub use repaired::Repaired;
 pub(crate) use site::{Code, Encoding, Place, Site, SiteKind};
 pub use size::WrongSize;
 pub(crate) use size::size_hint;
+pub(crate) use subjects::real_len;
 pub use verdict::Verdict;
 
 use super::suspected_secrets;
@@ -108,6 +109,17 @@ impl<'s> Suspect<'s> {
             asked: None,
             is_stored: false,
         }
+    }
+
+    /// Whether it is [flawed](is_flawed), or is a response with a wrong correlation id.
+    pub fn has_flaw(&self) -> bool {
+        is_flawed(self.tree) || self.wrong_id().is_some()
+    }
+
+    /// The correlation id that it has, if its request has another.
+    pub fn wrong_id(&self) -> Option<i32> {
+        let asked = self.asked?;
+        self.heading.correlation_id.filter(|id| *id != asked.correlation_id)
     }
 }
 

@@ -94,10 +94,7 @@ pub(super) fn prove<'l>(
             break;
         }
     }
-    let drops_error = alignment.has_error
-        && version
-            .as_ref()
-            .is_some_and(|version| version.losses.dropped.iter().any(|name| name == "ErrorCode"));
+    let drops_error = version.as_ref().is_some_and(|version| version.losses.drops_error);
     // The batches of a producer all have the offset 0.
     let is_misleading = drops_error || is_log && !offsets(&repaired.bytes).is_sorted();
     Some(Proven {

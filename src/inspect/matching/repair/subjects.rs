@@ -3,14 +3,15 @@
 use super::conversion::{all_versions, in_version};
 use super::costs::{OTHER_VERSION, bits};
 use super::site::Encoding;
-use super::size::is_frame;
+use super::size::{WrongSize, is_frame};
 use super::values::stray;
 use super::versions::have_same_fields;
 use super::walk::{Ending, Memo, Root, Subject, Walk};
 use super::{Message, is_significant};
 use crate::inspect::matching::{Candidate, Grade, names_client, request};
 use crate::protocol::decode::Frame;
-use crate::protocol::decode::frame::MIN_RESPONSE_SIZE;
+use crate::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
+use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
 
 /// The cost of bytes after a frame that are no further frame, and the number of them that are weighed.
@@ -161,6 +162,27 @@ pub fn ends<'l, 'b>(all: Subject<'l, 'b>) -> Vec<Start<'l, 'b>> {
         starts.insert(usize::from(junk.len() <= WEIGHED_JUNK), start);
     }
     starts
+}
+
+/// The length of the message that `input` begins with, if its size field evidently states another. It takes no search.
+pub fn real_len(catalogue: &Catalogue, input: &[u8], message: Message) -> Option<usize> {
+    let memo = Memo::new(catalogue, None, input.len());
+    let (stated, rest) = Frame::split(input);
+    let as_stated = subject(&memo, stated, message).filter(|stated| stated.start <= stated.bytes.len())?;
+    if Walk::new(as_stated).follow().ending == Ending::Fits && WrongSize::of(&as_stated).is_none() {
+        return None;
+    }
+    let len = ends(Subject { bytes: input, ..as_stated }).first()?.subject.bytes.len();
+    // A malformed frame can also be followed by one that is cut off.
+    let may_be_cut_frame =
+        len == input.len() && rest.len() >= NEAR && bad_size(rest, MIN_RESPONSE_SIZE).is_none();
+    if len == stated.bytes.len()
+        || may_be_cut_frame
+            && Walk::new(Subject { bytes: input, ..as_stated }).follow().ending != Ending::Fits
+    {
+        return None;
+    }
+    Some(len)
 }
 
 /// The bytes of a subject up to the next sound request, unless its size field is confirmed. A wrong size must not let a

@@ -91,8 +91,7 @@ pub fn judge<'l>(
     let messages = by_message(proven, top);
     let [winner, rivals @ ..] = &messages[..] else { return Verdict::default() };
     let first = &winner.readings[0];
-    let further =
-        (first.explanation.count() + usize::from(first.explanation.size.is_some())).saturating_sub(1) as i32;
+    let further = count_with_size(&first.explanation).saturating_sub(1) as i32;
     let needed = i64::from(LEAD + LEAD_PER_MISTAKE * further).min(MAX_LEAD);
     // Whole versions are confused so often that one which fits is a strong rival.
     let is_rival = |other: &Message<'_>, margin: i64| {
@@ -132,6 +131,11 @@ fn fitting_versions<'l>(found: &[Alignment<'l, '_>], work: &mut usize) -> Vec<Ex
     proven.map(|found| found.explanation).filter(is_version).collect()
 }
 
+/// The number of mistakes, of which a wrong size field is one.
+fn count_with_size(found: &Explanation<'_>) -> usize {
+    found.count() + usize::from(found.size.is_some())
+}
+
 /// Whether the only mistake is the layout of another version.
 fn is_version(found: &Explanation<'_>) -> bool {
     found.version.is_some() && found.is_single()
@@ -168,7 +172,7 @@ fn fits_any_payload(found: &Alignment<'_, '_>) -> bool {
 fn is_daring(found: &Proven<'_>) -> bool {
     let Proven { explanation, dropped, surprise, .. } = found;
     let mistakes = explanation.count();
-    let with_size = mistakes + usize::from(explanation.size.is_some());
+    let with_size = count_with_size(explanation);
     // Bytes that could be several values, or that only make other mistakes fit, were probably meant for some field.
     let drops_values = dropped.zeros > MAX_DROPPED_ZEROS
         || dropped.others > MAX_DROPPED

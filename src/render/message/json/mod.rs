@@ -89,11 +89,14 @@ mod lossless;
 pub mod payload;
 mod records;
 mod schema_value;
+mod suggestions;
 
 #[cfg(feature = "export")]
 pub(crate) use schema_value::value_as_json;
 
 use std::io::{self, Write};
+
+pub(crate) use suggestions::write_suggestions;
 
 use super::diagnostics::{DiagnosticTexts, note_text};
 use crate::inspect::matching::names::Alternative;
@@ -287,34 +290,7 @@ impl<'v, W: Write> Message<'v, W> {
         let Some(diagnosis) = self.view.diagnosis.filter(|diagnosis| diagnosis.is_explanation()) else {
             return Ok(());
         };
-        let json = &mut self.json;
-        json.key("suggestions")?;
-        json.open(b'[')?;
-        for repair in diagnosis.suggestions() {
-            json.open(b'{')?;
-            json.key("sure")?;
-            json.bool(repair.is_sure)?;
-            json.key("edits")?;
-            json.open(b'[')?;
-            for edit in &repair.edits {
-                json.open(b'{')?;
-                json.key("offset")?;
-                json.unsigned(edit.written.start as u64)?;
-                json.key("length")?;
-                json.unsigned(edit.written.len() as u64)?;
-                json.key("replacement")?;
-                match repair.replacement(edit, self.view.show_secrets) {
-                    Some(bytes) => json.base64(bytes)?,
-                    None => json.hidden(edit.meant.len())?,
-                }
-                json.key("sentence")?;
-                json.string(&edit.sentence)?;
-                json.close(b'}')?;
-            }
-            json.close(b']')?;
-            json.close(b'}')?;
-        }
-        json.close(b']')
+        write_suggestions(&mut self.json, diagnosis, self.view.show_secrets)
     }
 
     fn diagnostics(&mut self, alternatives: &[Alternative]) -> io::Result<()> {

@@ -21,14 +21,17 @@
 use std::io::{self, Write};
 
 use super::excerpt::{Excerpt, Sheet};
-use super::{Diagnosis, Fault, Repair, Symptom};
+use super::{Diagnosis, Fault, MAX_RIVALS, Repair, Symptom};
 use crate::inspect::matching::repair::{Cause, Difference, Extent};
 use crate::protocol::layout::builtin;
+use crate::protocol::schema::Direction;
 use crate::render::View;
 use crate::render::theme::{Role, Text, Theme};
 
 /// The width of the block where there is no terminal.
 const WIDTH: usize = 100;
+/// The rows of a small terminal that are left below the heading of a captured message.
+const SCREEN: usize = 20;
 /// The maximum number of mistakes that are shown with their bytes.
 const MAX_FAULTS: usize = 6;
 
@@ -39,6 +42,8 @@ pub struct Block<'b> {
     diagnosis: &'b Diagnosis,
     /// Where the message is from, if the reader is a user of the program, who can ask for the repair.
     source: Option<&'b str>,
+    /// Whether it does without spacing, and shows only the first place at which another version differs.
+    is_compact: bool,
 }
 
 impl<'b> Block<'b> {
@@ -46,7 +51,12 @@ impl<'b> Block<'b> {
     pub fn of(view: View<'b>) -> Option<Block<'b>> {
         let diagnosis = view.diagnosis?;
         let is_stopped = diagnosis.symptom.is_some() && !view.tree.is_sound();
-        (diagnosis.is_explanation() || is_stopped).then_some(Block { view, diagnosis, source: None })
+        (diagnosis.is_explanation() || is_stopped).then_some(Block {
+            view,
+            diagnosis,
+            source: None,
+            is_compact: false,
+        })
     }
 
     /// The same for a user of the program, with the name of the input.
@@ -76,13 +86,17 @@ impl<'b> Block<'b> {
             (Err(_), Some(symptom)) => self.stop(&mut sheet, symptom),
             (Err(_), None) => return Ok(()),
         }
+        if !self.is_compact && sheet.text.rows().count() > SCREEN {
+            return Block { is_compact: true, ..*self }.write(out, theme);
+        }
         sheet.text.push(b'\n');
         theme.write(out, &sheet.text)
     }
 
-    /// A flaw in a payload or in the numbers of a batch leaves the message well-formed.
+    /// A flaw in a payload, in the numbers of a batch or in a correlation id leaves the message well-formed.
     fn severity(&self) -> (Role, &'static str) {
-        if self.view.tree.is_sound() && self.diagnosis.symptom.is_some() {
+        let is_framed = self.view.frame.sized || self.diagnosis.symptom.is_some();
+        if self.view.tree.is_sound() && is_framed {
             (Role::Note, "warning:")
         } else {
             (Role::Diagnostic, "error:")
@@ -118,8 +132,9 @@ impl<'b> Block<'b> {
         for fault in repair.faults.iter().skip(MAX_FAULTS) {
             remark(sheet, "= also:", &fault.sentence);
         }
-        for rival in &self.diagnosis.rivals {
-            remark(sheet, "= or:", &rival.cause());
+        let rivals = self.diagnosis.rivals.iter().map(|rival| rival.cause_beside(repair));
+        for other in repair.other_causes.iter().cloned().chain(rivals).take(MAX_RIVALS) {
+            remark(sheet, "= or:", &other);
         }
         for text in &self.diagnosis.remarks {
             remark(sheet, "= note:", text);
@@ -131,6 +146,12 @@ impl<'b> Block<'b> {
             let field =
                 outer.and_then(|(outer, _)| field.strip_prefix(outer)?.strip_prefix('.')).unwrap_or(field);
             remark(sheet, "= note:", &format!("as written, {field}: {text}"));
+        }
+        if self.view.heading.direction == Direction::Request
+            && !self.view.tree.is_sound()
+            && self.view.tree.only_trailing(&[]).is_some()
+        {
+            remark(sheet, "= note:", "Kafka ignores bytes after the body of a request");
         }
         if self.source.is_some() {
             let what =
@@ -154,7 +175,7 @@ impl<'b> Block<'b> {
             sheet.quote(wrong);
         }
         // Several mistakes should fit on a screen too.
-        let is_spacious = repair.faults.len() == 1;
+        let is_spacious = repair.faults.len() == 1 && !self.is_compact;
         if is_spacious {
             sheet.spacer();
         }
@@ -180,7 +201,7 @@ impl<'b> Block<'b> {
         let excerpt = |bytes: &'r [u8], codec: Option<&'static str>, hidden_from: usize, role| {
             // Nothing says where a secret is in the bytes that only the search has decompressed.
             let hidden_from = if codec.is_some() && hidden_from < usize::MAX { 0 } else { hidden_from };
-            let wanted = if first.cause == Cause::Version { usize::MAX } else { 1 };
+            let wanted = if first.cause == Cause::Version && !self.is_compact { usize::MAX } else { 1 };
             let hidden = Vec::from_iter(std::iter::once(hidden_from..usize::MAX));
             Excerpt { bytes, codec, hidden, marked: Vec::new(), wanted, role, label: String::new() }
         };

@@ -18,11 +18,12 @@ use super::diagnostics::DiagnosticTexts;
 use super::marks::ByteMarks;
 use crate::capture::file::is_capture;
 use crate::inspect::matching::instead::instead;
-use crate::inspect::matching::repair::{Explanation, Repairer, Suspect, Verdict, is_flawed};
+use crate::inspect::matching::repair::{Explanation, Repairer, Suspect, Verdict, is_near_id};
 use crate::protocol::decode::{Frame, Heading};
 use crate::protocol::layout::{Catalogue, Kind, Node};
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::{DiagnosticKind, ReadAs, Severity, Tree, Violation};
+use crate::render::printer::Form;
 use suggestion::Patient;
 use wording::Setting;
 
@@ -129,12 +130,14 @@ impl Diagnosis {
         self.ending_with("", " (a guess)")
     }
 
-    /// The same for a user of the program, who can ask for the repair.
+    /// The hint as an output form has it. The reader of an HTML page has no command line to which an option could be added.
+    pub fn hint_in(&self, form: Form) -> Option<String> {
+        if form.is_document() { self.words() } else { self.advice() }
+    }
+
+    /// The [words](Diagnosis::words) for a user of the program, who can ask for the repair.
     pub fn advice(&self) -> Option<String> {
-        let is_all_of_hint =
-            |repair: &Repair| self.hint.as_ref().is_some_and(|hint| repair.description.ends_with(hint));
-        let has_rivals = self.repair.as_ref().is_ok_and(|repair| !is_all_of_hint(repair));
-        let what = if has_rivals { "the first" } else { "this" };
+        let what = if self.rivals.is_empty() && self.remarks.is_empty() { "this" } else { "the first" };
         self.ending_with(" (--repair applies this)", &format!(" (a guess; --repair=guess applies {what})"))
     }
 
@@ -167,7 +170,7 @@ impl Hints {
         self.diagnose(catalogue, suspect)?.advice()
     }
 
-    /// Searches the mistake in a message. Returns `None` if it is not [flawed](is_flawed).
+    /// Searches the mistake in a message. Returns `None` if it [has no flaw](Suspect::has_flaw).
     pub fn diagnose(&mut self, catalogue: &Catalogue, suspect: &Suspect<'_>) -> Option<Diagnosis> {
         self.diagnose_frame(catalogue, suspect, false)
     }
@@ -180,7 +183,7 @@ impl Hints {
         lacks_size: bool,
     ) -> Option<Diagnosis> {
         let patient = Patient { catalogue, suspect, lacks_size };
-        if !is_flawed(suspect.tree) {
+        if !suspect.has_flaw() {
             let (repair, marks) = lacks_size.then(|| patient.with_size_alone())?;
             return Some(Diagnosis { repair: Ok(repair), marks, ..Diagnosis::without_repair(None) });
         }
@@ -211,13 +214,13 @@ impl Hints {
             let hint = format!(
                 "mistakes were searched for in {MAX_SEARCHES} messages, but not in this and later ones"
             );
-            return Diagnosis::without_repair(is_first.then_some(hint));
+            return Diagnosis::without_repair(if is_first { Some(hint) } else { None });
         }
         let mut repairer = Repairer::new(catalogue);
         repairer.topic = suspect.topic;
         repairer.asked = suspect.asked;
         repairer.is_guess = suspect.is_guess;
-        repairer.is_inside = tree.is_sound();
+        repairer.is_inside = tree.is_sound() && suspect.wrong_id().is_none();
         repairer.is_stored = suspect.is_stored;
         repairer.work = self.work;
         let mut diagnosis =
@@ -262,6 +265,13 @@ fn in_frame(repairer: &mut Repairer<'_>, patient: &Patient<'_>) -> Diagnosis {
     // Most senders do not know this rule, so it is a guess that they have tried to follow it.
     verdict.is_sure &=
         !is_refusal || verdict.explanations.iter().take(1).all(|best| best.mistakes.is_empty());
+    // A well-formed response may be right after all, and answer a request that the input lacks.
+    if let (Some(id), Some(asked)) = (patient.suspect.wrong_id(), patient.suspect.asked)
+        && tree.is_sound()
+        && is_near_id(id, asked.correlation_id)
+    {
+        verdict.is_sure = false;
+    }
     let version = heading.api_version.unwrap_or_default();
     let expected = match heading.direction {
         _ if is_refusal => format!("but {REFUSAL}"),

@@ -26,6 +26,8 @@ pub struct Repair {
     pub is_sure: bool,
     /// Those mistakes one by one, in the order of their bytes.
     pub faults: Vec<Fault>,
+    /// Other single mistakes that lead to the same bytes.
+    pub other_causes: Vec<String>,
     /// A value that is read correctly without them, such as `Name is "orders"`.
     pub consequence: Option<String>,
     /// The changes that turn `written` into the corrected message, in order and without overlaps.
@@ -84,13 +86,16 @@ impl Patient<'_> {
     ) -> (Repair, ByteMarks) {
         let mut repaired = same[0].repaired.clone();
         let mut description = wording::explanations(same, setting);
-        let mut faults = wording::faults(same[0], is_sure, setting);
+        // The bytes can be sure although their cause is not.
+        let mut faults = wording::faults(same[0], is_sure && same.len() == 1, setting);
         if self.lacks_size {
             repaired = repaired.with_size();
             description = format!("{NO_SIZE}; also, {description}");
             faults.insert(0, (vec![Cause::Size], wording::no_size()));
         }
         let (mut repair, marks) = self.completed(repaired, description, is_sure, faults);
+        let others = same[1..].iter().flat_map(|other| wording::faults(other, false, setting));
+        repair.other_causes = others.map(|(_, fault)| fault.sentence).collect();
         if setting.may_quote {
             repair.consequence = same[0].consequence.as_ref().map(wording::consequence);
         }
@@ -142,9 +147,17 @@ impl Patient<'_> {
         let edits = replacements(&repaired.differences, &written, &repaired.bytes, rest);
         let edits = edits.into_iter().map(edit).collect();
         let faults = Vec::from_iter(faults.into_iter().map(|(_, fault)| fault));
-        let consequence = None;
-        let repair =
-            Repair { repaired, written, description, is_sure, faults, consequence, edits, secret_from };
+        let repair = Repair {
+            repaired,
+            written,
+            description,
+            is_sure,
+            faults,
+            other_causes: Vec::new(),
+            consequence: None,
+            edits,
+            secret_from,
+        };
         let marks = repair.marks(self.suspect.tree, &tree);
         (repair, marks)
     }
@@ -200,6 +213,13 @@ impl Repair {
     /// The sentences of its mistakes in one line.
     pub fn cause(&self) -> String {
         Vec::from_iter(self.faults.iter().map(|fault| fault.sentence.as_str())).join("; also, ")
+    }
+
+    /// The sentences of those mistakes that the `best` correction does not have too.
+    pub(super) fn cause_beside(&self, best: &Repair) -> String {
+        let is_own = |fault: &&Fault| best.faults.iter().all(|other| other.sentence != fault.sentence);
+        let own = Vec::from_iter(self.faults.iter().filter(is_own).map(|fault| fault.sentence.as_str()));
+        if own.is_empty() { self.cause() } else { own.join("; also, ") }
     }
 
     /// The offsets from which bytes are hidden, in `written` and in the corrected message.

@@ -98,11 +98,6 @@ impl<'l, 'b> Walk<'l, 'b> {
         self.surprise = self.surprise.max(bits(values::ODD_VALUE).into());
     }
 
-    /// Whether an error code was not zero.
-    pub fn has_error(&self) -> bool {
-        self.earlier.has_error
-    }
-
     /// Weighs the number that identifies an element. Those of an array differ, and mostly count up.
     fn as_key(&mut self, site: &Site<'l>, number: i64, mut read: Read<'b>) -> Read<'b> {
         let array =
