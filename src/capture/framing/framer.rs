@@ -328,7 +328,7 @@ impl Framer {
                 self.position += surplus as u64;
             }
             if surplus == rest.len() && self.may_go_on(receiver) {
-                self.leave_open(OpenEnd::SmallSize);
+                self.leave_open(OpenEnd::TooSmall);
                 return &[];
             }
             if surplus > 0 {

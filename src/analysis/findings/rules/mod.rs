@@ -123,6 +123,7 @@ macro_rules! rules {
 
         /// A kind of finding, as rules name each other.
         #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+        #[expect(clippy::enum_variant_names, reason = "the variants are the ids of findings, such as wrong-correlation-id")]
         pub(crate) enum Id {
             $($fault,)*
             $($id,)*

@@ -22,10 +22,10 @@ const MIN_FULL_PACKET: usize = 536;
 /// Why nothing says where a frame ends.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum OpenEnd {
-    InvalidSize,
-    NoSize,
+    Invalid,
+    Missing,
     /// The size may leave out pieces that its sender has yet to write.
-    SmallSize,
+    TooSmall,
 }
 
 impl Framer {
@@ -71,7 +71,7 @@ impl Framer {
     /// Ends a frame whose size is wrong, if the bytes of the next packet begin another message.
     #[inline]
     pub(super) fn end_before<R: FrameReceiver>(&mut self, next: &[u8], receiver: &mut R) {
-        let is_ended = if self.open_end == Some(OpenEnd::SmallSize) {
+        let is_ended = if self.open_end == Some(OpenEnd::TooSmall) {
             self.begins_next_message(next, receiver)
         } else {
             self.lacks_little()
@@ -114,7 +114,7 @@ impl Framer {
 
     /// The frame so far.
     pub(super) fn buffered(&self) -> Frame<'_> {
-        Frame { bytes: &self.buffer.bytes, sized: self.open_end != Some(OpenEnd::NoSize) }
+        Frame { bytes: &self.buffer.bytes, sized: self.open_end != Some(OpenEnd::Missing) }
     }
 
     /// Whether a message must begin at the end of the last frame.
@@ -136,13 +136,13 @@ impl Framer {
         let is_invalid = matches!(begin, Begin::Invalid);
         let with_size = judge_sized(bytes, receiver);
         if with_size == Plausibility::Likely {
-            return if is_invalid { Begin::Open(OpenEnd::InvalidSize) } else { begin };
+            return if is_invalid { Begin::Open(OpenEnd::Invalid) } else { begin };
         }
         let lacks_size = receiver.judge_header(bytes) == Plausibility::Likely;
         if (is_invalid || lacks_size) && with_size == Plausibility::Undecided && bytes.len() < HEAD {
             return Begin::Wait;
         }
-        if lacks_size { Begin::Open(OpenEnd::NoSize) } else { begin }
+        if lacks_size { Begin::Open(OpenEnd::Missing) } else { begin }
     }
 
     /// The number of bytes of `rest` that belong to the frame before them, since its size is too small. The packet that
