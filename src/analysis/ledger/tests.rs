@@ -393,6 +393,7 @@ fn each_stage_has_its_own_time() {
 fn a_message_without_a_time_gives_no_delay() {
     let measured = |timed_steps: usize| {
         let mut talk = counted(TableKind::Flow);
+        talk.exchange(50000, ("OffsetFetch", 5), 20, &[("GroupId", Value::from("billing"))], &[]);
         talk.exchange(
             50001,
             ("Produce", 7),
