@@ -251,10 +251,7 @@ impl<T: Default> Exchange<T> {
         }
         self.answered = Some(request.correlation_id);
         let heading = request.response(decoder, frame, tree);
-        if tree.is_doubted() {
-            // Its request shows that it is a message of its own, but the bytes after it can be secret.
-            self.suspicion.update(decoder, &heading, tree, false, self.pending.apis().map(|(key, _)| key));
-        }
+        self.suspect_rest(decoder, &heading, tree);
         if request.tokens_follow() {
             self.raw_tokens = true;
         } else {
@@ -273,6 +270,10 @@ impl<T: Default> Exchange<T> {
         frame: Frame<'_>,
         tree: &mut Tree,
     ) -> Option<(Heading, Identity<T>)> {
+        // After a frame with a wrong size, these bytes can be the middle of a secret, and no response at all.
+        if self.suspicion != Suspicion::None {
+            return None;
+        }
         let id = response_id(frame)?;
         let oldest = self.pending.oldest()?;
         let is_known =
@@ -292,7 +293,17 @@ impl<T: Default> Exchange<T> {
         let request = self.pending.pop()?;
         self.answered = Some(request.correlation_id);
         self.raw_tokens = request.tokens_follow();
-        Some((request.presumed_response(decoder, frame, tree), Identity::Response(request)))
+        let heading = request.presumed_response(decoder, frame, tree);
+        self.suspect_rest(decoder, &heading, tree);
+        Some((heading, Identity::Response(request)))
+    }
+
+    /// The request of a doubted response shows that it is a message of its own, but the bytes after it can be secret.
+    #[inline]
+    fn suspect_rest(&mut self, decoder: &Decoder<'_>, heading: &Heading, tree: &mut Tree) {
+        if tree.is_doubted() {
+            self.suspicion.update(decoder, heading, tree, false, self.pending.apis().map(|(key, _)| key));
+        }
     }
 
     /// Removes the oldest pending request that was not overtaken.
