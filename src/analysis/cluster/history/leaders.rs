@@ -91,6 +91,9 @@ impl Leaders {
         if seen.leader_epoch.is_some() && seen.leader_epoch < self.highest_epoch {
             return false;
         }
+        if self.hides_leader(seen) {
+            return false;
+        }
         self.highest_epoch = self.highest_epoch.max(seen.leader_epoch);
         if is_listed {
             self.follow_reassignment(seen, stamp, account);
@@ -102,8 +105,9 @@ impl Leaders {
                 self.eligibility.advance(before, seen, stamp);
             }
         }
-        // With eligible leader replicas, the last member of the ISR becomes one of them.
-        if is_listed && seen.leader.is_none() && !seen.in_sync.is_empty() {
+        // With eligible leader replicas, the last member of the ISR becomes one of them. Versions without an
+        // epoch have the same error for a leader that only lacks the listener.
+        if is_listed && seen.leader.is_none() && seen.in_sync.len() == 1 && seen.leader_epoch.is_some() {
             self.eligibility.is_off = true;
         }
         if let Some(current) = self.periods.last_mut()
@@ -139,6 +143,14 @@ impl Leaders {
             last: stamp,
         };
         self.begin(period, account)
+    }
+
+    /// Whether a message has no leader for an epoch that has one. Losing the leader raises the epoch, so this one
+    /// only lacks the listener, for which DescribeTopicPartitions has no error.
+    fn hides_leader(&self, seen: &Replicas) -> bool {
+        let Some(current) = self.periods.last().map(|period| &period.replicas) else { return false };
+        let is_same_epoch = seen.leader_epoch.is_some() && seen.leader_epoch == current.leader_epoch;
+        is_same_epoch && seen.leader.is_none() && current.leader.is_some()
     }
 
     fn begin(&mut self, mut period: LeaderPeriod, account: &mut Account) -> bool {

@@ -29,8 +29,8 @@ use crate::analysis::events::{
 };
 use crate::protocol::api_keys::{DESCRIBE_TOPIC_PARTITIONS, LIST_PARTITION_REASSIGNMENTS};
 use crate::protocol::error_codes::{
-    NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS_AFTER_APPEND, OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC_ID,
-    UNKNOWN_TOPIC_OR_PARTITION,
+    LISTENER_NOT_FOUND, NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS_AFTER_APPEND, OFFSET_OUT_OF_RANGE,
+    UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION,
 };
 use crate::support::budget::Account;
 use leaders::Leaders;
@@ -282,11 +282,10 @@ impl Cluster {
                         entry.history.leaders.eligibility.is_off = !has_eligible;
                     }
                     if partial.contains(&entry.partition) {
-                        entry.add_period(
-                            &Replicas { leader: replicas.leader, ..Replicas::default() },
-                            false,
-                            exchange,
-                        );
+                        if replicas.leader.is_some() || exchange.version == 0 {
+                            let leader = Replicas { leader: replicas.leader, ..Replicas::default() };
+                            entry.add_period(&leader, false, exchange);
+                        }
                         continue;
                     }
                     entry.add_period(replicas, true, exchange);
@@ -387,15 +386,14 @@ impl Cluster {
     }
 }
 
-/// The partitions whose lists lack the replicas that are down. Version 0 of Metadata has an error instead of
-/// those.
+/// The partitions that Metadata does not list as the controller has them. Version 0 has an error instead of
+/// the replicas that are down. With LISTENER_NOT_FOUND, a leader that lacks the listener of the client is given
+/// as none, and its replica as offline.
 fn partial_listings(exchange: &Exchange) -> HashSet<PartitionKey> {
-    if exchange.version > 0 {
-        return HashSet::default();
-    }
     exchange
         .errors
         .iter()
+        .filter(|error| exchange.version == 0 || error.code == LISTENER_NOT_FOUND)
         .filter_map(|error| Some(PartitionKey { topic: error.topic?, index: error.partition? }))
         .collect()
 }

@@ -155,4 +155,20 @@ mod tests {
         talk.replicas((2, 1), &[2], &[2], &[]);
         assert_eq!(talk.found(), []);
     }
+
+    #[test]
+    fn a_leader_without_the_listener_is_still_the_leader() {
+        let without_leader = |epoch: i64, in_sync: &[i64], error: i64| {
+            let mut talk = checked();
+            talk.replicas((-1, epoch), &[1, 2], in_sync, &[int("Topics.Partitions.ErrorCode", error)]);
+            talk.replicas((1, epoch + 1), &[1, 2], &[1], &[]);
+            talk.replicas((-1, epoch + 2), &[1, 2], &[], &[]);
+            talk.replicas((2, epoch + 3), &[1, 2], &[2], &[]);
+            talk.found().iter().any(|(id, _)| *id == "unclean-election")
+        };
+        // Only a cluster without eligible leader replicas keeps the last member of the ISR.
+        assert!(without_leader(0, &[1], 5));
+        assert!(!without_leader(0, &[1], 72) && !without_leader(0, &[1, 2], 72));
+        assert_eq!(verdict(2, |talk| talk.describe((-1, 0), &[1, 2], &[1], &[2])), "undecided");
+    }
 }
