@@ -183,8 +183,6 @@ fn periods(key: PartitionKey, history: &PartitionHistory, cluster: &Cluster) -> 
     };
     let mut rows = Vec::new();
     for period in history.periods() {
-        let is_unclean =
-            history.leader_changes().any(|change| std::ptr::eq(change.new, period) && change.is_unclean());
         rows.push(LeaderCounts {
             message: Some(period.first.number),
             time: period.first.time,
@@ -192,7 +190,7 @@ fn periods(key: PartitionKey, history: &PartitionHistory, cluster: &Cluster) -> 
             leader: period.replicas.leader,
             epoch: period.replicas.leader_epoch,
             replicas: replicas(key, period, history, cluster),
-            is_unclean: is_unclean
+            is_unclean: history.begins_unclean(period)
                 || period.is_recovering
                 || rows.is_empty() && period.election == Some(Election::Unclean),
             omitted_periods: if rows.is_empty() { history.forgotten_periods() } else { 0 },

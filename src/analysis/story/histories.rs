@@ -42,8 +42,7 @@ fn replicas(history: &PartitionHistory) -> Option<String> {
         None if old.replicas.leader.is_some() => parts.push("lost its leader".to_owned()),
         None => {}
         Some(leader) if old.replicas.leader != Some(leader) => {
-            let is_unclean = history.leader_changes().last().is_some_and(|change| change.is_unclean());
-            let how = if is_unclean { ", which was not in sync" } else { "" };
+            let how = if history.begins_unclean(new) { ", which was not in sync" } else { "" };
             parts.push(format!("got broker {leader} as its leader{epoch}{how}"));
         }
         Some(leader) if old.replicas.leader_epoch != new.replicas.leader_epoch => {

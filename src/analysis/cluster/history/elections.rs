@@ -9,7 +9,7 @@ use super::leaders::{LeaderPeriod, RECENT};
 use crate::analysis::events::{Election, Replicas, Stamp};
 use crate::capture::{Time, elapsed};
 
-/// A partition has got another leader.
+/// An election. Its winner can be the old leader, if the partition had none in between.
 #[derive(Clone, Copy)]
 pub struct LeaderChange<'h> {
     /// The last period with the old leader, and the first with the new one.
@@ -52,7 +52,11 @@ impl<'h> LeaderChange<'h> {
     pub(super) fn at_end_of(periods: &'h [LeaderPeriod]) -> Option<LeaderChange<'h>> {
         let (new, earlier) = periods.split_last()?;
         let old = earlier.iter().rfind(|period| period.replicas.leader.is_some())?;
-        if new.replicas.leader.is_none() || new.replicas.leader == old.replicas.leader {
+        let was_offline = earlier.last()?.replicas.leader.is_none();
+        // A change of the lists can raise the epoch without an election.
+        let begins_recovery = new.is_recovering && !old.is_recovering;
+        let is_election = new.replicas.leader != old.replicas.leader || was_offline || begins_recovery;
+        if new.replicas.leader.is_none() || !is_election {
             return None;
         }
         let place =
@@ -62,9 +66,14 @@ impl<'h> LeaderChange<'h> {
             old,
             new,
             listing: place.map(|place| &earlier[place]),
-            was_offline: earlier.last()?.replicas.leader.is_none(),
+            was_offline,
             may_lack_leader: steps.any(|pair| may_lack_epoch(&pair[0], &pair[1].replicas, pair[1].first)),
         })
+    }
+
+    /// Whether the old leader has won.
+    pub fn is_return(&self) -> bool {
+        self.new.replicas.leader == self.old.replicas.leader
     }
 
     /// Whether the last known ISR lacked the new leader. It can have joined since.
@@ -82,7 +91,8 @@ impl<'h> LeaderChange<'h> {
         // An administrator can allow an unclean election where a clean one is possible.
         let had_clean_candidate =
             self.listing.is_some() && !self.was_out_of_sync() || self.new.was_eligible == Some(true);
-        if self.new.is_recovering || self.new.election == Some(Election::Unclean) && !had_clean_candidate {
+        let was_forced = self.new.election == Some(Election::Unclean) && !had_clean_candidate;
+        if self.new.is_recovering || self.new.was_no_candidate || was_forced {
             return Verdict::Unclean;
         }
         if !self.was_out_of_sync() || self.can_have_joined() {
@@ -127,6 +137,13 @@ impl Eligibility {
         } else {
             None
         }
+    }
+
+    /// Whether a listing without a leader rules out a clean election of a node: its ISR is empty, and the node is
+    /// not eligible. That is the fate of the last leader after a crash, since it can have lost records.
+    pub fn rules_out(&self, node: i32, listed: &Replicas) -> bool {
+        let is_ineligible = self.ineligible & mask(listed, |own| own == node) != 0;
+        is_ineligible && listed.leader.is_none() && listed.in_sync.is_empty()
     }
 
     /// Adds the list of DescribeTopicPartitions.

@@ -25,6 +25,8 @@ pub struct LeaderPeriod {
     pub is_recovering: bool,
     /// Whether its leader was an eligible leader replica before, if that is known.
     pub was_eligible: Option<bool>,
+    /// Whether the ISR was empty just before, and its leader not eligible.
+    pub was_no_candidate: bool,
     /// The first and the last message that show it.
     pub first: Stamp,
     pub last: Stamp,
@@ -64,7 +66,7 @@ impl Leaders {
         Some(pair[1].first)
     }
 
-    pub fn changes(&self) -> impl Iterator<Item = LeaderChange<'_>> {
+    pub fn elections(&self) -> impl Iterator<Item = LeaderChange<'_>> {
         (1..self.periods.len()).filter_map(|place| LeaderChange::at_end_of(&self.periods[..=place]))
     }
 
@@ -99,8 +101,11 @@ impl Leaders {
             self.follow_reassignment(seen, stamp, account);
         }
         let mut was_eligible = None;
+        let mut was_no_candidate = false;
         if let Some(before) = self.periods.iter().rfind(|period| period.is_listed) {
             was_eligible = seen.leader.and_then(|leader| self.eligibility.of(leader, &before.replicas));
+            was_no_candidate = !may_lack_epoch(before, seen, stamp)
+                && seen.leader.is_some_and(|leader| self.eligibility.rules_out(leader, &before.replicas));
             if is_listed {
                 self.eligibility.advance(before, seen, stamp);
             }
@@ -139,6 +144,7 @@ impl Leaders {
             election: None,
             is_recovering: false,
             was_eligible,
+            was_no_candidate,
             first: stamp,
             last: stamp,
         };

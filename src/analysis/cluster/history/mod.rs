@@ -82,8 +82,18 @@ impl PartitionHistory {
         self.leaders.forgotten
     }
 
+    pub fn elections(&self) -> impl Iterator<Item = LeaderChange<'_>> {
+        self.leaders.elections()
+    }
+
+    /// The elections that another broker than the old leader has won.
     pub fn leader_changes(&self) -> impl Iterator<Item = LeaderChange<'_>> {
-        self.leaders.changes()
+        self.elections().filter(|election| !election.is_return())
+    }
+
+    /// Whether one of its periods began with an unclean election.
+    pub fn begins_unclean(&self, period: &LeaderPeriod) -> bool {
+        self.elections().any(|election| std::ptr::eq(election.new, period) && election.is_unclean())
     }
 
     /// Whether another replica can have been the leader after a message, in an epoch that the capture does

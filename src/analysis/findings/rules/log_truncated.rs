@@ -65,7 +65,7 @@ pub(super) fn report(report: &mut Report<'_>) {
     let mut losses: BTreeMap<(TopicKey, Reason), Vec<Loss<'_>>> = BTreeMap::new();
     for (partition, history) in cluster.histories().filter(|(partition, _)| report.is_selected(*partition)) {
         for truncation in history.truncations() {
-            let change = leader_change(history, truncation);
+            let change = leader_change(history, truncation).or_else(|| unclean_return(history, truncation));
             let may_lack_leader = history.may_lack_leader_since(truncation.before);
             let loss = Loss { partition, truncation, change, may_lack_leader };
             losses.entry((partition.topic, loss.reason())).or_default().push(loss);
@@ -87,6 +87,15 @@ fn leader_change<'h>(history: &'h PartitionHistory, truncation: &Truncation) -> 
         return changes.into_iter().next();
     }
     changes.into_iter().find(|change| change.new.first.number <= truncation.shown.number)
+}
+
+/// The unclean election in which the old leader came back, after another replica had been the last in sync.
+fn unclean_return<'h>(history: &'h PartitionHistory, truncation: &Truncation) -> Option<LeaderChange<'h>> {
+    let messages = truncation.before.number..=truncation.shown.number;
+    history.elections().find(|election| {
+        let is_behind = election.is_return() && election.was_out_of_sync();
+        is_behind && election.is_unclean() && messages.contains(&election.new.first.number)
+    })
 }
 
 impl Loss<'_> {
@@ -219,6 +228,7 @@ fn explain(finding: &mut Finding, reason: Reason, loss: &Loss<'_>) {
     const NO_UNCLEAN: &str = "Turn off unclean.leader.election.enable; a partition without an in-sync replica is then \
                               offline. Use acks=all and min.insync.replicas=2.";
     let [old, new] = loss.leaders();
+    let succession = if old == new { "again".to_owned() } else { format!("after {old}") };
     let (name, clause, action) = match reason {
         Reason::Recreated => (
             "recreated",
@@ -234,7 +244,7 @@ fn explain(finding: &mut Finding, reason: Reason, loss: &Loss<'_>) {
         ),
         Reason::Unclean => (
             "unclean-election",
-            format!("in an unclean election, {new} became the leader after {old}, although it was not in sync"),
+            format!("in an unclean election, {new} became the leader {succession}, although it was not in sync"),
             format!("{RESEND} {NO_UNCLEAN}"),
         ),
         Reason::CommittedLost => (
@@ -516,5 +526,20 @@ mod tests {
             losses += u32::from(loss(talk).is_some());
         }
         assert!(losses > 10, "{losses}");
+    }
+
+    #[test]
+    fn the_old_leader_can_come_back_in_an_unclean_election() {
+        let detail = |last_in_sync: i64| {
+            let mut talk = checked();
+            talk.replicas((1, 0), &[1, 2], &[1, 2], &[]);
+            write(&mut talk, 50001, -1, 0..10);
+            talk.replicas((-1, 2), &[1, 2], &[last_in_sync], &[]);
+            talk.replicas((1, 3), &[1, 2], &[1], &[]);
+            write(&mut talk, 50002, -1, 5..6);
+            loss(talk).unwrap()
+        };
+        assert!(detail(2).contains("in an unclean election, broker 1 became the leader again"));
+        assert!(!detail(1).contains("unclean"));
     }
 }

@@ -14,6 +14,8 @@ pub(super) static KIND: Kind = Kind {
             "A replica becomes the leader that was not in the ISR, and had no time to join it. It was no \
              eligible leader replica either (KIP-966): DescribeTopicPartitions says so, it has missed a \
              write with acks=all, or the cluster has none.",
+            "A replica becomes the leader while the ISR is empty, and DescribeTopicPartitions says that it is \
+             not eligible. It can be the old leader after a crash.",
             "A new leader is reported as recovering.",
             "An administrator asks for an unclean election, and the capture does not show that the winner \
              was in sync or eligible.",
@@ -39,9 +41,8 @@ pub(super) fn report(report: &mut Report<'_>) {
         let shows_loss = |change: &LeaderChange<'_>| {
             history.truncations().iter().any(|truncation| truncation.shown.number > change.old.last.number)
         };
-        let with = |verdict| {
-            history.leader_changes().find(|change| change.verdict() == verdict && !shows_loss(change))
-        };
+        let with =
+            |verdict| history.elections().find(|change| change.verdict() == verdict && !shows_loss(change));
         if let Some(change) = with(Verdict::Unclean) {
             topics.entry(partition.topic).or_default().push((partition, change));
         } else if with(Verdict::Undecided).is_some() {
@@ -62,12 +63,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         for (partition, change) in &elections {
             evidence.add(change.new.first);
             evidence.cite(change.listing.unwrap_or(change.old).last.number);
-            let in_sync = change.listing.map(|listing| {
-                format!(" while the last known ISR was {}", listed(&listing.replicas.in_sync))
-            });
-            let leader = listed(change.new.replicas.leader);
-            let name = cluster.partition_name(*partition);
-            parts.push(format!("broker {leader} became the leader of {name}{}", in_sync.unwrap_or_default()));
+            parts.push(describe(change, &cluster.partition_name(*partition)));
         }
         report
             .add(&KIND, topic, &evidence, listed(parts))
@@ -77,6 +73,19 @@ pub(super) fn report(report: &mut Report<'_>) {
             .fact("topic", cluster.topic_name(topic))
             .fact("partitions", Vec::from_iter(elections.iter().map(|(partition, _)| partition.index)));
     }
+}
+
+fn describe(election: &LeaderChange<'_>, partition: &str) -> String {
+    let leader = listed(election.new.replicas.leader);
+    let again = if election.is_return() { " again" } else { "" };
+    let state = match election.listing {
+        Some(listing) if election.was_out_of_sync() => {
+            format!(" while the last known ISR was {}", listed(&listing.replicas.in_sync))
+        }
+        _ if election.new.was_no_candidate => " while the ISR was empty and it was not eligible".to_owned(),
+        _ => String::new(),
+    };
+    format!("broker {leader} became the leader of {partition}{again}{state}")
 }
 
 #[cfg(test)]
@@ -170,5 +179,30 @@ mod tests {
         assert!(without_leader(0, &[1], 5));
         assert!(!without_leader(0, &[1], 72) && !without_leader(0, &[1, 2], 72));
         assert_eq!(verdict(2, |talk| talk.describe((-1, 0), &[1, 2], &[1], &[2])), "undecided");
+    }
+
+    #[test]
+    fn the_old_leader_can_win_an_unclean_election() {
+        // Broker 1 leads, then nobody, and then broker 1 again.
+        let talk = |between: &dyn Fn(&mut Talk)| {
+            let mut talk = checked();
+            talk.replicas((1, 0), &[1, 2], &[1, 2], &[]);
+            between(&mut talk);
+            talk.replicas((1, 3), &[1, 2], &[1], &[]);
+            talk
+        };
+        talk(&|talk| talk.describe((-1, 2), &[1, 2], &[], &[])).assert_cause(
+            "unclean-election",
+            Warning,
+            "broker 1 became the leader of orders-0 again while the ISR was empty and it was not eligible",
+        );
+        talk(&|talk| talk.replicas((-1, 2), &[1, 2], &[2], &[])).assert_cause(
+            "unclean-election",
+            Warning,
+            "broker 1 became the leader of orders-0 again while the last known ISR was 2",
+        );
+        assert_eq!(talk(&|talk| talk.describe((-1, 2), &[1, 2], &[], &[1])).found(), []);
+        assert_eq!(talk(&|talk| talk.replicas((-1, 2), &[1, 2], &[], &[])).found(), []);
+        assert_eq!(talk(&|talk| talk.replicas((-1, 2), &[1, 2], &[1], &[])).found(), []);
     }
 }
