@@ -21,6 +21,26 @@ pub struct Reassignment {
 }
 
 impl Reassignment {
+    /// The reassignment that a request for `target` begins. As in KRaft's controller, it starts from all replicas,
+    /// including those that an `ongoing` one adds, and keeps a list of that one if its own would be empty.
+    fn towards(target: &[i32], listed: &[i32], ongoing: Option<&Reassignment>, shown: Stamp) -> Reassignment {
+        let mut current = listed.to_vec();
+        if let Some(ongoing) = ongoing {
+            current.extend(missing_in(listed, &ongoing.adding));
+        }
+        let mut adding = missing_in(&current, target);
+        let mut removing = missing_in(target, &current);
+        if let Some(ongoing) = ongoing {
+            if removing.is_empty() {
+                removing.clone_from(&ongoing.removing);
+            }
+            if adding.is_empty() {
+                adding = missing_in(&removing, &ongoing.adding);
+            }
+        }
+        Reassignment { adding, removing, shown, ended: None }
+    }
+
     /// Whether it is over by a listing. `before` is the previous one.
     fn is_ended_by(&self, before: &Replicas, seen: &Replicas, stamp: Stamp) -> bool {
         // The controller removes replicas only at the end: the old ones, or the new ones if it is canceled.
@@ -52,15 +72,12 @@ impl Leaders {
             ended: None,
         };
         if let Some(target) = &statement.target {
-            let Some(Replicas { all, .. }) = self.last_listing().map(|listing| &listing.replicas) else {
+            if target.is_empty() {
                 return self.end_reassignment(shown);
-            };
-            // A request replaces the reassignment that is under way, whose new replicas are not yet the
-            // partition's own.
-            let own = missing_in(self.ongoing_reassignment().map_or(&[], |known| &known.adding), all);
-            new.adding = missing_in(&own, target);
-            new.removing = missing_in(target, &own);
-            if target.is_empty() || new.adding.is_empty() && new.removing.is_empty() {
+            }
+            let Some(listing) = self.last_listing() else { return self.end_reassignment(shown) };
+            new = Reassignment::towards(target, &listing.replicas.all, self.ongoing_reassignment(), shown);
+            if new.adding.is_empty() && new.removing.is_empty() {
                 return self.end_reassignment(shown);
             }
         }
@@ -149,6 +166,30 @@ impl Cluster {
                 leaders.end_reassignment(exchange.last());
                 self.changes.push((partition, Change::Reassignment));
             }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_second_reassignment_starts_from_all_current_replicas() {
+        let first = Reassignment::towards(&[2, 3], &[1, 2], None, Stamp::default());
+        assert_eq!((&first.adding[..], &first.removing[..]), (&[3][..], &[1][..]));
+        // The listing can be older than the first one.
+        for listed in [&[2, 3, 1][..], &[1, 2]] {
+            let second = |target: &[i32]| {
+                let new = Reassignment::towards(target, listed, Some(&first), Stamp::default());
+                let mut removing = new.removing;
+                removing.sort_unstable();
+                (new.adding, removing)
+            };
+            assert_eq!(second(&[2, 4]), (vec![4], vec![1, 3]));
+            assert_eq!(second(&[2, 3, 4]), (vec![4], vec![1]));
+            assert_eq!(second(&[1, 2]), (vec![], vec![3]));
+            assert_eq!(second(&[2, 3]), (vec![3], vec![1]));
         }
     }
 }
