@@ -156,7 +156,7 @@ pub struct Produced {
 pub struct Fetch {
     /// The node id of a follower; `None` for a consumer.
     pub replica: Option<i32>,
-    /// Whether the request states that its sender has no log, which only a consumer does.
+    /// Whether the request shows that its sender has no log, and so is a consumer.
     pub(super) lacks_own_log: bool,
     pub is_share: bool,
     pub is_read_committed: bool,

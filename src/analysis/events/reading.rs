@@ -19,6 +19,7 @@ use crate::analysis::keys::{GroupKey, PartitionKey, Placement, TopicKey};
 use crate::capture::TopicNames;
 use crate::protocol::api_keys as api;
 use crate::protocol::batches::stated_size;
+use crate::protocol::schema::Topic;
 
 /// The number of partitions up to which a search needs no index.
 const FEW: usize = 16;
@@ -421,7 +422,11 @@ impl<'r> Reading<'r> {
         match (fact, self.current(rows)) {
             (Fact::Replica, _) => fetch.replica = value.natural(),
             (Fact::Timeout, _) => fetch.max_wait_ms = value.int() as i32,
-            (Fact::LogStartOffset, _) if !self.is_response => fetch.lacks_own_log |= value.int() < 0,
+            (Fact::LogStartOffset, _) if !self.is_response => {
+                // The replicas of the metadata log leave it at -1 too.
+                let topic = self.topic_id.and_then(|id| Topic::of_id(&id));
+                fetch.lacks_own_log |= value.int() < 0 && topic != Some(Topic::ClusterMetadata);
+            }
             (Fact::TotalMaxBytes, _) => fetch.max_bytes = value.natural(),
             (Fact::Rack, _) => fetch.rack = self.text(value),
             // Some brokers leave it at 0 instead of -1. Without a rack, a consumer is hardly sent there.

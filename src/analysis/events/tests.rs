@@ -87,10 +87,12 @@ fn a_response_without_its_request_has_an_error_only_if_no_other_api_fits() {
 
 #[test]
 fn a_truncated_fetch_is_a_consumers_only_if_it_shows_that() {
-    let delivered = |log_start: i64| {
+    let delivered = |topic_id: u128, log_start: i64| {
+        let topic_id = Value::Uuid(topic_id.to_be_bytes());
         let mut talk = counted(TableKind::Topic);
         talk.exchange(50000, ("Metadata", 9), 1, &[], &[]);
         let request = [
+            ("Topics.TopicId", topic_id.clone()),
             ("Topics.Partitions.LogStartOffset", Value::Int(log_start)),
             ("Topics.Partitions.1.Partition", Value::Int(1)),
             ("Topics.Partitions.2.Partition", Value::Int(2)),
@@ -98,10 +100,14 @@ fn a_truncated_fetch_is_a_consumers_only_if_it_shows_that() {
         talk.snap_length = 160;
         let id = talk.request(50000, "Fetch", 15, &request);
         talk.snap_length = usize::MAX;
-        talk.response(50000, "Fetch", 15, &[("Responses.Partitions.Records", records(3, 1, |_| {}))], id);
+        let response =
+            [("Responses.TopicId", topic_id), ("Responses.Partitions.Records", records(3, 1, |_| {}))];
+        talk.response(50000, "Fetch", 15, &response, id);
         let Table::Topics(rows) = talk.table() else { panic!("another table") };
         rows.iter().map(|row| row.counts.fetched.records).sum::<u64>()
     };
-    assert_eq!(delivered(-1), 3);
-    assert_eq!(delivered(0), 0);
+    assert_eq!(delivered(7, -1), 3);
+    assert_eq!(delivered(7, 0), 0);
+    // The id of the metadata log.
+    assert_eq!(delivered(1, -1), 0);
 }
