@@ -10,6 +10,7 @@ macro_rules! error_codes {
 }
 
 error_codes! {
+    UNKNOWN_SERVER_ERROR = -1,
     OFFSET_OUT_OF_RANGE = 1,
     CORRUPT_MESSAGE = 2,
     UNKNOWN_TOPIC_OR_PARTITION = 3,

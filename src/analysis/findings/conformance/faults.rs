@@ -1,8 +1,9 @@
 //! Counts the faults that have the same sender and kind, and makes one finding of them.
 
 use super::kinds::{DAMAGED, PADDED};
-use super::{Conformance, log_repair};
+use super::{Conformance, log_repair, payloads};
 use crate::analysis::cluster::ClientKey;
+use crate::analysis::events::error_text;
 use crate::analysis::findings::diagnosis::Key;
 use crate::analysis::findings::report::Report;
 use crate::analysis::findings::views::failures::described;
@@ -45,6 +46,8 @@ pub(super) enum FaultDetail {
     Rule(&'static str),
     /// It is in a payload.
     Payload,
+    /// It is in those fields of a subscription that only some coordinators read.
+    LaterFields,
     /// The error code of a response.
     ErrorCode(i16),
 }
@@ -130,6 +133,21 @@ impl Conformance<'_> {
             let rule = if let FaultDetail::Rule(id) = detail { Some(id) } else { None };
             let finding = match sender {
                 _ if ignored.iter().any(|id| Some(&**id) == rule) => continue,
+                FaultSender::Client(client, broker) if detail == FaultDetail::LaterFields => {
+                    let Some(refusal) = payloads::refusal_of_subscription(client, report) else { continue };
+                    let api = self.catalogue.api_name(refusal.api);
+                    report
+                        .add(kind, client, evidence, text)
+                        .and(format!(
+                            "{api} gets {}, and a group with the consumer protocol (KIP-848) reads the whole \
+                             subscription",
+                            error_text(refusal.code)
+                        ))
+                        .advise("Upgrade or correct the client. Until then, keep its group on the classic protocol.")
+                        .involves([Key::Broker(broker), Key::Client(refusal.client)])
+                        .standing()
+                }
+                _ if detail == FaultDetail::LaterFields => continue,
                 FaultSender::Client(client, broker) => {
                     report.add(kind, client, evidence, text).involves([Key::Broker(broker)])
                 }

@@ -113,11 +113,9 @@ impl Conformance<'_> {
                 || with_hint(first.node as usize),
             );
             self.is_malformed = true;
-        } else if let Some(first) = payloads::first_misfit(tree, is_lone_frame) {
+        } else if let Some((first, detail)) = payloads::first_misfit(tree, is_lone_frame) {
             let severity = payloads::severity(place.api, tree);
-            self.add(place, &MALFORMED_PAYLOAD, severity, FaultDetail::Payload, || {
-                with_hint(first.node as usize)
-            });
+            self.add(place, &MALFORMED_PAYLOAD, severity, detail, || with_hint(first.node as usize));
         }
         // A capture shows the refusal, and why the client lost its membership.
         for (node, violation) in
