@@ -26,7 +26,7 @@ pub(super) use clusters::Clusters;
 pub use groups::{Group, Lag};
 pub use history::{
     Behind, Change, Fetcher, FetcherKey, Follower, LeaderChange, LeaderPeriod, PartitionHistory,
-    Reassignment, Sign, Truncation, Verdict,
+    Reassignment, Sign, Truncation, Verdict, codec_name,
 };
 pub use members::{MemberKey, Presence, Sender, Standing};
 pub(super) use naming::NameOfId;

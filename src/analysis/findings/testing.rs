@@ -199,6 +199,16 @@ impl Talk {
         self.confirm(port, id, &[int("Responses.PartitionResponses.Index", partition)]);
     }
 
+    /// A record is written in one codec, and then a consumer gets one at an offset in another.
+    pub(super) fn convert(&mut self, written: i16, offset: i64, stored: i16) {
+        self.produce_to(50000, 0, records(1, 10, |batch| batch.attributes = written));
+        let batch = records(1, 10, |batch| {
+            batch.attributes = stored;
+            batch.base_offset = offset;
+        });
+        self.fetch(offset, 1, offset + 1, &[("Responses.Partitions.Records", batch)]);
+    }
+
     /// A read_committed consumer gets `count` records from an offset.
     pub(super) fn fetch(&mut self, offset: i64, count: usize, high_watermark: i64, more: Set<'_>) {
         let request = [

@@ -3,6 +3,7 @@
 //! It is part of the state, and not a view on top of it, because an offset means a record only together with its
 //! leader epoch. Whatever counts records must learn of a truncation before it counts those that replace them.
 
+mod codecs;
 mod elections;
 mod followers;
 mod leaders;
@@ -17,6 +18,7 @@ use std::ops::Range;
 
 use foldhash::HashSet;
 
+pub use codecs::codec_name;
 pub use elections::{LeaderChange, Verdict};
 pub use followers::{Behind, Fetcher, FetcherKey, Follower};
 pub use leaders::LeaderPeriod;
@@ -33,6 +35,7 @@ use crate::protocol::error_codes::{
     UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION,
 };
 use crate::support::budget::Account;
+use codecs::Codecs;
 use leaders::Leaders;
 use log::{EpochEnd, Log, Witness};
 
@@ -53,6 +56,7 @@ pub struct PartitionHistory {
 struct Traffic {
     log: Log,
     followers: Vec<Follower>,
+    codecs: Codecs,
 }
 
 /// What an exchange has added to the history of a partition.
@@ -217,6 +221,7 @@ impl Cluster {
             history.leaders.highest_epoch = None;
             if let Some(traffic) = &mut history.traffic {
                 traffic.log.begin_again();
+                traffic.codecs = Codecs::default();
             }
         }
         Some(HistoryEditor { partition, history, account: &mut self.owned, changes: &mut self.changes })
@@ -248,6 +253,9 @@ impl Cluster {
                             entry.add_to_log(|log, leaders, account| {
                                 log.acknowledge(row, is_replicated, &witness, leaders, account);
                             });
+                            if let Some(traffic) = &mut entry.history.traffic {
+                                traffic.codecs.acknowledge(row);
+                            }
                         }
                         Status::Refused(code) => entry.add_refusal(code, exchange),
                         Status::Unknown => {}
@@ -350,6 +358,9 @@ impl Cluster {
                     account,
                 );
             });
+            if let Some(traffic) = &mut entry.history.traffic {
+                traffic.codecs.fetch(row, frame);
+            }
         }
     }
 

@@ -2,8 +2,10 @@
 
 use super::prelude::*;
 use crate::analysis::Protocol;
+use crate::analysis::cluster::codec_name;
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::views::failures::{Ending, Failure, Meaning, described};
+use crate::protocol::compression::Codec;
 
 pub(super) static KIND: Kind = Kind {
     id: "request-refused",
@@ -83,11 +85,7 @@ fn report_abandoned_changes(report: &mut Report<'_>) {
 pub(super) fn add<'r>(report: &'r mut Report<'_>, kind: &'static Kind, failure: &Failure) -> &'r mut Finding {
     let codecs = failure.request.sent.map_or(0, |sent| sent.codecs);
     let codecs = listed(
-        ["gzip", "snappy", "lz4", "zstd"]
-            .iter()
-            .zip(1..)
-            .filter(|(_, bit)| codecs >> bit & 1 == 1_u8)
-            .map(|(name, _): (_, u8)| name),
+        Codec::ALL.iter().filter(|codec| codecs & (1 << codec.number()) != 0).map(|codec| codec.name()),
     );
     let compression = if codecs.is_empty() { codecs } else { format!(" with {codecs} batches") };
     let request =
@@ -97,7 +95,13 @@ pub(super) fn add<'r>(report: &'r mut Report<'_>, kind: &'static Kind, failure: 
         failure.code == UNKNOWN_MEMBER_ID && failure.api == OFFSET_COMMIT && failure.request.is_admin;
     let is_consumer =
         is_outsider && failure.topic.is_some_and(|topic| report.profiles.reads(failure.client, topic));
+    let cluster = report.cluster;
     let finding = report.add_failure(kind, failure).and(request);
+    if failure.code == UNSUPPORTED_COMPRESSION_TYPE
+        && let Some(change) = failure.topic.and_then(|topic| cluster.recompression(topic))
+    {
+        finding.and(change.to_string()).fact("storedCodec", codec_name(change.stored));
+    }
     if is_consumer {
         finding.severity = finding.severity.min(Warning);
         return finding.advise(
