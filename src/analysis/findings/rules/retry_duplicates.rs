@@ -4,13 +4,13 @@ use std::{collections::VecDeque, hash::BuildHasher};
 
 use super::prelude::*;
 use crate::analysis::events::Batch;
+use crate::analysis::findings::tools::batch_copies::BatchCopies;
 use crate::analysis::findings::tools::episode_log::note;
 use crate::capture::tcp::EndFlag;
 use crate::inspect::scrub::is_filler;
 use crate::protocol::codec::record::record;
 use crate::protocol::codec::record_batch::RECORD_BATCH_OVERHEAD;
 use crate::protocol::compression::Codec;
-use crate::support::budget::{Account, Share};
 
 pub(super) static KIND: Kind = Kind {
     id: "retry-duplicates",
@@ -52,7 +52,9 @@ const MAX_DECOMPRESSED: usize = 1 << 20;
 
 pub(super) struct State {
     writers: Rows<(ClientKey, PartitionKey), Writer, 768>,
-    copies: Copies,
+    /// The compressed records of the latest requests, by [`Content::hash`]. For a retry, librdkafka appends newer
+    /// records to the batch, which changes all compressed bytes.
+    copies: BatchCopies<u64>,
     found: Rows<(ClientKey, TopicKey), Duplicates, 448>,
     /// The last connection that the broker's side reset while a batch had no response. Its end is reported next.
     reset: Option<u64>,
@@ -117,15 +119,6 @@ struct Content {
     timestamp: i64,
 }
 
-/// The compressed records of the latest requests. For a retry, librdkafka appends newer records to the batch, which
-/// changes all compressed bytes. A copy is cheaper than decompressing each batch in case it is retried.
-struct Copies {
-    /// By [`Content::hash`], the oldest first.
-    waiting: VecDeque<(u64, Box<[u8]>)>,
-    room: usize,
-    account: Account,
-}
-
 #[derive(Default)]
 struct Duplicates {
     evidence: Evidence,
@@ -141,7 +134,7 @@ impl Observer for State {
     fn new(budget: &Budget) -> State {
         State {
             writers: Rows::new(budget),
-            copies: Copies::new(budget),
+            copies: BatchCopies::new(budget, MAX_COPY),
             found: Rows::new(budget),
             reset: None,
             rejected: Rows::new(budget),
@@ -173,7 +166,7 @@ impl Observer for State {
                 has_same_time
                     && records.is_some_and(|records| match batch.codec {
                         0 => earlier.is_start_of(records),
-                        codec => self.copies.is_start_of(earlier, codec, records),
+                        codec => earlier.is_start_of_compressed(codec, records, &self.copies),
                     })
             };
             let earlier = writer
@@ -305,62 +298,23 @@ impl Attempt {
     }
 }
 
-impl Copies {
-    const MAX_COUNT: usize = 64;
-
-    fn new(budget: &Budget) -> Copies {
-        Copies {
-            waiting: VecDeque::new(),
-            room: budget.limit(Share::Tables) / 32,
-            account: budget.account(Share::Tables, "findings can be missing"),
-        }
+impl Content {
+    fn is_start_of(&self, records: &[u8]) -> bool {
+        records.get(..self.length).map(hash) == Some(self.hash)
     }
 
-    fn add(&mut self, hash: u64, records: &[u8]) {
-        if records.len() > MAX_COPY {
-            return;
-        }
-        while (self.waiting.len() == Self::MAX_COUNT || self.room < records.len())
-            && let Some((oldest, _)) = self.waiting.front()
-        {
-            self.remove(*oldest);
-        }
-        if records.len() <= self.room && self.account.take(records.len()) {
-            self.room -= records.len();
-            self.waiting.push_back((hash, records.into()));
-        }
-    }
-
-    fn place(&self, hash: u64) -> Option<usize> {
-        self.waiting.iter().position(|(known, _)| *known == hash)
-    }
-
-    fn remove(&mut self, hash: u64) {
-        if let Some((_, copy)) = self.place(hash).and_then(|place| self.waiting.remove(place)) {
-            self.room += copy.len();
-            self.account.release(copy.len());
-        }
-    }
-
-    /// Whether compressed `records` begin with earlier ones.
-    fn is_start_of(&self, earlier: Content, codec: u8, records: &[u8]) -> bool {
+    fn is_start_of_compressed(&self, codec: u8, records: &[u8], copies: &BatchCopies<u64>) -> bool {
         let decompress = |compressed: &[u8]| {
             let mut plain = Vec::new();
             let outcome = Codec::numbered(codec)?.decompress(compressed, MAX_DECOMPRESSED, &mut plain);
             outcome.error.is_none().then_some(plain)
         };
         let Some(plain) = decompress(records) else { return false };
-        match self.place(earlier.hash) {
-            Some(place) => decompress(&self.waiting[place].1).is_some_and(|first| plain.starts_with(&first)),
+        match copies.get(self.hash) {
+            Some(copy) => decompress(copy).is_some_and(|first| plain.starts_with(&first)),
             // librdkafka sends a batch uncompressed while it is too small to shrink.
-            None => earlier.is_start_of(&plain),
+            None => self.is_start_of(&plain),
         }
-    }
-}
-
-impl Content {
-    fn is_start_of(&self, records: &[u8]) -> bool {
-        records.get(..self.length).map(hash) == Some(self.hash)
     }
 }
 
