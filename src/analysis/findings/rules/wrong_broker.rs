@@ -51,7 +51,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         let finding = report.add_failure(&KIND, &failure).and(format!("first from {}", failure.broker));
         finding.severity = severity;
         // A commit names partitions too, but goes to the coordinator of its group.
-        if let Some(&partition) = failure.partitions.first()
+        if let Some(partition) = failure.partition
             && failure.code != NOT_COORDINATOR
         {
             explain(finding, &failure, partition, cluster);

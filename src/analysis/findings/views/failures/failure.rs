@@ -43,6 +43,8 @@ pub(in crate::analysis::findings) struct Failure {
     /// The API key and the broker of the first refusal.
     pub api: i16,
     pub broker: Endpoint,
+    /// The partition of that refusal. Other partitions can have been refused by other brokers.
+    pub partition: Option<PartitionKey>,
     pub brokers: BTreeSet<Endpoint>,
     pub group: Option<GroupKey>,
     pub transaction: Option<TransactionKey>,
@@ -180,6 +182,7 @@ impl Failure {
             cluster: exchange.cluster,
             api: exchange.api,
             broker: exchange.broker,
+            partition: partition_of(error),
             brokers: BTreeSet::new(),
             group: error.group.or(exchange.group()),
             transaction: exchange.transactional_id,
