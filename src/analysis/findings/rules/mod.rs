@@ -217,7 +217,7 @@ rules! {
     // Refused for a known reason.
     NotAuthorized: not_authorized,
     UnsupportedVersion: unsupported_version,
-    RecordsTooLarge: records_too_large,
+    RecordsTooLarge: records_too_large(State),
     NotEnoughReplicas: not_enough_replicas,
     InvalidSequence: invalid_sequence,
     ProducerFenced: producer_fenced(State),

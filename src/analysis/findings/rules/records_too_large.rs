@@ -1,7 +1,13 @@
 //! Records too large for the topic.
 
 use super::prelude::*;
-use crate::analysis::findings::views::failures::combined;
+use crate::analysis::cluster::codec_name;
+use crate::analysis::events::Batch;
+use crate::analysis::findings::Finding;
+use crate::analysis::findings::tools::batch_copies::BatchCopies;
+use crate::analysis::findings::views::failures::{Failure, combined};
+use crate::protocol::codec::record_batch::RECORD_BATCH_OVERHEAD;
+use crate::support::budget::Share;
 
 pub(super) static KIND: Kind = Kind {
     id: "records-too-large",
@@ -24,7 +30,73 @@ pub(super) static KIND: Kind = Kind {
     proof: Proof::fields("Records,recordCount,compression").with("pair"),
 };
 
-pub(super) fn report(report: &mut Report<'_>) {
+/// The default of `max.message.bytes`.
+const DEFAULT_LIMIT: u32 = 1_048_588;
+/// The largest compressed batch that is kept until its response. The refusal of a larger one is no riddle.
+const MAX_COPY: usize = DEFAULT_LIMIT as usize;
+
+pub(super) struct State {
+    /// By the number of their request.
+    copies: BatchCopies<(u64, PartitionKey)>,
+    /// The first batch of each client and topic that was refused with a code.
+    refused: Rows<(ClientKey, TopicKey, i16), Refused, 0>,
+    /// The size of the largest compressed batch that each topic has accepted.
+    accepted: Rows<TopicKey, u32, 0>,
+    max_unpacked: usize,
+}
+
+#[derive(Clone, Copy)]
+struct Refused {
+    batch: Batch,
+    /// Its size without compression, if it is compressed and was captured completely.
+    unpacked: Option<u32>,
+}
+
+impl Observer for State {
+    fn new(budget: &Budget) -> State {
+        State {
+            copies: BatchCopies::new(budget, MAX_COPY),
+            refused: Rows::new(budget),
+            accepted: Rows::new(budget),
+            max_unpacked: budget.limit(Share::Buffers),
+        }
+    }
+
+    fn requested(&mut self, exchange: &Exchange, frame: &[u8], _: &Cluster) {
+        let Details::Produce(produce) = &exchange.details else { return };
+        for sent in &produce.partitions {
+            if let Some(batch) = sent.batch.filter(|batch| batch.codec != 0)
+                && let Some(bytes) = frame.get(sent.place.clone())
+                && bytes.len() == batch.size as usize
+            {
+                self.copies.add((exchange.request.number, sent.partition), bytes);
+            }
+        }
+    }
+
+    fn produced(&mut self, exchange: &Exchange, produce: &Produce, _: &Cluster) {
+        for sent in &produce.partitions {
+            let Some(batch) = sent.batch.filter(|batch| batch.codec != 0) else { continue };
+            let topic = sent.partition.topic;
+            let copy = self.copies.remove((exchange.request.number, sent.partition));
+            match sent.status {
+                Status::Succeeded => self.accepted.update(topic, |size| *size = batch.size.max(*size)),
+                Status::Refused(code) if KIND.codes.contains(code) => {
+                    self.refused.at_or((exchange.client, topic, code), || {
+                        let content =
+                            copy.as_deref().and_then(|bytes| batch.content(bytes, self.max_unpacked));
+                        let size = content.map(|content| RECORD_BATCH_OVERHEAD + content.len());
+                        Refused { batch, unpacked: size.and_then(|size| size.try_into().ok()) }
+                    });
+                }
+                _ => {}
+            }
+        }
+    }
+}
+
+pub(super) fn report(state: &State, report: &mut Report<'_>) {
+    let cluster = report.cluster;
     for failure in combined(report.refused(&KIND)) {
         // Only the first part of a split batch is known to have arrived.
         let finding = report.add_failure(&KIND, &failure).rate(Warning, failure.is_transient());
@@ -37,10 +109,51 @@ pub(super) fn report(report: &mut Report<'_>) {
                     .action
                     .insert_str(0, "Keep batch.size below the limit, which applies to a whole batch. ");
             }
+            explain_compression(finding, &failure, state, cluster);
         }
         if failure.code == RECORD_LIST_TOO_LARGE {
             finding.advise("Increase segment.bytes of the topic above the size of a batch.");
         }
+    }
+}
+
+/// Adds the unpacked size of a compressed batch, and whether that can be the one that counts.
+fn explain_compression(finding: &mut Finding, failure: &Failure, state: &State, cluster: &Cluster) {
+    let Some((topic, sent)) = failure.topic.zip(failure.request.sent) else { return };
+    let refused = state.refused.get((failure.client, topic, failure.code));
+    let Some(&Refused { batch, unpacked }) = refused.filter(|one| one.batch.size == sent.largest) else {
+        return;
+    };
+    let codec = codec_name(batch.codec);
+    finding.fact("codec", codec);
+    if let Some(unpacked) = unpacked {
+        finding
+            .and(format!("that is with {codec}, and unpacked they are {unpacked} bytes"))
+            .fact("unpackedBytes", i64::from(unpacked));
+    }
+    let conversion = cluster.recompression(topic).filter(|change| change.stored != batch.codec);
+    if let Some(change) = conversion {
+        finding.and(change.to_string()).fact("storedCodec", codec_name(change.stored));
+    }
+    let larger = state.accepted.get(topic).filter(|accepted| **accepted >= batch.size);
+    let is_too_large_only_unpacked = batch.size <= DEFAULT_LIMIT && unpacked > Some(DEFAULT_LIMIT);
+    let seems_to_fit = larger.is_some() || is_too_large_only_unpacked;
+    if !seems_to_fit || conversion.is_none() && cluster.keeps_codec(topic, batch.codec) {
+        return;
+    }
+    if let Some(size) = larger {
+        finding.and(format!("the topic has accepted a compressed batch of {size} bytes"));
+    }
+    if conversion.is_some() {
+        finding.advise(format!(
+            "The limit also applies after the conversion. Set compression.type of the topic to producer if all \
+             consumers have {codec}. Otherwise make the records smaller, or increase max.message.bytes of the topic."
+        ));
+    } else {
+        finding.advise(format!(
+            "Look at compression.type of the topic. Unless it is producer or {codec}, the broker converts each batch, \
+             and the limit also applies to the result. Compare both sizes with max.message.bytes of the topic."
+        ));
     }
 }
 
@@ -51,5 +164,47 @@ mod tests {
     #[test]
     fn one_refused_batch() {
         assert_reported(("Produce", 9), PRODUCE_ERROR, 10, "records-too-large");
+    }
+
+    /// The detail and the action after a gzip batch with a value of this size is refused.
+    fn refusal(mut talk: Talk, size: usize) -> (String, String) {
+        let id = talk.send_records(50000, &[(RECORDS, records(1, size, |batch| batch.attributes = 1))]);
+        talk.confirm(50000, id, &[int(PRODUCE_ERROR, 10)]);
+        let found = talk.findings().into_iter().find(|found| found.kind.id == "records-too-large").unwrap();
+        (found.detail, found.action)
+    }
+
+    fn fetched_as(codec: i16) -> Talk {
+        let mut talk = checked();
+        talk.convert(1, 0, codec);
+        talk
+    }
+
+    #[test]
+    fn a_compressed_batch_can_be_too_large_once_it_is_unpacked() {
+        let (detail, action) = refusal(checked(), 1_100_000);
+        assert!(detail.contains("that is with gzip, and unpacked they are 1100074 bytes"), "{detail}");
+        assert!(action.starts_with("Look at compression.type of the topic"), "{action}");
+
+        let (detail, action) = refusal(fetched_as(0), 1_100_000);
+        assert!(detail.contains("written as gzip are fetched as uncompressed"), "{detail}");
+        assert!(action.contains("Set compression.type of the topic to producer"), "{action}");
+    }
+
+    #[test]
+    fn the_codec_of_the_topic_is_not_blamed_without_evidence() {
+        for (talk, size) in [(checked(), 5000), (fetched_as(1), 1_100_000)] {
+            let (detail, action) = refusal(talk, size);
+            assert!(detail.contains("unpacked they are") && !action.contains("compression.type"), "{action}");
+        }
+    }
+
+    #[test]
+    fn a_larger_batch_that_was_accepted_shows_that_the_size_on_the_wire_fits() {
+        let mut talk = checked();
+        talk.produce_to(50000, 1, records(200, 1, |batch| batch.attributes = 1));
+        let (detail, action) = refusal(talk, 5000);
+        assert!(detail.contains("has accepted a compressed batch of"), "{detail}");
+        assert!(action.contains("compression.type of the topic"), "{action}");
     }
 }
