@@ -272,7 +272,7 @@ rules! {
     SlowRebalance: slow_rebalance(State),
     IdleMembers: idle_members(State),
     GrowingLag: growing_lag(State),
-    WrongBroker: wrong_broker,
+    WrongBroker: wrong_broker(State),
     // The error codes without a rule of their own.
     RequestRefused: request_refused,
     KeepsFailing: keeps_failing,

@@ -1,8 +1,11 @@
 //! Requests sent to the wrong broker repeatedly.
 
+mod addresses;
+
 use super::prelude::*;
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::views::failures::{Ending, Failure, combined};
+pub(super) use addresses::State;
 
 pub(super) static KIND: Kind = Kind {
     id: "wrong-broker",
@@ -18,8 +21,8 @@ pub(super) static KIND: Kind = Kind {
         severity: "It is an error if they go on for 3 s and the client never finds the right broker. It is \
                    info if it always finds it within 10 s. Otherwise it is a warning.",
     },
-    why: "Only the leader of a partition and the coordinator of a group answer. The client uses old \
-          metadata.",
+    why: "Only the leader of a partition and the coordinator of a group answer. Either the metadata of the \
+          client is old, or an advertised address leads to another broker.",
     action: "Check that clients reach every broker at its advertised.listeners, and that leaders do not \
              change often.",
     reference: "KIP-951",
@@ -33,7 +36,7 @@ pub(super) static KIND: Kind = Kind {
 /// update, which takes less than a second.
 const REPEATED: u64 = 5;
 
-pub(super) fn report(report: &mut Report<'_>) {
+pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let is_repeated = |evidence: &Evidence| evidence.count >= REPEATED && evidence.duration() >= SECOND;
     // The last attempt of a client can fail just before it stops, or loses the partition to another member.
     let (harmful, passing): (Vec<_>, Vec<_>) = report.refused(&KIND).partition(|failure| {
@@ -50,6 +53,22 @@ pub(super) fn report(report: &mut Report<'_>) {
         let cluster = report.cluster;
         let finding = report.add_failure(&KIND, &failure).and(format!("first from {}", failure.broker));
         finding.severity = severity;
+        let misleading = state.misleading(&failure, cluster);
+        if !misleading.is_empty() {
+            let addresses =
+                listed(misleading.iter().map(|(id, address)| format!("{address} for broker {id}")));
+            finding
+                .because(
+                    format!(
+                        "the client follows its metadata, so these advertised addresses probably lead to another \
+                         broker: {addresses}"
+                    ),
+                    "Make each address in advertised.listeners lead to its own broker only: check the load balancer, \
+                     the forwarded ports and DNS. If they are right, look in the log of that broker for why it refuses.",
+                )
+                .fact("misleadingAddresses", Vec::from_iter(misleading.into_values()));
+            continue;
+        }
         // A commit names partitions too, but goes to the coordinator of its group.
         if let Some(partition) = failure.partition
             && failure.code != NOT_COORDINATOR
@@ -79,10 +98,18 @@ fn explain(finding: &mut Finding, failure: &Failure, partition: PartitionKey, cl
             "Look in the log of the controller for why leaders move so often, such as brokers that miss their heartbeats.",
         );
     } else if leader != refusing && current.first.time < failure.evidence.last() && failure.persists() {
-        finding.and(format!("the leader of {name} is broker {leader}, as the capture shows before that")).advise(
-            "The client does not follow the new leader. Check that it refreshes its metadata after this error, and that \
-             it reaches that broker at its advertised.listeners.",
-        );
+        finding.and(format!("the leader of {name} is broker {leader}, as the capture shows before that"));
+        if history.periods().iter().any(|period| period.replicas.leader == Some(refusing)) {
+            finding.advise(
+                "The client does not follow the new leader. Check that it refreshes its metadata after this error, and \
+                 that it reaches that broker at its advertised.listeners.",
+            );
+        } else {
+            finding.advise(
+                "Check that the address of that broker in advertised.listeners leads to it, and not to another one \
+                 behind a load balancer. Then check that the client refreshes its metadata after this error.",
+            );
+        }
     }
 }
 
@@ -125,5 +152,50 @@ mod tests {
         let moving = checked()
             .repeat(12, 1000, |talk, number| talk.produce(50000, 1, if number % 2 == 0 { 6 } else { 0 }));
         assert_eq!(moving.causes(), [("wrong-broker", Info)]);
+    }
+
+    const FOLLOWS: &str = "probably lead to another broker: 10.0.0.3:9092 for broker 2";
+
+    /// Broker 2 leads the partition, and a request to a host is refused each second. Returns the detail.
+    fn refused_at(host: u8, mut round: impl FnMut(&mut Talk, u16)) -> String {
+        let mut talk = checked();
+        talk.replicas((2, 0), &[1, 2], &[1, 2], &[]);
+        talk.broker = (host, 9092);
+        let details = talk.repeat(8, 1000, |talk, number| round(talk, number)).details();
+        details.into_iter().find(|(id, _)| *id == "wrong-broker").unwrap().1
+    }
+
+    fn write_and_ask(talk: &mut Talk, _: u16) {
+        talk.produce(50000, 1, 6);
+        talk.replicas((2, 0), &[1, 2], &[1, 2], &[]);
+    }
+
+    #[test]
+    fn a_client_that_follows_its_metadata_is_misled_by_the_address() {
+        assert!(refused_at(3, write_and_ask).ends_with(FOLLOWS));
+        // It sends to broker 1, or never asks again.
+        assert!(!refused_at(2, write_and_ask).contains("follows"));
+        assert!(!refused_at(3, |talk, _| talk.produce(50000, 1, 6)).contains("follows"));
+    }
+
+    #[test]
+    fn a_broker_that_takes_up_its_role_late_is_at_its_address() {
+        let detail = refused_at(3, |talk, number| {
+            talk.produce(50000, 1, if number < 7 { 6 } else { 0 });
+            talk.replicas((2, 0), &[1, 2], &[1, 2], &[]);
+        });
+        assert!(!detail.contains("follows"), "{detail}");
+    }
+
+    #[test]
+    fn the_address_of_a_coordinator_can_mislead_too() {
+        let detail = |host: u8| {
+            refused_at(host, |talk, _| {
+                let found = [int("NodeId", 2), text("Host", "10.0.0.3"), int("Port", 9092)];
+                talk.exchange(50900, ("FindCoordinator", 3), 1, &[text("Key", "billing")], &found);
+                talk.heartbeat(16);
+            })
+        };
+        assert!(detail(3).ends_with(FOLLOWS) && !detail(2).contains("follows"));
     }
 }
