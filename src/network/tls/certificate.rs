@@ -12,6 +12,8 @@ use x509_parser::public_key::PublicKey;
 use x509_parser::time::ASN1Time;
 use x509_parser::x509::X509Version;
 
+use crate::capture::tls::is_name_of;
+
 /// The minimum size of an RSA key that ring accepts.
 pub(super) const MIN_RSA_BITS: usize = 2048;
 
@@ -113,18 +115,6 @@ impl CertificateFields {
     }
 }
 
-/// Compares a name with a host by the rules for alternative names: `*` is only special as the whole first of
-/// at least three labels, and stands for one label.
-fn is_name_of(name: &str, host: &str) -> bool {
-    match name.strip_prefix("*.") {
-        Some(domain) => {
-            domain.trim_end_matches('.').contains('.')
-                && host.split_once('.').is_some_and(|(_, rest)| rest.eq_ignore_ascii_case(domain))
-        }
-        None => name.eq_ignore_ascii_case(host),
-    }
-}
-
 fn hosts(certificate: &X509Certificate<'_>) -> Vec<String> {
     let Ok(Some(extension)) = certificate.subject_alternative_name() else { return Vec::new() };
     let host = |name: &GeneralName<'_>| match *name {
@@ -145,32 +135,4 @@ fn rsa_bits(certificate: &X509Certificate<'_>) -> Option<usize> {
 /// A time before 1970 becomes the start of that year.
 fn unix_time(time: ASN1Time) -> UnixTime {
     UnixTime::since_unix_epoch(Duration::from_secs(u64::try_from(time.timestamp()).unwrap_or(0)))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_wildcard_stands_for_one_whole_label() {
-        for name in ["b1.kafka.example", "B1.Kafka.EXAMPLE", "*.kafka.example"] {
-            assert!(is_name_of(name, "b1.kafka.example"), "{name}");
-        }
-        for (name, host) in [
-            ("", "b1"),
-            ("*", "b1"),
-            ("*.", "b1."),
-            ("*.example", "kafka.example"),
-            ("*.example.", "kafka.example."),
-            ("*.kafka.example", "kafka.example"),
-            ("*.kafka.example", "a.b1.kafka.example"),
-            ("b*.kafka.example", "b1.kafka.example"),
-            ("*.*.example", "b1.kafka.example"),
-            ("kafka.example", "b1.kafka.example"),
-            ("kafka.example\0.other.example", "kafka.example"),
-            ("\u{212a}afka.example", "kafka.example"),
-        ] {
-            assert!(!is_name_of(name, host), "{name} {host}");
-        }
-    }
 }
