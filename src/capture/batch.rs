@@ -308,7 +308,7 @@ impl SessionSink for Recorder {
     }
 
     fn see_closed(&mut self, connection: &ClosedConnection) {
-        self.batch.events.push(Event::Closed(Box::new(*connection)));
+        self.batch.events.push(Event::Closed(Box::new(connection.clone())));
     }
 
     fn see_gap(&mut self, gap: &Gap) {

@@ -1,10 +1,11 @@
 //! Connections that have ended.
 
 use super::tcp::PacketRef;
+use super::tls::HostNames;
 use super::{ConnectFailure, ConnectionEnd, Endpoint, FailedHandshake, ProxyRefusal, Time};
 
 /// A connection at its end, or at the end of the capture.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ClosedConnection {
     /// The number of the connection, from 1.
     pub number: u64,
@@ -46,6 +47,8 @@ pub struct ClosedConnection {
     pub failed_handshake: Option<FailedHandshake>,
     /// The end of the validity of the broker's certificate, if that could be read.
     pub certificate_expiry: Option<Time>,
+    /// The names in that certificate, if the handshake failed.
+    pub certificate_names: Option<Box<HostNames>>,
 }
 
 impl ClosedConnection {

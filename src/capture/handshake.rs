@@ -7,7 +7,7 @@ use super::tcp::Flow;
 use super::tls::certificate::first_certificate;
 use super::tls::content_type::{ALERT, APPLICATION_DATA, CHANGE_CIPHER_SPEC, HANDSHAKE};
 use super::tls::handshake::{self, CERTIFICATE, Messages};
-use super::tls::{Alert, Certificate, Hello, TlsConnection, record};
+use super::tls::{Alert, Certificate, Hello, HostNames, TlsConnection, record};
 use super::{Side, Time};
 
 /// A TLS handshake that one side aborted.
@@ -51,6 +51,7 @@ pub(super) struct Handshake {
     is_over: bool,
     /// The end of the validity of the broker's certificate.
     pub certificate_expiry: Option<Time>,
+    pub certificate_names: Option<HostNames>,
 }
 
 /// The records of one side.
@@ -76,12 +77,14 @@ impl Handshake {
             failure: None,
             is_over: false,
             certificate_expiry: None,
+            certificate_names: None,
         }
     }
 
     /// The memory that it takes, in bytes.
     pub fn memory(&self) -> usize {
-        size_of::<Handshake>() + self.messages.memory() + self.hello.capacity()
+        let names = self.certificate_names.as_ref().map_or(0, HostNames::memory);
+        size_of::<Handshake>() + self.messages.memory() + self.hello.capacity() + names
     }
 
     /// Whether there will be nothing to report.
@@ -182,7 +185,9 @@ impl Handshake {
                 && let Some(der) =
                     message.get(handshake::HEADER..).and_then(|body| first_certificate(body, false))
             {
-                self.certificate_expiry = Certificate::parse(der, None).as_ref().and_then(expiry);
+                let certificate = Certificate::parse(der, None);
+                self.certificate_expiry = certificate.as_ref().and_then(expiry);
+                self.certificate_names = certificate.map(|certificate| certificate.names);
             }
         }
     }

@@ -242,7 +242,7 @@ impl<'c> Events<'c> {
         }
         let (flows, round_trip) = self.flows.take(connection.client, connection.broker);
         let ended = Ended {
-            connection: *connection,
+            connection: connection.clone(),
             client: state.as_ref().map(|state| state.client),
             is_selected: state.is_some_and(|state| state.selected.is_some()),
             is_skipped: stage == Stage::Skipped,

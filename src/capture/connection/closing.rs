@@ -40,6 +40,7 @@ impl SessionConnection {
         let has_broker_sent =
             self.has_sent_data(self.broker_flow()) || self.flows[self.broker_flow()].has_gap;
         let was_decrypted = self.encryption.tls.as_ref().is_some_and(|tls| tls.has_data());
+        let failed_handshake = self.encryption.failed_handshake(self.end.is_some());
         ClosedConnection {
             number: self.number,
             client,
@@ -56,7 +57,11 @@ impl SessionConnection {
             is_kafka_port: is_broker_expected || self.is_forced || self.has_frames,
             has_proxy_header: self.proxy.is_header(),
             proxied_client: self.proxy.real_client(),
-            failed_handshake: self.encryption.failed_handshake(self.end.is_some()),
+            failed_handshake,
+            certificate_names: failed_handshake
+                .and(self.encryption.certificate_names())
+                .cloned()
+                .map(Box::new),
             certificate_expiry: self.encryption.certificate_expiry,
             has_server_name: self.encryption.has_server_name,
             proxy_refusal: self.proxy_refusal(),

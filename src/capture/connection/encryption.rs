@@ -6,7 +6,7 @@ use crate::capture::handshake::{FailedHandshake, Handshake};
 use crate::capture::tcp::{Flow, PacketRef};
 use crate::capture::tls::content_type::HANDSHAKE;
 use crate::capture::tls::handshake::CLIENT_HELLO;
-use crate::capture::tls::{self, Hello, TlsConnection};
+use crate::capture::tls::{self, Hello, HostNames, TlsConnection};
 
 /// The length of the header of a TLS record, in bytes.
 const RECORD_HEADER: usize = 5;
@@ -83,6 +83,11 @@ impl Encryption {
     /// How the handshake has failed, if it has. `has_ended` is whether a side has ended the connection.
     pub(super) fn failed_handshake(&self, has_ended: bool) -> Option<FailedHandshake> {
         self.handshake.as_ref()?.failure(self.tls.as_deref(), has_ended)
+    }
+
+    /// The names in the certificate of the broker, if they could be read and the handshake has not succeeded.
+    pub(super) fn certificate_names(&self) -> Option<&HostNames> {
+        self.handshake.as_ref()?.certificate_names.as_ref().or_else(|| self.tls.as_ref()?.server_names())
     }
 
     /// The memory that it takes, in bytes.

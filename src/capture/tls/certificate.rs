@@ -4,15 +4,21 @@ use std::fmt;
 
 use jiff::Timestamp;
 
+use super::HostNames;
 use super::der::{self, SEQUENCE};
 use crate::capture::Time;
 use crate::support::escape;
+
+/// The tag of the extensions.
+const EXTENSIONS: u8 = 0xa3;
 
 /// A certificate of a connection.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Certificate {
     /// The distinguished name of the subject (RFC 4514).
     pub subject: String,
+    /// The hosts that it is for.
+    pub names: HostNames,
     /// The end of the validity period.
     pub not_after: Timestamp,
     /// Whether it had expired when it was sent.
@@ -29,10 +35,14 @@ impl Certificate {
         let _signature_algorithm = sequences.next()?;
         let _issuer = sequences.next()?;
         let validity = sequences.next()?;
-        let subject = der::distinguished_name(sequences.next()?)?;
+        let subject = sequences.next()?;
+        let extensions = der::elements(to_be_signed)
+            .find_map(|field| der::elements(field.content_if(EXTENSIONS)?).next()?.content_if(SEQUENCE));
+        let names = HostNames::read(subject, extensions.unwrap_or_default());
+        let subject = der::distinguished_name(subject)?;
         let not_after = der::elements(validity).nth(1)?.time()?;
         let is_expired = sent.is_some_and(|sent| i128::from(sent.0) > not_after.as_nanosecond());
-        Some(Certificate { subject, not_after, is_expired })
+        Some(Certificate { subject, names, not_after, is_expired })
     }
 }
 
@@ -84,6 +94,21 @@ mod tests {
             let certificate = Certificate::parse(&bytes_of(pem), None).unwrap();
             assert_eq!(format!("{} {}", certificate.subject, certificate.not_after), expected);
         }
+    }
+
+    #[test]
+    fn the_common_name_counts_only_without_alternative_names() {
+        let names = |pem: &str| {
+            Vec::from_iter(Certificate::parse(&bytes_of(pem), None).unwrap().names.iter()).join(" ")
+        };
+        assert_eq!(
+            names(include_str!("../../../tests/captures/certificates/version_1.pem")),
+            "broker.example"
+        );
+        assert_eq!(
+            names(include_str!("../../../tests/captures/certificates/alternative_names.pem")),
+            "b1.kafka.example *.internal.example 10.0.0.9"
+        );
     }
 
     #[test]

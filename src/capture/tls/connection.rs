@@ -1,5 +1,6 @@
 //! A TLS connection: from the streams of both directions to decrypted data.
 
+use super::HostNames;
 use super::alert::Alert;
 use super::content_type::{ALERT, APPLICATION_DATA, CHANGE_CIPHER_SPEC, HANDSHAKE};
 use super::identify::Attempt;
@@ -151,7 +152,17 @@ impl TlsConnection {
     pub fn memory(&self) -> usize {
         let early = self.early.iter().map(|(bytes, _)| bytes.capacity()).sum::<usize>();
         let waiting = self.waiting.iter().flatten().map(|waiting| waiting.bytes.capacity()).sum::<usize>();
-        size_of::<TlsConnection>() + self.sides.iter().map(Side::memory).sum::<usize>() + early + waiting
+        let names = self.server_names().map_or(0, HostNames::memory);
+        size_of::<TlsConnection>()
+            + self.sides.iter().map(Side::memory).sum::<usize>()
+            + early
+            + waiting
+            + names
+    }
+
+    /// The names in the certificate of the server, if that could be read.
+    pub fn server_names(&self) -> Option<&HostNames> {
+        Some(&self.parameters.certificate.as_ref()?.names)
     }
 
     /// The direction of the client, once it is known.

@@ -1,4 +1,5 @@
-//! As much of DER (X.690) as it takes to show the subject and the expiry of a certificate. Nothing is verified with it.
+//! As much of DER (X.690) as it takes to show the subject, the names and the expiry of a certificate. Nothing is
+//! verified with it.
 
 use std::fmt::Write;
 
@@ -9,7 +10,7 @@ use nom::bytes::complete::take;
 use nom::number::complete::be_u8;
 use nom::{IResult, Parser};
 
-const OBJECT_IDENTIFIER: u8 = 0x06;
+pub(super) const OBJECT_IDENTIFIER: u8 = 0x06;
 const UTF8_STRING: u8 = 0x0c;
 const PRINTABLE_STRING: u8 = 0x13;
 const TELETEX_STRING: u8 = 0x14;
@@ -40,7 +41,7 @@ const ATTRIBUTES: [(&str, &str); 14] = [
 /// A tag, a length and the content.
 pub(super) struct Element<'b> {
     tag: u8,
-    content: &'b [u8],
+    pub content: &'b [u8],
     /// All of its bytes.
     encoded: &'b [u8],
 }

@@ -42,6 +42,7 @@ pub(crate) use alert::Alert;
 pub(crate) use certificate::Certificate;
 pub use connection::{Decryption, Event, TlsConnection};
 pub(crate) use hello::Hello;
+pub use host_names::HostNames;
 pub(crate) use host_names::is_name_of;
 pub(crate) use key_log::KeyLogNote;
 pub use key_log::{KeyLog, Random};

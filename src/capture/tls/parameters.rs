@@ -90,6 +90,10 @@ impl fmt::Display for Parameters {
         }
         if let Some(certificate) = &self.certificate {
             write!(f, ", certificate {certificate}")?;
+            if self.server_name.as_ref().is_some_and(|name| certificate.names.covers(name) == Some(false)) {
+                let names = Vec::from_iter(certificate.names.iter()).join(" ");
+                write!(f, " without that name (its names: {})", escape::line(&names))?;
+            }
         }
         if let Some(certificate) = &self.client_certificate {
             write!(f, ", client certificate {certificate}")?;

@@ -2,7 +2,8 @@
 
 use super::prelude::*;
 use crate::analysis::events::ClientCertificate;
-use crate::analysis::findings::views::cohorts::Traits;
+use crate::analysis::findings::Finding;
+use crate::analysis::findings::views::cohorts::{Cohort, Traits};
 
 pub(super) static KIND: Kind = Kind {
     id: "tls-handshake-failed",
@@ -30,7 +31,7 @@ pub(super) static KIND: Kind = Kind {
 const BACKOFF: Duration = Duration::from_secs(10);
 
 pub(super) fn report(report: &mut Report<'_>) {
-    let cohorts = report.cohorts;
+    let Report { cohorts, cluster, .. } = *report;
     let has_failed = |traits: &Traits| matches!(traits.fate, Fate::HandshakeFailed { .. });
     let succeeded = cohorts.gather(|traits| {
         (traits.identity.has_tls == Some(true) && !has_failed(traits)).then_some(traits.route)
@@ -62,6 +63,13 @@ pub(super) fn report(report: &mut Report<'_>) {
             by_client,
             if by_client && expired.is_some() { Some("certificate_expired") } else { alert },
         ));
+        let names = if by_client { CertifiedNames::of(&found.cohorts, cluster) } else { None };
+        if let Some(names) = &names {
+            names.explain(
+                finding,
+                expired.is_some() || matches!(alert, Some("unknown_ca" | "certificate_expired")),
+            );
+        }
         // With a key log, the handshake shows which certificate the broker rejects.
         let subject = found.cohorts[0].0.identity.subject();
         if !by_client && found.all(|identity| identity.certificate == Some(ClientCertificate::Missing)) {
@@ -104,6 +112,91 @@ pub(super) fn report(report: &mut Report<'_>) {
         }
         finding.fact("sender", side).known("alert", alert).known("certificateExpired", expired);
     }
+}
+
+/// The names in the certificate of a broker, beside the one that a client wanted.
+struct CertifiedNames {
+    certified: Vec<String>,
+    wanted: WantedName,
+}
+
+struct WantedName {
+    host: String,
+    source: NameSource,
+    /// Whether the certificate is valid for it, unless that depends on the client.
+    is_covered: Option<bool>,
+}
+
+/// What shows the name that a client wanted.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum NameSource {
+    /// Its ClientHello (SNI).
+    Hello,
+    Metadata,
+    /// Clients send no server name for an IP address, but Java sends none for a name without a dot either.
+    Address,
+}
+
+impl CertifiedNames {
+    /// Prefers connections whose name the certificate lacks.
+    fn of(cohorts: &[(&Traits, &Cohort)], cluster: &Cluster) -> Option<CertifiedNames> {
+        let all = cohorts.iter().filter_map(|(traits, _)| {
+            let names = traits.certificate_names.as_deref()?;
+            let broker = traits.route.1;
+            let sent = traits.identity.server_name.clone().filter(|name| !name.is_empty());
+            let (source, host) = match (sent, advertised_host(broker, cluster)) {
+                (Some(name), _) => (NameSource::Hello, name),
+                (None, Some(host)) => (NameSource::Metadata, host),
+                (None, None) => (NameSource::Address, broker.address.to_string()),
+            };
+            let wanted = WantedName { is_covered: names.covers(&host), source, host };
+            Some(CertifiedNames { certified: names.iter().map(str::to_owned).collect(), wanted })
+        });
+        all.min_by_key(|names| names.wanted.is_covered != Some(false))
+    }
+
+    /// `has_other_cause` is whether the client is known to reject the issuer or the dates.
+    fn explain(&self, finding: &mut Finding, has_other_cause: bool) {
+        const REMEDY: &str = "Connect by a name that the certificate has, in bootstrap.servers and advertised.listeners, \
+                              or issue a certificate with this one among its subject alternative names.";
+        let certified =
+            if self.certified.is_empty() { "no host".to_owned() } else { listed(&self.certified) };
+        finding.fact("certificateNames", self.certified.clone());
+        let WantedName { host, source, is_covered } = &self.wanted;
+        finding.fact("hostName", short(host));
+        let wish = match source {
+            NameSource::Hello => "the client asks for",
+            NameSource::Metadata => "the broker is advertised as",
+            NameSource::Address => "the client connects to",
+        };
+        let link =
+            if *is_covered == Some(false) { "but the certificate is only" } else { "and the certificate is" };
+        finding.and(format!("{wish} {}, {link} for {certified}", short(host)));
+        match is_covered {
+            Some(false) if *source == NameSource::Address => {
+                finding.action +=
+                    " If the client uses that address instead of a name, the certificate must have it.";
+            }
+            Some(false) if has_other_cause => finding.action += &format!(" The name must fit too. {REMEDY}"),
+            Some(false) => {
+                finding.advise(format!("{REMEDY} If it still fails, the log of the client says why."));
+            }
+            // A client without a server name can have used another one, from its bootstrap servers.
+            Some(true) if *source == NameSource::Hello && !has_other_cause => {
+                finding.advise(
+                    "The name fits, so check that the CA of the certificate is in ssl.truststore.location, and that \
+                     the broker sends the whole chain. The log of the client has the reason.",
+                );
+            }
+            _ => {}
+        }
+    }
+}
+
+/// The host by which a broker is advertised at an endpoint.
+fn advertised_host(endpoint: Endpoint, cluster: &Cluster) -> Option<String> {
+    let addresses = cluster.addresses_of(cluster.node_key_at(endpoint)?);
+    Some(addresses.iter().find(|known| known.node.port == endpoint.port)?.node.host.clone())
 }
 
 fn advice(by_client: bool, alert: Option<&str>) -> &'static str {
@@ -202,5 +295,51 @@ mod tests {
             talk.causes()[0].1
         };
         assert_eq!([severity(false), severity(true)], [Error, Warning]);
+    }
+
+    /// A client asks for a name in TLS 1.2, and answers the certificate with an alert.
+    fn rejected(name: &str, alert: u8) -> (String, String) {
+        use base64::Engine;
+        let pem = include_str!("../../../../tests/captures/certificates/alternative_names.pem");
+        let encoded: String = pem.lines().filter(|line| !line.starts_with('-')).collect();
+        let certificate = base64::engine::general_purpose::STANDARD.decode(encoded).unwrap();
+        let sized =
+            |width: usize, bytes: &[u8]| [&(bytes.len() as u32).to_be_bytes()[4 - width..], bytes].concat();
+        let record = |kind: u8, body: &[u8]| {
+            [&b"\x16\x03\x03"[..], &sized(2, &[&[kind][..], &sized(3, body)].concat())].concat()
+        };
+        let list = sized(2, &[&[0][..], &sized(2, name.as_bytes())].concat());
+        let extensions = if name.is_empty() { Vec::new() } else { [&[0, 0][..], &sized(2, &list)].concat() };
+        let hello = [&[3, 3][..], &[7; 32], b"\0\0\x02\xc0\x2f\x01\0", &sized(2, &extensions)].concat();
+        let mut talk = checked();
+        talk.metadata(50001, "10.0.0.2", &[]);
+        talk.send(50000, true, &record(1, &hello));
+        talk.send(50000, false, &record(2, &[&[3, 3][..], &[7; 32], b"\0\xc0\x2f\0"].concat()));
+        talk.send(50000, false, &record(11, &sized(3, &sized(3, &certificate))));
+        talk.send(50000, true, &[0x15, 3, 3, 0, 2, 2, alert]);
+        talk.close(50000, true);
+        let found = talk.findings().remove(0);
+        (found.detail, found.action)
+    }
+
+    #[test]
+    fn the_names_of_the_certificate_stand_beside_the_one_that_was_wanted() {
+        const CERTIFICATE_UNKNOWN: u8 = 46;
+        const UNKNOWN_CA: u8 = 48;
+        let (detail, action) = rejected("b2.kafka.example", CERTIFICATE_UNKNOWN);
+        let names = "b2.kafka.example, but the certificate is only for b1.kafka.example, *.internal.example, 10.0.0.9";
+        assert!(detail.contains(names) && action.starts_with("Connect by a name"), "{detail} {action}");
+
+        let (detail, action) = rejected("b2.internal.example", CERTIFICATE_UNKNOWN);
+        assert!(
+            detail.contains("and the certificate is for") && action.starts_with("The name fits"),
+            "{detail}"
+        );
+        assert!(rejected("b2.kafka.example", UNKNOWN_CA).1.starts_with("The client does not trust"));
+        assert!(
+            rejected("", CERTIFICATE_UNKNOWN)
+                .0
+                .contains("advertised as 10.0.0.2, but the certificate is only")
+        );
     }
 }

@@ -7,6 +7,7 @@ use crate::analysis::findings::Evidence;
 use crate::analysis::findings::report::Route;
 use crate::analysis::findings::tools::rows::Rows;
 use crate::analysis::intervals::Periods;
+use crate::capture::tls::HostNames;
 use crate::capture::{Duration, Side, Time};
 use crate::support::budget::{Budget, HeapSize, Table};
 
@@ -28,6 +29,8 @@ pub struct Traits {
     pub client: Option<ClientKey>,
     pub identity: ConnectionIdentity,
     pub fate: Fate,
+    /// The names in the certificate of the broker, if the handshake failed.
+    pub certificate_names: Option<Box<HostNames>>,
     /// Whether the filter selects them. Others only serve for comparison.
     pub is_selected: bool,
 }
@@ -76,7 +79,7 @@ pub struct SlowPhases {
 
 impl HeapSize for Traits {
     fn heap_size(&self) -> usize {
-        self.identity.heap_size()
+        self.identity.heap_size() + self.certificate_names.as_deref().map_or(0, HostNames::memory)
     }
 }
 
@@ -109,6 +112,7 @@ impl Cohorts {
             client: history.closed.client,
             identity: identity.clone(),
             fate: history.fate,
+            certificate_names: connection.certificate_names.clone(),
             is_selected,
         };
         match history.fate {
