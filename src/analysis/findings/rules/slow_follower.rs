@@ -56,11 +56,36 @@ struct Late {
 #[derive(Default)]
 struct Waits {
     start: Option<Time>,
-    partitions: Vec<PartitionKey>,
+    /// The slowest write of each partition.
+    slowest: Vec<SlowWrite>,
     clients: Vec<ClientKey>,
-    longest: Duration,
     total: Duration,
+}
+
+#[derive(Clone, Copy)]
+struct SlowWrite {
+    partition: PartitionKey,
+    time: Duration,
+    /// As in [`Late`].
     held: Option<(i32, i32)>,
+}
+
+impl Waits {
+    /// The number of partitions that are kept. A further one replaces the one that has waited least.
+    const PARTITIONS: usize = 16;
+
+    fn add(&mut self, write: SlowWrite) {
+        self.total += write.time;
+        let own = self.slowest.iter().position(|known| known.partition == write.partition);
+        let replaced = match own {
+            Some(place) => self.slowest.get_mut(place),
+            None if self.slowest.len() < Self::PARTITIONS => return self.slowest.push(write),
+            None => self.slowest.iter_mut().min_by_key(|known| known.time),
+        };
+        if let Some(known) = replaced.filter(|known| known.time < write.time) {
+            *known = write;
+        }
+    }
 }
 
 impl Observer for State {
@@ -79,12 +104,8 @@ impl Observer for State {
         let Some((partition, late)) = late else { return };
         self.0.update((exchange.broker, late.node), |episodes| {
             let waits = episodes.add(exchange.last(), &WAITS);
-            let time = times.duration();
             waits.start.get_or_insert(times.start);
-            waits.longest = waits.longest.max(time);
-            waits.total += time;
-            waits.held = late.held;
-            note(&mut waits.partitions, partition);
+            waits.add(SlowWrite { partition, time: times.duration(), held: late.held });
             note(&mut waits.clients, exchange.client);
         });
     }
@@ -149,27 +170,37 @@ fn was_out_of_sync(key: FetcherKey, partition: PartitionKey, since: Time, cluste
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     for ((leader, node), Episode { evidence, facts: waits, .. }) in state.0.iter() {
-        let is_followed =
-            |key: &PartitionKey| cluster.has_replica(cluster.node_of(*key, node), *key) != Some(false);
-        let Some(first) = waits.partitions.iter().copied().find(is_followed) else { continue };
-        let partition = cluster.partition_name(first);
-        let follower = node_name(cluster, cluster.node_of(first, node));
+        let is_followed = |write: &&SlowWrite| {
+            cluster.has_replica(cluster.node_of(write.partition, node), write.partition) != Some(false)
+        };
+        let Some(slowest) = waits.slowest.iter().filter(is_followed).max_by_key(|write| write.time) else {
+            continue;
+        };
+        let follower = cluster.node_of(slowest.partition, node);
         let detail = format!(
-            "acks=all writes to {partition} wait up to {} for {follower} to fetch from {leader}",
-            waits.longest
+            "acks=all writes to {} wait up to {} for {} to fetch from {leader}",
+            cluster.partition_name(slowest.partition),
+            slowest.time,
+            node_name(cluster, follower)
         );
         let finding = report
-            .add(&KIND, first.topic, evidence, detail)
-            .involves([Key::Broker(leader), Key::Node(cluster.node_of(first, node))])
-            .involves(waits.partitions.iter().copied().map(Key::Partition))
+            .add(&KIND, slowest.partition.topic, evidence, detail)
+            .involves([Key::Broker(leader), Key::Node(follower)])
+            .involves(waits.slowest.iter().map(|write| Key::Partition(write.partition)))
             .involves(waits.clients.iter().copied().map(Key::Client))
             .may_begin_at(waits.start)
             .episode((leader, node), waits.total.as_nanos())
             .rate(Info, waits.total < SERIOUS)
             .fact("follower", node)
             .fact("leader", leader.to_string())
-            .fact("longestMs", waits.longest.as_millis());
-        if let Some((min_bytes, max_wait_ms)) = waits.held {
+            .fact("longestMs", slowest.time.as_millis());
+        let others =
+            waits.slowest.iter().filter(is_followed).filter(|write| write.partition != slowest.partition);
+        let others = listed(others.map(|write| cluster.partition_name(write.partition)));
+        if !others.is_empty() {
+            finding.and(format!("the count includes writes to {others}"));
+        }
+        if let Some((min_bytes, max_wait_ms)) = slowest.held {
             finding
                 .and(format!("its requests let the leader wait up to {max_wait_ms} ms for {min_bytes} bytes"))
                 .advise("Set replica.fetch.min.bytes of the follower back to 1, or lower its replica.fetch.wait.max.ms.");
@@ -236,5 +267,21 @@ mod tests {
         };
         talk(1500).assert_cause("slow-follower", Warning, "orders-0 wait up to 1.50 s for broker 3");
         assert_eq!(talk(0).causes(), [("slow-responses", Warning)]);
+    }
+
+    #[test]
+    fn the_longest_wait_is_named_with_its_own_partition() {
+        let talk = checked().repeat(3, 0, |talk, round| {
+            let (index, wait) = if round == 1 { (1, 2000) } else { (0, 700) };
+            let request = [int("ReplicaId", 3), text("Topics.Topic", "stock")];
+            talk.exchange(50001, ("Fetch", 11), 0, &request, &[text("Responses.Topic", "stock")]);
+            let id = talk.send_records(50000, &[int("TopicData.PartitionData.Index", index)]);
+            talk.wait(wait);
+            talk.confirm(50000, id, &[int("Responses.PartitionResponses.Index", index)]);
+        });
+        let details = talk.details();
+        let (_, detail) = details.iter().find(|(id, _)| *id == "slow-follower").unwrap();
+        assert!(detail.starts_with("acks=all writes to orders-1 wait up to 2.00 s"), "{detail}");
+        assert!(detail.ends_with("includes writes to orders-0"), "{detail}");
     }
 }
