@@ -181,14 +181,27 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, reason: Reason, losses: &[Los
             .flat_map(|loss| &loss.truncation.producers)
             .map(|one| cluster.client_name(*one))
             .collect();
-        let acks = if losses.iter().any(|loss| loss.truncation.had_acks_all) { "all" } else { "1" };
+        let has = |acks_all: bool| {
+            losses.iter().any(|loss| {
+                loss.truncation.acknowledged.count() > 0 && loss.truncation.had_acks_all == acks_all
+            })
+        };
+        let acks = match (has(false), has(true)) {
+            (true, true) => "1 and all",
+            (false, true) => "all",
+            (_, false) => "1",
+        };
         let lost = counted(acknowledged, "acknowledged record");
         finding.and(format!("that loses {bound}{lost} of {} (acks={acks})", listed(producers)));
     }
     if delivered > 0 {
         finding.and(format!("consumers had already got {bound}{}", counted(delivered, "lost offset")));
     }
-    explain(finding, reason, first);
+    // The leaders are those of the first loss.
+    let is_shared = losses.iter().all(|loss| loss.leaders() == first.leaders());
+    let place =
+        if is_shared { String::new() } else { format!("in {}, ", cluster.partition_name(first.partition)) };
+    explain(finding, reason, first, &place);
     for Loss { partition, truncation, .. } in losses {
         finding
             .may_begin_at(truncation.before.time)
@@ -223,7 +236,7 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, reason: Reason, losses: &[Los
     }
 }
 
-fn explain(finding: &mut Finding, reason: Reason, loss: &Loss<'_>) {
+fn explain(finding: &mut Finding, reason: Reason, loss: &Loss<'_>, place: &str) {
     const RESEND: &str = "Send the lost records again from their source.";
     const NO_UNCLEAN: &str = "Turn off unclean.leader.election.enable; a partition without an in-sync replica is then \
                               offline. Use acks=all and min.insync.replicas=2.";
@@ -267,7 +280,7 @@ fn explain(finding: &mut Finding, reason: Reason, loss: &Loss<'_>) {
         ),
         Reason::Unknown => ("unknown", "the reason is unknown".to_owned(), KIND.action.to_owned()),
     };
-    finding.and(clause).advise(action).fact("reason", name);
+    finding.and(format!("{place}{clause}")).advise(action).fact("reason", name);
 }
 
 #[cfg(test)]

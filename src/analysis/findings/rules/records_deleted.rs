@@ -101,10 +101,12 @@ fn find_unread_deletions(report: &Report<'_>) -> BTreeMap<TopicKey, Lost> {
 fn report_unread(topic: TopicKey, lost: &Lost, report: &mut Report<'_>) {
     let Report { cluster, ledger, .. } = *report;
     let producer = lost.producer.unwrap_or_default();
+    let producers = ledger.producers().remove(&topic).unwrap_or_default();
+    let writers =
+        if producers.len() > 1 { "its producers".to_owned() } else { cluster.client_name(producer) };
     let detail = format!(
-        "{} records that {} wrote were deleted before anybody in the capture read them",
-        lost.offsets,
-        cluster.client_name(producer)
+        "{} records that {writers} wrote were deleted before anybody in the capture read them",
+        lost.offsets
     );
     let finding = report
         .add(&KIND, topic, &lost.evidence, detail)

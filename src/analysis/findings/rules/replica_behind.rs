@@ -307,24 +307,26 @@ fn last_run(listings: &[&LeaderPeriod], condition: impl Fn(&LeaderPeriod) -> boo
 
 fn judge(report: &mut Report<'_>, topic: TopicKey, id: i32, cause: Cause, all: &[Lagging]) {
     let cluster = report.cluster;
-    let first = &all[0];
+    // The figures are those of one partition, so the sentence names only that.
+    let worst =
+        all.iter().rev().max_by_key(|one| (one.is_serious, one.evidence.duration())).unwrap_or(&all[0]);
     let end = report.end();
     let mut evidence = Evidence::default();
     all.iter().for_each(|one| evidence.merge(&one.evidence));
-    let node = cluster.node_of(first.partition, id);
+    let node = cluster.node_of(worst.partition, id);
     let names = listed(all.iter().map(|one| cluster.partition_name(one.partition)));
-    let time = first.evidence.duration();
+    let name = cluster.partition_name(worst.partition);
+    let time = worst.evidence.duration();
+    let has_figures = worst.behind.is_some() || cause == Cause::OutOfSync && time > Duration::ZERO;
     let what = match cause {
         Cause::DiskFailed => format!("is running, but its replica of {names} is offline"),
         Cause::BrokerAbsent => {
             format!("has a replica of {names}, but is not among the brokers, so it is down")
         }
         Cause::Flapping => format!("leaves the ISR of {names} again and again"),
-        Cause::OutOfSync if first.evidence.duration() > Duration::ZERO => {
-            format!("is running, but outside of the ISR of {names} for {time}")
-        }
+        Cause::OutOfSync if has_figures => format!("is running, but outside of the ISR of {name} for {time}"),
         Cause::OutOfSync => format!("is running, but outside of the ISR of {names}"),
-        _ => format!("is behind in {names} for {time}"),
+        _ => format!("is behind in {name} for {time}"),
     };
     let finding = report
         .add(&KIND, topic, &evidence, format!("{} {what}", node_name(cluster, node)))
@@ -334,7 +336,7 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, id: i32, cause: Cause, all: &
         .fact("follower", id)
         .fact("topic", cluster.topic_name(topic))
         .fact("partitions", Vec::from_iter(all.iter().map(|one| one.partition.index)));
-    if first.behind.is_none_or(|behind| !behind.has_ended) {
+    if worst.behind.is_none_or(|behind| !behind.has_ended) {
         finding.lasts_until(end).standing();
     }
     // A follower holds up writes before it is taken out of the ISR, and no longer afterwards.
@@ -342,15 +344,19 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, id: i32, cause: Cause, all: &
         finding.explains_only_earlier(&[Id::SlowFollower, Id::SlowResponses]);
     }
     // Followers fall out of the ISR if they cannot reach the leader.
-    let leader = cluster.replicas(first.partition).and_then(|replicas| replicas.leader);
+    let leader = cluster.replicas(worst.partition).and_then(|replicas| replicas.leader);
     if matches!(cause, Cause::OutOfSync | Cause::Flapping) {
-        finding.involves(leader.map(|leader| Key::Node(cluster.node_of(first.partition, leader))));
+        finding.involves(leader.map(|leader| Key::Node(cluster.node_of(worst.partition, leader))));
     }
-    if first.is_being_added {
+    let added = Vec::from_iter(all.iter().filter(|one| one.is_being_added));
+    if added.len() == all.len() || has_figures && worst.is_being_added {
         finding.and("a reassignment is adding it");
+    } else if !added.is_empty() {
+        let added = listed(added.iter().map(|one| cluster.partition_name(one.partition)));
+        finding.and(format!("a reassignment is adding it to {added}"));
     }
-    match first.behind {
-        Some(behind) => explain_fetches(finding, cause, &behind, first.max_bytes),
+    match worst.behind {
+        Some(behind) => explain_fetches(finding, cause, &behind, worst.max_bytes),
         None if cause == Cause::DiskFailed => {
             _ = finding.because(
                 "so a log directory of it has failed",
@@ -364,6 +370,13 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, id: i32, cause: Cause, all: &
             );
         }
         None => explain_listings(finding, node, cluster),
+    }
+    if has_figures && all.len() > 1 {
+        let others = all.iter().filter(|one| one.partition != worst.partition);
+        finding.and(format!(
+            "it is also behind in {}",
+            listed(others.map(|one| cluster.partition_name(one.partition)))
+        ));
     }
 }
 
@@ -612,5 +625,17 @@ mod tests {
         };
         talk(7).assert_cause("replica-behind", Warning, "so it is down; a reassignment is adding it");
         assert_eq!(talk(2).found(), []);
+    }
+
+    #[test]
+    fn the_time_outside_of_the_isr_is_that_of_the_partition_that_is_named() {
+        let talk = checked().repeat(5, 6000, |talk, round| {
+            let second =
+                [int("Topics.Partitions.1.PartitionIndex", 1), ints("Topics.Partitions.1.IsrNodes", &[1])];
+            talk.replicas((1, 0), &[1, 2], if round < 2 { &[1, 2] } else { &[1] }, &second);
+        });
+        let (_, detail) = talk.details().remove(0);
+        assert!(detail.contains("outside of the ISR of orders-1 for 24.0"), "{detail}");
+        assert!(detail.ends_with("it is also behind in orders-0"), "{detail}");
     }
 }

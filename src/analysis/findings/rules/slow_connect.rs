@@ -123,6 +123,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .lasts_until(all().filter_map(|slow| slow.last_end).max())
             .fact("phase", name)
             .fact("meanMs", length.as_millis());
+        if group.len() > 1 {
+            let others = listed(group[1..].iter().map(|(route, ..)| route.1));
+            finding.and(format!("that includes its connections to {others}"));
+        }
         if kind != PhaseKind::Tcp && !is_never_finished {
             finding.and(format!("the client waits {at_broker} of that for the broker"));
         }

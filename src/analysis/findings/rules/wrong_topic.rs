@@ -37,7 +37,7 @@ pub(super) fn report(report: &mut Report<'_>) {
     let read = BTreeSet::from_iter(ledger.accounts().map(|one| one.partition.topic));
     let unread = producers.iter().filter(|(topic, _)| !read.contains(topic));
     let mut unread = Vec::from_iter(
-        unread.map(|(topic, all)| (all.iter().map(|(_, one)| one.records).sum::<u64>(), *topic, all[0].0)),
+        unread.map(|(topic, all)| (all.iter().map(|(_, one)| one.records).sum::<u64>(), *topic)),
     );
     unread.sort_unstable();
     for found in report.readings() {
@@ -49,20 +49,20 @@ pub(super) fn report(report: &mut Report<'_>) {
             continue;
         }
         let Some(start) = account.start else { continue };
-        let Some((records, other, producer)) =
-            unread.iter().rev().take(COMPARED).find(|(records, other, _)| {
-                *records >= RECORDS
-                    && cluster.cluster_of_topic(*other) == cluster.cluster_of_topic(found.topic)
-                    && are_alike(name, cluster.topic_name(*other))
-            })
-        else {
+        let Some((records, other)) = unread.iter().rev().take(COMPARED).find(|(records, other)| {
+            *records >= RECORDS
+                && cluster.cluster_of_topic(*other) == cluster.cluster_of_topic(found.topic)
+                && are_alike(name, cluster.topic_name(*other))
+        }) else {
             continue;
         };
         if cluster.coverage().longest_observed(account.client, start.request.time, None) >= WAITING {
+            let writers = &producers[other];
+            let verb = if writers.len() == 1 { "writes" } else { "write" };
+            let writers = listed(writers.iter().map(|(client, _)| cluster.client_name(*client)));
             let other = cluster.topic_name(*other);
-            let producer = cluster.client_name(*producer);
             let detail = format!(
-                "gets no records from {name}, while {producer} writes {records} to {other}, which nobody in the capture reads"
+                "gets no records from {name}, while {writers} {verb} {records} to {other}, which nobody in the capture reads"
             );
             report
                 .add_imbalance(&KIND, &found, &Evidence::of(start.request), detail)
