@@ -17,8 +17,8 @@ pub(super) static KIND: Kind = Kind {
     },
     why: "The bootstrap works, but clients must send records and fetches to the advertised address of the \
           leader.",
-    action: "Set advertised.listeners to an address that clients can reach. If it is right, the broker is \
-             down or a firewall blocks it: try the port on its host.",
+    action: "Check that advertised.listeners has an address that clients can reach. If it is right, the broker \
+             is down or a firewall blocks it: try the port on its host.",
     reference: "Kafka documentation, advertised.listeners",
     explains: &[
         (Link::Broker, &[Id::ReconnectLoop]),

@@ -145,14 +145,17 @@ fn report_timer(report: &mut Report<'_>, EqualEnds { clock, time, ends }: &Equal
              session timeout in each load balancer, proxy and firewall on the way."
         }
         (Clock::Idle, Some(_)) => {
-            "The idle timeout is shorter than the broker holds a request. Raise it in the load balancer or proxy on the \
-             way, or the broker's connections.max.idle.ms. For Fetch, a lower fetch.max.wait.ms helps too."
+            "The idle timeout is shorter than the broker holds a request. Look for that time in each load balancer or \
+             proxy on the way and in the broker's connections.max.idle.ms, and raise it there."
         }
         (Clock::Idle, None) => {
-            "Raise the broker's connections.max.idle.ms, or the idle timeout of a load balancer or proxy on the way. Or \
-             set connections.max.idle.ms of the client below that time."
+            "Look for that time in the broker's connections.max.idle.ms and in each load balancer or proxy on the way, \
+             and raise it there. Or set connections.max.idle.ms of the client below that time."
         }
     });
+    if *clock == Clock::Idle && lost.iter().any(|requests| requests.api == FETCH) {
+        finding.action += " For Fetch, a lower fetch.max.wait.ms helps too.";
+    }
 }
 
 fn add_evidence(evidence: &mut Evidence, ends: &[&ConnectionEnding]) {

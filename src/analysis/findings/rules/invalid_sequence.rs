@@ -53,8 +53,8 @@ pub(super) fn report(report: &mut Report<'_>) {
                  them.",
             ),
             (UNKNOWN_PRODUCER_ID, _) => finding.advise(
-                "The broker has forgotten the producer. Keep the broker's producer.id.expiration.ms \
-                 and the topic's retention.ms above the longest pause between writes.",
+                "The broker has forgotten the producer. Compare the broker's producer.id.expiration.ms \
+                 and the topic's retention.ms with the longest pause between writes.",
             ),
             (_, Some(earlier)) => finding
                 .and(format!("an earlier batch got {}", error_text(earlier.code)))

@@ -238,8 +238,19 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, reason: Reason, losses: &[Los
 
 fn explain(finding: &mut Finding, reason: Reason, loss: &Loss<'_>, place: &str) {
     const RESEND: &str = "Send the lost records again from their source.";
-    const NO_UNCLEAN: &str = "Turn off unclean.leader.election.enable; a partition without an in-sync replica is then \
-                              offline. Use acks=all and min.insync.replicas=2.";
+    let had_acks_one = loss.truncation.acknowledged.count() > 0 && !loss.truncation.had_acks_all;
+    let acks = if had_acks_one {
+        " Use acks=all, so that a record is acknowledged only when the ISR has it."
+    } else {
+        ""
+    };
+    let listing = loss.change.and_then(|change| change.listing);
+    let was_alone = listing.is_some_and(|listing| listing.replicas.in_sync.len() == 1);
+    let copies = if was_alone && loss.truncation.had_acks_all {
+        " With min.insync.replicas=2, a leader that is alone in the ISR refuses writes."
+    } else {
+        ""
+    };
     let [old, new] = loss.leaders();
     let succession = if old == new { "again".to_owned() } else { format!("after {old}") };
     let (name, clause, action) = match reason {
@@ -253,29 +264,29 @@ fn explain(finding: &mut Finding, reason: Reason, loss: &Loss<'_>, place: &str) 
         Reason::TwoLeaders => (
             "two-leaders",
             format!("{old} went on acknowledging records after {new} had become the leader"),
-            format!("{RESEND} Use acks=all, which a deposed leader cannot confirm, and find out what cut it off from the controller."),
+            format!("{RESEND} Find out what cut the old leader off from the controller.{acks}"),
         ),
         Reason::Unclean => (
             "unclean-election",
             format!("in an unclean election, {new} became the leader {succession}, although it was not in sync"),
-            format!("{RESEND} {NO_UNCLEAN}"),
+            format!("{RESEND} {}{acks}{copies}", super::unclean_election::prevention(loss.change.as_ref())),
         ),
         Reason::CommittedLost => (
             "committed-lost",
             format!("{new} became the leader after {old}, and lacks records that all in-sync replicas had"),
-            format!("{RESEND} Either the election was unclean, or {new} had lost its data; its log says which. {NO_UNCLEAN}"),
+            format!("{RESEND} Either the election was unclean, or {new} had lost its data; its log says which."),
         ),
         Reason::NotReplicated => (
             "not-replicated",
             format!("{old} acknowledged them before {new} had them, which then became the leader"),
-            format!("{RESEND} Use acks=all with min.insync.replicas=2, so that a record is acknowledged when a follower has it."),
+            format!("{RESEND}{acks}"),
         ),
         Reason::SameLeader => (
             "same-leader",
             format!("{old} served the partition before and after, so it has lost the data itself"),
             format!(
                 "{RESEND} Look in the log of the broker for a crash before the data reached the disk, for log.dirs on a \
-                 volume that does not last, or for a deleted topic. Use three replicas and acks=all."
+                 volume that does not last, or for a deleted topic.{acks}"
             ),
         ),
         Reason::Unknown => ("unknown", "the reason is unknown".to_owned(), KIND.action.to_owned()),

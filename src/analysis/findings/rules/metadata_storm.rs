@@ -97,7 +97,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .episode((is_for_all, &error), evidence.duration().as_nanos());
         if let Some(error) = error {
             finding.and(format!("responses have {error}"));
-            finding.advise(format!("Correct the cause of {error}. Until then, increase retry.backoff.ms."));
+            finding
+                .advise(format!("Correct the cause of {error}, after which clients ask for metadata again."));
             finding.fact("error", error);
         } else if let Some(failure) = failure {
             finding.because(

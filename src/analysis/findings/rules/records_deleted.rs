@@ -21,8 +21,8 @@ pub(super) static KIND: Kind = Kind {
                    capture came too late for them. Otherwise it is info.",
     },
     why: "Retention and DeleteRecords remove records whether or not they were read.",
-    action: "Unless a client outside of the capture deleted them, increase retention.ms and retention.bytes of the topic \
-             to cover the absence of a consumer.",
+    action: "Compare retention.ms and retention.bytes of the topic with the absence of its consumers. If they are \
+             sufficient, look for a client that deletes records.",
     reference: "Kafka documentation, retention.ms",
     explains: &[(Link::Topic, &[Id::OffsetOutOfRange, Id::RecordsSkipped])],
     harm: Harm::Records,

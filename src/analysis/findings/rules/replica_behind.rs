@@ -381,7 +381,7 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, id: i32, cause: Cause, all: &
 }
 
 fn explain_fetches(finding: &mut Finding, cause: Cause, behind: &Behind, max_bytes: Option<i32>) {
-    const THROTTLE: &str = "Raise it above the rate of the producers with `kafka-configs.sh --entity-type brokers`, which \
+    const THROTTLE: &str = "If it is set, raise it above the rate of the producers with `kafka-configs.sh --entity-type brokers`, which \
                             takes bandwidth from clients. `kafka-reassign-partitions.sh --verify` removes a throttle \
                             that a finished reassignment has left.";
     if let Some((first, last)) = behind.first_lag.zip(behind.lag) {
@@ -412,7 +412,7 @@ fn explain_fetches(finding: &mut Finding, cause: Cause, behind: &Behind, max_byt
         ),
         Cause::Limited => finding
             .and(format!("its responses reach its limit{limit} for the partition"))
-            .advise("Raise replica.fetch.max.bytes of the follower, and num.replica.fetchers if it has many partitions."),
+            .advise("Raise replica.fetch.max.bytes of the follower."),
         _ => finding
             .and("the leader gives it records whenever it asks")
             .advise("The follower fetches too slowly. Look at its disk, its garbage collection, and its network."),
@@ -441,9 +441,20 @@ fn explain_listings(finding: &mut Finding, node: NodeKey, cluster: &Cluster) {
     } else if let Some(fetcher) =
         own().find(|fetcher| fetcher.max_wait_ms >= LONG_WAIT_MS || fetcher.min_bytes > 1)
     {
+        let remedy = if fetcher.max_wait_ms >= LONG_WAIT_MS {
+            "Set replica.fetch.wait.max.ms of the follower well below replica.lag.time.max.ms."
+        } else {
+            "Compare that time with replica.lag.time.max.ms, and look at the log of the follower."
+        };
         finding
-            .and(format!("it lets the leader wait {} ms for {} bytes", fetcher.max_wait_ms, fetcher.min_bytes))
-            .advise("Set replica.fetch.wait.max.ms of the follower well below replica.lag.time.max.ms, and replica.fetch.min.bytes to 1.");
+            .and(format!(
+                "it lets the leader wait {} ms for {} bytes",
+                fetcher.max_wait_ms, fetcher.min_bytes
+            ))
+            .advise(remedy);
+        if fetcher.min_bytes > 1 {
+            finding.action += " With replica.fetch.min.bytes at 1, it gets each record at once.";
+        }
     } else if own().next().is_some() {
         finding
             .lacks_cause("Look at the log of the follower for errors about the partition, and at its disk.");

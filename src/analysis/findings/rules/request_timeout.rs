@@ -17,8 +17,8 @@ pub(super) static KIND: Kind = Kind {
     },
     why: "The client cannot know whether the broker has carried out the request, and usually sends it \
           again.",
-    action: "Find out why the broker or a proxy on the way does not answer in time. If the time is normal, \
-             increase request.timeout.ms.",
+    action: "Find out why the broker or a proxy on the way does not answer in time, and compare its \
+             usual time with request.timeout.ms.",
     reference: "Kafka documentation, request.timeout.ms",
     explains: &[
         (Link::Client, &[Id::ConnectionChurn, Id::MetadataStorm]),

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::prelude::*;
 use crate::analysis::cluster::{LeaderChange, Verdict};
+use crate::analysis::events::Election;
 
 pub(super) static KIND: Kind = Kind {
     id: "unclean-election",
@@ -24,8 +25,8 @@ pub(super) static KIND: Kind = Kind {
                    instead.",
     },
     why: "The new leader lacks what was committed while it was out of sync, and other records get those offsets.",
-    action: "Compare the topic with the source of its records. Turn off unclean.leader.election.enable; a partition \
-             without an in-sync replica is then offline.",
+    action: "Compare the topic with the source of its records. The log of the controller says why it has allowed \
+             the election.",
     reference: "Kafka documentation, unclean leader election",
     explains: &[(Link::Partition, &[Id::OffsetOutOfRange, Id::InvalidSequence, Id::RecordsRepeated])],
     harm: Harm::Records,
@@ -67,11 +68,32 @@ pub(super) fn report(report: &mut Report<'_>) {
         }
         report
             .add(&KIND, topic, &evidence, listed(parts))
+            .advise(format!(
+                "Compare the topic with the source of its records. {}",
+                prevention(elections.first().map(|(_, change)| change))
+            ))
             .and("the capture does not show whether records were lost")
             .involves(elections.iter().map(|(partition, _)| Key::Partition(*partition)))
             .lasts_until(end)
             .fact("topic", cluster.topic_name(topic))
             .fact("partitions", Vec::from_iter(elections.iter().map(|(partition, _)| partition.index)));
+    }
+}
+
+/// How to avoid another such election. Only some of them come from the setting.
+pub(super) fn prevention(election: Option<&LeaderChange<'_>>) -> &'static str {
+    match election {
+        Some(election) if election.new.election == Some(Election::Unclean) => {
+            "An administrator has asked for this election. Next time, start an in-sync replica instead if possible."
+        }
+        // A controller with eligible leader replicas falls back on the last leader, whatever the setting is.
+        Some(election) if election.is_return() && !election.was_out_of_sync() => {
+            "Look in the log of that broker for a crash, after which it counts as out of sync."
+        }
+        _ => {
+            "Unless an administrator has asked for this election, turn off unclean.leader.election.enable; a partition \
+             without an in-sync replica is then offline."
+        }
     }
 }
 
@@ -204,5 +226,17 @@ mod tests {
         assert_eq!(talk(&|talk| talk.describe((-1, 2), &[1, 2], &[], &[1])).found(), []);
         assert_eq!(talk(&|talk| talk.replicas((-1, 2), &[1, 2], &[], &[])).found(), []);
         assert_eq!(talk(&|talk| talk.replicas((-1, 2), &[1, 2], &[1], &[])).found(), []);
+    }
+
+    #[test]
+    fn the_setting_is_named_only_if_it_can_be_the_reason() {
+        let names_setting = |winner: i64| {
+            let mut talk = checked();
+            talk.replicas((1, 0), &[1, 2], &[1], &[]);
+            talk.describe((-1, 1), &[1, 2], &[], &[]);
+            talk.replicas((winner, 2), &[1, 2], &[winner], &[]);
+            talk.action("unclean-election").contains("unclean.leader.election.enable")
+        };
+        assert!(names_setting(2) && !names_setting(1));
     }
 }

@@ -17,8 +17,7 @@ pub(super) static KIND: Kind = Kind {
         severity: "It is always info.",
     },
     why: "A misspelled topic is created automatically, so producer and consumer both work without an error.",
-    action: "Compare the topic names of both. Turning off the broker's auto.create.topics.enable makes a \
-             wrong name an error, but breaks clients that rely on it.",
+    action: "Compare the topic names of both.",
     reference: "Kafka documentation, auto.create.topics.enable",
     explains: &[],
     harm: Harm::Own,

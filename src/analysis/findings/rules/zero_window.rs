@@ -69,13 +69,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let Some(evidence) = &episodes.total() else { continue };
         let side = if is_broker { Side::Broker } else { Side::Client }.word();
         let hint = if is_broker {
-            "The broker does not read while it handles a request of the connection, so look at its load. For short \
-             bursts, increase the broker's socket.receive.buffer.bytes."
+            "The broker does not read while it handles a request of the connection, so look at its load."
         } else if !report.common_library(clients).has("receive.buffer.bytes") {
             "Look for a client that is busy or paused, and does not read."
         } else {
-            "Look for a client that is busy or paused, and does not read. For short bursts, set \
-             receive.buffer.bytes=-1 or increase it."
+            "Look for a client that is busy or paused, and does not read. If it reads steadily, compare \
+             the size of its responses with receive.buffer.bytes."
         };
         // A window that is full once or twice is normal.
         report
