@@ -35,6 +35,27 @@ pub struct Frames {
     part: Option<Part>,
     /// Whether the user says that each stream is one message without its size field.
     no_size: bool,
+    /// The rest of the last message that was [split](Frames::split) off.
+    left_out: Option<LeftOut>,
+}
+
+/// Bytes of a message that its size field leaves out.
+struct LeftOut {
+    len: usize,
+    /// The length of the input that begins with them. The next call can be for another one.
+    input_len: usize,
+}
+
+/// Where the next message ends, whatever its first four bytes say.
+enum Boundary {
+    /// At the end of its frame.
+    Stated,
+    /// It has this length, and its size field states another.
+    Missized(usize),
+    /// It is an awaited response of this length without a size field.
+    UnsizedAnswer(usize),
+    /// It has no size field, and is the whole input if it is the first.
+    Unsized,
 }
 
 /// What the user says that all inputs are.
@@ -82,7 +103,7 @@ impl Frames {
 
     /// Starts without earlier requests, for [streams](Frames::read) of which the user has said what they are.
     pub fn of(Stated { wanted, part, no_size }: Stated) -> Frames {
-        Frames { conversation: Conversation::new(wanted), takes_parts: false, part, no_size }
+        Frames { conversation: Conversation::new(wanted), takes_parts: false, part, no_size, left_out: None }
     }
 
     /// Keeps the requests within a budget.
@@ -108,13 +129,7 @@ impl Frames {
         if stream.take_rest() {
             let mut place = stream.current();
             place.frame.sized = false;
-            let heading = self.conversation.decode_rest(decoder, place.frame, tree);
-            let found = Identified {
-                reason: Reason::Nothing,
-                is_rest: true,
-                ..Identified::certain(place.frame, heading)
-            };
-            return Ok(Some((found, place)));
+            return Ok(Some((self.rest(place.frame, decoder, tree), place)));
         }
         let catalogue = decoder.catalogue();
         let title = stream.titles.pop_front();
@@ -142,35 +157,61 @@ impl Frames {
             return Ok(Some((self.titled(message, &place, decoder, tree), place)));
         }
         let first = stream.current();
-        if let Some(len) = self.conversation.unsized_answer(catalogue, first.frame, first.following) {
-            stream.end_frame_after(len);
-            let mut place = stream.current();
-            place.frame.sized = false;
-            return Ok(Some((self.decode(place.frame, place.following, None, decoder, tree), place)));
-        }
         let input = is_whole.then_some(first.following);
-        let mut ranking = self.conversation.rank_extents(decoder, first.frame, input, self.takes_parts);
-        let is_part =
-            ranking.as_ref().and_then(Ranking::best).is_some_and(|best| best.part(catalogue).is_some());
-        if !is_part
-            && !has_no_size(ranking.as_ref())
-            && let Some(len) = self.conversation.missized(catalogue, first.frame, first.following)
-        {
-            // The readings are those of a longer frame.
-            if len < first.frame.bytes.len() {
-                ranking = None;
-            }
-            stream.end_message_after(len);
+        let (boundary, ranking) =
+            self.delimit(first.frame, first.following, input, self.takes_parts, decoder);
+        match boundary {
+            Boundary::UnsizedAnswer(len) => stream.end_frame_after(len),
+            Boundary::Missized(len) => stream.end_message_after(len),
+            Boundary::Stated | Boundary::Unsized => {}
         }
-        let mut place =
-            if is_whole && has_no_size(ranking.as_ref()) { stream.take_whole() } else { stream.current() };
-        place.frame.sized = !has_no_size(ranking.as_ref());
-        let found = if is_whole && self.takes_parts {
+        let mut place = if is_whole && matches!(boundary, Boundary::Unsized) {
+            stream.take_whole()
+        } else {
+            stream.current()
+        };
+        place.frame.sized = matches!(boundary, Boundary::Stated | Boundary::Missized(_));
+        let found = if is_whole && self.takes_parts && !matches!(boundary, Boundary::UnsizedAnswer(_)) {
             self.frame_or_part(&place, ranking, decoder, tree)
         } else {
             self.decode(place.frame, place.following, ranking.as_ref(), decoder, tree)
         };
         Ok(Some((found, place)))
+    }
+
+    /// Finds the end of the message that `following` begins with, and its readings if it is in doubt. `frame` is what
+    /// its first four bytes delimit as a size, and `input` has all bytes of the input if it is the first.
+    fn delimit(
+        &mut self,
+        frame: Frame<'_>,
+        following: &[u8],
+        input: Option<&[u8]>,
+        takes_parts: bool,
+        decoder: &Decoder<'_>,
+    ) -> (Boundary, Option<Ranking>) {
+        let catalogue = decoder.catalogue();
+        if let Some(len) = self.conversation.unsized_answer(catalogue, frame, following) {
+            return (Boundary::UnsizedAnswer(len), None);
+        }
+        let ranking = self.conversation.rank_extents(decoder, frame, input, takes_parts);
+        if has_no_size(ranking.as_ref()) {
+            return (Boundary::Unsized, ranking);
+        }
+        if ranking.as_ref().and_then(Ranking::best).is_some_and(|best| best.part(catalogue).is_some()) {
+            return (Boundary::Stated, ranking);
+        }
+        match self.conversation.missized(catalogue, frame, following) {
+            // The readings are those of a longer frame.
+            Some(len) if len < frame.bytes.len() => (Boundary::Missized(len), None),
+            Some(len) => (Boundary::Missized(len), ranking),
+            None => (Boundary::Stated, ranking),
+        }
+    }
+
+    /// Decodes the bytes of the last message that its size field leaves out.
+    fn rest<'f>(&mut self, frame: Frame<'f>, decoder: &mut Decoder<'_>, tree: &mut Tree) -> Identified<'f> {
+        let heading = self.conversation.decode_rest(decoder, frame, tree);
+        Identified { reason: Reason::Nothing, is_rest: true, ..Identified::certain(frame, heading) }
     }
 
     /// Decodes the start of an input that can also be a part of a message.
@@ -255,22 +296,26 @@ impl Frames {
         tree: &mut Tree,
     ) -> Option<Identified<'f>> {
         let following = Some(*rest).filter(|input| !input.is_empty())?;
-        let mut frame = self.conversation.split(following).0;
-        if let Some(len) = self.conversation.unsized_answer(decoder.catalogue(), frame, following) {
-            *rest = &following[len..];
-            return Some(self.decode(
-                Frame::unsized_bytes(&following[..len]),
-                following,
-                None,
-                decoder,
-                tree,
-            ));
+        if let Some(left_out) = self.left_out.take().filter(|known| known.input_len == following.len()) {
+            let bytes = rest.split_off(..left_out.len)?;
+            return Some(self.rest(Frame::unsized_bytes(bytes), decoder, tree));
         }
+        let stated = self.conversation.split(following).0;
         let input = (self.conversation.is_fresh() && following.len() <= MAX_LEN).then_some(following);
-        let ranking = self.conversation.rank_extents(decoder, frame, input, false);
-        if has_no_size(ranking.as_ref()) {
-            frame = Frame::unsized_bytes(input.unwrap_or(frame.bytes));
-        }
+        let (boundary, ranking) = self.delimit(stated, following, input, false, decoder);
+        let stated_len = stated.bytes.len();
+        let frame = match boundary {
+            Boundary::Stated => stated,
+            // A reader does not get the bytes beyond the size, so they stay apart.
+            Boundary::Missized(len) if len > stated_len => {
+                self.left_out =
+                    Some(LeftOut { len: len - stated_len, input_len: following.len() - stated_len });
+                stated
+            }
+            Boundary::Missized(len) => Frame { bytes: &following[..len], sized: true },
+            Boundary::UnsizedAnswer(len) => Frame::unsized_bytes(&following[..len]),
+            Boundary::Unsized => Frame::unsized_bytes(input.unwrap_or(stated.bytes)),
+        };
         *rest = &following[frame.bytes.len()..];
         Some(self.decode(frame, following, ranking.as_ref(), decoder, tree))
     }

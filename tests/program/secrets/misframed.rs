@@ -88,6 +88,26 @@ fn faults(planted: &Planted) -> Vec<(String, Vec<u8>)> {
     all
 }
 
+/// Reads the bytes of a fault in all ways.
+fn look_for_leaks(
+    decoder: &mut Decoder<'_>,
+    planted: &Planted,
+    needles: &super::Needles,
+    (fault, bytes): (&str, &[u8]),
+    leaks: &mut Leaks,
+) {
+    let before = [HEARTBEAT, &planted.before].concat();
+    let mut look =
+        |way: &str, out: &[u8]| leaks.look(needles, out, || format!("{}, {fault}, {way}", planted.name));
+    look("detected", &visible(decoder, Wanted::Any, &[&before[..], bytes].concat()));
+    look("specified", &visible(decoder, planted.wanted()[1], bytes));
+    let sent = |by_client, bytes| Sent { by_client, bytes, kept: usize::MAX };
+    let file = capture(&[sent(true, &before), sent(planted.before.is_empty(), bytes)], true);
+    let mut out = Visible::default();
+    Reader::with_catalogue(decoder.catalogue()).threads(false).read_bytes("", &file, &mut out).unwrap();
+    look("captured", &out.0);
+}
+
 /// Tries a sample of the faults. `KDISSECT_ONE_FAULT_IN=1` tries all of them, which takes minutes.
 fn faults_of_each_message(sweep: &Sweep) {
     let one_in: u32 = std::env::var("KDISSECT_ONE_FAULT_IN").map_or(12, |number| number.parse().unwrap());
@@ -95,25 +115,41 @@ fn faults_of_each_message(sweep: &Sweep) {
     let (mut decoder, mut leaks) = (Decoder::new(&catalogue), Leaks::default());
     let mut random = fastrand::Rng::with_seed(5);
     for planted in oldest_and_newest(planted(&mut decoder, false)) {
-        let (needles, before) = (planted.needles(), [HEARTBEAT, &planted.before].concat());
+        let needles = planted.needles();
         // Long messages get no more attempts than short ones.
         let one_in = 1 + (one_in - 1) * (1 + planted.frame.len() as u32 / 100);
         for (fault, bytes) in sweep.of(faults(&planted).into_iter().filter(|_| random.u32(..one_in) == 0)) {
-            let mut look = |way: &str, out: &[u8]| {
-                leaks.look(&needles, out, || format!("{}, {fault}, {way}", planted.name))
-            };
-            look("detected", &visible(&mut decoder, Wanted::Any, &[&before[..], &bytes].concat()));
-            look("specified", &visible(&mut decoder, planted.wanted()[1], &bytes));
-            let sent = |by_client, bytes| Sent { by_client, bytes, kept: usize::MAX };
-            let file = capture(&[sent(true, &before), sent(planted.before.is_empty(), &bytes)], true);
-            let mut out = Visible::default();
-            Reader::with_catalogue(&catalogue).threads(false).read_bytes("", &file, &mut out).unwrap();
-            look("captured", &out.0);
+            look_for_leaks(&mut decoder, &planted, &needles, (&fault, &bytes), &mut leaks);
         }
     }
     leaks.none();
 }
 sweep_tests!(faults_of_each_message);
+
+#[test]
+fn a_slice_with_a_wrong_size_hides_what_a_stream_does() {
+    let catalogue = Catalogue::embedded();
+    let mut decoder = Decoder::new(&catalogue);
+    let mut leaks = Leaks::default();
+    let all = planted(&mut decoder, false);
+    for (name, size) in [
+        ("DescribeConfigsResponse v0", 161),
+        ("SaslAuthenticateRequest v2", 43),
+        ("RenewDelegationTokenRequest v1", 36),
+        ("RenewDelegationTokenRequest v2", 34),
+    ] {
+        let messages = Vec::from_iter(all.iter().filter(|planted| planted.name.starts_with(name)));
+        assert!(!messages.is_empty(), "{name}");
+        for planted in messages {
+            let needles = planted.needles();
+            let ending = format!("size {size}");
+            for (fault, bytes) in faults(planted).iter().filter(|(fault, _)| fault.ends_with(&ending)) {
+                look_for_leaks(&mut decoder, planted, &needles, (fault, bytes), &mut leaks);
+            }
+        }
+    }
+    leaks.none();
+}
 
 /// The block and the JSON of each flawed frame of an input.
 fn diagnoses(decoder: &mut Decoder<'_>, mut input: &[u8], show_secrets: bool) -> Vec<u8> {
