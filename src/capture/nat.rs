@@ -9,12 +9,12 @@ use std::collections::HashMap;
 use foldhash::fast::RandomState;
 
 use super::tcp::{Key, Tcp};
-use super::{CaptureNote, Endpoint, Segment};
+use super::{CaptureNote, Duration, Endpoint, Segment, elapsed};
 
 /// The number of first segments that are remembered, by their sequence numbers. Copies follow within a few packets.
 const RECENT: usize = 1021;
-/// The time within which a host forwards a packet, in nanoseconds.
-const FORWARDING: u64 = 50_000_000;
+/// The time within which a host forwards a packet.
+const FORWARDING: Duration = Duration::from_millis(50);
 /// The number of bytes of data that are compared.
 const COMPARED: usize = 16;
 
@@ -88,7 +88,7 @@ impl Translations {
             == (sequence, segment.acknowledgment, segment.syn)
             && first.hop != segment.hop
             && data.as_ref() == segment.payload.first_chunk()
-            && first.time.zip(segment.time).is_none_or(|(one, other)| one.0.abs_diff(other.0) < FORWARDING)
+            && elapsed(first.time, segment.time).is_none_or(|delay| delay.abs() < FORWARDING)
             && Key::of(first) != key
             && (first.source == source || first.source.address != source.address);
         if !is_copy {

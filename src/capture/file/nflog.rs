@@ -3,14 +3,14 @@
 use nom::Parser;
 use nom::number::complete::{be_i64, le_u16};
 
-use crate::capture::Time;
+use crate::capture::{Duration, Time};
 
 const NFULA_TIMESTAMP: u16 = 3;
 const NFULA_PAYLOAD: u16 = 9;
 /// The length of the header, and of that of an attribute, in bytes.
 const HEADER: usize = 4;
-/// The maximum distance of a timestamp from the time of delivery, in nanoseconds. Some are those of another clock.
-const MAX_DELAY: u64 = 3600 * 1_000_000_000;
+/// The maximum distance of a timestamp from the time of delivery. Some are those of another clock.
+const MAX_DELAY: Duration = Duration::from_secs(3600);
 
 /// The offset of the IP packet.
 ///
@@ -24,8 +24,7 @@ pub(in crate::capture) fn payload(data: &[u8]) -> Result<usize, usize> {
 /// the file has the time of delivery.
 #[inline(never)]
 pub(super) fn time(data: &[u8], delivered: Option<Time>) -> Option<Time> {
-    let is_plausible =
-        |own: &Time| delivered.is_none_or(|delivered| delivered.0.abs_diff(own.0) <= MAX_DELAY);
+    let is_plausible = |own: &Time| delivered.is_none_or(|delivered| (delivered - *own).abs() <= MAX_DELAY);
     timestamp(data).filter(is_plausible).or(delivered)
 }
 

@@ -9,16 +9,16 @@ use etherparse::IpNumber;
 use super::decapsulate::{Addresses, Layer};
 use super::note::{LayerNote, LayerNoteKind};
 use super::packet_slice::PacketSlice;
-use crate::capture::Time;
 use crate::capture::file::{Notes, Packet};
+use crate::capture::{Duration, Time, elapsed};
 
 /// The maximum number of incomplete datagrams.
 const MAX_DATAGRAMS: usize = 256;
 /// The maximum memory of all incomplete datagrams, in bytes, and the maximum number of fragments of each.
 const MAX_BYTES: usize = 4 << 20;
 const MAX_FRAGMENTS: usize = 2048;
-/// The maximum age of an incomplete datagram, in nanoseconds. Linux waits 30 seconds, RFC 8200 asks for 60.
-const MAX_AGE: i64 = 60_000_000_000;
+/// The maximum age of an incomplete datagram. Linux waits 30 seconds, RFC 8200 asks for 60.
+const MAX_AGE: Duration = Duration::from_secs(60);
 /// The maximum length of a datagram, in bytes.
 const MAX_DATAGRAM_LEN: usize = 65535;
 /// The memory that a fragment takes in addition to its bytes.
@@ -134,10 +134,7 @@ impl Fragments {
     }
 
     fn drop_expired(&mut self, now: Option<Time>, notes: &mut Notes<LayerNote>) {
-        let is_expired = |partial: &PartialDatagram| match (partial.time, now) {
-            (Some(then), Some(now)) => now.0.saturating_sub(then.0) > MAX_AGE,
-            _ => false,
-        };
+        let is_expired = |partial: &PartialDatagram| elapsed(partial.time, now) > Some(MAX_AGE);
         while self.partial.front().is_some_and(is_expired) {
             self.drop_oldest(notes, |fragments| LayerNoteKind::FragmentsMissing { fragments });
         }

@@ -5,10 +5,10 @@ use super::recognition::Reason;
 use super::{SessionSink, SessionState, StreamHandler};
 use crate::capture::connection::SessionConnection;
 use crate::capture::tcp::{ConnectionId, Flow, GapReason, StreamPosition};
-use crate::capture::{Gap, GapKind, Period, Side, Time};
+use crate::capture::{Duration, Gap, GapKind, Period, Side, Time};
 
-/// The time within which data is acknowledged or repeated, in nanoseconds (RFC 6298).
-const RETRANSMISSION_TIMEOUT: i64 = 1_000_000_000;
+/// The time within which data is acknowledged or repeated (RFC 6298).
+const RETRANSMISSION_TIMEOUT: Duration = Duration::from_secs(1);
 
 impl SessionState<'_> {
     /// Tells the output that a direction lacks data.
@@ -105,7 +105,7 @@ impl StreamHandler<'_, '_> {
     /// A request that was not repeated has been acknowledged, possibly by its response. If the capture has missed
     /// nothing else, it has more likely left out the segments without data.
     pub(super) fn process_unacknowledged(&mut self, conn: &mut SessionConnection, flow: Flow, sent: Time) {
-        let due = Time(sent.0.saturating_add(RETRANSMISSION_TIMEOUT));
+        let due = sent + RETRANSMISSION_TIMEOUT;
         let is_asking = conn.side(flow) == Side::Client && conn.exchange.waiting() > 0 && conn.end.is_none();
         if self.state.flaws.has_missed && is_asking && self.state.progress.time >= Some(due) {
             conn.doubts.lacks_response = true;

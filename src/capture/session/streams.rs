@@ -10,11 +10,11 @@ use crate::capture::tcp::{
     Beginning, CloseReason, ConnectionId, EndFlag, Flow, GapReason, Opening, PacketRef, Receiver,
     StreamPosition, Tcp, TcpNote,
 };
-use crate::capture::{CaptureNote, ConnectFailure, Period, Segment, Time};
+use crate::capture::{CaptureNote, ConnectFailure, Duration, Period, Segment, Time, elapsed};
 use crate::input::made_up::TlsMark;
 
-/// The time after which a client repeats its SYN, in nanoseconds.
-const SYN_TIMEOUT: i64 = 1_000_000_000;
+/// The time after which a client repeats its SYN.
+const SYN_TIMEOUT: Duration = Duration::from_secs(1);
 /// The number of connections from which on they get small buffers.
 const MANY_CONNECTIONS: usize = 64;
 
@@ -109,8 +109,7 @@ impl Receiver for StreamHandler<'_, '_> {
 
     fn never_established(&mut self, connection: ConnectionId, is_refused: bool) {
         let Some(conn) = self.state.connections.get_mut(connection) else { return };
-        let times = self.state.progress.time.zip(conn.opening.packet.time);
-        let waited = times.map(|(now, syn)| now.0.saturating_sub(syn.0));
+        let waited = elapsed(conn.opening.packet.time, self.state.progress.time);
         if is_refused {
             conn.failure = Some(ConnectFailure::Refused);
         } else if waited >= Some(SYN_TIMEOUT) {

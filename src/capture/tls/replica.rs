@@ -11,13 +11,14 @@ use super::streams::PlainReceiver;
 use super::synthetic::{Flag, SyntheticPackets};
 use crate::capture::tcp::{ConnectionId, Flow, Key, Opening, PacketRef};
 use crate::capture::{
-    CaptureNote, ClosedConnection, ConnectionNote, Endpoint, Message, Preamble, Segment, Side, TlsNote,
+    CaptureNote, ClosedConnection, ConnectionNote, Duration, Endpoint, Message, Preamble, Segment, Side,
+    TlsNote, elapsed,
 };
 
 /// The number of packets that wait for earlier messages. With more, they are written before those.
 const MAX_WAITING: usize = 1 << 16;
-/// Old data within this many nanoseconds after new data was reordered or captured twice, not sent again.
-const REORDERED: u64 = 3_000_000;
+/// Old data within this time after new data was reordered or captured twice, not sent again.
+const REORDERED: Duration = Duration::from_millis(3);
 
 /// Writes the messages of a capture in connections like the original ones. It needs each segment before the
 /// connection or the message that follows from it.
@@ -62,8 +63,8 @@ impl Original {
         if is_new && segment.length > 0 {
             self.data[own].get_or_insert([packet; 2])[1] = packet;
         }
-        let times = self.data[own].and_then(|[_, last]| last.time).zip(packet.time);
-        let is_late = times.is_some_and(|(before, now)| now.0.abs_diff(before.0) > REORDERED);
+        let before = self.data[own].and_then(|[_, last]| last.time);
+        let is_late = elapsed(before, packet.time).is_some_and(|pause| pause.abs() > REORDERED);
         let numbers = segment.acknowledgment.zip(self.next[1 - own]);
         let has_all = numbers.is_some_and(|(number, next)| number.wrapping_sub(next).cast_signed() >= 0);
         Some(match segment {

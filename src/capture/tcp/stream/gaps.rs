@@ -12,16 +12,16 @@ use std::ops::Range;
 
 use super::{Stream, StreamContext};
 use crate::capture::tcp::{GapReason, PacketRef};
-use crate::capture::{Period, Segment, Time};
+use crate::capture::{Duration, Period, Segment, Time, elapsed};
 
 /// The maximum number of skipped gaps that are remembered, for a note if their data still comes. The gaps themselves
 /// are always reported.
 const MAX_SKIPPED: usize = 8;
-/// The maximum time to wait for a missing segment after there is evidence that it was missed, in nanoseconds.
-const MAX_GAP_WAIT: i64 = 100_000_000;
-/// The time after which a gap is skipped without acknowledgments if its sender still sends new data, in nanoseconds.
+/// The maximum time to wait for a missing segment after there is evidence that it was missed.
+const MAX_GAP_WAIT: Duration = Duration::from_millis(100);
+/// The time after which a gap is skipped without acknowledgments if its sender still sends new data.
 /// It would have retransmitted a lost segment several times by then.
-const MAX_ONE_WAY_WAIT: i64 = 3_000_000_000;
+const MAX_ONE_WAY_WAIT: Duration = Duration::from_secs(3);
 
 /// What a stream knows about its missing data.
 pub(super) struct Gaps {
@@ -78,7 +78,7 @@ impl Evidence {
     /// Whether the data has had its chance. It can still come at first, since captures have packets out of order.
     fn is_overdue(&self, cx: &StreamContext<'_>) -> bool {
         cx.segments - self.segments >= cx.limits.gap_wait
-            || has_elapsed(MAX_GAP_WAIT, self.packet.time, cx.packet.time)
+            || elapsed(self.packet.time, cx.packet.time) >= Some(MAX_GAP_WAIT)
     }
 }
 
@@ -110,7 +110,7 @@ impl Stream {
         while self.is_waiting
             && segment.length > 0
             && self.buffer.end() <= Some(self.position(segment.sequence))
-            && has_elapsed(MAX_ONE_WAY_WAIT, self.buffer.first_time(), segment.time)
+            && elapsed(self.buffer.first_time(), segment.time) >= Some(MAX_ONE_WAY_WAIT)
             && self.skip_next_gap(GapReason::Lost, cx)
         {
             self.report_state(cx);
@@ -207,9 +207,4 @@ impl Stream {
     fn next_gap_end(&self) -> Option<i64> {
         self.first_buffered().or(self.fin).filter(|position| *position > self.next)
     }
-}
-
-/// Whether at least `nanoseconds` lie between two times, both of which are known.
-fn has_elapsed(nanoseconds: i64, from: Option<Time>, to: Option<Time>) -> bool {
-    from.zip(to).is_some_and(|(from, to)| to.0.saturating_sub(from.0) >= nanoseconds)
 }
