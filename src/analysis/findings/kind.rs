@@ -77,6 +77,12 @@ impl Kind {
         self.explains.iter().flat_map(|(_, ids)| ids.iter().map(|id| id.kind().id))
     }
 
+    /// Whether it reports bytes that cannot be decoded, in a message or in a log file.
+    #[doc(hidden)]
+    pub fn is_about_malformed_input(&self) -> bool {
+        self.is_among(&[Id::MalformedMessage, Id::DamagedLog])
+    }
+
     /// The triggers, and the sentences on the severity.
     pub(in crate::analysis) fn triggers_and_severity(&self) -> (Vec<&'static str>, &'static str) {
         let mut lines: Vec<_> = self.when.lines().collect();

@@ -134,8 +134,8 @@ pub fn run(args: &CheckArgs) -> Result<Outcome, Error> {
         ReportForm::List(form) => write(inputs, form, args)?,
     };
     // If there is no message, the reason has already been reported.
-    let is_reported = findings.messages == 0
-        || findings.list.iter().any(|found| matches!(found.kind.id, "malformed-message" | "damaged-log"));
+    let is_reported =
+        findings.messages == 0 || findings.list.iter().any(|found| found.kind.is_about_malformed_input());
     if outcome == Outcome::Malformed && !is_reported {
         say("note: the input is partly malformed (see `kdissect list --errors`)".to_owned());
     }
