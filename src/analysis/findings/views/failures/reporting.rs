@@ -41,6 +41,11 @@ impl<'r> Report<'r> {
         let error = error_text(failure.code);
         let detail = if names.is_empty() { error.clone() } else { format!("{error} for {names}") };
         let partitions: Vec<i32> = failure.partitions.iter().map(|partition| partition.index).collect();
+        // The refusals for other partitions have a finding of their own if they ended differently.
+        let is_part_of_topic = self.failures_of(failure.client).iter().any(|other| {
+            other.identity() == failure.identity() && !other.partitions.is_subset(&failure.partitions)
+        });
+        let part = listed(&partitions);
         let end = failure.success.map_or(self.end(), |success| success.time);
         let finding = self
             .add(kind, failure.client, &failure.evidence, detail)
@@ -54,6 +59,9 @@ impl<'r> Report<'r> {
             .known("partitions", Some(partitions).filter(|all| !all.is_empty()))
             .known("group", group)
             .known("transactionalId", transaction);
+        if is_part_of_topic && !part.is_empty() {
+            finding.and(format!("the count is only that of partition {part}"));
+        }
         finding.severity = failure.severity().min(kind.severity);
         match &failure.message {
             Some(Explanation::Text(text)) => {

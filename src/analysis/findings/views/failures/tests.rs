@@ -161,3 +161,27 @@ fn a_message_that_can_quote_a_secret_is_hidden() {
     };
     assert!(is_quoted("retention.ms") && !is_quoted("ssl.key.password"));
 }
+
+#[test]
+fn the_count_of_some_partitions_is_not_that_of_their_topic() {
+    let details = |recovered: Option<i64>| {
+        let write = |talk: &mut Talk, index: i64, error: i64| {
+            let id = talk.send_records(50000, &[int("TopicData.PartitionData.Index", index)]);
+            talk.confirm(
+                50000,
+                id,
+                &[int("Responses.PartitionResponses.Index", index), int(PRODUCE_ERROR, error)],
+            );
+        };
+        let mut talk = checked();
+        write(&mut talk, 0, 19);
+        write(&mut talk, 1, 19);
+        recovered.into_iter().for_each(|index| write(&mut talk, index, 0));
+        Vec::from_iter(talk.details().into_iter().map(|(_, detail)| detail))
+    };
+    assert_eq!(details(None), ["NOT_ENOUGH_REPLICAS for topic orders"]);
+    assert_eq!(
+        details(Some(1))[0],
+        "NOT_ENOUGH_REPLICAS for topic orders; the count is only that of partition 0"
+    );
+}
