@@ -18,7 +18,7 @@ fn refused_connections_are_noted_where_a_broker_is_expected() {
     for (port, is_kafka) in [(9093, true), (7001, true), (7002, true), (7003, true), (8080, false)] {
         let wire = Wire::open().exchange(metadata.clone()).to(port).syn(Client).reset(Broker);
         let found = wire.read_with(Settings { ports: vec![7003], ..Settings::default() });
-        let closed = found.closed[0];
+        let closed = &found.closed[0];
         assert_eq!(
             (closed.failure, closed.is_kafka_port),
             (Some(ConnectFailure::Refused), is_kafka),
@@ -123,7 +123,7 @@ fn only_kafka_is_found_behind_a_preamble() {
         }
     }
     let together = [PREAMBLES[0].0[0].1, &heartbeat(1)[0]].concat();
-    let closed = Wire::open().client(&together).reset(Broker).read().closed[0];
+    let closed = Wire::open().client(&together).reset(Broker).read().closed.remove(0);
     assert!(closed.is_kafka && closed.has_proxy_header && closed.has_data == [true, false]);
 }
 

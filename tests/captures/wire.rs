@@ -193,6 +193,6 @@ impl SessionSink for Found {
     }
 
     fn see_closed(&mut self, connection: &ClosedConnection) {
-        self.closed.push(*connection);
+        self.closed.push(connection.clone());
     }
 }
