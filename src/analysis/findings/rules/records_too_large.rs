@@ -128,7 +128,7 @@ fn explain_compression(finding: &mut Finding, failure: &Failure, state: &State, 
     finding.fact("codec", codec);
     if let Some(unpacked) = unpacked {
         finding
-            .and(format!("that is with {codec}, and unpacked they are {unpacked} bytes"))
+            .and(format!("the batch is compressed with {codec}, and unpacks to {unpacked} bytes"))
             .fact("unpackedBytes", i64::from(unpacked));
     }
     let conversion = cluster.recompression(topic).filter(|change| change.stored != batch.codec);
@@ -183,7 +183,7 @@ mod tests {
     #[test]
     fn a_compressed_batch_can_be_too_large_once_it_is_unpacked() {
         let (detail, action) = refusal(checked(), 1_100_000);
-        assert!(detail.contains("that is with gzip, and unpacked they are 1100074 bytes"), "{detail}");
+        assert!(detail.contains("compressed with gzip, and unpacks to 1100074 bytes"), "{detail}");
         assert!(action.starts_with("Look at compression.type of the topic"), "{action}");
 
         let (detail, action) = refusal(fetched_as(0), 1_100_000);
@@ -195,7 +195,7 @@ mod tests {
     fn the_codec_of_the_topic_is_not_blamed_without_evidence() {
         for (talk, size) in [(checked(), 5000), (fetched_as(1), 1_100_000)] {
             let (detail, action) = refusal(talk, size);
-            assert!(detail.contains("unpacked they are") && !action.contains("compression.type"), "{action}");
+            assert!(detail.contains("unpacks to") && !action.contains("compression.type"), "{action}");
         }
     }
 
