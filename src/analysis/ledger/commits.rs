@@ -76,6 +76,12 @@ impl Ledger {
         account.deliveries.remove_before(offset);
         account.commits += 1;
         account.is_commit_erased = false;
+        if account.read_replica.is_some()
+            && let Some(given) = account.given()
+        {
+            // It has got these offsets from a follower that is not in the capture.
+            account.leave_out(given..offset, false);
+        }
         let cut =
             self.readers.tracks.get(&(account.connection, account.partition)).and_then(|track| track.cut);
         // Only its next fetch tells whether it has read on into a cut batch.

@@ -419,3 +419,34 @@ fn a_message_without_a_time_gives_no_delay() {
     };
     assert_eq!([1, 2, 3].map(measured), [[false, false], [true, false], [true, true]]);
 }
+
+#[test]
+fn offsets_that_are_read_from_a_follower_elsewhere_are_not_unread() {
+    let books = |read_replica: i64| {
+        let mut talk = counted(TableKind::Ledger);
+        let orders = |path| (path, Value::from("orders"));
+        let fetch = [("ReplicaId", Value::Int(-1)), orders("Topics.Topic")];
+        let answer = [
+            orders("Responses.Topic"),
+            ("Responses.Partitions.PreferredReadReplica", Value::Int(read_replica)),
+        ];
+        talk.exchange(50100, ("Fetch", 11), 1, &fetch, &answer);
+        let write = [
+            ("Acks", Value::Int(-1)),
+            orders("TopicData.Name"),
+            ("TopicData.PartitionData.Records", records(5, 1, |_| {})),
+        ];
+        talk.exchange(50000, ("Produce", 9), 1, &write, &[orders("Responses.Name")]);
+        let commit = [
+            ("GroupId", Value::from("billing")),
+            orders("Topics.Name"),
+            ("Topics.Partitions.CommittedOffset", Value::Int(3)),
+        ];
+        talk.exchange(50001, ("OffsetCommit", 7), 1, &commit, &[orders("Topics.Name")]);
+        let Table::Ledger(rows) = talk.table() else { panic!("another table") };
+        let counts = &rows[0].counts;
+        (counts.unread.count(), counts.unobserved.count(), counts.uncommitted)
+    };
+    assert_eq!(books(2), (2, 3, None));
+    assert_eq!(books(-1), (5, 0, Some(-3)));
+}
