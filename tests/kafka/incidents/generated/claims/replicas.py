@@ -167,11 +167,20 @@ remark("not-enough-replicas", r"the leader has the records, so a retry without i
 @says("slow-follower", r"acks=all writes to {name} wait up to {time} for {broker} to fetch from {broker}")
 def waits_for_follower(claim: Claim, partition: str, time: str, follower: str, leader: str) -> None:
     calls = claim.truth.calls("Produce", broker=node(leader), during=claim.around)
-    require(any(call.wait >= seconds(time) - PRECISION for call in calls), "no write waited that long")
-    states = claim.truth.states(claim.partitions(partition)[0], claim.span.widened(seconds(time), 0))
+    index = claim.partitions(partition)[0]
+    own = [call for call in calls if any(part.partition == index for part in call.exchange.parts)]
+    require(any(call.wait >= seconds(time) - PRECISION for call in own), "no write to it waited that long")
+    states = claim.truth.states(index, claim.span.widened(seconds(time), 0))
     require(any(node(follower) in each.isr for each in states), "it was not in sync, so no write waited for it")
     events = claim.truth.events(BROKER_FAULTS, claim.span.widened(seconds(time), 0), node(follower))
     claim.blame(events, "nothing was wrong with that follower")
+
+
+@says("slow-follower", r"the count includes writes to {list}")
+def others_waited(claim: Claim, partitions: str) -> None:
+    calls = claim.truth.calls("Produce", broker=node(claim.facts["leader"]), during=claim.around)
+    written = {part.partition for call in calls for part in call.exchange.parts}
+    require(set(claim.partitions(partitions)) <= written, "that leader got no write to one of them")
 
 
 def is_outside(claim: Claim, broker: str, partitions: str) -> None:
@@ -205,6 +214,11 @@ def flaps(claim: Claim, broker: str, partitions: str) -> None:
 @says("replica-behind", r"{broker} is behind in {list} for {time}")
 def is_behind(claim: Claim, broker: str, partitions: str, _time: str) -> None:
     is_outside(claim, broker, partitions)
+
+
+@says("replica-behind", r"it is also behind in {list}")
+def is_also_behind(claim: Claim, partitions: str) -> None:
+    is_outside(claim, f"broker {claim.facts['follower']}", partitions)
 
 
 @says("replica-behind", r"its lag went from {n} to {n} offsets")
