@@ -425,8 +425,10 @@ fn offsets_that_are_read_from_a_follower_elsewhere_are_not_unread() {
     let books = |read_replica: i64| {
         let mut talk = counted(TableKind::Ledger);
         let orders = |path| (path, Value::from("orders"));
-        let fetch = [("ReplicaId", Value::Int(-1)), orders("Topics.Topic")];
+        let start = ("Topics.Partitions.FetchOffset", Value::Int(0));
+        let fetch = [("ReplicaId", Value::Int(-1)), orders("Topics.Topic"), start];
         let answer = [
+            ("Responses.Partitions.Records", Value::Bytes(Vec::new())),
             orders("Responses.Topic"),
             ("Responses.Partitions.PreferredReadReplica", Value::Int(read_replica)),
         ];

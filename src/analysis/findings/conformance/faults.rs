@@ -1,6 +1,6 @@
 //! Counts the faults that have the same sender and kind, and makes one finding of them.
 
-use super::kinds::{DAMAGED, PADDED};
+use super::kinds::{DAMAGED, MALFORMED, PADDED};
 use super::{Conformance, log_repair, payloads};
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::events::error_text;
@@ -136,8 +136,9 @@ impl Conformance<'_> {
                 FaultSender::Client(client, broker) if detail == FaultDetail::LaterFields => {
                     let Some(refusal) = payloads::refusal_of_subscription(client, report) else { continue };
                     let api = self.catalogue.api_name(refusal.api);
+                    // Unlike other payloads, this one is read by the broker.
                     report
-                        .add(kind, client, evidence, text)
+                        .add(&MALFORMED, client, evidence, text)
                         .and(format!(
                             "{api} gets {}, and a group with the consumer protocol (KIP-848) reads the whole \
                              subscription",

@@ -21,8 +21,8 @@ pub(super) static KIND: Kind = Kind {
         severity: "It is an error if they go on for 3 s and the client never finds the right broker. It is \
                    info if it always finds it within 10 s. Otherwise it is a warning.",
     },
-    why: "Only the leader of a partition and the coordinator of a group answer. Either the metadata of the \
-          client is old, or an advertised address leads to another broker.",
+    why: "Only the leader of a partition and the coordinator of a group answer. Either the client's \
+          metadata is old, or an address leads to another broker.",
     action: "Check that clients reach every broker at its advertised.listeners, and that leaders do not \
              change often.",
     reference: "KIP-951",
