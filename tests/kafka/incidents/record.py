@@ -65,10 +65,7 @@ def run_in_namespace(keep: bool) -> int:
     WORK.mkdir(parents=True, exist_ok=True)
     class_path = subprocess.check_output(HERE.parent / "classpath.sh", text=True).strip()
     os.environ["KAFKA_CLASSPATH"] = class_path
-    for source in HERE.glob("*.java"):
-        compiled = WORK / "classes" / f"{source.stem}.class"
-        if not compiled.exists() or compiled.stat().st_mtime < source.stat().st_mtime:
-            subprocess.run(["javac", "-proc:none", "-cp", class_path, "-d", compiled.parent, source], check=True)
+    compile_java(class_path)
     if not (WORK / "node_modules").exists():
         subprocess.run(["npm", "install", "--silent", "--prefix", WORK, "kafkajs@2.2.4"], check=True)
     if not Path("/run/netns", network.NAMESPACE).exists():
@@ -79,6 +76,16 @@ def run_in_namespace(keep: bool) -> int:
     finally:
         if not keep:
             subprocess.run(["ip", "netns", "delete", network.NAMESPACE], check=True)
+
+
+def compile_java(class_path: str) -> None:
+    classes = WORK / "classes"
+    sources = list(HERE.rglob("*.java"))
+    for source in sources:
+        compiled = classes / f"{source.stem}.class"
+        if not compiled.exists() or compiled.stat().st_mtime < source.stat().st_mtime:
+            subprocess.run(["javac", "-proc:none", "-cp", class_path, "-d", classes, *sources], check=True)
+            return
 
 
 def record(scenarios: list[Scenario]) -> int:

@@ -1,10 +1,12 @@
 """The applications. Each run has a process of its own, and a journal of what it sent, got and committed."""
 
 import asyncio
+import dataclasses
 import itertools
 import json
 import os
 import signal
+import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterator
@@ -22,7 +24,8 @@ import kafka.coordinator.assignors.roundrobin
 import clients
 import cluster
 from clients import AIOKAFKA, JAVA, KAFKA_PYTHON, KAFKAJS, LIBRDKAFKA, Library, Position, Settings
-from plan import Commits, Group, Producer
+from pipeline import Invoicing
+from plan import INVOICES, LARGE_EVERY, LARGE_SIZE, PAYMENTS, Commits, Group, Producer
 
 CLOSE, STALL = signal.SIGTERM, signal.SIGUSR1
 RESUME = signal.SIGUSR2
@@ -54,6 +57,8 @@ class Launch:
     mark: int
     client_id: str
     topic: str
+    # It ends the names of all topics and groups.
+    serial: int
     group_id: str | None
     metadata_max_age_ms: int
     # None is the monitor.
@@ -69,6 +74,8 @@ class Application:
         self._journal = os.open(launch.journal, os.O_WRONLY | os.O_CREAT | os.O_APPEND)
 
     def note(self, did: str, **facts: object) -> None:
+        if "partition" in facts:
+            facts.setdefault("topic", self.launch.topic)
         os.write(self._journal, (json.dumps({"time": time.time(), "did": did} | facts) + "\n").encode())
 
     @contextmanager
@@ -100,10 +107,16 @@ def main(launch: Launch) -> None:
     signal.signal(RESUME, lambda *_: setattr(application, "is_stalled", False))
     if isinstance(launch.role, Producer):
         produce(application, launch.role)
-    elif isinstance(launch.role, Group):
-        consume(application, launch.role)
-    else:
+    elif not launch.role:
         monitor(application)
+    elif launch.role.pipeline:
+        write_invoices(application, launch.role)
+    elif launch.role.join:
+        join(application, launch.role)
+    elif launch.role.share:
+        share(application, launch.role)
+    else:
+        consume(application, launch.role)
     application.note("closed")
     os._exit(0)
 
@@ -116,6 +129,8 @@ def produce(application: Application, producer: Producer) -> None:
         "linger_ms": producer.linger_ms,
         "request_timeout_ms": producer.request_timeout_ms,
     }
+    if producer.codec != "none":
+        settings["compression_type"] = producer.codec
     if library == LIBRDKAFKA:
         # Its request.timeout.ms is only for the broker.
         settings["socket_timeout_ms"] = producer.request_timeout_ms
@@ -140,9 +155,11 @@ def produce(application: Application, producer: Producer) -> None:
                 break
         record = f"{launch.mark}.{number}"
         key = f"customer-{number % 12}" if producer.has_keys else ""
+        is_large = producer.has_large_records and number % LARGE_EVERY == LARGE_EVERY - 1
+        size = LARGE_SIZE if is_large else producer.size
         application.note("sent", record=record)
         with application.carrying_on():
-            send(writer, key, f"{record} ".ljust(producer.size, "-"), partial(report, record))
+            send(writer, key, f"{record} ".ljust(size, "-"), partial(report, record))
     application.note("closing")
     writer.close()
 
@@ -207,6 +224,8 @@ def consumer_settings(application: Application, group: Group) -> Settings:
             "heartbeat_interval_ms": 1000,
             "partition_assignment_strategy": ASSIGNORS[library][group.assignor],
         }
+    if group.isolation:
+        settings["isolation_level"] = group.isolation
     if group.is_static:
         settings["group_instance_id"] = launch.name
     if library == LIBRDKAFKA:
@@ -246,6 +265,96 @@ def consume(application: Application, group: Group) -> None:
             application.note("committed", **position._asdict())
     application.note("closing")
     reader.close()
+
+
+def write_invoices(application: Application, group: Group) -> None:
+    launch, pipeline = application.launch, group.pipeline
+    assert pipeline
+    reading = clients.dotted(consumer_settings(application, group))
+    writing: Settings = {
+        "bootstrap.servers": cluster.BOOTSTRAP,
+        "client.id": launch.client_id,
+        "enable.idempotence": True,
+        "compression.type": pipeline.codec,
+    }
+    if pipeline.is_transactional:
+        instance = launch.name if pipeline.keeps_transactional_id else launch.mark
+        writing["transactional.id"] = f"{launch.group_id}-{instance}"
+        writing["transaction.timeout.ms"] = pipeline.transaction_timeout_ms
+    if group.library == JAVA:
+        run_java(application, "Invoicing", group, {"consumer": reading, "producer": writing})
+        return
+    invoicing = Invoicing(application.note, group, launch.mark, f"{INVOICES}{launch.serial}", reading, writing)
+    invoicing.start(launch.topic)
+    application.note("ready")
+    while not application.is_closing and not invoicing.is_broken:
+        if application.is_stalled:
+            time.sleep(0.05)
+            continue
+        with application.carrying_on():
+            invoicing.step()
+    application.note("closing")
+    invoicing.close()
+
+
+def join(application: Application, group: Group) -> None:
+    launch = application.launch
+    assert group.join
+    settings = clients.dotted(application.settings()) | {
+        "application.id": launch.group_id,
+        "group.protocol": group.protocol,
+        "processing.guarantee": "exactly_once_v2" if group.commits == Commits.IN_TRANSACTION else "at_least_once",
+        "commit.interval.ms": group.commit_interval_ms,
+        "max.poll.interval.ms": group.max_poll_interval_ms,
+        "replication.factor": 3,
+        "state.dir": str(launch.journal.with_name(launch.name)),
+        # Each update reaches the changelog, and each new process must restore its stores from there.
+        "statestore.cache.max.bytes": 0,
+        "dsl.store.suppliers.class": "org.apache.kafka.streams.state.BuiltInDslStoreSuppliers$InMemoryDslStoreSuppliers",
+    }
+    if group.protocol == "classic":
+        settings |= {"session.timeout.ms": group.session_timeout_ms, "heartbeat.interval.ms": 1000}
+    if not group.join.has_client_id:
+        del settings["client.id"]
+    run_java(application, "Matching", group, {"streams": settings})
+
+
+def share(application: Application, group: Group) -> None:
+    assert group.share
+    settings = clients.dotted(application.settings()) | {
+        "group.id": application.launch.group_id,
+        "share.acknowledgement.mode": "implicit" if group.commits == Commits.AUTO else "explicit",
+        "max.poll.records": group.share.max_poll_records,
+        "max.poll.interval.ms": group.max_poll_interval_ms,
+    }
+    run_java(application, "Shipping", group, {"consumer": settings})
+
+
+def run_java(application: Application, main_class: str, group: Group, settings: dict[str, Settings]) -> None:
+    """Runs a class of java/, which writes the journal itself, and passes the signals on to it as lines."""
+    launch = application.launch
+    order = {
+        "journal": str(launch.journal),
+        "mark": launch.mark,
+        "orders": launch.topic,
+        "payments": f"{PAYMENTS}{launch.serial}",
+        "invoices": f"{INVOICES}{launch.serial}",
+        "group": dataclasses.asdict(group),
+        "settings": settings,
+    }
+    with subprocess.Popen([*clients.java(main_class), json.dumps(order)], stdin=subprocess.PIPE, bufsize=0) as process:
+        assert process.stdin
+        told = b"run\n"
+        while process.poll() is None:
+            wanted = b"run\n"
+            if application.is_closing:
+                wanted = b"close\n"
+            elif application.is_stalled:
+                wanted = b"stall\n"
+            if wanted != told:
+                process.stdin.write(wanted)
+                told = wanted
+            time.sleep(0.05)
 
 
 def monitor(application: Application) -> None:

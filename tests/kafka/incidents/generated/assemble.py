@@ -12,8 +12,8 @@ import metadata_log
 import packets
 import recording
 import wire
-from plan import MIDSTREAM, SECONDS, Plan
-from recording import Decision, Recording, Run, Staged
+from plan import MIDSTREAM, ORDERS, SECONDS, Plan
+from recording import Decision, Recording, Run, Staged, Topic
 
 TIMES = ("time", "began", "gone", "ended", "started", "killed")
 
@@ -24,15 +24,18 @@ def assemble(plan: Plan, raw: Path, folder: Path) -> None:
     topic_ids, states = metadata_log.read((raw / "metadata.log").read_bytes())
     for state in states:
         state.time = round(state.time - origin, 3)
-    # The coordinators' partitions are older than the topic.
-    before = {state.partition: state for state in states if state.topic.startswith("__") and state.time < 0}
-    during = [state for state in states if state.topic == topic or state.topic.startswith("__") and state.time >= 0]
+    topic_ids = {name: topic_id for name, topic_id in topic_ids.items() if topic.removeprefix(ORDERS) in name}
+    topics = {name: base64.urlsafe_b64encode(topic_id).decode().rstrip("=") for name, topic_id in topic_ids.items()}
+    # The coordinators' partitions are older than the topics.
+    internal = [state for state in states if state.topic.startswith("__")]
+    before = {(state.topic, state.partition): state for state in internal if state.time < 0}
+    during = [state for state in internal if state.time >= 0] + [state for state in states if state.topic in topics]
     whole = (raw / "whole.pcap").read_bytes()
     captured = list(packets.read(whole, origin))
     truth = Recording(
         plan=plan,
         topic=topic,
-        topic_id=base64.urlsafe_b64encode(topic_ids[topic]).decode().rstrip("="),
+        topic_id=topics[topic],
         origin=origin,
         begin=MIDSTREAM if plan.is_midstream else round(notes["runs"][0]["started"] - origin, 3),
         end=SECONDS,
@@ -44,7 +47,8 @@ def assemble(plan: Plan, raw: Path, folder: Path) -> None:
             for group, lines in notes["coordinator"].items()
             for time, text in lines
         ],
-        connections=wire.read(captured, topic, topic_ids[topic]),
+        connections=wire.read(captured, topic_ids),
+        other_topics=[Topic(name, topic_id) for name, topic_id in topics.items() if name != topic],
     )
     if found := audit.disagreements(truth):
         raise ValueError("\n".join(found))

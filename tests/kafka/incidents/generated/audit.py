@@ -1,12 +1,15 @@
 """Holds the decoded exchanges against the clients' journals, so that the judge can rely on either."""
 
-from ledger import Ledger
+from ledger import Ledger, read_ledgers
 from recording import Recording
-from truth import Truth
 
 
 def disagreements(recording: Recording) -> list[str]:
-    ledger = Ledger(Truth(recording))
+    return [each for ledger in read_ledgers(recording) for each in disagreements_in_topic(ledger)]
+
+
+def disagreements_in_topic(ledger: Ledger) -> list[str]:
+    recording = ledger.truth.recording
     found = []
     for run in recording.runs:
         writes = [each for each in ledger.writes if each.call.run is run]
@@ -20,9 +23,12 @@ def disagreements(recording: Recording) -> list[str]:
             # Its library makes up the acknowledgments.
             del on_wire["acknowledged"]
         for entry in run.journal:
-            is_checked = entry.did in on_wire and entry.time <= recording.end
+            is_checked = entry.did in on_wire and entry.time <= recording.end and ledger.truth.is_own(entry.topic)
             if is_checked and (entry.partition, entry.offset) not in on_wire[entry.did]:
                 found.append(f"{run.name} noted {entry}, which is not on the wire")
+        # Streams writes these itself.
+        if ledger.truth.topic.name.endswith("-changelog"):
+            continue
         sent = {entry.record for entry in run.journal if entry.did == "sent"}
         found += [f"{run.name} did not note that it sent {each.name}" for each in writes if each.name not in sent]
     return found

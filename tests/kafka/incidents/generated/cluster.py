@@ -20,7 +20,7 @@ from kafka.protocol.admin import AlterClientQuotasRequest
 
 import network
 from brokers import MARKED, WORK, Broker
-from plan import BROKER_SESSION_MS, MEMBER_SESSION_MS, REPLICA_LAG_MS, Plan
+from plan import BROKER_SESSION_MS, MAX_MESSAGE_BYTES, MEMBER_SESSION_MS, ORDERS, RECORD_LOCK_MS, REPLICA_LAG_MS, Plan
 
 OFFSETS = "__consumer_offsets"
 PREFERRED, UNCLEAN = 0, 1
@@ -55,6 +55,19 @@ BROKERS = {
             "group.consumer.min.session.timeout.ms": MEMBER_SESSION_MS,
             "group.consumer.session.timeout.ms": MEMBER_SESSION_MS,
             "group.consumer.heartbeat.interval.ms": 1000,
+            "group.share.min.session.timeout.ms": MEMBER_SESSION_MS,
+            "group.share.session.timeout.ms": MEMBER_SESSION_MS,
+            "group.share.heartbeat.interval.ms": 1000,
+            "group.share.min.record.lock.duration.ms": RECORD_LOCK_MS,
+            "group.share.record.lock.duration.ms": RECORD_LOCK_MS,
+            "group.streams.min.session.timeout.ms": MEMBER_SESSION_MS,
+            "group.streams.session.timeout.ms": MEMBER_SESSION_MS,
+            "group.streams.heartbeat.interval.ms": 1000,
+            "share.coordinator.state.topic.replication.factor": 3,
+            "share.coordinator.snapshot.update.records.per.snapshot": 500,
+            "transaction.state.log.replication.factor": 3,
+            "transaction.state.log.num.partitions": 3,
+            "transaction.abort.timed.out.transaction.cleanup.interval.ms": 1000,
             "log.cleaner.backoff.ms": 60_000,
             "file.delete.delay.ms": 1000,
         },
@@ -142,8 +155,9 @@ def heal(has_eligible_leaders: bool) -> None:
 
     def attempt() -> bool:
         topics = admin.list_topics(timeout=5).topics
+        internal = {OFFSETS} | {topic for topic in topics if topic.startswith("__")}
         with tool() as other:
-            if old := [topic for topic in topics if topic != OFFSETS]:
+            if old := [topic for topic in topics if topic not in internal]:
                 other.delete_topics(old)
             change = ("UPGRADE", 1) if has_eligible_leaders else ("SAFE_DOWNGRADE", 0)
             outcome = other.update_features({"eligible.leader.replicas.version": change})
@@ -151,21 +165,29 @@ def heal(has_eligible_leaders: bool) -> None:
             if OFFSETS not in topics:
                 # Asking for a coordinator creates the topic.
                 admin.describe_consumer_groups(["any"], request_timeout=3)["any"].result()
-            other.elect_leaders(PREFERRED, [OFFSETS], raise_errors=False)
-        return is_healthy(admin, OFFSETS)
+            other.elect_leaders(PREFERRED, list(internal), raise_errors=False)
+        return all(is_healthy(admin, topic) for topic in internal)
 
     retry("the cluster did not heal", attempt)
 
 
-def create_topic(topic: str, plan: Plan) -> None:
+def create_topics(plan: Plan, serial: int) -> None:
     admin = AdminClient({"bootstrap.servers": BOOTSTRAP})
     config = {
         "min.insync.replicas": str(plan.min_insync_replicas),
         "unclean.leader.election.enable": str(plan.allows_unclean).lower(),
     }
-    new = NewTopic(topic, len(plan.replicas), replica_assignment=plan.replicas, config=config)
-    admin.create_topics([new])[topic].result()
-    retry("the topic has no leaders", lambda: is_healthy(admin, topic))
+    of_orders = {"compression.type": plan.topic_codec}
+    if any(each.has_large_records for each in plan.producers):
+        of_orders["max.message.bytes"] = str(MAX_MESSAGE_BYTES)
+    topics = {f"{name}{serial}": config | of_orders if name == ORDERS else config for name in plan.topics()}
+    new = [
+        NewTopic(topic, len(plan.replicas), replica_assignment=plan.replicas, config=own)
+        for topic, own in topics.items()
+    ]
+    for creation in admin.create_topics(new).values():
+        creation.result()
+    retry("a topic has no leaders", lambda: all(is_healthy(admin, topic) for topic in topics))
     # The followers need a moment more.
     time.sleep(1)
 

@@ -4,8 +4,8 @@ import math
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from recording import Part, PartitionState
-from truth import Bounds, Call, Span, Truth
+from recording import Part, PartitionState, Recording
+from truth import APIS, COMMITS, FETCHES, Bounds, Call, Span, Truth
 
 # No response, success, REQUEST_TIMED_OUT and NOT_ENOUGH_REPLICAS_AFTER_APPEND.
 MAY_BE_WRITTEN = (None, 0, 7, 20)
@@ -77,15 +77,15 @@ class Ledger:
             for index, name in enumerate(name for batch in part.batches for name in batch.records)
         ]
         self.fetched = [
-            Delivery(call, Stored(part.partition, offset, batch.epoch, name), offset >= (part.offset or 0))
-            for call in sorted(truth.calls("Fetch"), key=lambda call: call.until)
+            Delivery(call, Stored(part.partition, offset, batch.epoch, name), is_wanted(call, part, offset))
+            for call in sorted(truth.calls(*FETCHES), key=lambda call: call.until)
             for part in call.exchange.parts
             for batch in part.batches
             for offset, name in enumerate(batch.records, batch.offset)
         ]
         self.commits = [
             Commit(call, part.partition, part.offset or 0, part.error == 0)
-            for call in sorted(truth.calls("OffsetCommit"), key=lambda call: call.until)
+            for call in sorted(truth.calls(*COMMITS), key=lambda call: call.until)
             for part in call.exchange.parts
         ]
         self.elections = [each for partition in truth.partitions for each in self._elections(partition)]
@@ -110,6 +110,7 @@ class Ledger:
     def got(self, group: str | None, partition: int, until: float = math.inf) -> set[int | None]:
         """The offsets that the applications of a group have noted."""
         entries = [entry for run in self.truth.runs(group=group) for entry in run.journal if entry.did == "got"]
+        entries = [entry for entry in entries if self.truth.is_own(entry.topic)]
         return {entry.offset for entry in entries if entry.partition == partition and entry.time <= until}
 
     def names_at(self, partition: int, offset: int) -> set[str]:
@@ -123,7 +124,9 @@ class Ledger:
         fetched = [each for each in self.fetched if each.record.partition == partition and each.call.until <= time]
         ends = [offset + 1 for offset in written if offset is not None] + [each.record.offset + 1 for each in fetched]
         parts = [part for call in self.truth.calls("Fetch") if call.until <= time for part in call.exchange.parts]
-        return max(ends + [part.high_watermark or 0 for part in parts if part.partition == partition], default=0)
+        parts = [part for part in parts if part.partition == partition]
+        ends += [batch.end for part in parts for batch in part.batches]
+        return max(ends + [part.high_watermark or 0 for part in parts], default=0)
 
     def lost(self, partition: int, is_certain: bool) -> list[Write]:
         """The writes that were acknowledged in the capture, and that were certainly or possibly lost."""
@@ -197,7 +200,7 @@ class Ledger:
         low = high = 0
         if parts:
             low = parts[-1][1].offset or 0
-            high = max([low] + [batch.offset + len(batch.records) for batch in parts[-1][1].batches])
+            high = max([low] + [batch.end for batch in parts[-1][1].batches])
         # If it has led the partition since, it has what it has served, and at most all that was sent to it.
         since = parts[-1][0].until if parts else -math.inf
         for each in self.fetched:
@@ -207,6 +210,17 @@ class Ledger:
         doubtful = [each for each in own if since < each.call.exchange.asked < elected.time]
         high = max(low, high) + sum(each.offset is None or each.offset >= low for each in doubtful)
         return Bounds(low, min([high] + [each.offset for each in stored if each.epoch >= elected.epoch]))
+
+
+def read_ledgers(recording: Recording) -> list[Ledger]:
+    """A ledger for each topic. The first is that of the orders."""
+    return [Ledger(Truth(recording, topic)) for topic in recording.topics()]
+
+
+def is_wanted(call: Call, part: Part, offset: int) -> bool:
+    if call.exchange.api == APIS["ShareFetch"]:
+        return any(each.first <= offset <= each.last for each in part.acquired)
+    return offset >= (part.offset or 0)
 
 
 def is_certain(delivery: Delivery) -> bool:

@@ -1,4 +1,4 @@
-"""A slow link for responses. It is in user space, since not every kernel has netem.
+"""Slow and lossy links. A slow link for responses is in user space, since not every kernel has netem.
 
 A filter sends the packets to a TAP device before tcpdump sees them. They return to the loopback interface
 later, so the capture shows them as the receiver gets them.
@@ -11,7 +11,11 @@ import struct
 import subprocess
 import threading
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
+
+import network
 
 TUNSETIFF = 0x400454CA
 TAP_WITHOUT_HEADER = 0x1002
@@ -31,6 +35,17 @@ def prepare() -> None:
     for setting, value in {"route_localnet": 1, "accept_local": 1, "rp_filter": 0}.items():
         for device in ("all", "lo"):
             Path("/proc/sys/net/ipv4/conf", device, setting).write_text(str(value))
+
+
+@contextmanager
+def losing(number: int, selectors: list[str], share: float) -> Iterator[None]:
+    """Drops a share of the packets that match a selector of nftables, after tcpdump has seen them."""
+    rules = "".join(f"{each} numgen random mod 100 < {round(share * 100)} drop; " for each in selectors)
+    network.firewall(f"table ip lossy{number} {{ chain losses {{ type filter hook input priority 0; {rules}}}; }}")
+    try:
+        yield
+    finally:
+        network.firewall(f"delete table ip lossy{number}")
 
 
 class Link:

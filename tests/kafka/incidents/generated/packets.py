@@ -61,6 +61,15 @@ class Stream:
     early: list[Packet] = field(default_factory=list)
     pending: bytes = b""
     pending_since: float = 0
+    seen: set[tuple[int, bool]] = field(default_factory=set)
+
+    def is_retransmission(self, packet: Packet) -> bool:
+        if not packet.payload and not packet.flags & (SYN | FIN):
+            return False
+        key = (packet.sequence, bool(packet.payload))
+        is_known = key in self.seen
+        self.seen.add(key)
+        return is_known or bool(packet.payload) and self.expected is not None and 0 < self._known_bytes(packet) < 2**31
 
     def add(self, packet: Packet) -> Iterator[Frame]:
         if packet.flags & SYN and self.expected is None:

@@ -13,6 +13,14 @@ FIRST_EVENT, LAST_EVENT = 7.0, 15.0
 BROKER_SESSION_MS = 3000
 REPLICA_LAG_MS = 5000
 MEMBER_SESSION_MS = 6000
+RECORD_LOCK_MS = 4000
+# Earlier seeds have only plain producers and groups. Their plans must not change, since recordings are stored.
+FIRST_SEED_WITH_APPLICATIONS = 100
+# A recording appends a serial number to these names of topics.
+ORDERS, PAYMENTS, INVOICES = "orders", "payments", "invoices"
+# The limit of a topic to which a producer sends large records, their size, and how often it sends one.
+MAX_MESSAGE_BYTES, LARGE_SIZE, LARGE_EVERY = 20_000, 60_000, 15
+CODECS = ["gzip", "snappy", "lz4", "zstd"]
 
 PYTHON_LIBRARIES = ["librdkafka"] * 9 + ["kafka-python"] * 4 + ["aiokafka"] * 4
 # The last two need a process of their own, which costs more.
@@ -38,6 +46,8 @@ class Kind(StrEnum):
     DELAY = "delay"
     LIMIT_RATE = "limit-rate"
     QUOTA = "quota"
+    # A share of the packets of one broker or client, in both directions.
+    LOSE_PACKETS = "lose-packets"
 
 
 class Commits(StrEnum):
@@ -47,6 +57,7 @@ class Commits(StrEnum):
     # A bug: the offset of the record instead of the next one.
     OFF_BY_ONE = "off-by-one"
     NEVER = "never"
+    IN_TRANSACTION = "in-transaction"
 
 
 @dataclass
@@ -62,6 +73,42 @@ class Producer:
     burst: int
     size: int
     has_keys: bool
+    topic: str = ORDERS
+    codec: str = "none"
+    has_large_records: bool = False
+
+
+@dataclass
+class Pipeline:
+    """A group whose members write an invoice for each order. The group's `commits` say how they commit."""
+
+    is_transactional: bool
+    # How long it collects records for one transaction, or for one flush.
+    round_seconds: float
+    # Otherwise each process has a new transactional id, and cannot end the transaction of its predecessor.
+    keeps_transactional_id: bool
+    transaction_timeout_ms: int
+    keeps_timestamps: bool
+    codec: str
+
+
+@dataclass
+class Join:
+    """A Kafka Streams application that joins orders and payments to invoices, and counts orders in a store."""
+
+    # Otherwise the payments are a table.
+    is_windowed: bool
+    # Otherwise Streams derives the client ids from the application id.
+    has_client_id: bool
+
+
+@dataclass
+class Share:
+    """A share group. Its members acknowledge implicitly if the group's `commits` are automatic."""
+
+    # They release the records at every such offset, whenever they get them.
+    releases_every: int | None
+    max_poll_records: int
 
 
 @dataclass
@@ -79,6 +126,12 @@ class Group:
     is_static: bool
     shares_client_id: bool
     members: list[str]
+    topic: str = ORDERS
+    # None leaves it to the library.
+    isolation: str | None = None
+    pipeline: Pipeline | None = None
+    join: Join | None = None
+    share: Share | None = None
 
 
 @dataclass
@@ -89,7 +142,7 @@ class Event:
     seconds: float | None = None
     broker: int | None = None
     client: str | None = None
-    # The delay in seconds, or the rate in bytes per second.
+    # The delay in seconds, the rate in bytes per second, or the share of packets that is lost.
     amount: float = 0
     replicas: list[list[int]] = field(default_factory=list)
 
@@ -111,6 +164,15 @@ class Plan:
     producers: list[Producer]
     groups: list[Group]
     events: list[Event]
+    # The compression.type of the orders.
+    topic_codec: str = "producer"
+
+    def topics(self) -> list[str]:
+        """The topics that an administrator creates. All have the same replicas and settings."""
+        used = {each.topic for each in self.producers}
+        if any(group.pipeline or group.join for group in self.groups):
+            used.add(INVOICES)
+        return [topic for topic in (ORDERS, PAYMENTS, INVOICES) if topic in used]
 
 
 def choose(seed: int) -> Plan:
@@ -132,6 +194,9 @@ def choose(seed: int) -> Plan:
         groups=[choose_group(dice, name) for name in ["billing", "audit"][: dice.choice([1, 1, 2])]],
         events=[],
     )
+    if seed >= FIRST_SEED_WITH_APPLICATIONS:
+        add_applications(dice, plan)
+        return plan
     # Independent events would hardly ever leave a partition with nothing but a stale replica.
     if dice.random() < 0.15:
         plan.replicas = [replicas[:2] for replicas in plan.replicas]
@@ -195,7 +260,7 @@ def choose_event(dice: random.Random, plan: Plan) -> Event:
     members = [name for group in plan.groups for name in group.members if name not in taken]
     producers = [producer.name for producer in plan.producers if producer.name not in taken]
     while True:
-        kind = dice.choice([kind for kind in Kind if kind != Kind.ELECT_UNCLEAN])
+        kind = dice.choice([kind for kind in Kind if kind not in (Kind.ELECT_UNCLEAN, Kind.LOSE_PACKETS)])
         event = Event(kind, round(dice.uniform(FIRST_EVENT, LAST_EVENT), 1))
         clients = members * 2 + producers
         match kind:
@@ -230,6 +295,9 @@ def choose_event(dice: random.Random, plan: Plan) -> Event:
                 event.amount = dice.choice([0.15, 0.6, 1.5] if kind == Kind.DELAY else [800, 3000])
             case Kind.QUOTA if clients:
                 event.client, event.amount = dice.choice(clients), 200
+                # A quota is for one client id, and Streams has several.
+                if any(group.join and event.client in group.members for group in plan.groups):
+                    continue
             case _:
                 continue
         return event
@@ -247,3 +315,152 @@ def lose_both_replicas(dice: random.Random, plan: Plan) -> list[Event]:
     if not plan.allows_unclean and dice.random() < 0.5:
         events.append(Event(Kind.ELECT_UNCLEAN, FIRST_EVENT + 11.5))
     return events
+
+
+def add_applications(dice: random.Random, plan: Plan) -> None:
+    """Adds up to one application with an event of its own, and then codecs, lost packets and other events."""
+    add = dice.choice([add_pipeline] * 4 + [add_join] * 3 + [add_share_group] * 2 + [None])
+    if add:
+        # Each process needs a mark and a part of the processors.
+        plan.producers = plan.producers[:1]
+        plan.groups = plan.groups[: dice.choice([0, 0, 1])]
+        for group in plan.groups:
+            group.members = group.members[:2]
+        add(dice, plan)
+    if dice.random() < 0.5:
+        add_codecs(dice, plan)
+    if dice.random() < 0.22:
+        plan.events.append(choose_loss(dice, plan))
+    for _ in range(dice.choice([0, 0, 0, 1] if plan.events else [0, 1, 1, 2])):
+        plan.events.append(choose_event(dice, plan))
+    plan.events.sort(key=lambda event: event.at)
+
+
+def choose_application(dice: random.Random, name: str, library: str) -> Group:
+    """A group of one or two members, with the settings that all applications have."""
+    return Group(
+        name=name,
+        library=library,
+        protocol="classic",
+        assignor="range",
+        commits=Commits.AUTO,
+        commit_interval_ms=dice.choice([2000, 5000]),
+        reset="earliest",
+        session_timeout_ms=MEMBER_SESSION_MS,
+        max_poll_interval_ms=dice.choice([6000, 300_000]),
+        processing=dice.choice([0, 0, 0.02, 0.02, 0.1]),
+        is_static=False,
+        shares_client_id=False,
+        members=[f"{name}-{number}" for number in range(1, dice.choice([2, 2, 3]))],
+    )
+
+
+def add_pipeline(dice: random.Random, plan: Plan) -> None:
+    group = choose_application(dice, "invoicing", dice.choice(["librdkafka", "librdkafka", "java"]))
+    group.protocol = dice.choice(["classic", "classic", "consumer"])
+    group.shares_client_id = dice.random() < 0.3
+    group.commits = dice.choice([Commits.IN_TRANSACTION] * 3 + [Commits.AUTO] * 3 + [Commits.EACH])
+    group.pipeline = Pipeline(
+        is_transactional=group.commits == Commits.IN_TRANSACTION or dice.random() < 0.75,
+        round_seconds=dice.choice([0.1, 0.5, 2]),
+        keeps_transactional_id=dice.random() < 0.75,
+        transaction_timeout_ms=dice.choice([10_000, 60_000]),
+        keeps_timestamps=dice.random() < 0.5,
+        codec=dice.choice(["none", dice.choice(CODECS)]),
+    )
+    plan.groups.append(group)
+    add_archive(dice, plan)
+    member = dice.choice(group.members)
+    at = round(dice.uniform(FIRST_EVENT, 11), 1)
+    chance = dice.random()
+    if chance < 0.45:
+        plan.events.append(Event(Kind.KILL_CLIENT, at, seconds=dice.choice([0.5, 3]), client=member))
+    elif chance < 0.6:
+        # A crash loop. Each process lives long enough to get partitions after its predecessor's session.
+        plan.events += [Event(Kind.KILL_CLIENT, time, seconds=0.5, client=member) for time in (6, 14, 22)]
+    elif chance < 0.7:
+        plan.events.append(Event(Kind.RESTART_CLIENT, at, seconds=0.5, client=member))
+
+
+def add_join(dice: random.Random, plan: Plan) -> None:
+    while len(plan.replicas) < 2:
+        plan.replicas.append(dice.sample(NODES, len(plan.replicas[0])))
+    writer = plan.producers[0]
+    writer.has_keys = True
+    payer = choose_producer(dice, "cashier-1")
+    payer.topic = PAYMENTS
+    payer.has_keys = True
+    # librdkafka hashes keys with CRC-32, and the others with murmur2.
+    is_alike = dice.random() < 0.6
+    is_crc = (writer.library == "librdkafka") == is_alike
+    payer.library = "librdkafka" if is_crc else dice.choice(["kafka-python", "aiokafka"])
+    plan.producers.append(payer)
+
+    group = choose_application(dice, "matching", "java")
+    group.protocol = dice.choice(["classic", "classic", "streams"])
+    group.assignor = "stream"
+    if dice.random() < 0.5:
+        group.commits = Commits.IN_TRANSACTION
+        group.commit_interval_ms = dice.choice([100, 1000])
+    group.join = Join(is_windowed=dice.random() < 0.5, has_client_id=dice.random() < 0.5)
+    plan.groups.append(group)
+    add_archive(dice, plan)
+    at = round(dice.uniform(FIRST_EVENT, 11), 1)
+    chance = dice.random()
+    if chance < 0.5:
+        group.members = group.members[:1]
+        plan.events.append(Event(Kind.SCALE_UP, at, client=f"{group.name}-2"))
+    elif chance < 0.75:
+        plan.events.append(Event(Kind.KILL_CLIENT, at, dice.choice([0.5, None]), client=dice.choice(group.members)))
+
+
+def add_archive(dice: random.Random, plan: Plan) -> None:
+    """Most plans with invoices have a reader for them."""
+    if dice.random() < 0.75:
+        group = choose_application(dice, "archive", dice.choice(PYTHON_LIBRARIES))
+        group.members = group.members[:1]
+        group.processing = 0
+        group.topic = INVOICES
+        group.isolation = dice.choice(["read_committed", "read_committed", "read_uncommitted"])
+        plan.groups.append(group)
+
+
+def add_share_group(dice: random.Random, plan: Plan) -> None:
+    group = choose_application(dice, "shipping", "java")
+    group.protocol = "share"
+    group.assignor = "simple"
+    group.reset = "latest"
+    group.commits = dice.choice([Commits.AUTO, Commits.EACH])
+    group.processing = dice.choice([0, 0.02, 0.1, 0.6])
+    is_releasing = group.commits == Commits.EACH and dice.random() < 0.5
+    group.share = Share(releases_every=10 if is_releasing else None, max_poll_records=dice.choice([5, 500]))
+    plan.groups.append(group)
+    if dice.random() < 0.5:
+        kind, seconds = dice.choice([(Kind.KILL_CLIENT, 3), (Kind.STALL_CLIENT, 8), (Kind.PAUSE_CLIENT, 8)])
+        at = round(dice.uniform(FIRST_EVENT, LAST_EVENT), 1)
+        plan.events.append(Event(kind, at, seconds, client=dice.choice(group.members)))
+
+
+def add_codecs(dice: random.Random, plan: Plan) -> None:
+    plan.topic_codec = dice.choice(["producer", "producer", "uncompressed", "uncompressed", *CODECS])
+    # KafkaJS needs other packages for most codecs.
+    if any(group.library == "kafkajs" for group in plan.groups):
+        plan.topic_codec = dice.choice(["uncompressed", "gzip"])
+    for producer in plan.producers:
+        if producer.library != "kafkajs":
+            producer.codec = dice.choice(["none", *CODECS])
+    # They fit while they are compressed, so it depends on both codecs whether the broker refuses them.
+    writer = plan.producers[0]
+    writer.has_large_records = writer.acks != 0 and dice.random() < 0.35
+
+
+def choose_loss(dice: random.Random, plan: Plan) -> Event:
+    event = Event(Kind.LOSE_PACKETS, round(dice.uniform(FIRST_EVENT, LAST_EVENT), 1), dice.choice([8, None]))
+    event.amount = dice.choice([0.05, 0.15, 0.3])
+    taken = {each.client for each in plan.events}
+    names = [each.name for each in plan.producers] + [name for group in plan.groups for name in group.members]
+    if dice.random() < 0.6:
+        event.client = dice.choice([name for name in names if name not in taken])
+    else:
+        event.broker = dice.choice(plan.replicas)[0]
+    return event

@@ -35,12 +35,15 @@ class Entry:
     """A line of a journal."""
 
     time: float
-    # ready, sent, acknowledged, failed, got, processed, committed, error, closing or closed
+    # All clients: ready, sent, acknowledged, failed, got, processed, committed, error, closing or closed.
+    # Pipelines: transaction or rewound. Streams: restoring or restored. Share groups: released.
     did: str
     record: str | None = None
     partition: int | None = None
     offset: int | None = None
     text: str | None = None
+    # The topic of the partition. None stands for the orders.
+    topic: str | None = None
 
 
 @dataclass
@@ -86,12 +89,35 @@ class Decision:
 class Batch:
     offset: int
     epoch: int
+    # The names. That of an invoice ends with those of its sources, as in "104.7<101.3+102.5".
     records: list[str]
+    keys: list[str | None] = field(default_factory=list)
+    codec: str = "none"
+    # The bytes on the wire, and those of the keys and values.
+    size: int = 0
+    content_size: int = 0
+    # Only for a batch of a transaction.
+    producer_id: int | None = None
+    # "commit" or "abort" for a control batch, which takes an offset and has no records.
+    marker: str | None = None
+
+    @property
+    def end(self) -> int:
+        return self.offset + (1 if self.marker else len(self.records))
+
+
+@dataclass
+class Acquired:
+    """Offsets that a member of a share group has locked."""
+
+    first: int
+    last: int
+    delivery_count: int
 
 
 @dataclass
 class Part:
-    """One partition of the topic in an exchange."""
+    """One partition in an exchange."""
 
     partition: int
     error: int | None = None
@@ -99,6 +125,10 @@ class Part:
     offset: int | None = None
     high_watermark: int | None = None
     batches: list[Batch] = field(default_factory=list)
+    # None stands for the orders.
+    topic: str | None = None
+    last_stable_offset: int | None = None
+    acquired: list[Acquired] = field(default_factory=list)
 
 
 @dataclass
@@ -113,6 +143,8 @@ class Exchange:
     errors: list[int] = field(default_factory=list)
     throttle_ms: int = 0
     parts: list[Part] = field(default_factory=list)
+    # Only for EndTxn.
+    is_commit: bool | None = None
 
 
 @dataclass
@@ -127,11 +159,20 @@ class Connection:
     closed: float | None = None
     is_closed_by_broker: bool = False
     exchanges: list[Exchange] = field(default_factory=list)
+    # When either side sent bytes or a SYN again.
+    retransmissions: list[float] = field(default_factory=list)
+
+
+@dataclass
+class Topic:
+    name: str
+    id: str
 
 
 @dataclass
 class Recording:
     plan: Plan
+    # The orders.
     topic: str
     topic_id: str
     # The Unix time of second 0.
@@ -143,6 +184,11 @@ class Recording:
     states: list[PartitionState]
     decisions: list[Decision]
     connections: list[Connection]
+    # The payments, the invoices and the changelogs.
+    other_topics: list[Topic] = field(default_factory=list)
+
+    def topics(self) -> list[Topic]:
+        return [Topic(self.topic, self.topic_id), *self.other_topics]
 
 
 def save(recording: Recording, folder: Path) -> None:
@@ -157,8 +203,10 @@ def load(folder: Path) -> Recording:
 
 def convert(kind: Any, value: Any) -> Any:
     """Turns JSON into a value of the given type."""
-    if value is None or isinstance(kind, types.UnionType):
-        return value
+    if value is None:
+        return None
+    if isinstance(kind, types.UnionType):
+        return convert(typing.get_args(kind)[0], value)
     if typing.get_origin(kind) is list:
         return [convert(typing.get_args(kind)[0], each) for each in value]
     if isinstance(kind, type) and dataclasses.is_dataclass(kind):

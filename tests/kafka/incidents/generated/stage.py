@@ -18,8 +18,8 @@ import cluster
 import network
 from application import Launch
 from cluster import BROKERS
-from link import Link
-from plan import SECONDS, Event, Group, Kind, Plan, Producer
+from link import Link, losing
+from plan import ORDERS, SECONDS, Event, Group, Kind, Plan, Producer
 
 # Enough for the first runs of all clients, three more, the monitor and the administrator.
 MARKS_PER_SEED = 15
@@ -50,7 +50,7 @@ class Process:
 class Stage:
     def __init__(self, plan: Plan, serial: int, folder: Path) -> None:
         self.plan, self.serial, self.folder = plan, serial, folder
-        self.topic = f"orders{serial}"
+        self.topic = f"{ORDERS}{serial}"
         # Connections of the previous seed may still send packets, so its marks are not used again at once.
         first = network.MARKS[0] + plan.seed % (len(network.MARKS) // MARKS_PER_SEED) * MARKS_PER_SEED
         self.marks = range(first, first + MARKS_PER_SEED)
@@ -67,7 +67,7 @@ class Stage:
         capture = network.Capture(self.folder / "whole.pcap", packets)
         threads = [threading.Thread(target=self._perform, args=each) for each in enumerate(self.plan.events, 1)]
         try:
-            cluster.create_topic(self.topic, self.plan)
+            cluster.create_topics(self.plan, self.serial)
             self._fill()
             for name in [each.name for each in self.plan.producers] + self._members():
                 self._launch(name)
@@ -139,15 +139,17 @@ class Stage:
             return
         producer = next((each for each in self.plan.producers if each.name == name), None)
         group = next((each for each in self.plan.groups if name.startswith(each.name)), None)
+        role = producer or group
         mark = next(self.free_marks)
         launch = Launch(
             name=name,
             mark=mark,
             client_id=f"{group.name}-service" if group and group.shares_client_id else name,
-            topic=self.topic,
+            topic=f"{role.topic}{self.serial}" if role else self.topic,
+            serial=self.serial,
             group_id=self._group_id(group) if group else None,
             metadata_max_age_ms=self.plan.metadata_max_age_ms,
-            role=producer or group,
+            role=role,
             journal=self.folder / f"{mark}.journal",
         )
         launch.journal.touch()
@@ -163,6 +165,8 @@ class Stage:
         try:
             if event.kind in (Kind.DELAY, Kind.LIMIT_RATE):
                 self._slow_down(number, event)
+            elif event.kind == Kind.LOSE_PACKETS:
+                self._lose_packets(number, event)
             elif event.broker:
                 self._disturb_broker(event, times)
             elif event.client:
@@ -192,6 +196,15 @@ class Stage:
             link = Link(number, selector, rate=event.amount)
         self.is_over.wait(event.seconds)
         link.lift()
+
+    def _lose_packets(self, number: int, event: Event) -> None:
+        if event.broker:
+            host = BROKERS[event.broker].host
+            selectors = [f"ip saddr {host} tcp sport 9092", f"ip daddr {host} tcp dport 9092"]
+        else:
+            selectors = [f"ct mark {self._process(event.client).launch.mark}"]
+        with losing(number, selectors, event.amount):
+            self.is_over.wait(event.seconds)
 
     def _disturb_broker(self, event: Event, times: dict[str, Any]) -> None:
         assert event.broker

@@ -1,12 +1,13 @@
 """Questions about a recording: who did what, when, and which part of that the capture has."""
 
+import dataclasses
 import math
 from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import datetime
 
 from plan import Group, Kind, Producer
-from recording import Connection, Decision, Exchange, PartitionState, Recording, Run, Staged
+from recording import Connection, Decision, Exchange, PartitionState, Recording, Run, Staged, Topic
 
 APIS = {
     "Produce": 0,
@@ -21,8 +22,15 @@ APIS = {
     "LeaveGroup": 13,
     "SyncGroup": 14,
     "ApiVersions": 18,
+    "CreateTopics": 19,
     "InitProducerId": 22,
     "OffsetForLeaderEpoch": 23,
+    "AddPartitionsToTxn": 24,
+    "AddOffsetsToTxn": 25,
+    "EndTxn": 26,
+    "WriteTxnMarkers": 27,
+    "TxnOffsetCommit": 28,
+    "DescribeConfigs": 32,
     "ElectLeaders": 43,
     "AlterPartitionReassignments": 45,
     "ListPartitionReassignments": 46,
@@ -30,8 +38,17 @@ APIS = {
     "ConsumerGroupHeartbeat": 68,
     "GetTelemetrySubscriptions": 71,
     "DescribeTopicPartitions": 75,
+    "ShareGroupHeartbeat": 76,
+    "ShareFetch": 78,
+    "ShareAcknowledge": 79,
+    "InitializeShareGroupState": 83,
+    "ReadShareGroupState": 84,
+    "WriteShareGroupState": 85,
+    "StreamsGroupHeartbeat": 88,
 }
-HEARTBEATS = ("Heartbeat", "ConsumerGroupHeartbeat")
+HEARTBEATS = ("Heartbeat", "ConsumerGroupHeartbeat", "ShareGroupHeartbeat", "StreamsGroupHeartbeat")
+FETCHES = ("Fetch", "ShareFetch")
+COMMITS = ("OffsetCommit", "TxnOffsetCommit")
 
 BROKER_STOPS = (Kind.KILL_BROKER, Kind.RESTART_BROKER)
 BROKER_FAULTS = (*BROKER_STOPS, Kind.PAUSE_BROKER)
@@ -109,8 +126,11 @@ def lifetime(event: Staged) -> Span:
 
 
 class Truth:
-    def __init__(self, recording: Recording) -> None:
+    """A recording as seen from one topic. It has all exchanges, but only the partitions of that topic."""
+
+    def __init__(self, recording: Recording, topic: Topic | None = None) -> None:
         self.recording, self.plan = recording, recording.plan
+        self.topic = topic or recording.topics()[0]
         self.capture = Span(recording.begin, recording.end)
         self.partitions = range(len(self.plan.replicas))
         runs = {run.mark: run for run in recording.runs}
@@ -124,7 +144,12 @@ class Truth:
         has_response = exchange.answering in self.capture and exchange.answered in self.capture
         # A response can still begin after the client has closed the connection.
         until = exchange.answered or max(exchange.answering or 0, connection.closed or self.capture.last)
-        return Call(exchange, connection, run, has_request, has_response, until)
+        parts = [part for part in exchange.parts if self.is_own(part.topic)]
+        return Call(dataclasses.replace(exchange, parts=parts), connection, run, has_request, has_response, until)
+
+    def is_own(self, topic: str | None) -> bool:
+        """Whether a part of an exchange or an entry of a journal is about this topic."""
+        return (topic or self.recording.topic) == self.topic.name
 
     def since_origin(self, time: str) -> float:
         """Converts a time of the program's output, which has nanoseconds."""
@@ -176,7 +201,10 @@ class Truth:
         return event.client == run.name
 
     def runs(self, client: str | None = None, group: str | None = None) -> list[Run]:
-        return [run for run in self.recording.runs if client in (None, run.client_id) and group in (None, run.group_id)]
+        """The runs of a client id. Streams derives several ids for one run."""
+        marks = {each.mark for each in self.recording.connections if each.client_id == client}
+        runs = [run for run in self.recording.runs if client in (None, run.client_id) or run.mark in marks]
+        return [run for run in runs if group in (None, run.group_id)]
 
     def group_ids(self) -> list[str]:
         return sorted({run.group_id for run in self.recording.runs if run.group_id})
@@ -199,7 +227,7 @@ class Truth:
         return self.decisions(group, "has failed, removing it", "member session expired")
 
     def history(self, partition: int, topic: str | None = None) -> list[PartitionState]:
-        key = (topic or self.recording.topic, partition)
+        key = (topic or self.topic.name, partition)
         return [state for state in self.recording.states if (state.topic, state.partition) == key]
 
     def states(self, partition: int, during: Span, topic: str | None = None) -> list[PartitionState]:
