@@ -1,5 +1,6 @@
-//! The laws of generated incidents: each count equals that of the clients, and each stated cause is in the schedule
-//! or the settings. `tests/kafka/incidents/generated/judge.py` has them.
+//! The laws of generated incidents: each count equals that of the clients, each stated cause is in the schedule or
+//! the settings, each figure belongs to the subject of its sentence, and each setting that an action changes is set
+//! badly or is the limit. `tests/kafka/incidents/generated/judge.py` has them.
 
 use std::process::Command;
 

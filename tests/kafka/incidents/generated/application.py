@@ -29,6 +29,7 @@ from plan import INVOICES, LARGE_EVERY, LARGE_SIZE, PAYMENTS, Commits, Group, Pr
 
 CLOSE, STALL = signal.SIGTERM, signal.SIGUSR1
 RESUME = signal.SIGUSR2
+IN_MEMORY = "org.apache.kafka.streams.state.BuiltInDslStoreSuppliers$InMemoryDslStoreSuppliers"
 
 ASSIGNORS: dict[Library, dict[str, Any]] = {
     LIBRDKAFKA: {name: name for name in ("range", "roundrobin", "cooperative-sticky")},
@@ -310,7 +311,7 @@ def join(application: Application, group: Group) -> None:
         "state.dir": str(launch.journal.with_name(launch.name)),
         # Each update reaches the changelog, and each new process must restore its stores from there.
         "statestore.cache.max.bytes": 0,
-        "dsl.store.suppliers.class": "org.apache.kafka.streams.state.BuiltInDslStoreSuppliers$InMemoryDslStoreSuppliers",
+        "dsl.store.suppliers.class": IN_MEMORY,
     }
     if group.protocol == "classic":
         settings |= {"session.timeout.ms": group.session_timeout_ms, "heartbeat.interval.ms": 1000}

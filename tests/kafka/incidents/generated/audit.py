@@ -27,7 +27,7 @@ def disagreements_in_topic(ledger: Ledger) -> list[str]:
             if is_checked and (entry.partition, entry.offset) not in on_wire[entry.did]:
                 found.append(f"{run.name} noted {entry}, which is not on the wire")
         # Streams writes these itself.
-        if ledger.truth.topic.name.endswith("-changelog"):
+        if ledger.truth.is_changelog:
             continue
         sent = {entry.record for entry in run.journal if entry.did == "sent"}
         found += [f"{run.name} did not note that it sent {each.name}" for each in writes if each.name not in sent]

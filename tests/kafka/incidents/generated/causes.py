@@ -1,10 +1,14 @@
 """Which events can be behind a finding, and which events a capture can show at all."""
 
+from collections.abc import Sequence
+
 from claims import Claim
+from claims.errors import CODES
 from ledger import Ledger
-from plan import Kind
+from outputs import Outputs
+from plan import INVOICES, Flaw, Kind
 from recording import Staged
-from truth import APIS, BROKER_STOPS, CLIENT_FAULTS, LINKS, Call, Span, lifetime
+from truth import APIS, BROKER_STOPS, CLIENT_FAULTS, FETCHES, LINKS, Call, Span, lifetime
 from verdict import Verdict
 
 # Sessions expire, leaders move and clients catch up for some seconds after an event has ended.
@@ -34,8 +38,11 @@ def reaches(event: Staged, claim: Claim) -> bool:
     if claim.broker:
         api = [claim.facts["api"]] if "api" in claim.facts else []
         return any(truth.calls(*api, run=run, broker=claim.broker, during=claim.around) for run in targets)
-    if targets[0].group_id:
-        return targets[0].group_id == claim.group_id
+    if group := truth.group(targets[0].group_id):
+        # An application that writes also has an effect on the readers of its output.
+        reader = truth.group(claim.group_id)
+        is_downstream = bool(group.pipeline or group.join) and (reader is None or reader.topic == INVOICES)
+        return targets[0].group_id == claim.group_id or is_downstream
     # A producer has an effect on itself, and on whoever reads.
     return claim.client in (None, targets[0].client_id) or claim.group_id is not None
 
@@ -60,19 +67,29 @@ def judge_consequence(root: Claim, consequence: Claim) -> Verdict:
     return Verdict(f"{root.id} led to", f"{consequence.id}: {consequence.finding['detail']}", reason)
 
 
-def describe(events: list[Staged]) -> str:
+def describe(events: list[Staged], flaws: Sequence[Flaw] = ()) -> str:
     names = [
         f"{event.kind} {event.broker or event.client or ''}".strip() + f" at {event.began:.1f} s" for event in events
     ]
-    return " or ".join(names) or "no event"
+    return " or ".join([*names, *flaws]) or "no event"
 
 
-def is_shown(event: Staged, ledger: Ledger) -> bool:
+def shown_flaws(ledgers: list[Ledger]) -> list[Flaw]:
+    flaws = []
+    if Outputs(ledgers).split_keys():
+        flaws.append(Flaw.SPLIT_KEYS)
+    if any(each.error == CODES["MESSAGE_TOO_LARGE"] and each.call.has_response for each in ledgers[0].writes):
+        flaws.append(Flaw.LARGE_RECORDS)
+    return flaws
+
+
+def is_shown(event: Staged, ledgers: list[Ledger]) -> bool:
     """Whether an event has left harm in the capture. This is decided without the program.
 
     Reassignments, clean elections and members that join or leave in good order are routine, for which no
     finding is right. A producer that stops looks like one that has nothing to send.
     """
+    ledger = ledgers[0]
     truth = ledger.truth
     during = Span(event.began, min(lifetime(event).last, truth.capture.last))
     runs = [run for run in truth.recording.runs if truth.is_target(event, run)]
@@ -81,7 +98,7 @@ def is_shown(event: Staged, ledger: Ledger) -> bool:
         calls = truth.calls(broker=event.broker, during=during)
     if event.kind in BROKER_STOPS:
         return any(each.opened in during for each in truth.failed_attempts(event.broker))
-    if event.kind in (Kind.PAUSE_BROKER, *LINKS):
+    if event.kind in (Kind.PAUSE_BROKER, Kind.LOSE_PACKETS, *LINKS):
         return any(is_late(call, during) for call in calls)
     if event.kind == Kind.QUOTA:
         return any(call.has_response and call.exchange.throttle_ms for call in calls)
@@ -89,10 +106,14 @@ def is_shown(event: Staged, ledger: Ledger) -> bool:
         return any(each.state.is_unclean and each.state.time in during for each in ledger.elections)
     if event.kind not in CLIENT_FAULTS or not runs[0].group_id:
         return False
-    # A static member does not leave when it is closed, so its partitions wait for it.
     group = truth.group(runs[0].group_id)
-    is_orderly = event.kind in (Kind.RESTART_CLIENT, Kind.SCALE_DOWN) and not (group and group.is_static)
-    return not is_orderly and leaves_records_unread(event, ledger)
+    assert group
+    # A static member does not leave when it is closed, and neither does Streams. Their partitions wait.
+    if event.kind in (Kind.RESTART_CLIENT, Kind.SCALE_DOWN) and not group.is_static and not group.join:
+        return False
+    if (group.pipeline or group.join) and Outputs(ledgers).duplicates().low:
+        return True
+    return any(leaves_records_unread(event, each) for each in ledgers)
 
 
 def is_late(call: Call, during: Span) -> bool:
@@ -102,15 +123,16 @@ def is_late(call: Call, during: Span) -> bool:
     if call.exchange.api == APIS["Produce"] and call.exchange.answered is None and call.connection.closed is None:
         # It has acks=0, or the capture ends first.
         return False
-    return waited >= NOTICEABLE + (FETCH_WAIT if call.exchange.api == APIS["Fetch"] else 0)
+    return waited >= NOTICEABLE + (FETCH_WAIT if call.exchange.api in [APIS[name] for name in FETCHES] else 0)
 
 
 def leaves_records_unread(event: Staged, ledger: Ledger) -> bool:
     """Whether the group stopped getting a partition that the member had, although records arrived."""
     truth = ledger.truth
-    run = next(run for run in truth.recording.runs if truth.is_target(event, run))
-    fetches = truth.calls("Fetch", run=run, during=Span(event.began - 3, event.began))
+    run = [run for run in truth.recording.runs if truth.is_target(event, run) and run.started < event.began][-1]
+    fetches = truth.calls(*FETCHES, run=run, during=Span(event.began - 3, event.began))
     entries = [entry for each in truth.runs(group=run.group_id) for entry in each.journal if entry.did == "got"]
+    entries = [entry for entry in entries if truth.is_own(entry.topic)]
     # An application finishes the record that it has.
     gap = Span(event.began + 1, event.began + UNREAD)
     for partition in {part.partition for call in fetches for part in call.exchange.parts}:

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Holds the output of kdissect against the truth of recordings. See ../README.md.
 
-The exit status is 1 if a statement is false, and 2 if the program or a recording cannot be used.
+The exit status is 1 if a statement is false or advice is wrong,
+and 2 if the program or a recording cannot be used.
 """
 
 import argparse
@@ -14,11 +15,11 @@ from typing import Any
 
 import causes
 import recording
-from claims import Claim, judge_finding
+from claims import Claim, judge_action, judge_finding
 from counts import TABLES, judge_tables
-from ledger import Ledger
+from ledger import read_ledgers
+from plan import Flaw
 from recording import Recording, Staged
-from truth import Truth
 from verdict import Verdict
 
 
@@ -26,8 +27,10 @@ from verdict import Verdict
 class Judgment:
     counts: list[Verdict]
     sentences: list[Verdict]
-    # The events that have left harm in the capture.
+    advice: list[Verdict]
+    # The events and the settings that have left harm in the capture.
     shown: list[Staged]
+    flaws: list[Flaw]
     first_finding: str
     is_cause_first: bool
     is_cause_named: bool
@@ -35,11 +38,17 @@ class Judgment:
     def false(self) -> list[Verdict]:
         return [each for each in self.counts + self.sentences if each.reason]
 
+    def wrong(self) -> list[Verdict]:
+        return [each for each in self.advice if each.reason]
+
+    def is_incident(self) -> bool:
+        return bool(self.shown or self.flaws)
+
 
 def judge(truth: Recording, report: dict[str, Any], tables: dict[str, Any]) -> Judgment:
     """Judges the JSON of `check` and of `stats`."""
-    ledger = Ledger(Truth(truth))
-    claims = [Claim(ledger, finding) for finding in report["findings"]]
+    ledgers = read_ledgers(truth)
+    claims = [Claim(ledgers, finding, report["findings"]) for finding in report["findings"]]
     verdicts = [list(judge_finding(claim)) for claim in claims]
     sentences = [each for own in verdicts for each in own]
     for claim in claims:
@@ -47,12 +56,15 @@ def judge(truth: Recording, report: dict[str, Any], tables: dict[str, Any]) -> J
             sentences.append(causes.judge_consequence(claims[cause["index"]], claim))
     # A finding that names the cause but also says something false does not count.
     is_naming = [
-        bool(claim.named) and not any(each.reason for each in own) for claim, own in zip(claims, verdicts, strict=True)
+        bool(claim.named or claim.flaws) and not any(each.reason for each in own)
+        for claim, own in zip(claims, verdicts, strict=True)
     ]
     return Judgment(
-        counts=list(judge_tables(ledger, tables)),
+        counts=list(judge_tables(ledgers, tables)),
         sentences=sentences,
-        shown=[event for event in truth.events if causes.is_shown(event, ledger)],
+        advice=[each for claim in claims for each in judge_action(claim)],
+        shown=[event for event in truth.events if causes.is_shown(event, ledgers)],
+        flaws=causes.shown_flaws(ledgers),
         first_finding=claims[0].id if claims else "none",
         is_cause_first=any(is_naming[:1]),
         is_cause_named=any(is_naming),
@@ -91,12 +103,14 @@ def main() -> int:
         judgments.append(judgment)
         for each in judgment.false():
             print(f"{folder.name}: false: {each.source}: {each.statement} -- {each.reason}")
-        if judgment.shown and not judgment.is_cause_first:
+        for each in judgment.wrong():
+            print(f"{folder.name}: wrong advice: {each.source}: {each.statement} -- {each.reason}")
+        if judgment.is_incident() and not judgment.is_cause_first:
             where = "named later" if judgment.is_cause_named else "not named"
-            events = causes.describe(judgment.shown)
+            events = causes.describe(judgment.shown, judgment.flaws)
             print(f"{folder.name}: missed: {events} -- {where}; first is {judgment.first_finding}")
     summarize(judgments)
-    return 1 if any(each.false() for each in judgments) else 0
+    return 1 if any(each.false() or each.wrong() for each in judgments) else 0
 
 
 def summarize(judgments: list[Judgment]) -> None:
@@ -105,9 +119,11 @@ def summarize(judgments: list[Judgment]) -> None:
     counts = [one for each in judgments for one in each.counts]
     for name, verdicts in {"statements in findings": sentences, "statements in tables": counts}.items():
         print(f"{name}: {len(verdicts)}, false: {sum(bool(each.reason) for each in verdicts)}")
-    incidents = [each for each in judgments if each.shown]
+    advice = [one for each in judgments for one in each.advice]
+    print(f"settings that actions change: {len(advice)}, wrong: {sum(bool(each.reason) for each in advice)}")
+    incidents = [each for each in judgments if each.is_incident()]
     first, named = sum(each.is_cause_first for each in incidents), sum(each.is_cause_named for each in incidents)
-    print(f"recordings that show an event: {len(incidents)}, cause first: {first}, named at all: {named}")
+    print(f"recordings that show harm: {len(incidents)}, cause first: {first}, named at all: {named}")
 
 
 if __name__ == "__main__":

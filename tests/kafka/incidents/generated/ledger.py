@@ -4,7 +4,8 @@ import math
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from recording import Part, PartitionState, Recording
+from plan import Commits
+from recording import Batch, Part, PartitionState, Recording
 from truth import APIS, COMMITS, FETCHES, Bounds, Call, Span, Truth
 
 # No response, success, REQUEST_TIMED_OUT and NOT_ENOUGH_REPLICAS_AFTER_APPEND.
@@ -76,9 +77,18 @@ class Ledger:
             for part in call.exchange.parts
             for index, name in enumerate(name for batch in part.batches for name in batch.records)
         ]
+        fetches = sorted(truth.calls(*FETCHES), key=lambda call: call.until)
+        # The batches that followers and consumers were sent, by partition and offset.
+        self.log = {
+            (part.partition, batch.offset): batch
+            for call in fetches
+            for part in call.exchange.parts
+            for batch in part.batches
+        }
+        self._outcomes = outcomes(self.log)
         self.fetched = [
-            Delivery(call, Stored(part.partition, offset, batch.epoch, name), is_wanted(call, part, offset))
-            for call in sorted(truth.calls(*FETCHES), key=lambda call: call.until)
+            Delivery(call, Stored(part.partition, offset, batch.epoch, name), self._is_wanted(call, part, offset))
+            for call in fetches
             for part in call.exchange.parts
             for batch in part.batches
             for offset, name in enumerate(batch.records, batch.offset)
@@ -89,6 +99,20 @@ class Ledger:
             for part in call.exchange.parts
         ]
         self.elections = [each for partition in truth.partitions for each in self._elections(partition)]
+
+    def outcome(self, record: Stored) -> str | None:
+        """Returns "commit" or "abort", or None while its transaction is open. Other records count as committed."""
+        return self._outcomes.get((record.partition, record.offset))
+
+    def hidden(self, calls: list[Call], partition: int) -> list[int]:
+        """The offsets in responses that no application gets: markers, and aborted records with read_committed."""
+        found: list[int] = []
+        for call in calls:
+            for part in (part for part in call.exchange.parts if part.partition == partition):
+                for batch in part.batches:
+                    if batch.marker or self._is_dropped(call, partition, batch.offset):
+                        found += range(batch.offset, batch.end)
+        return found
 
     def deliveries(self, group: str | None, partitions: Iterable[int]) -> list[Delivery]:
         """The records that the members of a group were sent in the whole run."""
@@ -145,6 +169,18 @@ class Ledger:
         }
         is_shown = any(replaced[each.offset or 0] != each.name for each in certain)
         return Bounds(len(certain) if is_shown else 0, len(self.lost(partition, is_certain=False)))
+
+    def _is_wanted(self, call: Call, part: Part, offset: int) -> bool:
+        if call.exchange.api == APIS["ShareFetch"]:
+            return any(each.first <= offset <= each.last for each in part.acquired)
+        return offset >= (part.offset or 0) and not self._is_dropped(call, part.partition, offset)
+
+    def _is_dropped(self, call: Call, partition: int, offset: int) -> bool:
+        if self._outcomes.get((partition, offset)) != "abort" or not call.run:
+            return False
+        group = self.truth.group(call.run.group_id)
+        assert group
+        return group.isolation == "read_committed" or bool(group.join) and group.commits == Commits.IN_TRANSACTION
 
     def _is_lost(self, write: Write, is_certain: bool) -> bool:
         # A leader that wakes up can acknowledge a write after its successor was elected.
@@ -217,10 +253,19 @@ def read_ledgers(recording: Recording) -> list[Ledger]:
     return [Ledger(Truth(recording, topic)) for topic in recording.topics()]
 
 
-def is_wanted(call: Call, part: Part, offset: int) -> bool:
-    if call.exchange.api == APIS["ShareFetch"]:
-        return any(each.first <= offset <= each.last for each in part.acquired)
-    return offset >= (part.offset or 0)
+def outcomes(log: dict[tuple[int, int], Batch]) -> dict[tuple[int, int], str | None]:
+    found = {}
+    # Backward, since the next marker of a producer decides about its batch.
+    markers: dict[tuple[int, int | None], str] = {}
+    for partition, first in sorted(log, reverse=True):
+        batch = log[partition, first]
+        if batch.marker:
+            markers[partition, batch.producer_id] = batch.marker
+        for offset in range(first, batch.end):
+            found[partition, offset] = (
+                "commit" if batch.producer_id is None else markers.get((partition, batch.producer_id))
+            )
+    return found
 
 
 def is_certain(delivery: Delivery) -> bool:

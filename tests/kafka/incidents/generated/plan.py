@@ -50,6 +50,13 @@ class Kind(StrEnum):
     LOSE_PACKETS = "lose-packets"
 
 
+class Flaw(StrEnum):
+    """Settings that do harm without an event."""
+
+    SPLIT_KEYS = "a join of topics with different partitioners"
+    LARGE_RECORDS = "records that are too large"
+
+
 class Commits(StrEnum):
     AUTO = "auto"
     EACH = "each"

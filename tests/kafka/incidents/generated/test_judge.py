@@ -10,8 +10,10 @@ from typing import Any
 import audit
 import plan
 import recording
+from claims.advice import DOWN, OTHER, UP, Change, changes
 from judge import Judgment, judge
-from recording import Recording
+from ledger import outcomes
+from recording import Batch, Recording
 
 RECORDINGS = Path(__file__).resolve().parent / "recordings"
 # Nothing happens.
@@ -22,6 +24,10 @@ ELIGIBLE = 21
 UNCLEAN = 31
 # A member with automatic commits is killed.
 AUTOMATIC = 53
+# A member of the group audit is paused, and its partitions are read again: 21, 19, 29 and 32 records.
+REPEATED = 29
+# The producer has acks=1 and linger.ms=100.
+ONE_ACK = 43
 
 
 @cache
@@ -115,6 +121,89 @@ class Causes(unittest.TestCase):
     def test_only_a_recording_with_harm_needs_a_cause(self) -> None:
         self.assertEqual(judged(HEALTHY).shown, [])
         self.assertEqual([each.kind for each in judged(UNCLEAN).shown], ["pause-broker", "kill-broker"])
+
+
+class Figures(unittest.TestCase):
+    def test_a_partition_has_its_own_wait(self) -> None:
+        # At broker 3, writes to partition 1 wait up to 6.03 s, and those to partition 0 up to 5.43 s.
+        def slowest(partition: int) -> str | None:
+            name = f"{load(ELIGIBLE).topic}-{partition}"
+            detail = f"the slowest is for {name} with acks=all"
+            late = finding(ELIGIBLE, "slow-responses", {"broker": "127.0.0.53:9092"}, detail, 7, 14)
+            return reasons(judged(ELIGIBLE, late | {"facts": {"longestMs": 6000}}))[0]
+
+        self.assertIsNone(slowest(1))
+        self.assertRegex(str(slowest(0)), "-0 took at most 5.43 s")
+
+    def test_a_topic_has_the_count_of_all_its_partitions(self) -> None:
+        truth = load(REPEATED)
+        group = {"group": truth.topic.replace("orders", "audit")}
+
+        def repeated(count: int, place: str) -> str | None:
+            detail = f"got {count} records of {place} again"
+            return reasons(judged(REPEATED, finding(REPEATED, "records-repeated", group, detail, 13, 26)))[0]
+
+        self.assertIsNone(repeated(101, truth.topic))
+        self.assertIsNone(repeated(32, f"{truth.topic}-3"))
+        self.assertEqual(repeated(32, truth.topic), "32 is the count of one partition, of 101")
+
+
+class Advice(unittest.TestCase):
+    def advised(self, seed: int, action: str, **more: object) -> Judgment:
+        late = finding(seed, "records-late", {"clientId": "writer-1"}, "", 7, 14)
+        return judged(seed, late | {"action": action, "facts": {"delayMs": 110}} | more)
+
+    def wrong(self, seed: int, action: str) -> list[str | None]:
+        return [each.reason for each in self.advised(seed, action).advice]
+
+    def test_a_setting_must_be_set_badly(self) -> None:
+        self.assertEqual(self.wrong(ONE_ACK, "Set acks=all."), [None])
+        self.assertEqual(self.wrong(UNCLEAN, "Set acks=all."), ["it is all already"])
+        self.assertEqual(self.wrong(UNCLEAN, "Turn off unclean.leader.election.enable."), [None])
+        self.assertEqual(self.wrong(ELIGIBLE, "Turn off unclean.leader.election.enable."), ["it is off"])
+
+    def test_a_condition_is_no_excuse(self) -> None:
+        self.assertEqual(self.wrong(ONE_ACK, "If its clock is right, reduce linger.ms."), [None])
+        self.assertEqual(self.wrong(HEALTHY, "If its clock is right, reduce linger.ms."), ["it is 5"])
+
+    def test_a_setting_can_be_the_limit_in_the_capture(self) -> None:
+        # With the paused broker, the producer spends its time waiting for responses.
+        action = "Increase max.in.flight.requests.per.connection."
+        self.assertEqual(self.wrong(ELIGIBLE, action), [None])
+        self.assertRegex(str(self.wrong(HEALTHY, action)), "it waited for responses during")
+
+    def test_what_the_table_does_not_know_is_wrong(self) -> None:
+        self.assertRegex(str(self.wrong(HEALTHY, "Increase num.io.threads.")), "no plan sets it badly")
+
+    def test_it_is_counted_apart_from_statements(self) -> None:
+        judgment = self.advised(HEALTHY, "Increase num.io.threads.")
+        self.assertEqual(len(judgment.wrong()), 1)
+        self.assertNotIn(judgment.wrong()[0], judgment.false())
+
+    def test_a_consequence_has_no_action(self) -> None:
+        self.assertEqual(self.advised(HEALTHY, "Increase num.io.threads.", cause={"index": 0}).advice, [])
+
+    def test_only_some_verbs_change_a_setting(self) -> None:
+        action = (
+            "Check retention.ms, and raise max_request_size (librdkafka: message.max.bytes). "
+            "A lower max.poll.records helps too. Reduce maxWaitTimeInMs, or set isolation.level=read_committed."
+        )
+        expected = [Change("max.request.size", UP), Change("fetch.max.wait.ms", DOWN), Change("isolation.level", OTHER)]
+        self.assertEqual(list(changes(action)), expected)
+
+
+class Transactions(unittest.TestCase):
+    def test_the_next_marker_of_its_producer_decides_about_a_record(self) -> None:
+        batches = [
+            Batch(0, 0, ["1.0"], producer_id=1),
+            Batch(1, 0, ["2.0"], producer_id=2),
+            Batch(2, 0, [], producer_id=2, marker="abort"),
+            Batch(3, 0, [], producer_id=1, marker="commit"),
+            Batch(4, 0, ["1.1"], producer_id=1),
+            Batch(5, 0, ["3.0"]),
+        ]
+        found = outcomes({(0, batch.offset): batch for batch in batches})
+        self.assertEqual([found[0, offset] for offset in (0, 1, 4, 5)], ["commit", "abort", None, "commit"])
 
 
 class Counts(unittest.TestCase):

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import datetime
 
-from plan import Group, Kind, Producer
+from plan import INVOICES, Group, Kind, Producer
 from recording import Connection, Decision, Exchange, PartitionState, Recording, Run, Staged, Topic
 
 APIS = {
@@ -49,6 +49,10 @@ APIS = {
 HEARTBEATS = ("Heartbeat", "ConsumerGroupHeartbeat", "ShareGroupHeartbeat", "StreamsGroupHeartbeat")
 FETCHES = ("Fetch", "ShareFetch")
 COMMITS = ("OffsetCommit", "TxnOffsetCommit")
+# What coordinators log about the groups whose members only send heartbeats.
+JOINS = tuple(f"joins the {kind} group" for kind in ("consumer", "share", "streams"))
+LEAVES = tuple(f"left the {kind} group" for kind in ("consumer", "share", "streams"))
+NEW_EPOCHS = ("Bumped group epoch", "Bumped streams group epoch")
 
 BROKER_STOPS = (Kind.KILL_BROKER, Kind.RESTART_BROKER)
 BROKER_FAULTS = (*BROKER_STOPS, Kind.PAUSE_BROKER)
@@ -131,6 +135,7 @@ class Truth:
     def __init__(self, recording: Recording, topic: Topic | None = None) -> None:
         self.recording, self.plan = recording, recording.plan
         self.topic = topic or recording.topics()[0]
+        self.is_changelog = self.topic.name.endswith("-changelog")
         self.capture = Span(recording.begin, recording.end)
         self.partitions = range(len(self.plan.replicas))
         runs = {run.mark: run for run in recording.runs}
@@ -213,7 +218,28 @@ class Truth:
         return next((each for each in self.plan.groups if group_id and group_id.startswith(each.name)), None)
 
     def producer(self, client: str | None) -> Producer | None:
-        return next((each for each in self.plan.producers if each.name == client), None)
+        """The settings of a producer, which can be that of a pipeline or of Streams."""
+        for each in self.plan.producers:
+            if each.name == client:
+                return each
+        group = next((self.group(run.group_id) for run in self.runs(client)), None) if client else None
+        if not client or not group or not (group.pipeline or group.join):
+            return None
+        return Producer(
+            name=client,
+            library=group.library,
+            acks=-1,
+            is_idempotent=True,
+            # The defaults of Streams, and of both libraries.
+            linger_ms=100 if group.join else 5,
+            request_timeout_ms=30_000,
+            pause=0,
+            burst=1,
+            size=200,
+            has_keys=self.plan.producers[0].has_keys,
+            topic=INVOICES,
+            codec=group.pipeline.codec if group.pipeline else "none",
+        )
 
     def life(self, run: Run) -> Span:
         closed = next((entry.time for entry in run.journal if entry.did == "closed"), None)
@@ -267,5 +293,5 @@ class Truth:
         if at_end:
             present = sum(self.capture.last in life for life in lives)
         # One that loses its connection can join under a new id while the old one is still known.
-        ids = len(self.decisions(group, "Created a new member", "joins the consumer group"))
+        ids = len(self.decisions(group, "Created a new member", *JOINS))
         return Bounds(low, present + max(0, ids - len(lives)))

@@ -4,17 +4,24 @@ The detail of a finding consists of clauses. Each must match a pattern of its fi
 false. The action is advice, so only those of its sentences are judged that presume a cause.
 
 A check raises `Refuted` through `require`. If the sentence names an event, it calls `blame` or `credit`.
+It sees the recording from the first topic that its clause names, or else from the topic of the finding.
+
+`figures` and `advice` have the third and the fourth law.
 """
 
-from claims import brokers, commits, errors, groups, lag, paces, producers, readers, replicas
+from claims import applications, brokers, commits, errors, figures, groups, lag, paces, producers, readers, replicas
+from claims.advice import judge_action
 from claims.table import Claim, judge_finding
 
 __all__ = [
     "Claim",
+    "applications",
     "brokers",
     "commits",
     "errors",
+    "figures",
     "groups",
+    "judge_action",
     "judge_finding",
     "lag",
     "paces",

@@ -9,6 +9,7 @@ from truth import APIS, BROKER_FAULTS, BROKER_STOPS, LINKS, Call, Span
 
 # The time over which the program calls a response late.
 LATE = 0.25
+BACKOFF = 4
 
 
 def answers(claim: Claim, broker: int | None) -> list[float]:
@@ -29,9 +30,11 @@ def known(api: str) -> str:
 def slow_links(claim: Claim) -> list[Staged]:
     """The slow links on the way of the responses that a finding is about."""
     calls = claim.truth.calls(client=claim.client, group=claim.group_id, broker=claim.broker, during=claim.around)
+    # TCP waits longer after each loss, so a packet can be sent again seconds after the last one was lost.
+    losses = claim.truth.events([Kind.LOSE_PACKETS], claim.around.widened(BACKOFF, 0))
     return [
         event
-        for event in claim.truth.events(LINKS, claim.around)
+        for event in claim.truth.events(LINKS, claim.around) + losses
         if any(event.broker == call.connection.broker or call.run and event.client == call.run.name for call in calls)
     ]
 
@@ -134,8 +137,20 @@ def writes_waited(claim: Claim, _topics: str) -> None:
     require(any(each and each.acks == -1 for each in producers), "no write with acks=all waited")
 
 
-never("broker-frozen", r"TCP retransmits requests meanwhile", "no request is lost or delayed")
-never("packet-loss black-hole", r".*retransmi.*", "no packet is lost")
+@says("broker-frozen", r"TCP retransmits requests meanwhile")
+def loses_packets(claim: Claim) -> None:
+    claim.blame([each for each in slow_links(claim) if each.kind == Kind.LOSE_PACKETS], "no packet is lost")
+
+
+@says("packet-loss", r"retransmissions by the (?:client|broker)")
+def retransmits(claim: Claim) -> None:
+    own = [each for each in claim.truth.recording.connections if claim.broker in (None, each.broker)]
+    true = sum(time in claim.truth.capture for each in own for time in each.retransmissions)
+    require(claim.count <= true, f"there were only {true}")
+    loses_packets(claim)
+
+
+never("black-hole", r".*retransmi.*", "no link loses all packets")
 never("connection-timer", r"connections .* from the side of the broker .*", "no timer ends connections")
 
 
@@ -255,7 +270,7 @@ def connects_slowly(claim: Claim, time: str) -> None:
 
 @advises("slow-connect", r"Look for packet loss, or for a full accept queue")
 def overflows(claim: Claim) -> None:
-    pauses = claim.truth.events([Kind.PAUSE_BROKER], claim.around)
+    pauses = claim.truth.events([Kind.PAUSE_BROKER, Kind.LOSE_PACKETS], claim.around)
     require(pauses, "no packet is lost, and the broker accepted connections at once")
 
 
@@ -265,7 +280,8 @@ def waits_behind_fetch(claim: Claim, time: str) -> None:
     waits = [
         call.wait
         for before, call in itertools.product(calls, calls)
-        if before.exchange.api == APIS["Fetch"] != call.exchange.api
+        if before.exchange.api in (APIS["Fetch"], APIS["ShareFetch"])
+        and before.exchange.api != call.exchange.api
         and before.connection is call.connection
         and call.exchange.asked < before.until <= call.until
     ]

@@ -14,6 +14,7 @@ CODES = {
     "LEADER_NOT_AVAILABLE": 5,
     "NOT_LEADER_OR_FOLLOWER": 6,
     "REQUEST_TIMED_OUT": 7,
+    "MESSAGE_TOO_LARGE": 10,
     "COORDINATOR_LOAD_IN_PROGRESS": 14,
     "COORDINATOR_NOT_AVAILABLE": 15,
     "NOT_COORDINATOR": 16,
@@ -27,6 +28,8 @@ CODES = {
     "OUT_OF_ORDER_SEQUENCE_NUMBER": 45,
     "DUPLICATE_SEQUENCE_NUMBER": 46,
     "INVALID_PRODUCER_EPOCH": 47,
+    "INVALID_TXN_STATE": 48,
+    "CONCURRENT_TRANSACTIONS": 51,
     "UNKNOWN_PRODUCER_ID": 59,
     "GROUP_ID_NOT_FOUND": 69,
     "FETCH_SESSION_ID_NOT_FOUND": 70,
@@ -40,15 +43,21 @@ CODES = {
     "ELIGIBLE_LEADERS_NOT_AVAILABLE": 83,
     "ELECTION_NOT_NEEDED": 84,
     "NO_REASSIGNMENT_IN_PROGRESS": 85,
+    "UNSTABLE_OFFSET_COMMIT": 88,
+    "PRODUCER_FENCED": 90,
     "UNKNOWN_TOPIC_ID": 100,
     "FENCED_MEMBER_EPOCH": 110,
     "UNRELEASED_INSTANCE_ID": 111,
     "STALE_MEMBER_EPOCH": 113,
+    "TRANSACTION_ABORTABLE": 120,
+    "INVALID_RECORD_STATE": 121,
+    "SHARE_SESSION_NOT_FOUND": 122,
+    "INVALID_SHARE_SESSION_EPOCH": 123,
 }
 # The findings that begin with an error code.
 REFUSALS = (
     "instance-fenced invalid-sequence keeps-failing no-coordinator no-leader not-enough-replicas offset-out-of-range "
-    "request-refused unknown-topic wrong-broker"
+    "producer-fenced records-too-large request-refused unknown-topic wrong-broker"
 )
 
 

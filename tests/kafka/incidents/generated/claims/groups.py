@@ -5,7 +5,7 @@ import itertools
 from claims.table import ACTIONS, PRECISION, Claim, never, remark, require, says, seconds
 from plan import Kind
 from recording import Run
-from truth import CLIENT_FAULTS, HEARTBEATS, Span
+from truth import CLIENT_FAULTS, HEARTBEATS, NEW_EPOCHS, Span
 
 
 def silences(claim: Claim, run: Run) -> list[Span]:
@@ -22,7 +22,7 @@ def busy_time(run: Run, during: Span) -> float:
 
 
 def require_rebalance(claim: Claim, during: Span) -> None:
-    decisions = claim.truth.decisions(claim.group_id, "Stabilized group", "Bumped group epoch", "Replacing previously")
+    decisions = claim.truth.decisions(claim.group_id, "Stabilized group", *NEW_EPOCHS, "Replacing previously")
     require(any(each.time in during for each in decisions), "the group had no rebalance then")
 
 
@@ -59,11 +59,10 @@ def polls_late(claim: Claim, group: str) -> None:
     events = claim.truth.events([Kind.STALL_CLIENT, Kind.PAUSE_CLIENT], before, runs=claim.runs)
     events = [each for each in events if each.began + interval <= claim.span.last + 1]
     claim.credit(events)
-    # An application also fails to poll while it waits for a commit.
-    steps = [pair for run in claim.runs for pair in itertools.pairwise(run.journal) if pair[0].did == "processed"]
-    is_blocked = any(
-        then.time - done.time >= interval - 1 and done.time in before.widened(1, 0) for done, then in steps
-    )
+    # An application also fails to poll while it waits for a commit, or for its own writes.
+    steps = [pair for run in claim.runs for pair in itertools.pairwise(run.journal)]
+    gaps = [Span(done.time, then.time) for done, then in steps if done.did in ("processed", "sent")]
+    is_blocked = any(gap.last - gap.first >= interval - 1 and gap.overlaps(claim.around) for gap in gaps)
     is_logged = any(each.time in claim.around for each in claim.truth.decisions(group, "poll timeout"))
     require(events or is_blocked or is_logged, "the application kept polling")
 
@@ -147,7 +146,7 @@ never("idle-members", r"the range assignor spreads each topic separately", "ther
 
 @says("rebalance-loop", r"rebalances, up to generation {n}")
 def rebalances(claim: Claim, _generation: str) -> None:
-    true = len(claim.truth.decisions(claim.group_id, "Preparing to rebalance", "Bumped group epoch"))
+    true = len(claim.truth.decisions(claim.group_id, "Preparing to rebalance", *NEW_EPOCHS))
     require(claim.count <= true, f"it had only {true}")
 
 

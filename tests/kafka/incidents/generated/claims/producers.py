@@ -4,7 +4,7 @@ from collections import Counter
 
 from claims.table import PRECISION, Claim, advises, never, remark, require, says, seconds
 from ledger import Write
-from plan import Producer
+from plan import Flaw, Producer
 from truth import CLIENT_FAULTS
 
 
@@ -70,8 +70,19 @@ def reorders(claim: Claim, partition: str, later: str, earlier: str) -> None:
 
 @says("records-late", r"records for {name} are up to {time} old when they are sent, by their timestamps")
 def are_old(claim: Claim, _topic: str, time: str) -> None:
-    made = {entry.record: entry.time for run in claim.runs for entry in run.journal if entry.did == "sent"}
-    oldest = max(each.call.exchange.asked - made[each.name] for each in writes(claim))
+    runs = claim.truth.recording.runs
+    made = {entry.record: entry.time for run in runs for entry in run.journal if entry.did == "sent"}
+    group = claim.truth.group(claim.group_id)
+    passes_on = bool(group and (group.join or group.pipeline and group.pipeline.keeps_timestamps))
+
+    def timestamp(name: str) -> float:
+        if not passes_on:
+            return made[name]
+        # The backlog and the counts in a changelog have no entry. They can be as old as the first record.
+        sources = name.rpartition("<")[2].split("+")
+        return max(made.get(each, runs[0].started - 1) for each in sources)
+
+    oldest = max(each.call.exchange.asked - timestamp(each.name) for each in writes(claim))
     require(oldest >= seconds(time) - PRECISION, f"the oldest was {oldest:.2f} s old")
 
 
@@ -93,6 +104,8 @@ def partitions_differ(claim: Claim) -> None:
     # librdkafka hashes with CRC-32, and the others with murmur2.
     hashes = {each.library == "librdkafka" for each in claim.truth.plan.producers if each.has_keys}
     require(len(hashes) == 2, "the producers have the same partitioner")
+    if claim.outputs.split_keys():
+        claim.flaws.append(Flaw.SPLIT_KEYS)
 
 
 @says("no-keys", r"sends records with no key to {n} partitions of {name}")

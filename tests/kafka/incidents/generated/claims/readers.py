@@ -7,7 +7,7 @@ from claims.commits import accepted
 from claims.groups import busy_time, require_rebalance
 from claims.table import ACTIONS, Claim, never, remark, require, says
 from plan import Kind
-from truth import CLIENT_FAULTS, CLIENT_STOPS, Span
+from truth import CLIENT_FAULTS, CLIENT_STOPS, JOINS, Span
 
 
 @says("records-repeated", r"got {n} records? of {name} again")
@@ -39,7 +39,7 @@ def returns_after_assignment(claim: Claim, offset: str, partition: str) -> None:
 @says("records-repeated", r"the rebalance came when another member \({name}\) joined")
 def follows_join(claim: Claim, client: str) -> None:
     before = claim.span.widened(8, 0)
-    joins = claim.truth.decisions(claim.group_id, "Adding new member", "joins the consumer group", "joins group")
+    joins = claim.truth.decisions(claim.group_id, "Adding new member", *JOINS, "joins group")
     require(any(each.time in before for each in joins), "no member joined then")
     runs = claim.truth.runs(client, claim.group_id)
     require(runs, "the group has no such member")

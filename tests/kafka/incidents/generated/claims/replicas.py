@@ -6,6 +6,7 @@ import re
 from claims.table import ACTIONS, PRECISION, Claim, advises, never, node, remark, require, says, seconds
 from ledger import Election
 from plan import Kind
+from recording import Staged
 from truth import BROKER_FAULTS, BROKER_STOPS, Bounds, Span
 
 # What a client knows of a partition can be this much older than its request.
@@ -22,6 +23,12 @@ def credit_election(claim: Claim, election: Election) -> None:
     """An election comes from the events that took the replicas away, or from an administrator."""
     kinds = (*BROKER_FAULTS, Kind.ELECT_UNCLEAN, Kind.ELECT, Kind.REASSIGN)
     claim.credit(claim.truth.events(kinds, Span(election.state.time - 10, election.state.time)))
+
+
+def follower_faults(claim: Claim, during: Span, follower: int, leader: int) -> list[Staged]:
+    """A follower's fetches are also late if the leader loses packets."""
+    losses = claim.truth.events([Kind.LOSE_PACKETS], during, leader)
+    return claim.truth.events(BROKER_FAULTS, during, follower) + losses
 
 
 @says("log-truncated", r"the log was truncated: {list}")
@@ -172,7 +179,7 @@ def waits_for_follower(claim: Claim, partition: str, time: str, follower: str, l
     require(any(call.wait >= seconds(time) - PRECISION for call in own), "no write to it waited that long")
     states = claim.truth.states(index, claim.span.widened(seconds(time), 0))
     require(any(node(follower) in each.isr for each in states), "it was not in sync, so no write waited for it")
-    events = claim.truth.events(BROKER_FAULTS, claim.span.widened(seconds(time), 0), node(follower))
+    events = follower_faults(claim, claim.span.widened(seconds(time), 0), node(follower), node(leader))
     claim.blame(events, "nothing was wrong with that follower")
 
 

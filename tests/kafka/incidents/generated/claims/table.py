@@ -3,12 +3,14 @@
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from functools import cached_property
 from typing import Any
 
 from ledger import Ledger
-from plan import Group
+from outputs import Outputs
+from plan import ORDERS, Flaw, Group
 from recording import Run, Staged
-from truth import Span
+from truth import Span, Truth
 from verdict import Verdict
 
 # Placeholders in patterns. Each is one argument of the check.
@@ -49,8 +51,11 @@ def node(text: str) -> int:
 
 
 class Claim:
-    def __init__(self, ledger: Ledger, finding: dict[str, Any]) -> None:
-        self.ledger, self.truth, self.finding = ledger, ledger.truth, finding
+    def __init__(self, ledgers: list[Ledger], finding: dict[str, Any], report: list[dict[str, Any]]) -> None:
+        self.ledgers = ledgers
+        self.ledger = ledgers[0]
+        self.finding = finding
+        self.report = report
         self.id: str = finding["id"]
         self.count: int = finding["count"]
         self.facts: dict[str, Any] = finding["facts"]
@@ -70,7 +75,32 @@ class Claim:
         self.around = self.span.widened(1, 1)
         # The checks note what the finding is due to: events, or a setting, which no event can have led to.
         self.named: list[Staged] = []
+        self.flaws: list[Flaw] = []
         self.is_setting = False
+        self.focus("")
+
+    @property
+    def truth(self) -> Truth:
+        return self.ledger.truth
+
+    @cached_property
+    def outputs(self) -> Outputs:
+        return Outputs(self.ledgers)
+
+    def focus(self, clause: str) -> None:
+        """Turns to the topic that a clause names first, or else to that of the finding or of its client."""
+        role = self.truth.group(self.group_id) or self.truth.producer(self.client)
+        own = self.truth.recording.topic.replace(ORDERS, role.topic if role else ORDERS)
+        text = " ".join(
+            [clause, str(self.facts.get("topic")), str(self.finding["subject"]), self.finding["detail"], own]
+        )
+        names = {name: each for each in self.ledgers for name in (each.truth.topic.name, each.truth.topic.id)}
+        self.ledger = names[min((name for name in names if name in text), key=text.index)]
+
+    def siblings(self) -> list[dict[str, Any]]:
+        """The other findings with the same id and subject."""
+        others = [each for each in self.report if each is not self.finding]
+        return [each for each in others if (each["id"], each["subject"]) == (self.id, self.finding["subject"])]
 
     @property
     def group(self) -> Group:
@@ -90,9 +120,9 @@ class Claim:
 
     def partitions(self, text: str) -> list[int]:
         """The partitions in a list. A topic stands for all of them."""
-        recording = self.truth.recording
-        require(recording.topic in text or recording.topic_id in text, "the clients use another topic")
-        indexes = re.findall(rf"(?:{recording.topic}|{recording.topic_id})-(\d+)", text)
+        topic = self.truth.topic
+        require(topic.name in text or topic.id in text, "the clients use another topic")
+        indexes = re.findall(rf"(?:{topic.name}|{topic.id})-(\d+)", text)
         return [int(index) for index in indexes] or list(self.truth.partitions)
 
 
@@ -109,6 +139,7 @@ class Sentence:
 
 CLAUSES: list[Sentence] = []
 ACTIONS: list[Sentence] = []
+FIGURES: list[Sentence] = []
 
 
 def add(table: list[Sentence], ids: str, pattern: str, check: Check | None) -> None:
@@ -135,6 +166,11 @@ def advises(ids: str, pattern: str) -> Callable[[Check], Check]:
     return register(ACTIONS, ids, pattern)
 
 
+def measures(ids: str, pattern: str) -> Callable[[Check], Check]:
+    """Registers the check that the figure of a clause is that of its subject."""
+    return register(FIGURES, ids, pattern)
+
+
 def never(ids: str, pattern: str, reason: str, table: list[Sentence] = CLAUSES) -> None:
     """Registers a cause that no plan has."""
     add(table, ids, pattern, lambda *_: require(False, reason))
@@ -151,11 +187,13 @@ remark(ANY, r'the broker says: ".*"')
 
 
 @says(ANY, r"the topic name is inferred for {list}")
-def infers_name(claim: Claim, name: str) -> None:
-    require(name == claim.truth.recording.topic, "the topic has another name")
+def infers_name(claim: Claim, names: str) -> None:
+    known = {each.name for each in claim.truth.recording.topics()}
+    require(set(names.split(", ")) <= known, "the topic has another name")
 
 
 def apply(claim: Claim, text: str, check: Check, match: re.Match[str]) -> Verdict:
+    claim.focus(text)
     try:
         check(claim, *match.groups())
     except Refuted as refuted:
@@ -170,12 +208,19 @@ def judge_finding(claim: Claim) -> Iterator[Verdict]:
     def own(table: list[Sentence]) -> list[Sentence]:
         return [each for each in table if claim.id in each.ids or ANY in each.ids]
 
+    def judge_clause(clause: str, check: Check, match: re.Match[str]) -> Verdict:
+        verdict = apply(claim, clause, check, match)
+        for figure in own(FIGURES):
+            if not verdict.reason and figure.check and (found := figure.pattern.fullmatch(clause)):
+                verdict = apply(claim, clause, figure.check, found)
+        return verdict
+
     # A broker's message in quotes can have semicolons of its own.
     for clause in re.split(r'; (?=(?:[^"]*"[^"]*")*[^"]*$)', claim.finding["detail"]):
         for sentence in own(CLAUSES):
             if match := sentence.pattern.fullmatch(clause):
                 if sentence.check:
-                    yield apply(claim, clause, sentence.check, match)
+                    yield judge_clause(clause, sentence.check, match)
                 break
         else:
             yield Verdict(claim.id, clause, "the table has no justification for this sentence")
@@ -184,3 +229,4 @@ def judge_finding(claim: Claim) -> Iterator[Verdict]:
         for sentence in own(ACTIONS):
             if sentence.check and (match := sentence.pattern.search(claim.finding["action"])):
                 yield apply(claim, f"action: {match[0]}", sentence.check, match)
+    claim.focus("")

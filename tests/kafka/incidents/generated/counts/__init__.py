@@ -12,6 +12,10 @@ from verdict import Verdict
 TABLES = "api,client,profile,topic,partition,leader,follower,group,ledger,flow,failed-connection"
 
 
-def judge_tables(ledger: Ledger, tables: dict[str, Any]) -> Iterator[Verdict]:
-    for kind in (Traffic, Readers, Leaders):
-        yield from kind(ledger, tables).judge()
+def judge_tables(ledgers: list[Ledger], tables: dict[str, Any]) -> Iterator[Verdict]:
+    yield from Traffic(ledgers[0], tables).messages()
+    yield from Traffic(ledgers[0], tables).clients(ledgers)
+    yield from Readers(ledgers[0], tables).groups()
+    for ledger in ledgers:
+        for kind in (Traffic, Readers, Leaders):
+            yield from kind(ledger, tables).judge()

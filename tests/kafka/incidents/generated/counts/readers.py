@@ -5,16 +5,23 @@ from collections.abc import Iterator
 
 from counts.tables import Row, Tables, compare, compare_sets, offsets, one_of, total
 from ledger import is_certain
-from truth import HEARTBEATS, Bounds, Span
+from truth import COMMITS, FETCHES, HEARTBEATS, JOINS, LEAVES, NEW_EPOCHS, Bounds, Span
 from verdict import Verdict
 
 
 class Readers(Tables):
     def judge(self) -> Iterator[Verdict]:
+        # The consumers that restore a store have no group.
+        if self.truth.is_changelog:
+            return
         for group in self.truth.group_ids():
-            yield from self.group(group)
+            yield from self.offsets(group)
             for partition in self.truth.partitions:
                 yield from self.account(group, partition)
+
+    def groups(self) -> Iterator[Verdict]:
+        for group in self.truth.group_ids():
+            yield from self.group(group)
 
     def account(self, group: str, partition: int) -> Iterator[Verdict]:
         ledger, subject = self.ledger, f"{group} in partition {partition}"
@@ -35,7 +42,10 @@ class Readers(Tables):
         cuts = [each.log_end.low for each in elections if each.log_end.low < ledger.log_end(partition, each.state.time)]
         stable = set(range(min(cuts, default=ledger.log_end(partition, self.truth.capture.last))))
         certain = {each.record.offset for each in captured if is_certain(each)} & stable
+        fetches = self.truth.calls(*FETCHES, group=group)
+        hidden = set(ledger.hidden(fetches, partition))
         possible = {each.record.offset for each in captured}
+        possible |= set(ledger.hidden([call for call in fetches if call.has_response], partition))
         yield compare_sets("ledger.delivered", subject, stated("delivered"), certain, possible)
 
         writes = [each for each in ledger.writes if each.partition == partition and each.call.has_response]
@@ -46,18 +56,18 @@ class Readers(Tables):
 
         everything = set(range(ledger.log_end(partition, self.truth.capture.last + 1)))
         ever = {each.record.offset for each in deliveries if each.call.until <= self.truth.capture.last}
-        holes = {offset for offset in stable - ever if certain and min(certain) < offset < max(certain)}
+        holes = {offset for offset in stable - ever - hidden if certain and min(certain) < offset < max(certain)}
         never_got = everything - (ledger.got(group, partition, self.truth.capture.last) & stable)
         yield compare_sets("ledger.skipped", subject, stated("skipped"), holes, never_got)
         yield compare_sets("ledger.deleted", subject, stated("deleted"), set(), set())
-        outside = {each.record.offset for each in deliveries if not each.call.has_response}
+        outside = {each.record.offset for each in deliveries if not each.call.has_response} | hidden
         yield compare_sets("ledger.notCaptured", subject, stated("notCaptured"), set(), outside)
         read = {offset for other in self.truth.group_ids() for offset in self.read_in_capture(other, partition)}
         yield compare_sets("ledger.unread", subject, stated("unread"), set(), everything - (read & stable))
         times = Counter(each.record for each in captured)
         repeated = {record.offset for record, count in times.items() if count > 1}
         needed = repeated & stable if again.low == again.high else set()
-        yield compare_sets("ledger.repeated", subject, stated("repeated"), needed, repeated)
+        yield compare_sets("ledger.repeated", subject, stated("repeated"), needed, repeated | hidden)
         commits = [each for each in ledger.commits_of(group, partition) if each.call.has_request]
         true = Bounds(
             sum(each.is_accepted and each.call.has_response and not each.call.is_abandoned for each in commits),
@@ -73,7 +83,7 @@ class Readers(Tables):
         """Where a reader began, and where it is at the end."""
         truth, ledger, partition = self.truth, self.ledger, row["partition"]
         subject = f"{group} in partition {partition}"
-        calls = [call for call in truth.calls("Fetch", group=group) if call.has_request or call.has_response]
+        calls = [call for call in truth.calls(*FETCHES, group=group) if call.has_request or call.has_response]
         parts = [part for call in calls for part in call.exchange.parts if part.partition == partition]
         if row["startOffset"] is not None:
             # A fetch session hides the offset until the first records come.
@@ -81,6 +91,7 @@ class Readers(Tables):
             first = [part.offset for part in parts][:1]
             first += [part.offset for part in asked if part.partition == partition][:1]
             first += [part.offset for part in parts if part.batches][:1]
+            first += [each.first for part in parts for each in part.acquired][:1]
             yield one_of("ledger.startOffset", subject, row["startOffset"], first)
             yield self.start_reason(group, row)
         if row["position"] is not None:
@@ -92,7 +103,7 @@ class Readers(Tables):
                 for each in call.exchange.parts
                 if each.partition == partition and each.batches
             ]
-            ends = [part.batches[-1].offset + len(part.batches[-1].records) for part in got[-1:]]
+            ends = [part.batches[-1].end for part in got[-1:]]
             yield one_of("ledger.position", subject, row["position"], [part.offset for part in parts[-1:]] + ends)
         if row["logEndOffset"] is not None:
             true = Bounds(self.lowest_end(partition), ledger.log_end(partition, truth.capture.last))
@@ -143,13 +154,17 @@ class Readers(Tables):
         rows = [row for row in self.tables.get("groups", []) if row["group"] == group]
         yield compare("groups.members", group, total(rows, "members"), truth.members(group))
         yield compare("groups.membersAtEnd", group, total(rows, "membersAtEnd"), truth.members(group, at_end=True))
-        yield compare("groups.commits", group, total(rows, "commits"), self.attempts(group, "OffsetCommit"))
+        yield compare("groups.commits", group, total(rows, "commits"), self.attempts(group, *COMMITS))
         # With the newer protocol, members also join and leave by a heartbeat.
-        others = truth.decisions(group, "joins the consumer group", "left the consumer group")
+        others = truth.decisions(group, *JOINS, *LEAVES)
         beats = self.attempts(group, *HEARTBEATS) + Bounds(-sum(each.time in truth.capture for each in others), 0)
         yield compare("groups.heartbeats", group, total(rows, "heartbeats"), beats)
         yield compare("groups.rebalances", group, total(rows, "rebalances"), self.rebalances(group))
-        for each in (each for row in rows for each in row["offsets"] if each["committedOffset"] is not None):
+
+    def offsets(self, group: str) -> Iterator[Verdict]:
+        rows = [each for row in self.tables.get("groups", []) if row["group"] == group for each in row["offsets"]]
+        own = [each for each in rows if each["topic"] in (self.truth.topic.name, self.truth.topic.id)]
+        for each in (each for each in own if each["committedOffset"] is not None):
             yield self.committed("groups.committedOffset", group, each["partition"], each["committedOffset"])
             if each["lagRecords"] is not None:
                 yield self.lag(group, each)
@@ -168,11 +183,13 @@ class Readers(Tables):
     def rebalances(self, group: str) -> Bounds:
         """Changes that overlap can count as one, and a rebalance can have begun before the capture."""
         truth = self.truth
-        begun = truth.decisions(group, "Preparing to rebalance", "Bumped group epoch")
+        begun = truth.decisions(group, "Preparing to rebalance", *NEW_EPOCHS)
         done = truth.decisions(group, "Assignment received", "Computed a new target assignment")
         syncs = [call for call in truth.calls("SyncGroup", group=group) if call.has_request and call.is_success]
         seen = [each for each in done if any(each.time in call.span.widened(0.002, 0.002) for call in syncs)]
         # A member with the newer protocol can take some heartbeats to learn of an epoch.
         earlier = [each for each in begun if each.time < truth.capture.first]
         is_under_way = any(truth.capture.first - 3 < each.time for each in earlier + done[len(earlier) - 1 :][:1])
-        return Bounds(len(seen), sum(each.time in truth.capture for each in begun) + (bool(earlier) and is_under_way))
+        # A share group logs no new epoch when a member's session expires.
+        most = max(sum(each.time in truth.capture for each in decisions) for decisions in (begun, done))
+        return Bounds(len(seen), most + (bool(earlier) and is_under_way))

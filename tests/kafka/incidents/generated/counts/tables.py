@@ -43,7 +43,7 @@ class Tables:
         self.ledger, self.truth, self.tables = ledger, ledger.truth, tables
 
     def rows(self, table: str, partition: int | None = None) -> list[Row]:
-        names = (self.truth.recording.topic, self.truth.recording.topic_id)
+        names = (self.truth.topic.name, self.truth.topic.id)
         own = [row for row in self.tables.get(table, []) if row["topic"] in names]
         return [row for row in own if partition is None or row["partition"] == partition]
 
@@ -54,5 +54,5 @@ class Tables:
 
     def group_of(self, row: Row) -> str | None:
         """A reader is a group, or a client whose group the program does not know."""
-        runs = [run for run in self.truth.recording.runs if run.client_id in (row.get("reader") or "").split()]
+        runs = [run for word in (row.get("reader") or "").split() for run in self.truth.runs(word)]
         return row.get("group") or next((run.group_id for run in runs), None)

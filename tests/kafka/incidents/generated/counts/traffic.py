@@ -3,19 +3,18 @@
 from collections.abc import Iterator
 
 from counts.tables import Row, Tables, compare, exactly, total
-from ledger import is_certain
+from ledger import Ledger, is_certain
 from truth import APIS, Bounds
 from verdict import Verdict
 
 
 class Traffic(Tables):
     def judge(self) -> Iterator[Verdict]:
-        yield from self.messages()
         yield from self.records("topics", self.rows("topics"), list(self.truth.partitions))
         for partition in self.truth.partitions:
             yield from self.records("partitions", self.rows("partitions", partition), [partition])
             yield from self.followers(partition)
-        yield from self.clients()
+        yield from self.flows()
 
     def messages(self) -> Iterator[Verdict]:
         for name, key in APIS.items():
@@ -38,7 +37,7 @@ class Traffic(Tables):
                 yield compare("failedConnections.attempts", f"broker {broker}", stated, Bounds(refused, len(failed)))
 
     def records(self, table: str, rows: list[Row], partitions: list[int]) -> Iterator[Verdict]:
-        subject = "topic" if table == "topics" else f"partition {partitions[0]}"
+        subject = f"topic {self.truth.topic.name}" if table == "topics" else f"{self.truth.topic.name}-{partitions[0]}"
         if table == "partitions":
             sides = [(row, row.get("produced") or {}, row.get("fetched") or {}) for row in rows]
             rows = [
@@ -59,6 +58,11 @@ class Traffic(Tables):
         copies = [each for each in self.ledger.fetched if each.record.partition in partitions and not each.call.run]
         unknown = sum(each.call.has_response and not each.call.has_request for each in copies)
         true["fetchedRecords"] += Bounds(0, min(unknown, total(rows, "unconfirmedFetchedRecords")))
+        if self.truth.is_changelog:
+            # It is open which of the consumers that restore a store are the same reader.
+            got = true.pop("fetchedRecords") + true.pop("repeatedRecords")
+            stated = total(rows, "fetchedRecords") + total(rows, "repeatedRecords")
+            yield compare(f"{table}.fetchedRecords", f"{subject}, with those fetched again", stated, got)
         for key, bounds in true.items():
             yield compare(f"{table}.{key}", subject, total(rows, key), bounds)
 
@@ -75,9 +79,12 @@ class Traffic(Tables):
         for node in sorted({row["follower"] for row in rows}):
             stated = total([row for row in rows if row["follower"] == node], "records")
             true = self.replicated([partition], f"broker-{node}-fetcher-0")
+            # Markers are records that a follower copies, too.
+            calls = [call for call in self.truth.calls("Fetch", client=f"broker-{node}-fetcher-0") if call.has_response]
+            true += Bounds(0, len(self.ledger.hidden(calls, partition)))
             yield compare("followers.records", f"broker {node} in partition {partition}", stated, true)
 
-    def clients(self) -> Iterator[Verdict]:
+    def clients(self, ledgers: list[Ledger]) -> Iterator[Verdict]:
         for client in sorted({each.client_id for each in self.truth.recording.connections if each.client_id}):
             rows = [row for row in self.tables.get("clients", []) if row["clientId"] == client]
             yield compare(
@@ -85,19 +92,23 @@ class Traffic(Tables):
             )
             profiles = [row for row in self.tables.get("profiles", []) if row["clientId"] == client]
             if any(run.group_id for run in self.truth.runs(client)):
-                got = [each for each in self.ledger.fetched if each.call.connection.client_id == client]
+                got = [each for one in ledgers for each in one.fetched if each.call.connection.client_id == client]
                 got = [each for each in got if each.is_wanted and each.call.has_response]
                 true = Bounds(sum(map(is_certain, got)), len(got))
                 yield compare("profiles.fetchedRecords", client, total(profiles, "fetchedRecords"), true)
-            if not self.truth.producer(client):
-                continue
+            if self.truth.producer(client):
+                sent = [each for one in ledgers for each in one.writes if each.call.connection.client_id == client]
+                true = exactly(sum(each.call.has_request for each in sent))
+                yield compare("profiles.sentRecords", client, total(profiles, "sentRecords"), true)
+
+    def flows(self) -> Iterator[Verdict]:
+        for client in sorted({each.call.connection.client_id or "" for each in self.ledger.writes}):
             sent = [each for each in self.ledger.writes if each.call.connection.client_id == client]
             sent = [each for each in sent if each.call.has_request]
             # The retry of an idempotent producer is acknowledged with the offset that the record already has.
             accepted = [each for each in sent if each.is_acknowledged_in_capture]
             acknowledged = len({(each.partition, each.offset, each.name) for each in accepted})
             unanswered = sum(not each.call.has_response for each in sent)
-            yield compare("profiles.sentRecords", client, total(profiles, "sentRecords"), exactly(len(sent)))
             for row in self.rows("flows"):
                 if row["producer"] == client:
                     true = Bounds(acknowledged, acknowledged + unanswered)
@@ -105,6 +116,6 @@ class Traffic(Tables):
         for group in self.truth.group_ids():
             rows = [row for row in self.rows("flows") if self.group_of(row) == group]
             by_reader = {row["reader"]: row["deliveredRecords"] for row in rows}
-            if by_reader:
+            if by_reader and not self.truth.is_changelog:
                 first, _ = self.ledger.delivered(group, self.truth.partitions)
                 yield compare("flows.deliveredRecords", group, sum(by_reader.values()), first)
