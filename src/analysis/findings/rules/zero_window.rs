@@ -69,7 +69,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let Some(evidence) = &episodes.total() else { continue };
         let side = if is_broker { Side::Broker } else { Side::Client }.word();
         let hint = if is_broker {
-            "The broker does not read while it handles a request of the connection, so look at its load."
+            "The broker does not read while it handles a request of the connection, so look at its load. If the \
+             window is full only briefly, compare the size of the requests with the broker's socket.receive.buffer.bytes."
         } else if !report.common_library(clients).has("receive.buffer.bytes") {
             "Look for a client that is busy or paused, and does not read."
         } else {
