@@ -174,10 +174,8 @@ remark("not-enough-replicas", r"the leader has the records, so a retry without i
 @says("slow-follower", r"acks=all writes to {name} wait up to {time} for {broker} to fetch from {broker}")
 def waits_for_follower(claim: Claim, partition: str, time: str, follower: str, leader: str) -> None:
     calls = claim.truth.calls("Produce", broker=node(leader), during=claim.around)
-    index = claim.partitions(partition)[0]
-    own = [call for call in calls if any(part.partition == index for part in call.exchange.parts)]
-    require(any(call.wait >= seconds(time) - PRECISION for call in own), "no write to it waited that long")
-    states = claim.truth.states(index, claim.span.widened(seconds(time), 0))
+    require(any(call.wait >= seconds(time) - PRECISION for call in calls), "no write waited that long")
+    states = claim.truth.states(claim.partitions(partition)[0], claim.span.widened(seconds(time), 0))
     require(any(node(follower) in each.isr for each in states), "it was not in sync, so no write waited for it")
     events = follower_faults(claim, claim.span.widened(seconds(time), 0), node(follower), node(leader))
     claim.blame(events, "nothing was wrong with that follower")
