@@ -52,6 +52,7 @@ pub use mistake::{Explanation, OtherVersion};
 pub use proof::is_flawed;
 pub use repaired::Repaired;
 pub(crate) use site::{Code, Encoding, Place, Site, SiteKind};
+pub use search::steps_taken;
 pub use size::WrongSize;
 pub(crate) use size::size_hint;
 pub(crate) use subjects::real_len;

@@ -4,6 +4,7 @@
 //! The allowance grows until something fits, and then until it covers whatever could be a rival of that.
 
 use std::cmp::Reverse;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use super::beam::{self, Alignment, Bounds};
 use super::costs::bits;
@@ -37,6 +38,8 @@ const AREA: usize = 4096;
 const MIN_WIDTH: usize = 8;
 const MAX_WIDTH: usize = 96;
 
+static STEPS_TAKEN: AtomicUsize = AtomicUsize::new(0);
+
 /// What is known about the mistakes, and the number of steps that may be taken to find them.
 #[derive(Clone, Copy)]
 pub struct Scope {
@@ -64,8 +67,19 @@ pub fn max_work(len: usize) -> usize {
     MAX_WORK.min(BASE_WORK.saturating_add(WORK_PER_BYTE.saturating_mul(len)))
 }
 
+/// The number of steps that all searches of this process have taken. Fuzzing tells their time from that of other code.
+pub fn steps_taken() -> usize {
+    STEPS_TAKEN.load(Ordering::Relaxed)
+}
+
 /// Searches the edits with which any of `starts` fits. The first is the likeliest.
 pub fn search<'l, 'b>(starts: &[Start<'l, 'b>], others: &Differences<'l>, scope: Scope) -> Found<'l, 'b> {
+    let found = run_passes(starts, others, scope);
+    STEPS_TAKEN.fetch_add(found.work, Ordering::Relaxed);
+    found
+}
+
+fn run_passes<'l, 'b>(starts: &[Start<'l, 'b>], others: &Differences<'l>, scope: Scope) -> Found<'l, 'b> {
     let mut found = Found::default();
     let Some(first) = starts.first() else { return found };
     let len = first.subject.bytes.len();
