@@ -24,7 +24,8 @@ def disagreements_in_topic(ledger: Ledger) -> list[str]:
             del on_wire["acknowledged"]
         for entry in run.journal:
             is_checked = entry.did in on_wire and entry.time <= recording.end and ledger.truth.is_own(entry.topic)
-            if is_checked and (entry.partition, entry.offset) not in on_wire[entry.did]:
+            # After DUPLICATE_SEQUENCE_NUMBER, a library acknowledges records without knowing their offsets.
+            if is_checked and entry.offset != -1 and (entry.partition, entry.offset) not in on_wire[entry.did]:
                 found.append(f"{run.name} noted {entry}, which is not on the wire")
         # Streams writes these itself.
         if ledger.truth.is_changelog:

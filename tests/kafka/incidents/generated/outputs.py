@@ -34,6 +34,10 @@ class Outputs:
 
         return Bounds(surplus(("commit",)), surplus(("commit", None)))
 
+    def common_keys(self) -> set[str]:
+        """The keys that both orders and payments have."""
+        return partitions_of_keys(self.by_name[ORDERS]).keys() & partitions_of_keys(self.by_name[PAYMENTS]).keys()
+
     def split_keys(self) -> set[str]:
         """The keys whose orders and payments are in different partitions, so that a join never matches them."""
         if PAYMENTS not in self.by_name:

@@ -162,6 +162,13 @@ class Connection:
     # When either side sent bytes or a SYN again.
     retransmissions: list[float] = field(default_factory=list)
 
+    def handshake(self) -> float:
+        """The time from its first SYN to the SYN-ACK, or to the last repetition before its first request."""
+        if self.opened is None or self.accepted is None:
+            return 0
+        asked = self.exchanges[0].asked if self.exchanges else self.closed or self.accepted
+        return max([self.accepted, *(time for time in self.retransmissions if time <= asked)]) - self.opened
+
 
 @dataclass
 class Topic:

@@ -1,11 +1,11 @@
-"""Sentences about transactions, share groups, codecs and large records."""
+"""Sentences about pipelines, joins, transactions, share groups, codecs and large records."""
 
 from claims.errors import CODES
 from claims.producers import settings, writes
-from claims.table import PRECISION, Claim, require, says, seconds
-from plan import RECORD_LOCK_MS, Flaw, Kind
+from claims.table import PRECISION, Claim, never, require, says, seconds
+from plan import INVOICES, ORDERS, PAYMENTS, RECORD_LOCK_MS, Commits, Flaw, Kind
 from recording import Batch
-from truth import CLIENT_FAULTS, Span
+from truth import CLIENT_FAULTS, CLIENT_STOPS, Span
 
 # The header of a batch, and at most this much for each record, come on top of the keys and values.
 BATCH_HEADER, RECORD_HEADER = 61, 20
@@ -15,6 +15,78 @@ def credit_writers(claim: Claim, during: Span) -> None:
     """A transaction stays open or is aborted because of a fault of its application."""
     runs = [run for run in claim.truth.recording.runs if any(each.call.run is run for each in claim.ledger.writes)]
     claim.credit(claim.truth.events(CLIENT_FAULTS, during, runs=runs))
+
+
+@says("commits-outside-transaction", r"{list} writes to {name} in transactions, but commits its offsets outside of them")
+def commits_outside(claim: Claim, clients: str, topic: str) -> None:
+    pipeline = claim.group.pipeline
+    require(pipeline and pipeline.is_transactional, "it has no transactions")
+    require(claim.group.commits != Commits.IN_TRANSACTION, "it commits inside")
+    require(claim.outputs.by_name[INVOICES].truth.is_own(topic), "it writes another topic")
+    require(all(claim.truth.runs(each, claim.group_id) for each in clients.split(", ")), "that is another client")
+
+
+@says(
+    "commits-outside-transaction",
+    r"the group got {n} records? of {name} again, although a transaction was committed after their first delivery, "
+    r"so the output probably has duplicates",
+)
+def duplicates_output(claim: Claim, count: str, _topic: str) -> None:
+    _, again = claim.ledger.delivered(claim.group_id, claim.truth.partitions)
+    require(int(count) <= again.high, f"it got {again} again")
+    require(claim.outputs.duplicates().high, "no order has two invoices")
+    claim.credit(claim.truth.events(CLIENT_FAULTS, claim.around, runs=claim.runs))
+
+
+@says("commits-outside-transaction", r"it committed offsets during a transaction that it never finished, so .*")
+def loses_output(claim: Claim) -> None:
+    outcomes: dict[str, set[str | None]] = {}
+    for invoice in claim.outputs.invoices:
+        outcomes.setdefault(invoice.sources, set()).add(invoice.outcome)
+    require({"abort"} in outcomes.values(), "each order of an aborted transaction got another invoice")
+    claim.blame(claim.truth.events(CLIENT_STOPS, claim.around, runs=claim.runs), "no process ended")
+
+
+@says("partitioner-mismatch", r"reads {name} and {name}, in which {n} of {n} common keys are in different partitions")
+def splits_keys(claim: Claim, first: str, second: str, split: str, common: str) -> None:
+    claim.is_setting = True
+    require({first.rstrip("0123456789"), second.rstrip("0123456789")} == {ORDERS, PAYMENTS}, "it joins other topics")
+    require(claim.group.join, "it joins nothing")
+    true = len(claim.outputs.split_keys())
+    require(int(split) == true, f"{true} keys are")
+    require(int(common) == len(claim.outputs.common_keys()), f"{len(claim.outputs.common_keys())} keys are common")
+    claim.flaws.append(Flaw.SPLIT_KEYS)
+
+
+@says("partitioner-mismatch", r"{name}(?: \((\w+)\))? writes {name}, and {name}(?: \((\w+)\))? writes {name}")
+def write_inputs(claim: Claim, *words: str) -> None:
+    for client, stated, topic in (words[:3], words[3:]):
+        producer = claim.truth.producer(client)
+        require(producer and topic.startswith(producer.topic), f"{client} writes another topic")
+        assert producer
+        true = "CRC32" if producer.library == "librdkafka" else "murmur2"
+        require(stated in (None, true), f"{client} uses {true}")
+
+
+@says("restart-loop", r"{list} ended abruptly {n} times, at most {time} after each restart")
+def keeps_ending(claim: Claim, clients: str, count: str, time: str) -> None:
+    runs = [run for each in clients.split(", ") for run in claim.truth.runs(each, claim.group_id)]
+    stops = claim.truth.events(CLIENT_STOPS, claim.around, runs=runs)
+    require(int(count) <= len(stops), f"it was stopped {len(stops)} times")
+    lives = [claim.truth.life(run) for run in runs]
+    restarted = [life.last - life.first for life in lives if life.first in claim.span and life.last in claim.around]
+    # A process takes a moment to open its first connection.
+    require(seconds(time) <= max(restarted) + PRECISION, f"its longest run took {max(restarted):.2f} s")
+    claim.credit(stops)
+
+
+never("restart-loop", r"among them is its first .*", "no application fails at a record")
+
+
+@says("restart-loop", r"each time it ends right after its first records from {name}, and commits no progress")
+def ends_at_records(claim: Claim, _partition: str) -> None:
+    ended = [run for run in claim.runs if claim.truth.life(run).last in claim.around]
+    require(not any(each.call.run in ended for each in claim.ledger.commits), "it committed")
 
 
 @says("records-late", r"with read_committed, they are delivered when their transaction commits")

@@ -264,7 +264,7 @@ never("connection-churn", r"Create the client once and reuse it", "each run crea
 
 @says("slow-connect", r"the TCP handshake takes {time} on average")
 def connects_slowly(claim: Claim, time: str) -> None:
-    waits = [(each.accepted or 0) - (each.opened or 0) for each in claim.truth.recording.connections if each.accepted]
+    waits = [each.handshake() for each in claim.truth.recording.connections]
     require(max(waits) >= seconds(time) - PRECISION, f"the slowest took {max(waits):.2f} s")
 
 

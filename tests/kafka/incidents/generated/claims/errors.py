@@ -70,7 +70,7 @@ def count_of(claim: Claim, code: str) -> int:
     return sum(call.exchange.errors.count(CODES[code]) for call in refusals(claim, code))
 
 
-@says(REFUSALS, r"{code}(?: for (?:topic [\w-]+)?(?:, )?(?:group [\w-]+)?)?")
+@says(REFUSALS, r"{code}(?: for (?:topic [\w-]+)?(?:, )?(?:group [\w-]+)?(?:, )?(?:transactional id [\w-]+)?)?")
 def is_refused(claim: Claim, code: str) -> None:
     require(refusals(claim, code, claim.around), "the client got no such error then")
     # One finding can sum up related codes.

@@ -39,7 +39,7 @@ def has_own_handshakes(claim: Claim, time: str) -> None:
     others = re.findall(r"[\d.]+:9092", claim.finding["detail"])
     brokers = {claim.broker, *map(node, others)}
     own = [each for each in claim.truth.recording.connections if each.broker in brokers]
-    longest = max((each.accepted - each.opened for each in own if each.accepted and each.opened), default=0)
+    longest = max((each.handshake() for each in own), default=0)
     require(longest >= seconds(time) - PRECISION, f"the slowest to that broker took {longest:.2f} s")
 
 

@@ -66,6 +66,12 @@ def is_slow_member(claim: Claim, client: str) -> None:
     claim.credit(claim.truth.events([Kind.STALL_CLIENT, Kind.PAUSE_CLIENT], claim.span, runs=runs))
 
 
+@says("growing-lag", r"{name} also reads other topics")
+def reads_other_topics(claim: Claim, client: str) -> None:
+    readers = [{each.call.connection.client_id for each in ledger.fetched} for ledger in claim.ledgers]
+    require(sum(client in each for each in readers) > 1, "it reads one topic")
+
+
 @advises("growing-lag", r"Make processing faster")
 @says("records-late", r"the consumer is idle between its fetches, and then gets all that has arrived")
 def processes_slowly(claim: Claim) -> None:

@@ -2,10 +2,10 @@
 
 from collections import Counter
 
-from claims.table import PRECISION, Claim, advises, never, remark, require, says, seconds
+from claims.table import PRECISION, Claim, never, remark, require, says, seconds
 from ledger import Write
-from plan import Flaw, Producer
-from truth import CLIENT_FAULTS
+from plan import Flaw, Kind, Producer
+from truth import CLIENT_FAULTS, LINKS
 
 
 def settings(claim: Claim) -> Producer:
@@ -86,16 +86,17 @@ def are_old(claim: Claim, _topic: str, time: str) -> None:
     require(oldest >= seconds(time) - PRECISION, f"the oldest was {oldest:.2f} s old")
 
 
-@says("records-late", r"each batch waits in the producer to fill up")
-@advises("records-late", r"If the client sets the timestamps and its clock is right, reduce linger.ms")
+@says("records-late", r"each batch is sent the same time after its first record, so it waits in the producer to fill up")
 def lingers(claim: Claim) -> None:
     linger = settings(claim).linger_ms
     require(linger >= claim.facts["delayMs"] / 2, f"linger.ms is {linger}")
 
 
-# The records did wait in the producer if their age is true, which the first clause says.
-remark("records-late", r"each batch waits in the producer, or else the timestamps .*")
-remark("records-late", r"their age grows, so they queue in the producer or before it")
+@says("records-late", r"their age grows while full batches follow each other without a pause, so they queue .*")
+def queues(claim: Claim) -> None:
+    calls = claim.truth.calls("Produce", client=claim.client, during=claim.span)
+    brakes = claim.truth.events([Kind.QUOTA, Kind.PAUSE_BROKER, Kind.LOSE_PACKETS, *LINKS], claim.around)
+    require(calls and brakes, "nothing slowed its requests down")
 
 
 @says("partitioner-mismatch", r"\d+ keys are in two partitions|one is sent to partition .*")
