@@ -11,6 +11,7 @@
 //! fit is reported there.
 
 mod api_versions;
+mod applications;
 pub mod charts;
 pub mod cluster;
 mod connections;

@@ -13,6 +13,7 @@ use super::views::failures::Failures;
 use super::views::timers::Lifetimes;
 use super::views::turns::Turns;
 use super::{Conformance, Findings, Wording};
+use crate::analysis::applications::{Applications, Sources, Ties};
 use crate::analysis::cluster::{ClientKey, Cluster};
 use crate::analysis::connections::ConnectionHistories;
 use crate::analysis::coverage::View;
@@ -68,6 +69,7 @@ struct Judge {
     not_judged: NotJudged,
     rules: Rules,
     profiles: Profiles,
+    ties: Ties,
 }
 
 impl<'c, L: Listener> Check<'c, L> {
@@ -115,6 +117,7 @@ impl<'c, L: Listener> Check<'c, L> {
             not_judged,
             rules,
             profiles,
+            ties,
             ..
         } = *judge;
         let cluster = self.sink.events.cluster();
@@ -124,7 +127,9 @@ impl<'c, L: Listener> Check<'c, L> {
             _ = listener.note(&note);
         }
         let result = finish(listener, cluster, ledger);
+        let applications = Applications::find(Sources { ties: &ties, profiles: &profiles, ledger, cluster });
         let mut report = Report {
+            applications: &applications,
             catalogue: self.catalogue,
             profiles: &profiles,
             cluster,
@@ -147,7 +152,7 @@ impl<'c, L: Listener> Check<'c, L> {
             messages: messages + conformance.frames,
             is_lower_bound: !cluster.coverage().is_whole(View::CAPTURE),
             summary: if messages > 0 {
-                summary::lines(ledger, cluster, &profiles.null_shares())
+                summary::lines(applications.lines(cluster), ledger, cluster, &profiles.null_shares())
             } else {
                 Vec::new()
             },
@@ -225,6 +230,7 @@ impl Judge {
             not_judged: NotJudged::default(),
             rules: Rules::new(budget),
             profiles: Profiles::new(Purpose::Check, budget),
+            ties: Ties::new(budget),
         }
     }
 
@@ -237,6 +243,7 @@ impl Judge {
             ledger.news().iter().for_each(|entry| self.rules.booked(entry, exchange, ledger));
         }
         self.profiles.event(event, cluster);
+        self.ties.event(event, cluster, ledger);
         if let Some(history) = self.connections.event(event, cluster) {
             let is_selected =
                 matches!(event, Event::Closed(closed) if closed.is_selected || !self.is_filtered);

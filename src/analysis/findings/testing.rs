@@ -199,6 +199,20 @@ impl Talk {
         self.confirm(port, id, &[int("Responses.PartitionResponses.Index", partition)]);
     }
 
+    /// A record is written to another topic.
+    pub(super) fn write_to(&mut self, port: u16, topic: &str) {
+        let id = self.send_records(port, &[text("TopicData.Name", topic)]);
+        self.confirm(port, id, &[text("Responses.Name", topic)]);
+    }
+
+    /// A consumer gets the first record of another topic.
+    pub(super) fn read_from(&mut self, port: u16, topic: &str) {
+        let request = [int("ReplicaId", -1), text("Topics.Topic", topic)];
+        let response =
+            [text("Responses.Topic", topic), ("Responses.Partitions.Records", records(1, 1, |_| {}))];
+        self.exchange(port, ("Fetch", 11), 1, &request, &response);
+    }
+
     /// A record is written in one codec, and then a consumer gets one at an offset in another.
     pub(super) fn convert(&mut self, written: i16, offset: i64, stored: i16) {
         self.produce_to(50000, 0, records(1, 10, |batch| batch.attributes = written));

@@ -83,6 +83,8 @@ pub struct ReaderAccount {
     pub is_selected: bool,
     /// Whether consumers that the capture cannot tell apart share it. Its imbalances then mean nothing.
     pub is_mixed: bool,
+    /// Whether Kafka Streams restores a state store with it. It reads as much as it needs, and as often.
+    pub is_restoring: bool,
     /// `None` if the capture has only its commits.
     pub start: Option<Move>,
     /// The offset that it reads next.
@@ -188,6 +190,7 @@ impl ReaderAccount {
             member: None,
             is_selected: false,
             is_mixed: false,
+            is_restoring: false,
             start: None,
             position: None,
             last: Stamp::default(),

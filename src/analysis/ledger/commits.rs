@@ -7,12 +7,16 @@ use crate::capture::elapsed;
 
 impl Ledger {
     pub(super) fn add_commits(&mut self, exchange: &Exchange, offsets: &Offsets, cluster: &Cluster) {
+        // In a transaction, a producer commits what a member has read.
+        let member =
+            cluster.sender().and_then(|sender| sender.presence).filter(|_| offsets.producer.is_some());
+        let consumer = member.map_or(exchange.client, |member| member.client);
         for row in &offsets.partitions {
-            let Some(key) = self.group_account(row.group, row.partition, exchange.client, cluster) else {
+            let Some(key) = self.group_account(row.group, row.partition, consumer, cluster) else {
                 continue;
             };
             if let Some(offset) = row.offset {
-                self.hand_over(key, exchange.client, offset, cluster);
+                self.hand_over(key, consumer, offset, cluster);
             }
             let account = self.accounts.at_mut(key.index());
             account.is_selected |= exchange.is_selected();

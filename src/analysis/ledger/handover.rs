@@ -1,9 +1,28 @@
-//! A consumer that looked up no offset turns out to read for a group that already has an account.
+//! One consumer takes over from another, although the capture does not show that both are in one group.
 
-use super::{AccountKey, Delivery, Ledger, LedgerEntry, Move, Reader, ReaderAccount, Recount};
+use super::{AccountKey, Delivery, Ledger, LedgerEntry, Move, Reader, ReaderAccount, Recount, StartReason};
 use crate::analysis::cluster::{ClientKey, Cluster};
 
 impl Ledger {
+    /// The reader that went on where another has stopped. A capture that lacks the coordinator shows a handover only
+    /// in this way.
+    pub fn successor(&self, account: &ReaderAccount) -> Option<&ReaderAccount> {
+        let own_start = account.start?.to;
+        let position = account.position?;
+        let group = self.reader_of(account).group();
+        self.recent_accounts(account.partition).find(|other| {
+            let Some(start) = other.start else { return false };
+            // A member resumes at the last commit, which can be before the position. Any reader can start where the
+            // other one did, or at an end of the log.
+            let resumes = start.to == position || (own_start < start.to && start.to < position);
+            let is_stored =
+                matches!(start.reason, StartReason::Chosen | StartReason::Committed | StartReason::Unknown);
+            let is_other_group =
+                group.zip(self.reader_of(other).group()).is_some_and(|(own, other)| own != other);
+            start.request.number > account.last.number && resumes && is_stored && !is_other_group
+        })
+    }
+
     /// Moves what a client has read by itself to the account for which it commits an offset.
     pub(super) fn hand_over(
         &mut self,
@@ -12,7 +31,7 @@ impl Ledger {
         offset: i64,
         cluster: &Cluster,
     ) -> Option<()> {
-        let group = Some(self.account(key)).filter(|group| group.client != client)?;
+        let group = Some(self.account(key)).filter(|group| group.client != client || !group.has_fetched())?;
         let (reader, partition) = (Reader::Client { client, instance: 0 }, group.partition);
         let own = self.account(self.find(reader, partition).filter(|_| !self.has_twin(client, partition))?);
         let start = own.start.filter(|start| start.to <= offset && Some(offset) <= own.position)?;

@@ -181,7 +181,7 @@ impl Ledger {
         if let Some((offset, time)) = row.base_offset.zip(exchange.last().time) {
             self.mark_write(index, partition.topic, Mark { offset, time, client, records: records as u32 });
         }
-        self.news.push(LedgerEntry::Written(Write { partition, ages }));
+        self.news.push(LedgerEntry::Written(Write { partition, ages, records, bytes: row.sent.bytes }));
     }
 
     fn mark_write(&mut self, log: usize, topic: TopicKey, mark: Mark) {

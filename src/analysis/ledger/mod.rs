@@ -102,6 +102,8 @@ pub struct Write {
     pub partition: PartitionKey,
     /// The ages of its oldest and its newest record when it was sent.
     pub ages: Option<(Duration, Duration)>,
+    pub records: u64,
+    pub bytes: u64,
 }
 
 /// The batches of one partition in a response.
@@ -291,12 +293,14 @@ impl Ledger {
         Some(oldest.time).max(account.last.time).max(account.at_end)
     }
 
-    /// The number of offsets from the position of a reader to the end of the log.
+    /// The number of offsets from the position of a reader to the end of the log, if it is known that they are for
+    /// this reader.
     pub fn left(&self, account: &ReaderAccount) -> Option<u64> {
-        if account.read_replica.is_some() {
+        if account.read_replica.is_some() || account.is_restoring {
             return None;
         }
-        Some(self.log(account.partition)?.end?.saturating_sub(account.position?).max(0) as u64)
+        let left = self.log(account.partition)?.end?.saturating_sub(account.position?).max(0) as u64;
+        (left == 0 || self.successor(account).is_none()).then_some(left)
     }
 }
 

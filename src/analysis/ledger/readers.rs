@@ -6,6 +6,7 @@
 use super::{AccountKey, Ledger, Reader, ReaderAccount, table};
 use crate::analysis::cluster::{ClientKey, Cluster, GroupKey, MemberKey, PartitionKey};
 use crate::analysis::events::{CutRecords, Details, Exchange, Listed, Status};
+use crate::analysis::settings::streams::is_restore_consumer;
 use crate::capture::{Endpoint, Time};
 use crate::support::budget::{Budget, Table};
 
@@ -154,6 +155,20 @@ impl Ledger {
         group.filter(|_| !self.has_twin(client, account.partition)).unwrap_or(account.reader)
     }
 
+    /// The group of which a client is a member, unless there are several.
+    pub fn group_of(&self, client: ClientKey) -> Option<GroupKey> {
+        self.readers.group_of(client)
+    }
+
+    pub fn has_several_groups(&self, client: ClientKey) -> bool {
+        self.readers.has_several_groups(client)
+    }
+
+    /// Whether a consumer fetches on a connection.
+    pub fn has_fetches_on(&self, connection: u64) -> bool {
+        !self.readers.connections.is_empty() && self.readers.connections.get(&connection).is_some()
+    }
+
     /// Whether the commits of a member go to another account than its fetches, as after a topic got its name late.
     pub fn has_commits_elsewhere(&self, account: &ReaderAccount) -> bool {
         let of_group = self.find(self.reader_of(account), account.partition);
@@ -168,7 +183,7 @@ impl Ledger {
         self.find(Reader::Client { client, instance: 1 }, partition).is_some()
     }
 
-    fn recent_accounts(&self, partition: PartitionKey) -> impl Iterator<Item = &ReaderAccount> {
+    pub(super) fn recent_accounts(&self, partition: PartitionKey) -> impl Iterator<Item = &ReaderAccount> {
         let keys = self.log(partition).into_iter().flat_map(|log| log.accounts.iter().rev());
         keys.take(SEARCHED).map(|key| self.account(*key)).filter(|account| !account.is_vacant())
     }
@@ -185,8 +200,9 @@ impl Ledger {
             return None;
         }
         let key = AccountKey(self.accounts.len().try_into().ok()?);
-        let is_added =
-            self.accounts.insert((reader, partition), ReaderAccount::new(key, reader, partition, client));
+        let mut account = ReaderAccount::new(key, reader, partition, client);
+        account.is_restoring = is_restore_consumer(cluster.client(client));
+        let is_added = self.accounts.insert((reader, partition), account);
         self.logs.at_mut(log).accounts.extend(is_added.then_some(key));
         is_added.then_some(key)
     }

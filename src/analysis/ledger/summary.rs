@@ -1,7 +1,7 @@
 //! The ledger in a few lines: who wrote what, who read it, how late, and what is left.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Delays, Ledger, ReaderAccount, Sending, StartReason};
 use crate::analysis::cluster::{ClientKey, Cluster, TopicKey};
@@ -27,8 +27,9 @@ struct Topic {
     unread: BTreeMap<i32, u64>,
 }
 
-/// One line for each of the busiest topics, and below it an indented one for each of its readers.
+/// Continues some lines with one for each of the busiest topics, and below it an indented one for each of its readers.
 pub(in crate::analysis) fn lines(
+    mut lines: Vec<String>,
     ledger: &Ledger,
     cluster: &Cluster,
     null_shares: &BTreeMap<TopicKey, u64>,
@@ -72,7 +73,7 @@ pub(in crate::analysis) fn lines(
 
     let mut topics = Vec::from_iter(topics);
     topics.index_sort_by_key(|(_, topic)| Reverse(topic.records));
-    let (mut lines, mut left) = (Vec::new(), topics.len());
+    let mut left = topics.len();
     for (key, topic) in topics {
         let own = topic.lines(key, cluster);
         if lines.len() + own.len() + usize::from(left > 1) > MAX_LINES {
@@ -170,6 +171,9 @@ fn read(
     if !accounts.iter().any(|account| account.has_fetched()) {
         return "commits offsets, but no fetch in the capture can be attributed to it".to_owned();
     }
+    if accounts.iter().all(|account| account.is_restoring) {
+        return format!("got {} for its state stores", counted(records, "record"));
+    }
     if let Some(node) = accounts.iter().find_map(|account| account.read_replica) {
         let own =
             if records > 0 { format!("got {}, and ", counted(records, "record")) } else { String::new() };
@@ -215,6 +219,11 @@ fn read(
         if let Some(count @ 1..) = count {
             text += &format!("; {} {fate}", counted(count, "offset"));
         }
+    }
+    let successors = accounts.iter().filter_map(|one| ledger.successor(one));
+    let successors = BTreeSet::from_iter(successors.map(|one| cluster.client_name(one.client)));
+    if !successors.is_empty() {
+        text += &format!("; {} went on where it stopped", listed(successors));
     }
     match sum(&|one| ledger.left(one)) {
         None => {}

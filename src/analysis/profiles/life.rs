@@ -1,10 +1,12 @@
 //! The steps of a client, from its first connection to its last.
 
+use crate::analysis::Api;
 use crate::analysis::cluster::{Cluster, GroupKey, PartitionKey, TopicKey};
 use crate::analysis::events::{Closed, Details, Exchange, MemberAction, Membership, Outcome, Sent, Stamp};
 use crate::capture::{Duration, Side, Time};
 use crate::protocol::api_keys::{
-    END_TXN, GET_TELEMETRY_SUBSCRIPTIONS, INIT_PRODUCER_ID, PUSH_TELEMETRY, SASL_AUTHENTICATE,
+    API_VERSIONS, END_TXN, GET_TELEMETRY_SUBSCRIPTIONS, INIT_PRODUCER_ID, METADATA, PUSH_TELEMETRY,
+    SASL_AUTHENTICATE,
 };
 use crate::protocol::error_codes::{
     CONCURRENT_TRANSACTIONS, COORDINATOR_LOAD_IN_PROGRESS, MEMBER_ID_REQUIRED, REBALANCE_IN_PROGRESS,
@@ -130,6 +132,8 @@ pub(in crate::analysis) struct Life {
     /// Whether a filter or a limit has left out some of its messages.
     pub is_partial: bool,
     pub first: Stamp,
+    /// Whether its first message asks for versions or metadata, as on a new connection.
+    pub(super) is_first_greeting: bool,
     /// Its last message.
     pub last: Stamp,
     pub requests: u64,
@@ -161,6 +165,8 @@ pub(in crate::analysis) struct Life {
     pub records_in_transaction: u64,
     /// The time up to which it had a Fetch request at a broker.
     pub fetched_until: Option<Time>,
+    /// The time of the first response with records for it.
+    pub first_records: Option<Time>,
     /// The time of the last commit that moved an offset forward.
     pub advanced: Option<Time>,
     abandoned: Option<Abandoned>,
@@ -238,6 +244,7 @@ impl Life {
     pub(super) fn connected(&mut self, sent: &Sent) {
         if self.connections == 0 {
             self.first = sent.stamp;
+            self.is_first_greeting = matches!(sent.api, Api::Known { key: API_VERSIONS | METADATA, .. });
         }
         self.connections += 1;
     }
@@ -265,6 +272,9 @@ impl Life {
             Details::Fetch(fetch) => {
                 self.fetched.add(exchange, records);
                 self.is_replica |= fetch.replica.is_some();
+                if records > 0 && self.first_records.is_none() {
+                    self.first_records = exchange.last().time;
+                }
                 let wait = if exchange.outcome == Outcome::Pending { Duration::MAX } else { Duration::ZERO };
                 self.fetched_until = self.fetched_until.max(exchange.last().time.map(|time| time + wait));
             }

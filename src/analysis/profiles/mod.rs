@@ -20,6 +20,7 @@ pub(super) use life::Life;
 pub use life::{ClientEnd, ClientRole};
 pub(super) use pace::{Activity, Rounds};
 pub(super) use reading::{Change, Novelty, TopicRead};
+pub(super) use runs::RunOutline;
 pub use sent_settings::ClientSetting;
 pub use time_shares::TimeShares;
 pub(super) use writing::{Skew, TopicWritten};

@@ -3,15 +3,18 @@
 //! A client that closes all its connections and opens another one can be the same process. It is a new one if it then
 //! introduces itself anew, by asking for a producer id or by joining without a member id, or if it was gone for long.
 
-use super::life::{Life, Start};
-use crate::analysis::events::Sent;
-use crate::capture::{Duration, elapsed};
+use super::Profile;
+use super::life::{ClientEnd, ClientRole, Life, Start};
+use crate::analysis::events::{Sent, Stamp};
+use crate::capture::{Duration, Time, elapsed};
 use crate::support::budget::Account;
 
 /// Clients that lose a connection are back within a second by default.
 const GONE: Duration = Duration::from_secs(2);
 /// The number of earlier runs that are kept. A finding describes only one.
 const KEPT: usize = 4;
+/// The number of earlier runs whose outline is kept.
+const OUTLINED: usize = 16;
 
 /// Only a client that has come back after its end has this.
 #[derive(Default)]
@@ -22,13 +25,76 @@ pub(in crate::analysis) struct Runs {
     before: Option<Life>,
     /// The last runs that ended before their work did.
     unfinished: Vec<Life>,
+    /// The last runs before these, finished or not.
+    earlier: Vec<RunOutline>,
+}
+
+/// The start and the end of a run, and how far it got.
+#[derive(Clone, Copy)]
+pub(in crate::analysis) struct RunOutline {
+    /// Its first and its last message in the capture.
+    pub first: Stamp,
+    pub last: Stamp,
+    has_start: bool,
+    pub ended_at: Option<Time>,
+    pub end: ClientEnd,
+    pub role: ClientRole,
+    /// Whether it was a member of a group, or has asked to become one.
+    pub is_of_member: bool,
+    pub first_records: Option<Time>,
+    /// Whether it has sent a commit, and whether one has moved an offset forward.
+    pub has_committed: bool,
+    pub has_advanced: bool,
+}
+
+impl RunOutline {
+    fn of(life: &Life) -> RunOutline {
+        RunOutline {
+            first: life.first,
+            last: life.last,
+            has_start: life.is_first_greeting && life.start != Start::Resumed,
+            ended_at: life.ended_at(),
+            end: life.end(),
+            role: life.role(),
+            is_of_member: life.has_joined || life.has_asked_to_join,
+            first_records: life.first_records,
+            has_committed: life.committed.requests > 0,
+            has_advanced: life.advanced.is_some(),
+        }
+    }
+
+    /// The time of its start, unless that was before the capture.
+    pub fn started_at(&self) -> Option<Time> {
+        if self.has_start { self.first.time } else { None }
+    }
+}
+
+impl Profile {
+    /// Its last runs, in order.
+    pub fn outlines(&self) -> Vec<RunOutline> {
+        let Some(runs) = &self.runs else { return vec![RunOutline::of(&self.life)] };
+        let mut all = runs.earlier.clone();
+        let latest = RunOutline::of(&runs.latest);
+        match runs.before.as_ref().map(RunOutline::of) {
+            // One that has only begun to connect has not shown yet whether it is new.
+            Some(before) if runs.is_new_run() || runs.latest.start == Start::Undecided => {
+                all.extend([before, latest])
+            }
+            Some(before) => {
+                all.push(RunOutline { first: before.first, has_start: before.has_start, ..latest })
+            }
+            None => all.push(latest),
+        }
+        all
+    }
 }
 
 impl Runs {
     /// Adds a new connection of a client. `whole` is its life without that connection.
     pub(super) fn connect(runs: &mut Option<Box<Runs>>, whole: &Life, sent: &Sent, memory: &mut Account) {
-        if runs.is_none() && whole.may_be_over() && memory.take(size_of::<Runs>() + KEPT * size_of::<Life>())
-        {
+        const MEMORY: usize =
+            size_of::<Runs>() + KEPT * size_of::<Life>() + OUTLINED * size_of::<RunOutline>();
+        if runs.is_none() && whole.may_be_over() && memory.take(MEMORY) {
             *runs = Some(Box::new(Runs { latest: whole.clone(), ..Runs::default() }));
         }
         let Some(runs) = runs else { return };
@@ -67,7 +133,14 @@ impl Runs {
     }
 
     fn keep_run_before(&mut self) {
-        let Some(run) = self.before.take().filter(|run| !run.has_finished()) else { return };
+        let Some(run) = self.before.take() else { return };
+        if self.earlier.len() == OUTLINED {
+            self.earlier.remove(0);
+        }
+        self.earlier.push(RunOutline::of(&run));
+        if run.has_finished() {
+            return;
+        }
         if self.unfinished.len() == KEPT {
             self.unfinished.remove(0);
         }

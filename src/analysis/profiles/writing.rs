@@ -83,6 +83,8 @@ pub(in crate::analysis) struct Skew<'p> {
     /// The client that sends most of them.
     pub client: ClientKey,
     pub written: &'p TopicWritten,
+    /// The number of those that this client sends.
+    of_client: u64,
 }
 
 impl TopicWritten {
@@ -253,9 +255,12 @@ impl Profiles {
                     percent: 0,
                     client,
                     written,
+                    of_client: 0,
                 });
-                if records > skew.records {
-                    (skew.client, skew.written) = (client, written);
+                if records > skew.of_client {
+                    skew.client = client;
+                    skew.written = written;
+                    skew.of_client = records;
                 }
                 skew.records += records;
                 *totals.entry(topic).or_default() += records;

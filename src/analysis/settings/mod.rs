@@ -8,6 +8,7 @@
 mod key_hash;
 mod library;
 mod release;
+pub(super) mod streams;
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;

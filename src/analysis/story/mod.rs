@@ -5,6 +5,7 @@
 //! something else happens.
 
 mod answers;
+mod applications;
 mod event;
 mod histories;
 mod names;
@@ -19,6 +20,7 @@ use std::io;
 use std::net::IpAddr;
 
 use super::Api;
+use super::applications::Ties;
 use super::cluster::{ClientKey, Cluster, GroupKey, TopicKey};
 use super::connections::{ConnectionHistories, ConnectionHistory};
 use super::events::{self, Details, Exchange, Outcome, Stamp};
@@ -94,6 +96,9 @@ struct Teller<'c> {
     /// Whether the current message would match the filter if it named one of its groups. Fetch, ListOffsets and
     /// Metadata never do, but tell where the members read.
     lacks_group: bool,
+    ties: Ties,
+    /// The producers and restore consumers that were introduced as parts of the selected groups' applications.
+    introduced: Table<ClientKey, ()>,
 }
 
 fn table<K: Hash + Eq + HeapSize, V>(budget: &Budget) -> Table<K, V> {
@@ -128,6 +133,8 @@ impl<'c, A: Audience> Story<'c, A> {
             known_topics: table(budget),
             subscriptions: table(budget),
             lacks_group: false,
+            ties: Ties::new(budget),
+            introduced: table(budget),
         };
         // The story selects the topics within a message itself.
         let any_group = (!filter.groups.is_empty()).then(|| Filter {
@@ -239,6 +246,9 @@ impl Teller<'_> {
         if !self.selection.topics.is_empty() {
             self.omissions.event(event, cluster);
         }
+        if !self.selection.groups.is_empty() {
+            self.ties.event(event, cluster, ledger);
+        }
         if let Requested(exchange, _) | Completed(exchange, _) = event {
             self.moves(exchange, cluster, ledger);
         }
@@ -271,7 +281,10 @@ impl Teller<'_> {
                 let name = self.name(exchange, cluster);
                 self.completed(exchange, &self.names.text(name, cluster), cluster);
             }
-            Completed(exchange, _) if self.lacks_group => self.answered_member(exchange, cluster),
+            Completed(exchange, _) if self.lacks_group => {
+                self.answered_member(exchange, cluster);
+                self.tell_of_application(exchange, cluster, ledger);
+            }
             // The next request of the connection has the client id.
             Unmatched(exchange, _) if self.selection.wants(exchange, cluster) => {
                 let name = self.names.name(exchange.client, exchange.from, cluster);

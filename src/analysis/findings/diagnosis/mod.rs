@@ -20,6 +20,17 @@ use super::kind::Harm;
 use super::{Finding, Kind, Severity};
 use crate::support::sort::IndexSort;
 
+/// The place of a cause in the diagnosis. Its fields decide in their order.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    severity: Reverse<Severity>,
+    /// Captures are made because something has changed.
+    was_always_so: bool,
+    spares_records: bool,
+    /// The place of its kind in the list of rules.
+    place: usize,
+}
+
 /// Links consequences to their causes, and sorts the findings. An ignored cause still says how serious its
 /// consequences are, which then stand alone.
 pub(super) fn diagnose(mut findings: Vec<Finding>, ignored: &[String]) -> Vec<Finding> {
@@ -45,23 +56,34 @@ pub(super) fn diagnose(mut findings: Vec<Finding>, ignored: &[String]) -> Vec<Fi
         }
     }
     let kept = folding::fold(&mut findings, &mut roots);
-    // Causes of one kind and severity are shown together, so harm to records ranks all of them.
+    // Causes of one kind and severity are shown together, so an incident or harm to records ranks all of them.
+    let mut incidents = HashSet::default();
     let mut harmful = HashSet::default();
     for (finding, root) in findings.iter().zip(&roots) {
         let cause = &findings[*root];
+        if !cause.span.was_always_so {
+            incidents.insert((cause.kind.id, cause.severity));
+        }
         // Info about records is mostly on purpose, and says less than a finding that a reader could act on.
         if finding.kind.harm == Harm::Records && finding.severity > Severity::Info && is_shown(finding) {
             harmful.insert((cause.kind.id, cause.severity));
         }
     }
-    let rank_by_harm = |finding: &Finding| {
+    let full_rank = |finding: &Finding| {
         let (severity, place) = rank(finding);
-        (severity, !harmful.contains(&(finding.kind.id, finding.severity)), place)
+        let shown_with = (finding.kind.id, finding.severity);
+        Rank {
+            severity,
+            was_always_so: !incidents.contains(&shown_with),
+            spares_records: !harmful.contains(&shown_with),
+            place,
+        }
     };
-    let ranks: Vec<_> = findings.iter().map(rank_by_harm).collect();
+    let ranks: Vec<_> = findings.iter().map(full_rank).collect();
     let all = findings.into_iter().enumerate();
     let mut sorted: Vec<_> = all.filter(|(index, found)| kept[*index] == *index && is_shown(found)).collect();
-    sorted.index_sort_by_key(|(index, _)| (ranks[roots[*index]], roots[*index] != *index, ranks[*index].2));
+    sorted
+        .index_sort_by_key(|(index, _)| (ranks[roots[*index]], roots[*index] != *index, ranks[*index].place));
     let moved: HashMap<usize, usize> = sorted.iter().map(|(index, _)| *index).zip(0..).collect();
     let cause = |index: usize| (roots[index] != index).then(|| moved[&roots[index]]);
     sorted.into_iter().map(|(index, finding)| Finding { cause: cause(index), ..finding }).collect()

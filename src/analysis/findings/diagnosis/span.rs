@@ -11,6 +11,9 @@ use crate::capture::{Duration, Period, Time, elapsed};
 /// The time for which a wrong configuration can have effects before it shows, such as until the next heartbeat.
 const UNNOTICED: Duration = Duration::from_secs(10);
 
+/// Something that is always so shows within this time of the first message.
+const AT_FIRST: Duration = Duration::from_secs(3);
+
 /// What a rule knows about the time of a finding, beyond the times of its evidence.
 #[derive(Default, Debug)]
 pub struct Span {
@@ -21,6 +24,8 @@ pub struct Span {
     is_configured: bool,
     /// The time before which a standing finding is known not to have been in effect.
     not_before: Option<Time>,
+    /// Whether the capture shows no time without it.
+    pub(super) was_always_so: bool,
     /// Whether its rule has said which nodes it concerns. Otherwise, its nodes are the last known replicas of its
     /// partitions, which can be others than at its time.
     pub(super) names_nodes: bool,
@@ -56,11 +61,23 @@ impl Finding {
         self.standing()
     }
 
-    /// Gives a configuration its time. It has no start if the capture can lack earlier evidence.
+    /// Notes whether it began during the capture.
     pub(crate) fn date(&mut self, cluster: &Cluster) {
-        if !self.span.is_configured {
-            return;
+        if self.span.is_configured {
+            self.date_configuration(cluster);
         }
+        let Some(capture) = cluster.times() else { return };
+        self.span.was_always_so = if self.span.is_standing {
+            self.span.not_before.is_none_or(|time| time <= capture.start)
+        } else {
+            let is_there_at_first =
+                elapsed(cluster.start(), self.evidence.first()).is_some_and(|time| time <= AT_FIRST);
+            is_there_at_first && self.evidence.duration() >= capture.duration() / 2
+        };
+    }
+
+    /// Gives a configuration its time. It has no start if the capture can lack earlier evidence.
+    fn date_configuration(&mut self, cluster: &Cluster) {
         let (coverage, first) = (cluster.coverage(), self.earliest_start());
         let mut views = self.keys.iter().filter_map(|key| match *key {
             Key::Client(client) => Some(View::from(client)),

@@ -9,6 +9,7 @@ pub mod not_judged;
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 
+use crate::analysis::applications::Applications;
 use crate::analysis::cluster::{
     ClientKey, Cluster, GroupKey, NodeKey, PartitionKey, TopicKey, TransactionKey,
 };
@@ -32,6 +33,7 @@ const FINDING_SIZE: usize = 1 << 10;
 pub struct Report<'r> {
     pub catalogue: &'r Catalogue,
     pub profiles: &'r Profiles,
+    pub applications: &'r Applications,
     pub cluster: &'r Cluster,
     pub ledger: &'r Ledger,
     pub availability: &'r Availability,

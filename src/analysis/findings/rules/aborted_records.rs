@@ -61,7 +61,8 @@ fn report_delivered(found: &Imbalance<'_, &Evidence>, report: &mut Report<'_>) {
     let place = found.place(report.cluster);
     let detail = format!("got {} of {place} with read_uncommitted", counted(records, "aborted record"));
     let evidence = found.evidence(|evidence| (*evidence).clone());
-    report.add_imbalance(&KIND, found, &evidence, detail).fact("records", records as i64);
+    // The isolation level was always so. The incident is whatever has aborted the transaction.
+    report.add_imbalance(&KIND, found, &evidence, detail).standing().fact("records", records as i64);
 }
 
 /// A consumer with read_committed is sent nothing but aborted records.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::prelude::*;
 use crate::analysis::profiles::{Change, ClientEnd, Life, Novelty, TopicRead};
+use crate::analysis::settings::streams::is_restore_consumer;
 
 pub(super) static KIND: Kind = Kind {
     id: "consumer-stopped",
@@ -16,7 +17,7 @@ pub(super) static KIND: Kind = Kind {
              more of the capture.",
             "A consumer stops in the same way right after any records, has not committed them, and more are \
              waiting. No error explains that, and no other member takes over. Without a group, this counts \
-             only if its first records were compressed.",
+             only if its first records were compressed. The restore consumers of Kafka Streams stop on purpose.",
         ],
         severity: "It is a warning if it stops at a new kind of record and has committed before. Otherwise \
                    it is info.",
@@ -53,19 +54,28 @@ pub(super) fn report(report: &mut Report<'_>) {
             .is_some_and(|silence| silence >= SILENCE)
             && elapsed(delivered, life.fetched.last).is_none_or(|time| time <= REACTION);
         if !has_stopped
+            || is_restore_consumer(cluster.client(client))
             || life.is_partial
             || life.end() == ClientEnd::ClosedByBroker
             || !cluster.coverage().is_whole(client)
         {
             continue;
         }
-        let is_relieved = life.group.is_some() && latest[&(life.group, topic)] > delivered;
+        let is_relieved = life.group.is_some() && latest[&(life.group, topic)] > delivered
+            || has_successor(client, read.last.partition, report.ledger);
         if let Some(novelty) = find_fatal_novelty(life, read, cluster) {
             add(client, life, read, Some(novelty), report);
         } else if leaves_work_unfinished(life, read, cluster) && !is_relieved {
             add(client, life, read, None, report);
         }
     }
+}
+
+fn has_successor(client: ClientKey, partition: PartitionKey, ledger: &Ledger) -> bool {
+    let accounts = ledger.log(partition).into_iter().flat_map(|log| &log.accounts);
+    accounts
+        .map(|key| ledger.account(*key))
+        .any(|own| own.client == client && ledger.successor(own).is_some())
 }
 
 /// A new kind of record among the last that a consumer got, and which it has not got past.
@@ -99,9 +109,13 @@ fn has_more(partition: PartitionKey, offset: i64, cluster: &Cluster) -> bool {
 }
 
 /// The codec of a consumer's records, if nothing shows that it can decompress them.
+pub(super) fn unproven_codec(read: &TopicRead, life: &Life) -> Option<Change> {
+    (read.last.codec != 0 && life.advanced.is_none()).then_some(Change::Codec(read.last.codec))
+}
+
+/// That codec, if the consumer stopped at its first records.
 fn first_codec(read: &TopicRead, life: &Life) -> Option<Change> {
-    (read.last.codec != 0 && read.is_first_delivery() && life.advanced.is_none())
-        .then_some(Change::Codec(read.last.codec))
+    if read.is_first_delivery() { unproven_codec(read, life) } else { None }
 }
 
 fn add(client: ClientKey, life: &Life, read: &TopicRead, novelty: Option<&Novelty>, report: &mut Report<'_>) {

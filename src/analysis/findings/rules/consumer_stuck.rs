@@ -21,7 +21,10 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-334",
     explains: &[
         (Link::Client, &[Id::RecordsRepeated, Id::RecordsSkipped, Id::NoCommits, Id::RecordsLate]),
-        (Link::Client, &[Id::GrowingLag, Id::SmallFetches, Id::ConnectionChurn, Id::RebalanceLoop]),
+        (
+            Link::Client,
+            &[Id::GrowingLag, Id::SmallFetches, Id::ConnectionChurn, Id::RebalanceLoop, Id::RestartLoop],
+        ),
     ],
     harm: Harm::Own,
     codes: Codes::NONE,

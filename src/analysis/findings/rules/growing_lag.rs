@@ -40,6 +40,8 @@ pub(super) static KIND: Kind = Kind {
 const BEHIND: f64 = 20.0;
 /// A consumer has stalled if records arrive this many times faster than it consumes them.
 const STALLED: f64 = 50.0;
+/// A consumer that fetches rarely, and commits every few seconds, is behind by the records of at most this many seconds.
+const WAITING_SECONDS: f64 = 15.0;
 
 pub(super) struct State {
     logs: Rows<PartitionKey, Log, 256>,
@@ -73,6 +75,8 @@ struct Position {
     /// The client and the connection that moved it last.
     client: ClientKey,
     connection: u64,
+    /// The client that reads the partition. It differs if a producer commits for it.
+    consumer: ClientKey,
     progress: Progress,
 }
 
@@ -134,6 +138,8 @@ impl State {
         self.positions.update((account.key, measure), |position| {
             position.client = exchange.client;
             position.connection = exchange.connection;
+            let is_in_transaction = measure == Measure::Committed && exchange.api != OFFSET_COMMIT;
+            position.consumer = if is_in_transaction { account.client } else { exchange.client };
             if log.holds(offset) {
                 position.progress.restart(&log.ends);
             }
@@ -276,7 +282,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         else {
             continue;
         };
-        reported.extend(lagging.0.iter().map(|(read, _)| (read.position.client, topic)));
+        reported.extend(lagging.0.iter().map(|(read, _)| (read.position.consumer, topic)));
         let connections = || lagging.0.iter().map(|(read, _)| read.position.connection);
         let load = if connections().any(|connection| members[&connection].busy > 1) {
             Load::Partitions
@@ -383,7 +389,7 @@ impl Lagging<'_> {
                 "{arriving:.digits$} records per second arrive in {place}, and {consumed:.digits$} are {verb}"
             )
         };
-        let client = read.position.client;
+        let Position { client, consumer, .. } = *read.position;
         let skew = skew.filter(|skew| partitions().any(|partition| partition == skew.partition));
         // A reader that fetches all that there is, and commits less, is not held up by the network.
         let mut connections = self.0.iter().filter_map(|(read, _)| read.behind_on);
@@ -395,7 +401,7 @@ impl Lagging<'_> {
             .position
             .progress
             .offset()
-            .and_then(|offset| report.profiles.novelty_at(client, read.partition, offset));
+            .and_then(|offset| report.profiles.novelty_at(consumer, read.partition, offset));
         let finding = match laggard {
             Laggard::Group(group) => report.add(&KIND, group, &evidence, detail("committed")),
             Laggard::Client(client, _) => report.add(&KIND, client, &evidence, detail("fetched")),
@@ -407,15 +413,19 @@ impl Lagging<'_> {
             // The first position is the last healthy one. What happens once the lag shows has not caused it.
             .may_begin_at(longest.noticeable_at().min(evidence.first().map(|first| first + TREND)))
             .involves(self.0.iter().map(|(read, _)| Key::Client(read.position.client)))
+            .involves(self.0.iter().map(|(read, _)| Key::Client(read.position.consumer)))
             .involves(partitions().map(Key::Partition))
             .fact("topic", topic)
             .fact("lag", most)
             .fact("partitions", partitions().map(|partition| partition.index).collect::<Vec<_>>());
         finding.series = Some(("lag in records", series));
-        if self.0.iter().all(|(read, _)| read.position.client == client)
-            && all.iter().any(|read| read.position.client != client)
+        if most as f64 > arriving * WAITING_SECONDS || consumed * STALLED < arriving {
+            finding.refutes(&[Id::RecordsLate]);
+        }
+        if self.0.iter().all(|(read, _)| read.position.consumer == consumer)
+            && all.iter().any(|read| read.position.consumer != consumer)
         {
-            finding.and(format!("the slow member is {}", cluster.client_name(client)));
+            finding.and(format!("the slow member is {}", cluster.client_name(consumer)));
         }
         if longest.has_recovered {
             finding
@@ -444,7 +454,7 @@ impl Lagging<'_> {
         } else if consumed * STALLED < arriving {
             finding.lacks_cause("The consumer has stalled. Look for a blocked thread, a paused partition, or a record that it cannot process.");
         } else if load == Load::Topics && matches!(laggard, Laggard::Group(_)) {
-            finding.and(format!("{} also reads other topics", cluster.client_name(client))).advise(
+            finding.and(format!("{} also reads other topics", cluster.client_name(consumer))).advise(
                 "Make processing faster, or spread the topics over more members. Check \
                  partition.assignment.strategy: the range assignor gives partition 0 of each topic to the same member.",
             );

@@ -23,7 +23,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-345",
     explains: &[
         (Link::Group, &[Id::RecordsRepeated, Id::RecordsSkipped, Id::NoCommits, Id::RecordsLate]),
-        (Link::Group, &[Id::RebalanceLoop, Id::ConsumerStuck, Id::GrowingLag]),
+        (Link::Group, &[Id::RebalanceLoop, Id::ConsumerStuck, Id::GrowingLag, Id::RestartLoop]),
     ],
     harm: Harm::Own,
     codes: Codes::All(&[FENCED_INSTANCE_ID, UNRELEASED_INSTANCE_ID]),

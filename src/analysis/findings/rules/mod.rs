@@ -244,6 +244,7 @@ rules! {
     OffsetOutOfRange: offset_out_of_range(State),
     RetryDuplicates: retry_duplicates(State),
     RetryReordered: retry_reordered(State),
+    CommitsOutsideTransaction: commits_outside_transaction(State),
     PartitionerMismatch: partitioner_mismatch(State),
     KeysSpread: keys_spread,
     // Stuck.
@@ -251,6 +252,7 @@ rules! {
     PollIntervalExceeded: poll_interval_exceeded(State),
     SessionExpired: session_expired(State),
     ConsumerStuck: consumer_stuck(State),
+    RestartLoop: restart_loop,
     ConsumerStopped: consumer_stopped,
     StableOffsetStuck: stable_offset_stuck(State),
     // Imbalances of the ledger.

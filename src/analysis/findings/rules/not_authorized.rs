@@ -20,7 +20,10 @@ pub(super) static KIND: Kind = Kind {
     action: "If the client should have this access, add an ACL with kafka-acls.sh. The broker's authorizer \
              log names the operation.",
     reference: "KIP-11",
-    explains: &[(Link::Client, &[Id::MetadataStorm, Id::ConnectionChurn, Id::ErrorBurst, Id::IdleMembers])],
+    explains: &[(
+        Link::Client,
+        &[Id::MetadataStorm, Id::ConnectionChurn, Id::ErrorBurst, Id::IdleMembers, Id::RestartLoop],
+    )],
     harm: Harm::Own,
     codes: Codes::All(&AUTHORIZATION_ERRORS),
     proof: Proof::EXCHANGE,

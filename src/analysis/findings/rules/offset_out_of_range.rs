@@ -22,7 +22,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, auto.offset.reset",
     explains: &[
         (Link::Client, &[Id::RecordsRepeated, Id::RecordsSkipped, Id::NoCommits, Id::RecordsLate]),
-        (Link::Client, &[Id::GrowingLag]),
+        (Link::Client, &[Id::GrowingLag, Id::RestartLoop]),
     ],
     harm: Harm::Records,
     codes: Codes::Retriable(&[OFFSET_OUT_OF_RANGE]),

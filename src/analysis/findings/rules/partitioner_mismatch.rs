@@ -1,5 +1,7 @@
 //! The same key goes to different partitions.
 
+mod joins;
+
 use std::collections::BTreeMap;
 
 use super::prelude::*;
@@ -17,9 +19,12 @@ pub(super) static KIND: Kind = Kind {
             "Two producers each send a key to a fixed partition, but not to the same one, and this holds \
              for at least three keys. The first 256 keys that each sends to a topic are compared, and 256 \
              more when another producer connects (up to 32 times for a topic).",
+            "An application reads two topics, and at least three keys are in different partitions of them, \
+             since their producers have different partitioners.",
         ],
         severity: "It is a warning. It is info if the only difference is the number of partitions, as after \
-                   some were added.",
+                   some were added. For two topics it is info, unless Kafka Streams reads them and \
+                   repartitions nothing.",
     },
     why: "The records of a key lose their order, and compaction and joins no longer see them together.",
     action: "Use the same partitioner everywhere, but let consumers catch up first: the change moves keys, so new \
@@ -251,8 +256,8 @@ struct Conflict<'p> {
     resized: Option<[u32; 2]>,
 }
 
-/// The conflicts among the producers of a topic, in the order in which they arose.
-fn conflicts<'p>(producers: &'p [KeyedProducer], cluster: &Cluster) -> Vec<Conflict<'p>> {
+/// The conflicts among some producers, in the order in which they arose.
+fn conflicts<'p>(producers: &[&'p KeyedProducer], cluster: &Cluster) -> Vec<Conflict<'p>> {
     let mut by_key = BTreeMap::<_, Vec<_>>::new();
     for (index, producer) in producers.iter().enumerate() {
         for (key, place) in &producer.places {
@@ -267,7 +272,7 @@ fn conflicts<'p>(producers: &'p [KeyedProducer], cluster: &Cluster) -> Vec<Confl
         for other in all.iter().filter(|(_, place)| place.partition != all[0].1.partition) {
             let mut both = [all[0], *other];
             both.index_sort_by_key(|(_, place)| place.request.number);
-            let pair = both.map(|(index, _)| &producers[index]);
+            let pair = both.map(|(index, _)| producers[index]);
             let resized = *sizes.entry(both.map(|(index, _)| index)).or_insert_with(|| resized(pair));
             let is_counted = conflicts[of_key..].iter().any(|one| one.resized.is_some() == resized.is_some());
             if !is_counted && (resized.is_some() || is_mismatch(pair, cluster)) {
@@ -282,31 +287,38 @@ fn conflicts<'p>(producers: &'p [KeyedProducer], cluster: &Cluster) -> Vec<Confl
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let mut all: Vec<_> = state.placements.iter().collect();
     all.index_sort_by_key(|(placement, _)| (placement.sender, placement.connection));
+    let mut by_topic = BTreeMap::new();
     for of_topic in all.chunk_by(|(one, _), (other, _)| one.sender.topic == other.sender.topic) {
         let senders = of_topic.chunk_by(|(one, _), (other, _)| one.sender == other.sender);
         let producers: Vec<_> = senders.flat_map(producers).collect();
-        let (moved, mismatched): (Vec<_>, Vec<_>) =
-            conflicts(&producers, report.cluster).into_iter().partition(|one| one.resized.is_some());
+        let found = conflicts(&Vec::from_iter(&producers), report.cluster);
+        let (moved, mismatched): (Vec<_>, Vec<_>) = found.into_iter().partition(|one| one.resized.is_some());
         for conflicts in [mismatched, moved].iter().filter(|all| all.len() >= CONFLICTS) {
             add(conflicts, report);
         }
+        by_topic.insert(report.cluster.canonical(of_topic[0].0.sender.topic), producers);
     }
+    joins::report(&by_topic, report);
 }
 
-fn add(conflicts: &[Conflict<'_>], report: &mut Report<'_>) {
-    let Conflict { pair, places, resized } = conflicts[0];
+fn evidence_of(conflicts: &[Conflict<'_>]) -> Evidence {
     let mut evidence = Evidence::default();
     for Conflict { places: [earlier, later], .. } in conflicts {
         evidence.cite(earlier.request.number);
         evidence.add(later.request);
     }
+    evidence
+}
+
+fn add(conflicts: &[Conflict<'_>], report: &mut Report<'_>) {
+    let Conflict { pair, places, resized } = conflicts[0];
+    let evidence = evidence_of(conflicts);
     let names = pair.map(|one| report.cluster.client_name(one.sender.client));
     let [first, second] = [0, 1].map(|side| {
         let hash = pair[side].partitioner.map_or(String::new(), |one| format!(" ({})", one.hash.name()));
         format!("to partition {} by {}{hash}", places[side].partition, names[side])
     });
-    let mut changes = pair.map(|one| change(one, report.library(one.sender.client))).to_vec();
-    changes.dedup();
+    let changes = changes(pair, report);
     let detail = format!("{} keys are in two partitions; one is sent {first}, and {second}", evidence.count);
     let finding = report.add(&KIND, pair[0].sender.topic, &evidence, detail);
     finding.fact("clientIds", names.to_vec()).involves(pair.map(|one| Key::Client(one.sender.client)));
@@ -316,8 +328,15 @@ fn add(conflicts: &[Conflict<'_>], report: &mut Report<'_>) {
              topic.",
         );
     } else {
-        finding.advise(KIND.action.to_owned() + &changes.concat());
+        finding.advise(KIND.action.to_owned() + &changes).configured();
     }
+}
+
+/// The sentences on how two producers get the same partitioner.
+fn changes(pair: Pair<'_>, report: &Report<'_>) -> String {
+    let mut changes = pair.map(|one| change(one, report.library(one.sender.client))).to_vec();
+    changes.dedup();
+    changes.concat()
 }
 
 /// A sentence on how a producer gets murmur2, which all libraries have. It is empty if there is nothing to say.
@@ -394,6 +413,37 @@ mod tests {
             }
             assert_eq!(beside_murmur2(client_id, Murmur2, 6).found(), []);
         }
+    }
+
+    /// Two producers write the same keys to two topics, and a consumer with some client id reads both.
+    fn joined(hash: KeyHash, reader: &'static str) -> Talk {
+        let mut talk = checked();
+        for (port, topic, hash) in [(50001, "orders", Murmur2), (50002, "customers", hash)] {
+            talk.client_id = topic;
+            for key in (0..20).map(|number| format!("customer-{number}").into_bytes()) {
+                let record = Record { key: Some(key.clone()), ..Record::default() };
+                let request = [
+                    text("TopicData.Name", topic),
+                    int("TopicData.PartitionData.Index", (hash.of(&key) % 6).into()),
+                    (RECORDS, records(1, 1, |batch| batch.records = Records::Values(vec![record.clone()]))),
+                ];
+                let id = talk.send_records(port, &request);
+                talk.confirm(port, id, &[text("Responses.Name", topic)]);
+            }
+            talk.client_id = reader;
+            talk.heartbeat(0);
+            talk.read_from(50100, topic);
+        }
+        talk.client_id = "joiner-StreamThread-1-producer";
+        talk.write_to(50003, "invoices");
+        talk
+    }
+
+    #[test]
+    fn the_inputs_of_a_join_must_agree() {
+        let streams = "joiner-StreamThread-1-consumer";
+        joined(Crc32, streams).assert_cause(ID, Warning, "of 20 common keys are in different partitions");
+        assert_eq!([joined(Murmur2, streams).found(), joined(Crc32, "archive").found()], [[], []]);
     }
 
     #[test]

@@ -24,7 +24,10 @@ pub(super) static KIND: Kind = Kind {
     action: "Give each instance its own transactional.id, which stays the same across its restarts, and \
              commit within transaction.timeout.ms.",
     reference: "KIP-98 and KIP-588",
-    explains: &[(Link::Transaction, &[Id::TransactionsAborted, Id::TransactionOpen, Id::RequestRefused])],
+    explains: &[(
+        Link::Transaction,
+        &[Id::TransactionsAborted, Id::TransactionOpen, Id::RequestRefused, Id::RestartLoop],
+    )],
     harm: Harm::Own,
     codes: Codes::All(&[INVALID_PRODUCER_EPOCH, PRODUCER_FENCED, INVALID_TXN_STATE, TRANSACTION_ABORTABLE]),
     proof: Proof::fields("ProducerEpoch,ProducerId,TransactionalId,TransactionTimeoutMs")

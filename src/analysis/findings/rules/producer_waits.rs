@@ -18,7 +18,7 @@ pub(super) static KIND: Kind = Kind {
     },
     why: "The round trip and the latency of the broker limit the throughput.",
     action: "Send without waiting for each record, but check each result and wait for flush() before exiting, or \
-             records are lost. Increase batch.size and linger.ms.",
+             records are lost.",
     reference: "Kafka documentation, max.in.flight.requests.per.connection",
     explains: &[],
     harm: Harm::Own,
@@ -30,9 +30,11 @@ const REQUESTS: u64 = 60;
 /// Batches of a moderate size can grow with the load, so waiting for them matters only if it goes on for long.
 const BATCHED_REQUESTS: u64 = 500;
 const FULL_REQUEST: u64 = 8 << 10;
-/// The advice for a producer that does not wait for single records.
-const BATCHING: &str = "Increase batch.size and linger.ms, or allow more requests in flight. If the application waits \
-    for each group of records, make the groups larger.";
+/// The advice for a producer that does not wait for single records. Only full requests point to their size.
+const MORE_IN_FLIGHT: &str = "Allow more requests in flight. If the application waits for each group of records, make \
+    the groups larger.";
+const LARGER_BATCHES: &str = "Increase batch.size, or allow more requests in flight. If the application waits for each \
+    group of records, make the groups larger.";
 
 pub(super) fn report(report: &mut Report<'_>) {
     for (client, rounds) in report.profiles.paced_by(Activity::Producing) {
@@ -50,7 +52,13 @@ pub(super) fn report(report: &mut Report<'_>) {
         } else {
             "Its library has no idempotence, so a retry reorders records if several requests are in flight."
         };
-        let remedy = if rounds.records_each() > 2.0 { BATCHING } else { KIND.action };
+        let remedy = if can_grow {
+            MORE_IN_FLIGHT
+        } else if rounds.records_each() > 2.0 {
+            LARGER_BATCHES
+        } else {
+            KIND.action
+        };
         report.add_rounds(&KIND, client, &rounds, detail).advise(format!("{order} {remedy}"));
     }
 }

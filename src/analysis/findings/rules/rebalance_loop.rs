@@ -19,6 +19,7 @@ pub(super) static KIND: Kind = Kind {
     explains: &[
         (Link::Group, &[Id::RecordsRepeated, Id::RecordsSkipped, Id::NoCommits, Id::RecordsLate]),
         (Link::Group, &[Id::GrowingLag, Id::ConsumerStuck, Id::KeepsFailing]),
+        (Link::Group, &[Id::CommitsStopped, Id::IdleMembers, Id::UnfinishedWork]),
     ],
     harm: Harm::Own,
     codes: Codes::NONE,

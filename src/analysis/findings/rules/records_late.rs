@@ -1,6 +1,7 @@
 //! Records are delayed between producer and consumer, although every request succeeds.
 
 use super::prelude::*;
+use crate::analysis::ledger::Write;
 use crate::analysis::settings::Library;
 
 pub(super) static KIND: Kind = Kind {
@@ -9,9 +10,9 @@ pub(super) static KIND: Kind = Kind {
     title: "Records are delayed between producer and consumer",
     when: when! {
         any_of: [
-            "Records are between 0.8 s and 5 minutes old when a producer sends them, because its batches \
-             wait to fill up or queue. This happens three times over 2 s, and to half of the batches of a \
-             partition.",
+            "Records are between 0.8 s and 5 minutes old when a producer sends them, and its requests come as \
+             rarely as that or queue. This happens three times over 2 s, and to half of the batches of a \
+             partition. An application that also reads is left out, since it can pass on timestamps.",
             "The broker holds a Fetch request with records for 0.8 s or more, because it asks for a minimum \
              of bytes. This happens twice, and to 30 % of the responses with records.",
             "Records wait for 0.8 s or more until their transaction commits, and only then reach a \
@@ -27,7 +28,7 @@ pub(super) static KIND: Kind = Kind {
     why: "They reach the application late, and no error points to the stage at which they wait.",
     action: "See where the time goes with `kdissect stats --by flow`.",
     reference: "Kafka documentation, linger.ms and fetch.min.bytes",
-    explains: &[],
+    explains: &[(Link::Partition, &[Id::GrowingLag])],
     harm: Harm::Own,
     codes: Codes::NONE,
     proof: Proof::tables("flow").and_fields("MinBytes,baseTimestamp"),
@@ -40,6 +41,8 @@ const BACKDATED: Duration = Duration::from_secs(300);
 /// The default of fetch.queue.backoff.ms in librdkafka.
 const QUEUE_BACKOFF: std::ops::Range<Duration> = Duration::from_millis(980)..Duration::from_millis(1030);
 const OFTEN: Threshold = Threshold::times(3).lasting(Duration::from_secs(2)).percent(50);
+/// A timer, or the next request after a response, is late by less than this.
+const JITTER: Duration = Duration::from_millis(30);
 /// The request itself shows the cause, and a capture has few of them.
 const HELD: Threshold = Threshold::times(2).percent(30);
 
@@ -58,6 +61,23 @@ struct Sending {
     done: Option<Time>,
     /// Whether a batch also had a young record, which rules out the clock.
     has_young: bool,
+    /// The batches whose oldest record had the same age as that of the one before, as a timer in the producer does it.
+    timed: u64,
+    last_age: Duration,
+    /// The batches that were sent as soon as the one before was done, and those of them that were about as large.
+    queued: u64,
+    full: u64,
+    last_size: u64,
+}
+
+/// What the packets of a producer show about the age of its records.
+enum Holdup {
+    /// A timer begins with the first record of each batch.
+    Linger,
+    /// Each request waits for the one before, and takes as much as it can.
+    FullBatches,
+    /// The timestamps say that the records wait, but nothing shows where.
+    Unknown,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -86,9 +106,7 @@ impl Observer for State {
 
     fn booked(&mut self, entry: &LedgerEntry, exchange: &Exchange, _: &Ledger) {
         match (entry, &exchange.details) {
-            (LedgerEntry::Written(write), _) => {
-                self.written((exchange.client, write.partition), write.ages.unwrap_or_default(), exchange)
-            }
+            (LedgerEntry::Written(write), _) => self.written(write, exchange),
             (LedgerEntry::Delivered(key, delivery), Details::Fetch(fetch)) if delivery.records > 0 => {
                 let found = stage(delivery, fetch, exchange.latency().unwrap_or_default());
                 for stage in [Stage::Held, Stage::Transaction, Stage::Consumer, Stage::Prefetch] {
@@ -113,12 +131,9 @@ impl Observer for State {
 }
 
 impl State {
-    fn written(
-        &mut self,
-        key: (ClientKey, PartitionKey),
-        (age, newest): (Duration, Duration),
-        exchange: &Exchange,
-    ) {
+    fn written(&mut self, write: &Write, exchange: &Exchange) {
+        let key = (exchange.client, write.partition);
+        let (age, newest) = write.ages.unwrap_or_default();
         let request = exchange.request;
         let done = exchange.last().time.map(|time| time + Duration::from_millis(exchange.throttle_ms.into()));
         if (LATE..BACKDATED).contains(&age) {
@@ -129,6 +144,15 @@ impl State {
                 facts.longest = facts.longest.max(age);
                 facts.has_young |= newest < age / 2;
                 facts.lingered += u64::from(pause.is_some_and(|pause| pause >= age - age / 5));
+                facts.timed += u64::from((age - facts.last_age).abs() <= JITTER);
+                if pause.is_some_and(|pause| pause <= JITTER) {
+                    facts.queued += 1;
+                    facts.full += u64::from(
+                        write.records > 1 && write.bytes.abs_diff(facts.last_size) <= write.bytes / 10,
+                    );
+                }
+                facts.last_age = age;
+                facts.last_size = write.bytes;
             });
         } else if let Some(episodes) = self.sent.get_mut(key) {
             episodes.healthy(request.time, 1);
@@ -161,52 +185,66 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     report_late_delivery(state, report);
 }
 
+impl Sending {
+    /// An age that stays the same can be the difference of two clocks, and one that keeps pace with the clock is that
+    /// of a fixed timestamp. `None` if the packets do not even suggest that the records wait.
+    fn holdup(&self, evidence: &Evidence) -> Option<Holdup> {
+        let is_most = |count: u64| 2 * count >= evidence.count;
+        if is_most(self.lingered) {
+            return Some(if self.has_young && is_most(self.timed) {
+                Holdup::Linger
+            } else {
+                Holdup::Unknown
+            });
+        }
+        let growth = self.longest - self.first_age?;
+        if !(LATE * 2..evidence.duration() / 10 * 9).contains(&growth) || !is_most(self.queued) {
+            return None;
+        }
+        Some(if is_most(self.full) { Holdup::FullBatches } else { Holdup::Unknown })
+    }
+}
+
 /// Records that are old when their producer sends them.
 fn report_late_sending(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     let mut reported = foldhash::HashSet::default();
     for ((client, partition), episodes) in state.sent.iter() {
         let Some(Episode { evidence, facts, .. }) = episodes.worst() else { continue };
-        // An age that stays the same can be the difference of two clocks, and one that keeps pace with the clock is that
-        // of a fixed timestamp.
-        let (cause, action) = if 2 * facts.lingered >= evidence.count && !facts.has_young {
-            (
-                "each batch waits in the producer, or else the timestamps are set earlier or by a clock that is behind",
-                "If the client sets the timestamps and its clock is right, reduce linger.ms.",
-            )
-        } else if 2 * facts.lingered >= evidence.count {
-            ("each batch waits in the producer to fill up", "Reduce linger.ms.")
-        } else if facts
-            .first_age
-            .is_some_and(|first| (LATE * 2..evidence.duration() / 10 * 9).contains(&(facts.longest - first)))
+        let Some(holdup) = facts.holdup(evidence) else { continue };
+        if report.applications.may_pass_on_timestamps(client, cluster)
+            || !reported.insert((client, partition.topic))
         {
-            let is_compressed = report
-                .profiles
-                .written_by(client, partition.topic)
-                .is_some_and(|written| written.is_compressed);
-            let action = if is_compressed {
-                "Send more in each request: increase batch.size."
-            } else {
-                "Send more in each request: increase batch.size, and set compression.type."
-            };
-            ("their age grows, so they queue in the producer or before it", action)
-        } else {
             continue;
-        };
-        if reported.insert((client, partition.topic)) {
-            let topic = cluster.topic_name(partition.topic);
-            let detail = format!(
-                "records for {topic} are up to {} old when they are sent, by their timestamps",
-                facts.longest
-            );
-            report
-                .add(&KIND, client, evidence, detail)
-                .and(cause)
-                .advise(action)
-                .involves([Key::Topic(partition.topic)])
-                .fact("topic", topic)
-                .fact("delayMs", facts.longest.as_millis());
         }
+        let topic = cluster.topic_name(partition.topic);
+        let detail = format!(
+            "records for {topic} are up to {} old when they are sent, by their timestamps",
+            facts.longest
+        );
+        let written = report.profiles.written_by(client, partition.topic);
+        let finding = report
+            .add(&KIND, client, evidence, detail)
+            .involves([Key::Topic(partition.topic)])
+            .fact("topic", topic)
+            .fact("delayMs", facts.longest.as_millis());
+        match holdup {
+            Holdup::Linger => finding.because(
+                "each batch is sent the same time after its first record, so it waits in the producer to fill up",
+                "Reduce linger.ms.",
+            ),
+            Holdup::FullBatches => finding.because(
+                "their age grows while full batches follow each other without a pause, so they queue in the producer",
+                if written.is_some_and(|written| written.is_compressed) {
+                    "Send more in each request: increase batch.size."
+                } else {
+                    "Send more in each request: increase batch.size, and set compression.type."
+                },
+            ),
+            Holdup::Unknown => finding.lacks_cause(
+                "Compare that age with linger.ms. Timestamps can also be those of an input, or of a clock that is behind.",
+            ),
+        };
     }
 }
 
@@ -274,8 +312,29 @@ mod tests {
                 );
             })
         };
-        talk(3000, 3000).assert_cause("records-late", Info, "waits in the producer");
+        let action = talk(3000, 3000).action("records-late");
+        assert!(action.starts_with("The capture does not show the cause. Compare"), "{action}");
         assert_eq!([talk(3000, 5).found(), talk(100, 3000).found()], [[], []]);
+    }
+
+    #[test]
+    fn only_a_steady_age_of_records_that_were_not_passed_on_is_linger() {
+        let actions = |client_id: &'static str, spread: i64| {
+            let mut talk = checked();
+            talk.client_id = client_id;
+            let talk = talk.repeat(8, 3000, |talk, round| {
+                let now = crate::analysis::testing::START / 1_000_000 + 3000 * i64::from(round);
+                let batch = records(2, 10, |batch| {
+                    batch.base_timestamp = now - 2000 - spread * i64::from(round % 2);
+                    batch.max_timestamp = now;
+                });
+                talk.produce_to(50000, 0, batch);
+            });
+            Vec::from_iter(talk.findings().into_iter().map(|found| found.action))
+        };
+        assert_eq!(actions("shop", 0), ["Reduce linger.ms."]);
+        assert!(actions("shop", 500)[0].starts_with("The capture does not show the cause"));
+        assert!(actions("shop-StreamThread-1-producer", 0).is_empty());
     }
 
     #[test]
@@ -316,7 +375,7 @@ mod tests {
                 });
                 talk.exchange(50000, ("Produce", 9), latency, &[int("Acks", -1), (RECORDS, batch)], &[]);
             });
-            talk.findings().iter().any(|found| found.action.contains("linger.ms"))
+            talk.findings().iter().any(|found| found.action.contains("Reduce linger.ms"))
         };
         assert_eq!([5, 1490].map(lingers), [true, false]);
     }

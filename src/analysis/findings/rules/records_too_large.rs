@@ -24,7 +24,10 @@ pub(super) static KIND: Kind = Kind {
     action: "Make the records smaller, or increase max.message.bytes of the topic, which can stall \
              consumers with a hard limit on the size of a fetch.",
     reference: "KIP-126",
-    explains: &[(Link::Topic, &[Id::InvalidSequence]), (Link::Transaction, &[Id::TransactionsAborted])],
+    explains: &[
+        (Link::Topic, &[Id::InvalidSequence]),
+        (Link::Transaction, &[Id::TransactionsAborted, Id::RestartLoop]),
+    ],
     harm: Harm::Own,
     codes: Codes::All(&[MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE]),
     proof: Proof::fields("Records,recordCount,compression").with("pair"),

@@ -29,7 +29,7 @@ pub(super) static KIND: Kind = Kind {
     action: "See `kdissect errors` for the meaning of the code.",
     reference: "Kafka protocol guide, error codes",
     explains: &[
-        (Link::Client, &[Id::ConnectionChurn, Id::ErrorBurst]),
+        (Link::Client, &[Id::ConnectionChurn, Id::ErrorBurst, Id::RestartLoop]),
         (Link::Topic, &[Id::InvalidSequence]),
         (Link::Transaction, &[Id::TransactionsAborted]),
     ],

@@ -122,12 +122,10 @@ fn advice(library: Library, protocol: Protocol) -> String {
              or at its connection to the coordinator."
         }
     };
-    let interval =
-        if protocol == Protocol::Classic { " Keep heartbeat.interval.ms below a third of it." } else { "" };
     let timeout = session_timeout_config(protocol);
     format!(
         "{cause} Or increase {timeout}, which leaves the partitions of a dead member unread for \
-         longer.{interval}"
+         longer."
     )
 }
 

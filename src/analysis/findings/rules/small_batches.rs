@@ -2,6 +2,7 @@
 
 use super::prelude::*;
 use crate::analysis::findings::tools::episodes::ConnectionEpisodes;
+use crate::analysis::profiles::Activity;
 
 pub(super) static KIND: Kind = Kind {
     id: "small-batches",
@@ -82,7 +83,13 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let average = longest.others_each();
         let rate = longest.evidence.rate();
         let detail = format!("{average:.1} records per batch on average, {rate:.0} batches per second");
+        let rounds =
+            report.profiles.of(client).and_then(|profile| profile.paces.longest(Activity::Producing));
         let finding = report.add(&KIND, client, &evidence, detail);
+        // An application that waits for each record would also wait for linger.ms each time.
+        if rounds.is_some_and(|rounds| rounds.is_limiting()) {
+            finding.advise(super::producer_waits::KIND.action);
+        }
         let queue = state.queues.get(client).and_then(Episodes::worst).filter(|queue| {
             queue.evidence.first() <= evidence.last().map(|last| last + queue.facts.longest)
                 && queue.evidence.last() >= evidence.first()

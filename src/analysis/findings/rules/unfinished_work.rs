@@ -132,7 +132,7 @@ fn unsent(life: &Life, report: &Report<'_>) -> Option<Unfinished> {
              that it has not sent yet are lost. For a tool or a probe this is normal."
         }
         (false, _) => {
-            "If the application has sent records, they wait in its buffer: lower linger.ms, and wait for flush() before it exits."
+            "If the application has sent records, they wait in its buffer: compare that time with linger.ms, and wait for flush() before it exits."
         }
     };
     let detail = format!("{step} and {}, without sending any record", ending(life, life.first, report)?);

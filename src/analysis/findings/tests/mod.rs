@@ -1,4 +1,5 @@
 //! Tests of a check as a whole. Those of a rule are in its file.
 
+mod applications;
 mod limits;
 mod summary;

@@ -48,7 +48,8 @@ impl Evidence {
 }
 
 impl<'r> Report<'r> {
-    /// Collects accounts by topic, reader and cause. Those of several consumers cannot be judged.
+    /// Collects accounts by topic, reader and cause. Those of several consumers cannot be judged, and a restore
+    /// of state owes nobody a balance.
     pub fn imbalances<C: Ord + Copy, T>(
         &self,
         found: impl IntoIterator<Item = (AccountKey, C, T)>,
@@ -56,7 +57,7 @@ impl<'r> Report<'r> {
         let mut all: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for (key, cause, facts) in found {
             let account = self.ledger.account(key);
-            if !account.is_mixed {
+            if !account.is_mixed && !account.is_restoring {
                 all.entry((account.partition.topic, self.ledger.reader_of(account), cause))
                     .or_default()
                     .push((account, facts));

@@ -1,0 +1,125 @@
+//! What messages say about the clients that belong together.
+
+use std::hash::BuildHasher;
+
+use crate::analysis::cluster::{ClientKey, Cluster, GroupKey, TransactionKey};
+use crate::analysis::events::{Details, Event, Exchange};
+use crate::analysis::ledger::Ledger;
+use crate::analysis::settings::streams::{StreamsId, StreamsPart, StreamsProcess};
+use crate::support::budget::{Budget, Table};
+
+const INCOMPLETE: &str = "some applications lack clients";
+
+/// The reason for counting a client as a part of an application, the strongest first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(in crate::analysis) enum Tie {
+    /// Its transactions commit the offsets of the group.
+    Transaction,
+    /// Its client id is that of the same instance of Kafka Streams.
+    Streams,
+    /// It fetches and writes on one connection. Different client ids on a connection mean a proxy, and tie nothing.
+    Connection,
+    /// It fetches and writes on one host under a client id that is not the default of a library.
+    ClientId,
+    /// It starts and ends together with a consumer on its host. This is a guess.
+    Lifetime,
+}
+
+/// The ties that show while a capture is read. Messages that a filter leaves out count too.
+pub(in crate::analysis) struct Ties {
+    producers: Table<ClientKey, TiedProducer>,
+    /// The group of each instance of Kafka Streams, by a hash of its address and the prefix of its client ids.
+    instances: Table<u64, GroupKey>,
+}
+
+#[derive(Default)]
+struct TiedProducer {
+    /// The group in its TxnOffsetCommit requests; `OTHERS` if there are several.
+    group: Option<GroupKey>,
+    /// Its latest one. A process that starts again can choose another.
+    transactional_id: Option<TransactionKey>,
+    shares_connection: bool,
+}
+
+impl Tie {
+    /// The reason as a clause about a producer or a restore consumer, and the group that was just named.
+    pub fn reason(self) -> &'static str {
+        match self {
+            Tie::Transaction => "its transactions commit the offsets of that group",
+            Tie::Streams => "its client id is from the same instance of Kafka Streams",
+            Tie::Connection => "it fetches and writes on one connection",
+            Tie::ClientId => "it fetches and writes under one client id",
+            Tie::Lifetime => "it starts and ends together with a consumer of that group",
+        }
+    }
+}
+
+impl Ties {
+    pub fn new(budget: &Budget) -> Ties {
+        Ties { producers: budget.table(INCOMPLETE), instances: budget.table(INCOMPLETE) }
+    }
+
+    pub fn event(&mut self, event: &Event<'_>, cluster: &Cluster, ledger: &Ledger) {
+        if let Event::Requested(exchange, _) = event
+            && exchange.client != ClientKey::OTHERS
+        {
+            self.add(exchange, cluster, ledger);
+        }
+    }
+
+    fn add(&mut self, exchange: &Exchange, cluster: &Cluster, ledger: &Ledger) {
+        let client = exchange.client;
+        let shares_connection =
+            matches!(exchange.details, Details::Produce(_)) && ledger.has_fetches_on(exchange.connection);
+        if (shares_connection || exchange.transactional_id.is_some())
+            && let Some(producer) = self.producers.get_or_default(&client)
+        {
+            producer.shares_connection |= shares_connection;
+            producer.transactional_id = exchange.transactional_id.or(producer.transactional_id);
+            if let (Details::Commit(_), Some(group)) = (&exchange.details, exchange.group()) {
+                let is_only = producer.group.is_none_or(|known| known == group);
+                producer.group = Some(if is_only { group } else { GroupKey::OTHERS });
+            }
+        }
+        if matches!(exchange.details, Details::Membership(_) | Details::Commit(_))
+            && let Some(group) = exchange.group()
+            && let Some(id) = StreamsId::of(cluster.client(client))
+        {
+            self.instances.insert(hash_of(id.process), group);
+        }
+    }
+
+    /// The group for which a client writes or restores, as far as the messages so far tie it to one.
+    pub fn group_of(&self, client: ClientKey, ledger: &Ledger, cluster: &Cluster) -> Option<(GroupKey, Tie)> {
+        let producer = self.producers.get(&client);
+        let found = if let Some(group) = producer.and_then(|producer| producer.group) {
+            (group, Tie::Transaction)
+        } else if let Some(id) = StreamsId::of(cluster.client(client)) {
+            if id.part == StreamsPart::Consumer {
+                return None;
+            }
+            (*self.instances.get(&hash_of(id.process))?, Tie::Streams)
+        } else if self.shares_connection(client) {
+            (ledger.group_of(client)?, Tie::Connection)
+        } else {
+            let group = ledger.group_of(client)?;
+            if !super::has_chosen_id(client, cluster) {
+                return None;
+            }
+            (group, Tie::ClientId)
+        };
+        (found.0 != GroupKey::OTHERS).then_some(found)
+    }
+
+    pub(super) fn shares_connection(&self, client: ClientKey) -> bool {
+        self.producers.get(&client).is_some_and(|producer| producer.shares_connection)
+    }
+
+    pub(super) fn transactional_id(&self, client: ClientKey) -> Option<TransactionKey> {
+        self.producers.get(&client)?.transactional_id
+    }
+}
+
+fn hash_of(process: StreamsProcess<'_>) -> u64 {
+    foldhash::quality::FixedState::default().hash_one(process)
+}

@@ -1,0 +1,392 @@
+//! Offsets are committed outside of the transaction.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+
+use super::prelude::*;
+use crate::analysis::applications::Application;
+use crate::analysis::events::TransactionAction;
+use crate::analysis::profiles::ClientRole;
+
+pub(super) static KIND: Kind = Kind {
+    id: "commits-outside-transaction",
+    severity: Warning,
+    title: "Offsets are committed outside of the transaction",
+    when: when! {
+        any_of: [
+            "An application writes in transactions, and commits its offsets only with OffsetCommit. It gets \
+             records, commits a transaction with later writes, and gets those records again after a restart \
+             or a rebalance.",
+            "Such an application commits the offsets of records that it got after the last write of its \
+             last committed transaction. It then starts again, and leaves the next transaction unfinished.",
+        ],
+        severity: "It is always a warning.",
+    },
+    why: "The output and the offsets do not take effect together, so a crash between them duplicates or loses output.",
+    action: "Commit the offsets only as a part of each transaction, with sendOffsetsToTransaction().",
+    reference: "KIP-98 and KIP-447",
+    explains: &[(Link::Group, &[Id::RecordsRepeated])],
+    harm: Harm::Records,
+    codes: Codes::NONE,
+    proof: Proof::fields("CommittedOffset,FetchOffset,Committed").examples(3),
+};
+
+/// The number of transactional producers, and of consumers, that are followed on each host.
+const PER_HOST: usize = 8;
+
+/// Which clients form an application is known only at the end. So an incident notes all candidates on its host.
+pub(super) struct State {
+    hosts: Rows<IpAddr, Host, { PER_HOST * (size_of::<Writer>() + size_of::<Progress>()) }>,
+    uncommitted: Rows<AccountKey, Uncommitted, 0>,
+    /// The groups with TxnOffsetCommit requests.
+    inside: Rows<GroupKey, (), 0>,
+    /// The accounts that have gone back behind a committed write of a producer.
+    replays: Rows<(AccountKey, ClientKey), Replay>,
+    /// The account's last such producers, which its repeated records are counted for.
+    replaying: Rows<AccountKey, Vec<ClientKey>, { PER_HOST * size_of::<ClientKey>() }>,
+    /// By producer and consumer.
+    losses: Rows<(ClientKey, ClientKey), Evidence>,
+}
+
+#[derive(Default)]
+struct Host {
+    writers: Vec<Writer>,
+    readers: Vec<Progress>,
+}
+
+#[derive(Clone, Copy, Default)]
+struct Writer {
+    client: ClientKey,
+    /// Its last Produce request in the open transaction, and in a committed one.
+    open: Option<Stamp>,
+    committed: Option<Stamp>,
+}
+
+/// The last OffsetCommit of a consumer.
+#[derive(Clone, Copy, Default)]
+struct Progress {
+    client: ClientKey,
+    commit: Stamp,
+    /// The number of the newest response whose records any of its commits covers.
+    covered: u64,
+}
+
+/// The responses with records since an account last committed all that it had.
+#[derive(Clone, Copy)]
+struct Uncommitted {
+    client: ClientKey,
+    address: IpAddr,
+    first: u64,
+    last: u64,
+    last_offset: i64,
+}
+
+#[derive(Default)]
+struct Replay {
+    /// The consumer that had got the records before.
+    consumer: ClientKey,
+    returns: Evidence,
+    records: u64,
+}
+
+/// The entry of a client. The oldest one makes room for it.
+fn entry<T: Default>(list: &mut Vec<T>, is_it: impl Fn(&T) -> bool) -> &mut T {
+    let index = list.iter().position(is_it).unwrap_or_else(|| {
+        if list.len() == PER_HOST {
+            list.remove(0);
+        }
+        list.push(T::default());
+        list.len() - 1
+    });
+    &mut list[index]
+}
+
+impl Observer for State {
+    fn new(budget: &Budget) -> State {
+        State {
+            hosts: Rows::new(budget),
+            uncommitted: Rows::new(budget),
+            inside: Rows::new(budget),
+            replays: Rows::new(budget),
+            replaying: Rows::new(budget),
+            losses: Rows::new(budget),
+        }
+    }
+
+    fn completed(&mut self, exchange: &Exchange, _: &Turn, cluster: &Cluster) {
+        if exchange.transactional_id.is_none() {
+            return;
+        }
+        if let (Details::Commit(_), Some(group)) = (&exchange.details, exchange.group()) {
+            self.inside.set(group, ());
+        }
+        let client = exchange.client;
+        let Some(Host { writers, readers }) = self.hosts.at(exchange.from.address) else { return };
+        let writer = entry(writers, |writer| writer.client == client);
+        writer.client = client;
+        let step = match &exchange.details {
+            _ if !exchange.succeeded() => return,
+            Details::Produce(_) => return writer.open = Some(exchange.request),
+            Details::Transaction(steps) if steps.len() == 1 => &steps[0],
+            _ => return,
+        };
+        match step.action {
+            TransactionAction::Ends if step.is_commit => {
+                writer.committed = writer.open.take().or(writer.committed)
+            }
+            TransactionAction::Ends => writer.open = None,
+            TransactionAction::Initializes => {
+                let is_abandoned = cluster.ended().iter().any(|ended| ended.is_abandoned);
+                let (Some(open), Some(committed), true) =
+                    (writer.open.take(), writer.committed, is_abandoned)
+                else {
+                    return;
+                };
+                for reader in readers.iter().filter(|reader| reader.covered > committed.number) {
+                    self.losses.update((client, reader.client), |evidence| {
+                        evidence.add(reader.commit);
+                        evidence.cite(open.number);
+                        evidence.cite(exchange.request.number);
+                        evidence.extend_to(exchange.request.time);
+                    });
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn booked(&mut self, entry: &LedgerEntry, exchange: &Exchange, _: &Ledger) {
+        // Without transactions, this rule costs nothing.
+        if self.hosts.is_empty() {
+            return;
+        }
+        match entry {
+            LedgerEntry::Delivered(key, delivery) => self.delivered(*key, delivery, exchange),
+            LedgerEntry::Committed(key, commit) if exchange.api == OFFSET_COMMIT => {
+                self.committed(*key, commit, exchange)
+            }
+            LedgerEntry::Moved(key, step) if step.from > Some(step.to) => self.returned(*key, step),
+            _ => {}
+        }
+    }
+}
+
+impl State {
+    fn delivered(&mut self, key: AccountKey, delivery: &Delivery, exchange: &Exchange) {
+        for producer in self.replaying.get(key).into_iter().flatten() {
+            if let Some(replay) = self.replays.get_mut((key, *producer)) {
+                replay.records += delivery.repeated;
+            }
+        }
+        if delivery.records + delivery.repeated == 0 {
+            return;
+        }
+        let response = exchange.last().number;
+        let first = self.uncommitted.get(key).map_or(response, |known| known.first);
+        let latest = Uncommitted {
+            client: exchange.client,
+            address: exchange.from.address,
+            first,
+            last: response,
+            last_offset: delivery.offsets.start,
+        };
+        self.uncommitted.set(key, latest);
+    }
+
+    fn committed(&mut self, key: AccountKey, commit: &Commit, exchange: &Exchange) {
+        let Some(host) = self.hosts.get_mut(exchange.from.address) else { return };
+        let reader = entry(&mut host.readers, |reader| reader.client == exchange.client);
+        reader.client = exchange.client;
+        reader.commit = exchange.request;
+        let Some(uncommitted) = self.uncommitted.get_mut(key) else { return };
+        if commit.offset > uncommitted.last_offset {
+            reader.covered = reader.covered.max(uncommitted.last);
+        }
+        if commit.given == Some(commit.offset) {
+            self.uncommitted.remove(key);
+        }
+    }
+
+    fn returned(&mut self, key: AccountKey, step: &Move) {
+        self.replaying.remove(key);
+        let Some(uncommitted) = self.uncommitted.remove(key) else { return };
+        let Some(host) = self.hosts.get(uncommitted.address) else { return };
+        if step.reason != StartReason::Committed && !step.lacks_commit {
+            return;
+        }
+        // A consumer fetches ahead. If it commits after each transaction, what it has not committed was not in it.
+        let commit = host.readers.iter().find(|reader| reader.client == uncommitted.client);
+        let since = uncommitted.first.max(commit.map_or(0, |reader| reader.commit.number));
+        for writer in &host.writers {
+            let Some(write) = writer.committed.filter(|write| write.number > since) else { continue };
+            self.replaying.update(key, |producers| producers.push(writer.client));
+            self.replays.update((key, writer.client), |replay| {
+                replay.consumer = uncommitted.client;
+                replay.returns.cite(write.number);
+                replay.returns.extend_to(write.time);
+                replay.returns.add(step.request);
+            });
+        }
+    }
+}
+
+/// The harm to the output of one application.
+#[derive(Default)]
+struct Damage {
+    evidence: Evidence,
+    clients: BTreeSet<ClientKey>,
+    /// The records that it got again, by their partitions.
+    repeated: BTreeMap<PartitionKey, u64>,
+    has_loss: bool,
+}
+
+pub(super) fn report(state: &State, report: &mut Report<'_>) {
+    let mut damages: BTreeMap<GroupKey, (&Application, Damage)> = BTreeMap::new();
+    for ((key, producer), replay) in state.replays.iter().filter(|(_, replay)| replay.records > 0) {
+        let account = report.ledger.account(key);
+        if let Some((group, application)) = state.culprit(producer, replay.consumer, report)
+            && report.ledger.reader_of(account) == Reader::Group(group)
+        {
+            let (_, damage) = damages.entry(group).or_insert((application, Damage::default()));
+            damage.evidence.merge(&replay.returns);
+            damage.clients.extend([producer, replay.consumer]);
+            // Several threads of a process can each have written.
+            let repeated = damage.repeated.entry(account.partition).or_default();
+            *repeated = replay.records.max(*repeated);
+        }
+    }
+    for ((producer, consumer), evidence) in state.losses.iter() {
+        if let Some((group, application)) = state.culprit(producer, consumer, report) {
+            let (_, damage) = damages.entry(group).or_insert((application, Damage::default()));
+            damage.evidence.merge(evidence);
+            damage.clients.extend([producer, consumer]);
+            damage.has_loss = true;
+        }
+    }
+    for (group, (application, damage)) in damages {
+        describe(group, application, &damage, report);
+    }
+}
+
+impl State {
+    /// The application of a producer and a consumer, if they can be one process and never commit offsets inside.
+    fn culprit<'r>(
+        &self,
+        producer: ClientKey,
+        consumer: ClientKey,
+        report: &Report<'r>,
+    ) -> Option<(GroupKey, &'r Application)> {
+        let application = report.applications.of_client(producer)?;
+        let group = application.reader.group()?;
+        let consumer_life = &report.profiles.of(consumer)?.life;
+        let is_other_member = producer != consumer
+            && report.profiles.of(producer)?.life.role() == ClientRole::ProducerAndConsumer;
+        let is_outside = consumer_life.committed.requests > 0 && self.inside.get(group).is_none();
+        (consumer_life.group == Some(group) && !is_other_member && is_outside).then_some((group, application))
+    }
+}
+
+fn describe(group: GroupKey, application: &Application, damage: &Damage, report: &mut Report<'_>) {
+    let cluster = report.cluster;
+    let clients = listed(damage.clients.iter().map(|client| cluster.client_name(*client)));
+    let outputs = listed(application.writes.iter().map(|topic| cluster.topic_name(*topic)));
+    let detail =
+        format!("{clients} writes to {outputs} in transactions, but commits its offsets outside of them");
+    let finding = report
+        .add(&KIND, group, &damage.evidence, detail)
+        .involves(damage.clients.iter().copied().map(Key::Client))
+        .involves(damage.repeated.keys().copied().map(Key::Partition))
+        .involves(application.writes.iter().copied().map(Key::Topic))
+        .fact("clients", clients)
+        .fact("outputTopics", outputs);
+    let repeated: u64 = damage.repeated.values().sum();
+    if repeated > 0 {
+        let inputs =
+            BTreeSet::from_iter(damage.repeated.keys().map(|partition| cluster.topic_name(partition.topic)));
+        finding
+            .and(format!(
+                "the group got {} of {} again, although a transaction was committed after their first delivery, so \
+                 the output probably has duplicates",
+                counted(repeated, "record"),
+                listed(inputs)
+            ))
+            .fact("repeated", repeated as i64);
+    }
+    if damage.has_loss {
+        finding.and(
+            "it committed offsets during a transaction that it never finished, so the output probably lacks records",
+        );
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::analysis::findings::testing::*;
+
+    fn transact(talk: &mut Talk, api: (&str, i16), more: &[(&str, Value)]) {
+        talk.exchange(50300, api, 1, &[&[text("TransactionalId", "pricer-0")], more].concat(), &[]);
+    }
+
+    fn write(talk: &mut Talk) {
+        let request = [text("TransactionalId", "pricer-0"), text("TopicData.Name", "prices")];
+        let id = talk.send_records(50300, &request);
+        talk.confirm(50300, id, &[text("Responses.Name", "prices")]);
+    }
+
+    fn end(talk: &mut Talk) {
+        transact(talk, ("EndTxn", 3), &[int("Committed", 1)]);
+    }
+
+    /// An application finishes five records, gets five more, does something, crashes and resumes at an offset.
+    fn crash(resumed: i64, before: impl Fn(&mut Talk)) -> Vec<String> {
+        let mut talk = checked();
+        transact(&mut talk, ("InitProducerId", 4), &[]);
+        talk.look_up(0);
+        talk.fetch(0, 5, 5, &[]);
+        write(&mut talk);
+        end(&mut talk);
+        talk.commit(5);
+        talk.fetch(5, 5, 10, &[]);
+        before(&mut talk);
+        transact(&mut talk, ("InitProducerId", 4), &[]);
+        talk.look_up(resumed);
+        talk.fetch(resumed, 11 - resumed as usize, 11, &[]);
+        let own = talk.details().into_iter().filter(|(id, _)| *id == "commits-outside-transaction");
+        own.map(|(_, detail)| detail).collect()
+    }
+
+    #[test]
+    fn a_committed_transaction_without_its_offsets_is_repeated() {
+        let found = crash(5, |talk| {
+            write(talk);
+            end(talk);
+        });
+        assert!(found[0].contains("writes to prices") && found[0].contains("got 5 records of orders again"));
+        // The first output is aborted.
+        assert!(crash(5, write).is_empty());
+    }
+
+    #[test]
+    fn offsets_without_their_transaction_lose_records() {
+        let found = crash(10, |talk| {
+            write(talk);
+            talk.commit(10);
+        });
+        assert!(found[0].ends_with("lacks records") && !found[0].contains("duplicates"), "{found:?}");
+    }
+
+    #[test]
+    fn records_that_were_only_fetched_ahead_and_offsets_inside_are_fine() {
+        let commits_after = crash(7, |talk| {
+            write(talk);
+            end(talk);
+            talk.commit(7);
+        });
+        let commits_inside = crash(5, |talk| {
+            write(talk);
+            transact(talk, ("TxnOffsetCommit", 3), &[text("GroupId", "billing")]);
+            end(talk);
+        });
+        assert!(commits_after.is_empty() && commits_inside.is_empty());
+    }
+}

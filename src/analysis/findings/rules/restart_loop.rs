@@ -1,0 +1,209 @@
+//! Consumer ends and starts again and again.
+
+use super::consumer_stopped::{remedy, unproven_codec};
+use super::prelude::*;
+use crate::analysis::applications::{Run, successions};
+use crate::analysis::profiles::{Change, ClientEnd, RunOutline};
+
+pub(super) static KIND: Kind = Kind {
+    id: "restart-loop",
+    severity: Warning,
+    title: "Consumer ends and starts again and again",
+    when: when! {
+        any_of: [
+            "A member of a group ends abruptly, and another process replaces it. That one ends abruptly \
+             within 5 minutes, and is replaced too. An end is abrupt if the process closes its connections \
+             without leaving the group, or if it has got records and sent no commit.",
+        ],
+        severity: "It is always a warning.",
+    },
+    why: "Each restart costs a rebalance, and the records since the last commit are processed again.",
+    action: "Look in the application's log and at its exit status for the reason that it ends, such as an exception \
+             or a limit on its memory.",
+    reference: "Kafka documentation, detecting consumer failures",
+    explains: &[
+        (Link::Group, &[Id::SlowRebalance, Id::RebalanceLoop, Id::IdleMembers, Id::ConsumerStopped]),
+        (
+            Link::Group,
+            &[Id::RecordsRepeated, Id::NoCommits, Id::CommitsStopped, Id::GrowingLag, Id::RecordsLate],
+        ),
+        (Link::Client, &[Id::UnfinishedWork, Id::ConnectionChurn]),
+        (Link::Transaction, &[Id::TransactionOpen, Id::TransactionsAborted]),
+    ],
+    harm: Harm::Own,
+    codes: Codes::NONE,
+    proof: Proof::tables("profile").and_fields("MemberId,FetchOffset"),
+};
+
+/// A deployment replaces each process once, so one more abrupt end makes a loop.
+const ENDS: usize = 2;
+const SHORT_RUN: Duration = Duration::from_secs(300);
+/// A process that lives longer after its first records was not ended by them.
+const REACTION: Duration = Duration::from_secs(2);
+
+pub(super) fn report(report: &mut Report<'_>) {
+    for (group, line) in successions(report.profiles) {
+        if let Some(runs) = find_loop(&line)
+            && runs.iter().all(|run| report.cluster.coverage().is_whole(run.client))
+        {
+            describe(group, runs, report);
+        }
+    }
+}
+
+/// The longest stretch of runs that end abruptly, if enough of them were replaced. Its last run need not be.
+fn find_loop(line: &[Run]) -> Option<&[Run]> {
+    let mut longest: &[Run] = &[];
+    let mut start = 0;
+    for (index, run) in line.iter().enumerate() {
+        if !ends_abruptly(&run.outline) {
+            start = index + 1;
+            continue;
+        }
+        if lifetime(&run.outline).is_none_or(|time| time > SHORT_RUN) {
+            start = index;
+        }
+        let stretch = &line[start..=index];
+        let replaced = stretch.len() - usize::from(index + 1 == line.len());
+        if replaced >= ENDS && stretch.len() > longest.len() {
+            longest = stretch;
+        }
+    }
+    (!longest.is_empty()).then_some(longest)
+}
+
+fn ends_abruptly(run: &RunOutline) -> bool {
+    // An exception often closes the consumer on its way out, which then leaves its group.
+    let has_given_up = run.end == ClientEnd::LeftGroup && run.first_records.is_some() && !run.has_committed;
+    run.ended_at.is_some() && (run.end == ClientEnd::ClosedWithoutLeaving || has_given_up)
+}
+
+fn lifetime(run: &RunOutline) -> Option<Duration> {
+    elapsed(run.started_at(), run.ended_at)
+}
+
+fn describe(group: GroupKey, runs: &[Run], report: &mut Report<'_>) {
+    let cluster = report.cluster;
+    let Some(last) = runs.last() else { return };
+    let mut evidence = Evidence::default();
+    for run in runs {
+        evidence.add(run.outline.last);
+        evidence.extend_to(run.outline.ended_at);
+    }
+    let names = std::collections::BTreeSet::from_iter(runs.iter().map(|run| cluster.client_name(run.client)));
+    let longest = runs[1..].iter().filter_map(|run| lifetime(&run.outline)).max().unwrap_or_default();
+    let detail = format!(
+        "{} ended abruptly {} times, at most {longest} after each restart",
+        listed(&names),
+        runs.len()
+    );
+    let obstacle = if runs.iter().all(|run| ends_at_first_records(&run.outline)) {
+        find_obstacle(last.client, report)
+    } else {
+        None
+    };
+    let application = report.applications.iter().find(|one| one.reader == Reader::Group(group));
+    let end = report.end();
+    let finding = report
+        .add(&KIND, group, &evidence, detail)
+        .lacks_cause(KIND.action)
+        .may_begin_at(runs[0].outline.started_at())
+        // The capture can end before the next round does.
+        .lasts_until(end)
+        .involves(runs.iter().map(|run| Key::Client(run.client)))
+        .fact("clients", listed(names))
+        .fact("ends", runs.len() as i64);
+    if let Some(application) = application {
+        finding.involves(application.clients.iter().copied().map(Key::Client));
+        finding.involves(application.transactional_ids.iter().copied().map(Key::Transaction));
+    }
+    let Some(Obstacle { partition, change }) = obstacle else { return };
+    finding
+        .and(format!(
+            "each time it ends right after its first records from {}, and commits no progress",
+            cluster.partition_name(partition)
+        ))
+        .involves([Key::Partition(partition)])
+        .fact("topic", cluster.topic_name(partition.topic))
+        .advise("Look in the application's log for an error with these records.");
+    if let Some(change) = change {
+        finding.and(format!("among them is its first {change}"));
+        finding.action = format!("{} {}", finding.action, remedy(change));
+    }
+}
+
+fn ends_at_first_records(run: &RunOutline) -> bool {
+    !run.has_advanced && elapsed(run.first_records, run.ended_at).is_some_and(|time| time <= REACTION)
+}
+
+/// The records that a consumer does not get past.
+struct Obstacle {
+    partition: PartitionKey,
+    /// What may be wrong with them.
+    change: Option<Change>,
+}
+
+fn find_obstacle(client: ClientKey, report: &Report<'_>) -> Option<Obstacle> {
+    let life = &report.profiles.of(client)?.life;
+    let own = report.profiles.read().filter(|(reader, ..)| *reader == client);
+    let (_, _, read) = own.max_by_key(|(_, _, read)| read.last.response.number)?;
+    Some(match read.last_novelties().next() {
+        Some(novelty) => Obstacle { partition: novelty.partition, change: Some(novelty.change) },
+        None => Obstacle { partition: read.last.partition, change: unproven_codec(read, life) },
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::analysis::findings::testing::*;
+    use crate::analysis::profiles::tests::batch;
+
+    /// A process joins, gets a compressed record, works for a time, and ends.
+    fn run(talk: &mut Talk, number: u16, work: i64, leaves: bool) {
+        let port = 51000 + number;
+        let member = text("MemberId", &format!("member-{number}"));
+        talk.ping(port);
+        let joined = [member.clone(), int("GenerationId", i64::from(number) + 1)];
+        talk.group(port, ("JoinGroup", 5), &[text("MemberId", "")], &joined);
+        let request = [int("ReplicaId", -1), text("Topics.Topic", "orders")];
+        let response = [
+            text("Responses.Topic", "orders"),
+            int("Responses.Partitions.HighWatermark", 1),
+            ("Responses.Partitions.Records", batch(0, 2, None, Some(b"{}"))),
+        ];
+        talk.exchange(port, ("Fetch", 11), 1, &request, &response);
+        talk.wait(work);
+        if leaves {
+            let topic = text("Topics.Name", "orders");
+            talk.group(port, ("OffsetCommit", 7), std::slice::from_ref(&topic), std::slice::from_ref(&topic));
+            talk.group(port, ("LeaveGroup", 1), &[member], &[]);
+        }
+        talk.close(port, true);
+    }
+
+    fn restarts(runs: u16, work: i64, leaves: bool) -> Talk {
+        checked().repeat(runs, 3000, |talk, number| run(talk, number, work, leaves))
+    }
+
+    fn is_found(talk: Talk) -> bool {
+        talk.found().iter().any(|(id, _)| *id == "restart-loop")
+    }
+
+    #[test]
+    fn a_loop_is_one_cause_and_names_the_codec_only_if_it_ends_at_once() {
+        restarts(3, 10, false).assert_cause(
+            "restart-loop",
+            Warning,
+            "its first batch compressed with snappy",
+        );
+        let action = restarts(3, 8000, false).action("restart-loop");
+        assert!(action.starts_with("The capture does not show the cause"), "{action}");
+    }
+
+    #[test]
+    fn one_restart_an_orderly_job_and_long_runs_are_no_loop() {
+        assert!(!is_found(restarts(2, 10, false)));
+        assert!(!is_found(restarts(5, 10, true)));
+        assert!(!is_found(restarts(3, 400_000, false)));
+    }
+}
