@@ -54,6 +54,7 @@ fn reassembly(connections: u32, length: u32) {
     let payload = vec![7; length as usize];
     let segment = |connection: u32, sequence: u32| Segment {
         packet: 1,
+        in_file: Default::default(),
         time: Some(Time(0)),
         source: endpoint(2, connection as u16 + 1),
         destination: endpoint(1, 9092),
@@ -112,7 +113,7 @@ fn framing(length: usize, piece: usize) {
     let frame = [&(length as u32).to_be_bytes()[..], &vec![7; length]].concat();
     let stream = frame.repeat((1 << 20) / length);
     let rounds = BYTES / stream.len();
-    let packet = PacketRef { number: 1, time: None };
+    let packet = PacketRef::new(1, None);
     let taken = best(|| {
         let mut framer = Framer::new(FrameLimits::default(), Beginning::Handshake);
         let mut count = Count(0);

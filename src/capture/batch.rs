@@ -6,6 +6,7 @@
 
 mod omitted;
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use super::tcp::{Opening, PacketRef};
@@ -84,6 +85,7 @@ struct Recorded {
 /// The rest of a message. It follows from the others for a complete message in one packet.
 struct Details {
     first: PacketRef,
+    other_packets: Box<[Range<u64>]>,
     sized: bool,
     /// The input, if it is longer than the frame.
     input: Option<Box<[u8]>>,
@@ -103,6 +105,7 @@ impl Details {
     fn of(message: &Message<'_>) -> Details {
         Details {
             first: message.first,
+ other_packets: message.other_packets.into(),
             sized: message.frame.sized,
             input: (message.input.len() > message.frame.bytes.len()).then(|| message.input.into()),
             size: message.size,
@@ -126,7 +129,8 @@ impl Details {
             (Identity::Request, ReadAs::Request) | (Identity::Response(_), ReadAs::Response { .. })
         );
         is_known
-            && message.first == message.last
+            && message.first.number == message.last.number
+            && message.other_packets.is_empty()
             && message.size == message.frame.bytes.len() as u64
             && message.frame.sized
             && message.interrupted_by.is_none()
@@ -144,6 +148,7 @@ impl Details {
         };
         Details {
             first: last,
+ other_packets: Box::default(),
             sized: true,
             input: None,
             size: frame as u64,
@@ -452,6 +457,8 @@ impl Replay {
             direction: message.direction,
             first: details.first,
             last: message.last,
+ other_packets: &details.other_packets,
+ files: &[],
             frame,
             input: details.input.as_deref().unwrap_or(frame.bytes),
             size: details.size,

@@ -15,12 +15,14 @@ mod encryption;
 mod flows;
 mod pairing;
 mod proxy;
+mod record_packets;
 mod request_infos;
 
 pub(crate) use closing::FinOrRst;
 pub(crate) use deferred::{MAX_RESPONSE_WAIT, RESPONSE_WAIT, ReleaseCondition};
 pub(crate) use encryption::ClientHello;
 
+use std::ops::Range;
 use std::borrow::Cow;
 use std::sync::Arc;
 
@@ -57,7 +59,7 @@ impl Side {
 }
 
 /// How much of a frame the capture has, and in which packets.
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 pub struct FrameExtent {
     /// The size on the wire, in bytes.
     pub size: u64,
@@ -71,6 +73,8 @@ pub struct FrameExtent {
     pub is_cut: bool,
     pub first: PacketRef,
     pub last: PacketRef,
+    /// The numbers of the other packets with its bytes.
+    pub other_packets: Box<[Range<u64>]>,
 }
 
 /// A TCP connection as a session sees it, above the reassembly of its streams.

@@ -162,13 +162,14 @@ impl Filter {
         self.numbers.is_empty() || self.numbers.iter().any(|range| range.contains(&number))
     }
 
-    fn captured(&self, message: &Message<'_>) -> Captured {
+    fn captured<'m>(&self, message: &Message<'m>) -> Captured<'m> {
         let since = |(time, origin): (Time, &i64)| time.0.saturating_sub(*origin);
         Captured {
             number: Some(message.number),
             request_number: message.response_to,
             ends: Some(message.ends().map(SocketAddr::from)),
             packets: Some([message.first.number, message.last.number]),
+ other_packets: message.other_packets,
             elapsed: message.first.time.zip(self.origin.0.get()).map(since),
             first_byte: message.latency.map(|latency| latency.first),
             missing_bytes: Some(message.missing),

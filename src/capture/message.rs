@@ -1,12 +1,13 @@
 //! A message of a capture, with its time, endpoints and request.
 
+use std::ops::Range;
 use std::sync::{Arc, OnceLock};
 
 use serde::{Deserialize, Serialize};
 
 use super::rules::partitions::asked_values;
 use super::tcp::PacketRef;
-use super::{Endpoint, Identity, Side, Summary, Time};
+use super::{CaptureFile, NumberedPacket, Endpoint, Identity, Side, Summary, Time};
 use crate::inspect::matching::repair::{Asked, Suspect, is_flawed};
 use crate::protocol::decode::{Frame, Heading};
 use crate::protocol::schema::Direction;
@@ -71,6 +72,12 @@ pub struct Message<'m> {
     /// The packet with the last captured byte.
     #[doc(hidden)]
     pub last: PacketRef,
+    /// The numbers of the other packets with its bytes.
+    #[doc(hidden)]
+    pub other_packets: &'m [Range<u64>],
+    /// The files of the reading, if there are several.
+    #[doc(hidden)]
+    pub files: &'m [CaptureFile],
     /// The bytes up to the first gap.
     #[doc(hidden)]
     pub frame: Frame<'m>,
@@ -126,6 +133,19 @@ impl Message<'_> {
             Direction::Request => [self.from, self.to],
             Direction::Response => [self.to, self.from],
         }
+    }
+
+    /// The packets with the first and the last byte, as Wireshark numbers them. `None` outside of captures.
+    #[doc(hidden)]
+    pub fn numbered_packets(&self) -> Option<[NumberedPacket<'_>; 2]> {
+        let numbered = |packet: PacketRef| {
+            let found = match self.files.get(packet.in_file.file as usize) {
+                Some(file) => NumberedPacket { number: packet.in_file.number.into(), file: Some(file) },
+                None => NumberedPacket { number: packet.number, file: None },
+            };
+            (found.number > 0).then_some(found)
+        };
+        Some([numbered(self.first)?, numbered(self.last)?])
     }
 
     /// The message for a search for its mistake. One that only has missing bytes was valid when it was sent.

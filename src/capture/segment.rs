@@ -3,7 +3,8 @@
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 
-use super::Time;
+use super::tcp::PacketRef;
+use super::{InFile, Time};
 use crate::input::made_up::TlsMark;
 use serde::{Deserialize, Serialize};
 
@@ -36,6 +37,8 @@ impl fmt::Display for Endpoint {
 pub struct Segment<'s> {
     /// The number of the packet in the capture, from 1. For a fragmented segment, that of the last fragment.
     pub packet: u64,
+    /// The file of that packet, and its number there.
+    pub in_file: InFile,
     /// The time of capture, if known.
     pub time: Option<Time>,
     /// The sender.
@@ -71,13 +74,20 @@ pub struct Segment<'s> {
 }
 
 impl Segment<'_> {
+    /// Its packet.
+    #[inline]
+    pub fn packet_ref(&self) -> PacketRef {
+        PacketRef { number: self.packet, time: self.time, in_file: self.in_file }
+    }
+
     /// The same segment with its payload in another place.
     #[inline]
     pub fn with_payload<'p>(&self, payload: &'p [u8]) -> Segment<'p> {
-        let Segment { packet, time, source, destination, sequence, acknowledgment, .. } = *self;
+        let Segment { packet, in_file, time, source, destination, sequence, acknowledgment, .. } = *self;
         let Segment { syn, fin, rst, window, dsack, tls_mark, hop, snap_length, length, .. } = *self;
         Segment {
             packet,
+            in_file,
             time,
             source,
             destination,

@@ -89,7 +89,7 @@ mod tests {
         let end = |port| Endpoint { address: [127, 0, 0, 1].into(), port };
         let mut selection = Selection::default();
         for (port, packet) in [(1000, 1), (2000, 3), (1000, 10), (1000, 20)] {
-            let packet = PacketRef { number: packet, time: None };
+            let packet = PacketRef::new(packet, None);
             selection.open(&Opening {
                 from: end(port),
                 to: end(9092),

@@ -71,6 +71,7 @@ impl Wire {
         let length = bytes.len() as u32;
         let segment = Segment {
             packet: 0,
+            in_file: Default::default(),
             time: None,
             source,
             destination,

@@ -63,6 +63,7 @@ fn turns(mut input: &[u8], mut session: Session<'_>, checked: &mut Checked) {
         packet += 1;
         let segment = Segment {
             packet,
+            in_file: Default::default(),
             time: None,
             source: ends[side],
             destination: ends[1 - side],

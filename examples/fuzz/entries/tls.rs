@@ -29,7 +29,7 @@ pub fn check(input: &[u8]) {
         }
         Event::Unreadable { reason, .. } => output::check(reason.to_string().as_bytes()),
     };
-    let mut packet = PacketRef { number: 0, time: None };
+    let mut packet = PacketRef::new(0, None);
     while let Some(([kind, high, low], data)) = rest.split_first_chunk() {
         let flow = if kind % 2 == 0 { Flow::Forward } else { Flow::Backward };
         let wanted = u16::from_be_bytes([*high, *low]);

@@ -304,6 +304,7 @@ mod tests {
             now += microseconds * 1000;
             let segment = Segment {
                 packet: 1,
+                in_file: Default::default(),
                 time: Some(Time(now)),
                 source: ends[side],
                 destination: ends[1 - side],

@@ -49,7 +49,7 @@ impl DeferredResponses {
 
     /// Stores a response. `since` is the number of the current packet.
     pub fn push(&mut self, bytes: &[u8], extent: FrameExtent, since: u64) {
-        self.bytes += bytes.len();
+        self.bytes += bytes.len() + size_of_val(&*extent.other_packets);
         self.responses.push_back(DeferredResponse { bytes: bytes.to_vec(), extent, since });
     }
 
@@ -69,7 +69,7 @@ impl DeferredResponses {
         if !is_due && !exchange.awaits(frame) {
             return None;
         }
-        self.bytes -= next.bytes.len();
+        self.bytes -= next.bytes.len() + size_of_val(&*next.extent.other_packets);
         self.responses.pop_front()
     }
 

@@ -1,5 +1,6 @@
 //! What is known about the TLS of a connection. Its hellos and the outcome of its handshake can be read without secrets.
 
+use super::record_packets::RecordPackets;
 use super::SessionConnection;
 use crate::capture::Time;
 use crate::capture::handshake::{FailedHandshake, Handshake};
@@ -27,6 +28,8 @@ pub struct Encryption {
     pub has_server_name: Option<bool>,
     /// The end of the validity of the broker's certificate.
     pub certificate_expiry: Option<Time>,
+    /// The packets of the records of each direction, once a record has had several.
+    pub record_packets: Option<Box<[RecordPackets; 2]>>,
     /// The first record of each direction, while it is incomplete.
     partial_hellos: [Vec<u8>; 2],
     /// The handshake, until it has succeeded.
@@ -96,6 +99,7 @@ impl Encryption {
         self.partial_hellos.iter().map(Vec::capacity).sum::<usize>()
             + self.handshake.as_deref().map_or(0, Handshake::memory)
             + self.tls.as_deref().map_or(0, TlsConnection::memory)
+ + self.record_packets.iter().flat_map(|both| &**both).map(RecordPackets::memory).sum::<usize>()
     }
 
     /// Adds bytes to the first record of a direction. Returns its hello once it is complete.

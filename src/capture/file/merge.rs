@@ -7,7 +7,7 @@ use std::mem::take;
 
 use super::reader::Reached;
 use super::{CaptureError, FileNote, Packet, PacketReader};
-use crate::capture::Time;
+use crate::capture::{InFile, Time};
 
 /// Several capture files, read as one in order of time. Each file is assumed to be in order. A packet without
 /// a time directly follows the packet before it.
@@ -24,8 +24,10 @@ pub struct Merge<R: Read> {
     /// The readers to advance before the next packet can be chosen, last one first, each with the time of its
     /// previous packet.
     to_advance: Vec<(usize, Time)>,
-    /// The number of packets returned.
+    /// The number of packets returned, and of those that were skipped before them.
     packets: u64,
+    /// For each file, the number that the last packet returned has in it.
+    numbers: Vec<u64>,
     /// An error that has not been returned.
     error: Option<Merged<CaptureError>>,
     /// Secrets and notes that have not been taken.
@@ -83,6 +85,7 @@ impl<R: Read> Merge<R> {
     fn of_files(files: Vec<MergedFile<R>>) -> Merge<R> {
         let to_advance = (0..files.len()).rev().map(|index| (index, Time(i64::MIN))).collect();
         Merge {
+            numbers: vec![0; files.len()],
             files,
             next: None,
             waiting: BinaryHeap::new(),
@@ -95,12 +98,19 @@ impl<R: Read> Merge<R> {
     }
 
     /// Returns the next packet of all files, or `None` at the end of the last one. Packets are numbered in
-    /// the order in which they are returned.
+    /// the order in which they are returned. Skipped ones count, so a single file has the numbers of Wireshark.
     ///
     /// # Errors
     /// Returns an error if a file cannot be read any further. Reading continues with the other files.
     #[inline]
     pub fn next_packet(&mut self) -> Option<Merged<Result<Packet<'_>, CaptureError>>> {
+        let Merged { file, item } = self.next_in_file()?;
+        Some(Merged { file, item: item.map(|(packet, _)| packet) })
+    }
+
+    /// Like [`Merge::next_packet`], and also returns the number of the packet in its own file.
+    #[inline]
+    pub(crate) fn next_in_file(&mut self) -> Option<Merged<Result<(Packet<'_>, InFile), CaptureError>>> {
         while self.error.is_none() && !self.to_advance.is_empty() {
             self.advance();
         }
@@ -109,13 +119,14 @@ impl<R: Read> Merge<R> {
         }
         let (time, file) = self.next.take()?;
         self.to_advance.push((file, time));
-        self.packets += 1;
-        let packet = Packet { number: self.packets, ..self.files[file].reader.as_ref()?.packet() };
-        Some(Merged { file, item: Ok(packet) })
+        let own = self.files[file].reader.as_ref()?.packet();
+        self.packets += own.number.saturating_sub(self.numbers[file]);
+        self.numbers[file] = own.number;
+        Some(Merged { file, item: Ok((Packet { number: self.packets, ..own }, InFile::new(file, own.number))) })
     }
 
     #[cold]
-    fn take_error(&mut self) -> Option<Merged<Result<Packet<'_>, CaptureError>>> {
+    fn take_error<T>(&mut self) -> Option<Merged<Result<T, CaptureError>>> {
         self.error.take().map(|Merged { file, item }| Merged { file, item: Err(item) })
     }
 

@@ -25,6 +25,9 @@ const HEAD: usize = 12;
 /// an error.
 const MAX_BLOCK_LEN: u32 = MAX_PACKET_LEN + (1 << 20);
 pub(super) const DECRYPTION_SECRETS: u32 = 10;
+/// The blocks that are no packets, but have a number in Wireshark: entries of systemd's journal, custom blocks, and
+/// three versions of Sysdig's events.
+const NUMBERED: [u32; 6] = [9, 0xbad, 0x4000_0bad, 0x204, 0x216, 0x221];
 /// The type of secrets that are a TLS key log.
 pub(super) const TLS_KEY_LOG: u32 = 0x544c_534b;
 /// The maximum number of interfaces of a section. More are an error.
@@ -62,6 +65,8 @@ pub(super) enum Step {
     Packet { packet: BlockPacket, at: usize, block: usize },
     /// A packet that was skipped.
     Skipped(FileNoteKind),
+    /// A block that has a number like a packet.
+    Numbered,
     /// A note between packets.
     Note(FileNoteKind),
     /// Lines of a key log.
@@ -136,6 +141,8 @@ impl Pcapng {
                 Some(self.packet(window, kind, length))
             } else if is_section || block_type == INTERFACE_DESCRIPTION {
                 self.description(window, is_section, length).map(Step::Note)
+            } else if NUMBERED.contains(&block_type) {
+                Some(skip(window, length).map_or(Step::Numbered, Step::Note))
             } else {
                 skip(window, length).map(Step::Note)
             };

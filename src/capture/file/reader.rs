@@ -157,6 +157,10 @@ impl<R: Read> PacketReader<R> {
                         self.current.number += 1;
                         kind
                     }
+                    Step::Numbered => {
+                        self.current.number += 1;
+                        continue;
+                    }
                     Step::Note(kind) => kind,
                     Step::Secrets => return Ok(Some(Reached::Secrets)),
                     Step::End => return Ok(None),

@@ -1,5 +1,6 @@
 //! The buffer for a frame that arrives in several parts.
 
+use crate::capture::packet_runs::PacketRuns;
 use crate::capture::tcp::PacketRef;
 
 /// Consecutive bytes of a frame without a gap.
@@ -32,6 +33,8 @@ pub(super) struct FrameBuffer {
     pub packet: Option<(PacketRef, PacketRef)>,
     /// Whether further bytes of the frame are dropped.
     is_full: bool,
+    /// The packets between the first and the last one.
+    pub between: PacketRuns,
 }
 
 impl FrameBuffer {
@@ -48,6 +51,15 @@ impl FrameBuffer {
     pub fn push(&mut self, bytes: &[u8], packet: PacketRef, kept: u64) {
         if bytes.is_empty() {
             return;
+        }
+        if let Some((first, last)) = self.packet
+            && last.number != first.number
+            && last.number != packet.number
+        {
+            self.between.add(last.number);
+            if self.is_full {
+                self.between.join();
+            }
         }
         self.packet = Some((self.packet.map_or(packet, |(first, _)| first), packet));
         let room = kept.saturating_sub(self.at).min(bytes.len() as u64) as usize;
@@ -86,12 +98,13 @@ impl FrameBuffer {
         self.at = 0;
         self.not_kept = 0;
         self.packet = None;
+        self.between.clear();
         self.is_full = false;
     }
 
     /// The allocated memory, in bytes.
     pub fn memory(&self) -> usize {
-        self.bytes.capacity() + self.pieces.capacity() * size_of::<Piece>()
+        self.bytes.capacity() + self.pieces.capacity() * size_of::<Piece>() + self.between.memory()
     }
 
     /// Keeps only the first `kept` bytes of the frame and frees the other memory. Returns whether bytes were
@@ -106,6 +119,7 @@ impl FrameBuffer {
                 last.length = last.length.min(kept - last.start);
             }
             self.is_full = true;
+            self.between.join();
         }
         self.bytes.shrink_to_fit();
         self.pieces.shrink_to_fit();

@@ -398,6 +398,7 @@ impl Framer {
                         not_kept: 0,
                         first: packet,
                         last: packet,
+ between: &[],
                         completeness: Completeness::Whole,
                     });
                     self.position += whole;
@@ -598,6 +599,7 @@ impl Framer {
                 not_kept: self.buffer.not_kept,
                 first,
                 last,
+ between: self.buffer.between.runs(),
                 completeness,
             });
         }

@@ -1,5 +1,7 @@
 //! The interface between framing and its receiver.
 
+use std::ops::Range;
+
 use super::frame_buffer::Piece;
 use crate::capture::tcp::PacketRef;
 use crate::protocol::decode::Frame;
@@ -35,6 +37,8 @@ pub struct CapturedFrame<'f> {
     pub first: PacketRef,
     /// The packet with the last captured byte.
     pub last: PacketRef,
+    /// The numbers of the packets with the bytes between.
+    pub between: &'f [Range<u64>],
     /// Whether the frame is complete.
     pub completeness: Completeness,
 }

@@ -9,7 +9,7 @@ use super::link;
 use super::note::{Header, LayerNoteKind};
 use super::packet_slice::PacketSlice;
 use crate::capture::file::Packet;
-use crate::capture::{Endpoint, Segment};
+use crate::capture::{InFile, Endpoint, Segment};
 use crate::input::made_up::TlsMark;
 
 /// The length of the header without options.
@@ -122,6 +122,7 @@ impl<'d> TcpSegment<'d> {
         let flags = head.flags;
         Segment {
             packet: packet.number,
+            in_file: InFile::default(),
             time: packet.time,
             source: Endpoint { address: self.addresses.source, port: head.source_port },
             destination: Endpoint { address: self.addresses.destination, port: head.destination_port },

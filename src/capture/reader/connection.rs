@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::{Item, Outcome, Reader, Reading, Sink};
-use crate::capture::{Endpoint, Segment, Time};
+use crate::capture::{InFile, Endpoint, Segment, Time};
 use crate::protocol::schema::Direction;
 
 /// The bytes are passed on as TCP segments of at most this size.
@@ -85,6 +85,7 @@ impl<'d, S: Sink + Send> Connection<'d, S> {
         self.packets += 1;
         let segment = Segment {
             packet: self.packets,
+            in_file: InFile::default(),
             time: self.time,
             source: self.ends[from],
             destination: self.ends[1 - from],

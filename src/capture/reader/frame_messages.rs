@@ -98,7 +98,7 @@ impl FrameMessages {
         self.summary.drop_doubtful_error(&self.identity);
         let (unknown, packet) = (
             Endpoint { address: Ipv4Addr::UNSPECIFIED.into(), port: 0 },
-            PacketRef { number: 0, time: None },
+            PacketRef::new(0, None),
         );
         let message = Message {
             number: self.number,
@@ -109,6 +109,8 @@ impl FrameMessages {
             direction: heading.direction,
             first: packet,
             last: packet,
+ other_packets: &[],
+ files: &[],
             frame: *frame,
             input: frame.bytes,
             size: frame.bytes.len() as u64,

@@ -71,11 +71,11 @@ impl<R: Read> Items<R> {
             receive(Item::Other(Other::Secrets(secrets)));
         }
         let mut is_over = false;
-        match packets.next_packet() {
-            Some(Merged { item: Ok(packet), .. }) => {
+        match packets.next_in_file() {
+            Some(Merged { item: Ok((packet, in_file)), .. }) => {
                 *number = packet.number;
                 match layers.segment(&packet) {
-                    Ok(Some(segment)) => _ = receive(Item::Segment(segment)),
+                    Ok(Some(segment)) => _ = receive(Item::Segment(Segment { in_file, ..segment })),
                     Ok(None) => {}
                     Err(note) => _ = receive(Item::Other(Other::LayerNote(*number, note))),
                 }

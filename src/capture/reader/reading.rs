@@ -14,7 +14,7 @@ use super::live::{Live, Watcher};
 use super::relay::relayed;
 use super::selected::Selection;
 use super::{CaptureInput, Note, Outcome, Reader, SessionSink, Sink};
-use crate::capture::KeptSummaries;
+use crate::capture::{CaptureFile, KeptSummaries};
 
 /// The state of reading. The sink is passed to each step, so that its owner can use it in between.
 pub(crate) struct Reading<'d> {
@@ -53,9 +53,11 @@ impl<'d> Reading<'d> {
         }
         filter.query = filter.query.map(|query| query.with_budget(&budget));
 
+        let files = CaptureFile::several(&names);
         let mut decoder = CaptureDecoder::new(catalogue, settings, names);
         let mut selection = Selection::new(filter, first, budget);
         selection.is_undivided = is_undivided;
+        selection.files = files.into();
         if let Some(mut keys) = keys {
             keys.is_growing = is_live;
             decoder.session.set_key_log(keys, &mut selection.before(sink));

@@ -1,13 +1,14 @@
 //! Applies the filter, and turns the notes of a session into text.
 
 use std::io;
+use std::sync::Arc;
 
 use super::note_scope::NoteScope;
 use super::topic_ids::LateNames;
 use super::{Note, Outcome, SessionSink, Sieve, Sink};
 use crate::capture::tcp::Opening;
 use crate::capture::{
-    CaptureNote, CaptureNoteKind, ClosedConnection, Filter, Gap, Identity, Message, Segment, TopicNames,
+    CaptureFile, CaptureNote, CaptureNoteKind, ClosedConnection, Filter, Gap, Identity, Message, Segment, TopicNames,
 };
 use crate::support::budget::Budget;
 
@@ -29,6 +30,8 @@ pub(super) struct Selection {
     pub budget: Budget,
     /// Whether the sink uses only the first section of each message.
     pub is_undivided: bool,
+    /// The files, if there are several.
+    pub files: Arc<[CaptureFile]>,
     pub matched: u64,
     pub is_malformed: bool,
     /// The first error of the sink.
@@ -184,15 +187,9 @@ impl Selected<'_> {
         self.state.has_news = true;
         self.state.keep(self.sink.note(note));
     }
-}
 
-impl Sink for Selected<'_> {
-    fn note(&mut self, note: &Note) -> io::Result<()> {
-        self.tell(note);
-        Ok(())
-    }
-
-    fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
+    /// Passes on a message if it matches.
+    fn select(&mut self, message: &mut Message<'_>, names: &TopicNames) {
         let request = match message.identity {
             Identity::Response(request) => request.info.summary.as_deref(),
             _ => None,
@@ -210,7 +207,7 @@ impl Sink for Selected<'_> {
             if let Some(sink) = self.sink.session_sink() {
                 sink.skip(message, names);
             }
-            return Ok(());
+            return;
         }
         message.tree.report_limits(&self.state.budget);
         if self.state.is_undivided {
@@ -220,6 +217,22 @@ impl Sink for Selected<'_> {
         self.state.has_news = true;
         self.state.is_malformed |= message.is_malformed();
         self.state.keep(self.sink.message(message, names));
+    }
+}
+
+impl Sink for Selected<'_> {
+    fn note(&mut self, note: &Note) -> io::Result<()> {
+        self.tell(note);
+        Ok(())
+    }
+
+    fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
+        if self.state.files.is_empty() {
+            self.select(message, names);
+        } else {
+            let files = Arc::clone(&self.state.files);
+            self.select(&mut Message { files: &files, tree: &mut *message.tree, ..*message }, names);
+        }
         Ok(())
     }
 }

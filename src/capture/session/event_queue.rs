@@ -175,7 +175,7 @@ mod tests {
     fn data(connection: u64, packet: u64, length: usize) -> Queued {
         let connection = ConnectionId(connection);
         let position = StreamPosition { connection, flow: Flow::Forward, offset: 0, is_ahead: false };
-        let event = Event::Data(position, vec![0; length].into(), PacketRef { number: packet, time: None });
+        let event = Event::Data(position, vec![0; length].into(), PacketRef::new(packet, None));
         Queued { connection, packet, event }
     }
 

@@ -136,7 +136,10 @@ impl FrameReceiver for FrameHandler<'_, '_> {
             self.conn.has_frames = true;
             self.report_beginning(captured);
         }
-        let extent = extent_of(captured);
+        let mut extent = extent_of(captured);
+        if let Some(records) = &mut self.conn.encryption.record_packets {
+            records[self.flow.index()].complete(&mut extent);
+        }
         match self.conn.side(self.flow) {
             Side::Client => self.request(captured.frame(), &extent),
             Side::Broker => self.response(captured.frame(), &extent),
@@ -241,7 +244,7 @@ impl FrameHandler<'_, '_> {
         } else {
             ReleaseCondition::All
         };
-        self.conn.deferred.push(frame.bytes, *extent, self.state.progress.processed);
+        self.conn.deferred.push(frame.bytes, extent.clone(), self.state.progress.processed);
         self.state.release(self.conn, condition, self.output);
     }
 
@@ -294,5 +297,6 @@ fn extent_of(captured: &CapturedFrame<'_>) -> FrameExtent {
         is_cut: captured.completeness == Completeness::Truncated && captured.known() == contiguous,
         first: captured.first,
         last: captured.last,
+        other_packets: captured.between.into(),
     }
 }

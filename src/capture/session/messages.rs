@@ -134,6 +134,8 @@ impl SessionState<'_> {
             },
             first: extent.first,
             last: extent.last,
+ other_packets: &extent.other_packets,
+ files: &[],
             frame: message.frame,
             input: message.input,
             size: extent.size,

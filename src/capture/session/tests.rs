@@ -38,6 +38,7 @@ fn idle_connections_are_dropped_if_they_do_not_fit() {
         for host in 0..4000u32 {
             let first = Segment {
                 packet: 2 * u64::from(host) + 1,
+                in_file: Default::default(),
                 time: None,
                 source: end(host, 50_000),
                 destination: end(u32::MAX, 9092),

@@ -157,7 +157,10 @@ impl StreamHandler<'_, '_> {
 
     fn tls_event(&mut self, conn: &mut SessionConnection, position: StreamPosition, event: Event<'_>) {
         let (client, note) = match event {
-            Event::Data { flow, bytes, packet, is_aligned } => {
+            Event::Data { flow, bytes, packet, earlier, is_aligned } => {
+                if !earlier.is_empty() {
+                    conn.encryption.record_packets.get_or_insert_default()[flow.index()].add(earlier, packet.number);
+                }
                 if conn.flows[flow].is_midway() && is_aligned {
                     // The handshake was captured, but not SYN.
                     conn.align(flow);

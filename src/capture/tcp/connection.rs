@@ -164,7 +164,7 @@ impl TcpConnection {
         }
         self.segments += 1;
         self.is_captured[flow.index()] = true;
-        let packet = PacketRef { number: segment.packet, time: segment.time };
+        let packet = segment.packet_ref();
         let mut cx = shared.context(self.id, flow, self.segments, packet);
         own.deliver(segment.payload, packet, &mut cx);
         true
@@ -175,7 +175,7 @@ impl TcpConnection {
     pub fn segment(&mut self, segment: &Segment<'_>, mut shared: Shared<'_>) -> bool {
         self.segments += 1;
         let flow = self.flow(segment);
-        let packet = PacketRef { number: segment.packet, time: segment.time };
+        let packet = segment.packet_ref();
         let id = self.id;
         let mut cx = shared.context(id, flow.other(), self.segments, packet);
         if self.state == State::Closed {
@@ -295,7 +295,7 @@ impl TcpConnection {
 
     /// Reports a segment that is out of the window.
     pub fn note_out_of_window(&self, segment: &Segment<'_>, receiver: &mut dyn Receiver) {
-        let packet = PacketRef { number: segment.packet, time: segment.time };
+        let packet = segment.packet_ref();
         receiver.note(self.id, self.flow(segment), TcpNote::OutOfWindow, packet);
     }
 
@@ -317,7 +317,7 @@ impl TcpConnection {
             if self.is_captured[flow.index()]
                 && let time @ Some(_) = self.streams[flow.index()].missed_fin()
             {
-                receiver.fin_or_rst(self.id, flow, EndFlag::Fin, PacketRef { number: 0, time });
+                receiver.fin_or_rst(self.id, flow, EndFlag::Fin, PacketRef::new(0, time));
             }
         }
         if self.setup != Setup::Over {
@@ -334,7 +334,7 @@ impl TcpConnection {
     /// Calls `work` with each stream. The data delivered there has the packets of its own segments.
     fn each_stream(&mut self, shared: &mut Shared<'_>, work: impl Fn(&mut Stream, &mut StreamContext<'_>)) {
         for flow in Flow::BOTH {
-            let mut cx = shared.context(self.id, flow, self.segments, PacketRef { number: 0, time: None });
+            let mut cx = shared.context(self.id, flow, self.segments, PacketRef::new(0, None));
             let other = flow.other().index();
             cx.is_ahead = self.is_captured[other] && self.streams[other].is_behind();
             work(&mut self.streams[flow.index()], &mut cx);

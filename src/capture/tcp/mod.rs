@@ -127,7 +127,7 @@ impl Tcp {
             self.skip_missed_of(
                 due.key,
                 due.packet,
-                PacketRef { number: segment.packet, time: segment.time },
+                segment.packet_ref(),
                 receiver,
             );
         }
@@ -172,7 +172,7 @@ impl Tcp {
     /// Skips all data that the capture is known to have missed, without waiting for packets that are out of order.
     pub(super) fn skip_missed(&mut self, receiver: &mut dyn Receiver) {
         for due in std::mem::take(&mut self.due) {
-            self.skip_missed_of(due.key, u64::MAX, PacketRef { number: due.packet, time: None }, receiver);
+            self.skip_missed_of(due.key, u64::MAX, PacketRef::new(due.packet, None), receiver);
         }
     }
 
@@ -236,7 +236,7 @@ impl Tcp {
             true => (segment.destination, segment.source),
             false => (segment.source, segment.destination),
         };
-        let packet = PacketRef { number: segment.packet, time: segment.time };
+        let packet = segment.packet_ref();
         receiver.open(
             id,
             &Opening { from, to, client_is_known: segment.syn, tls_mark: segment.tls_mark, packet },

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::capture::{Endpoint, Period, Time};
+use crate::capture::{InFile, Endpoint, Period, Time};
 use crate::input::made_up::TlsMark;
 
 /// The number of a connection, from 1 in order of appearance.
@@ -43,6 +43,15 @@ pub struct PacketRef {
     pub number: u64,
     /// The time of capture, if known.
     pub time: Option<Time>,
+    /// Its file, and its number there.
+    pub in_file: InFile,
+}
+
+impl PacketRef {
+    /// A packet whose file is unknown.
+    pub fn new(number: u64, time: Option<Time>) -> PacketRef {
+        PacketRef { number, time, in_file: InFile::default() }
+    }
 }
 
 /// A new connection.

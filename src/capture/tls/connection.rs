@@ -51,6 +51,8 @@ pub enum Event<'e> {
         bytes: &'e [u8],
         /// The packet with the last byte of the record.
         packet: PacketRef,
+        /// The numbers of its other packets.
+        earlier: &'e [std::ops::Range<u64>],
         /// Whether the data was captured from its beginning, so that the first record begins with a message.
         is_aligned: bool,
     },
@@ -261,6 +263,7 @@ impl TlsConnection {
         if !matches!(side.phase, Phase::Opaque) {
             *side.missing.get_or_insert(0) += side.pending.len() as u64 + length;
             side.pending.clear();
+            side.pending_packets.clear();
             side.messages.clear();
             side.is_aligned = false;
         }
@@ -349,6 +352,7 @@ impl TlsConnection {
                     None => {
                         // Not TLS, or the stream is corrupt.
                         side.is_aligned = false;
+                        side.pending_packets.clear();
                         side.missing.get_or_insert(0);
                         continue;
                     }
@@ -364,6 +368,9 @@ impl TlsConnection {
                 }
                 record.clear();
                 shared.spare = record;
+                self.sides[flow.index()].pending_packets.clear();
+            } else if rest.is_empty() {
+                side.pending_packets.add(packet.number);
             }
         }
     }
@@ -536,7 +543,8 @@ impl TlsConnection {
                 side.has_data = true;
                 self.establish(out);
                 if !content.is_empty() {
-                    out(Event::Data { flow, bytes: content, packet, is_aligned: !self.is_joined });
+                    let earlier = self.sides[flow.index()].pending_packets.runs();
+                    out(Event::Data { flow, bytes: content, packet, earlier, is_aligned: !self.is_joined });
                 }
             }
             HANDSHAKE => {

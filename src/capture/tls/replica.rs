@@ -203,7 +203,7 @@ impl<W: Write> Replica<W> {
             && let Some(id) = self.ids.get(&Key::between(&segment.source, &segment.destination))
             && let Some(original) = self.originals.get_mut(id)
         {
-            let packet = PacketRef { number: segment.packet, time: segment.time };
+            let packet = segment.packet_ref();
             let flag = original.see(&segment, packet);
             self.waiting.extend(flag.map(|flag| (*id, original.flow(segment.source), flag, packet)));
         }

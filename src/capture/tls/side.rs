@@ -1,5 +1,6 @@
 //! The state of the records of one direction.
 
+use crate::capture::packet_runs::PacketRuns;
 use super::alert::Alert;
 use super::handshake::Messages;
 use super::protection::{HEADER, Protection};
@@ -41,6 +42,8 @@ pub struct Side {
     pub secret: Vec<u8>,
     /// The beginning of the next record. During a search for one, all bytes that are still to be searched.
     pub pending: Vec<u8>,
+    /// The packets with the pending bytes of a record, without the one that completes it.
+    pub(in crate::capture) pending_packets: PacketRuns,
     /// Whether the next byte, after the pending ones, continues a record or begins one.
     pub is_aligned: bool,
     /// The number of bytes since the last record that could be read, if any are missing.
@@ -69,6 +72,7 @@ impl Side {
             sequence: 0,
             secret: Vec::new(),
             pending: Vec::new(),
+ pending_packets: PacketRuns::default(),
             is_aligned: true,
             missing: None,
             messages: Messages::default(),
@@ -85,7 +89,7 @@ impl Side {
     /// The memory that it has allocated, in bytes.
     pub fn memory(&self) -> usize {
         let keys = if matches!(self.phase, Phase::Sealed(..)) { KEYS } else { 0 };
-        self.pending.capacity() + self.messages.memory() + self.secret.capacity() + keys
+        self.pending.capacity() + self.pending_packets.memory() + self.messages.memory() + self.secret.capacity() + keys
     }
 
     /// Uses other keys from the next record on.

@@ -99,7 +99,7 @@ impl TlsStreams {
         let limits = Limits { connections: limits.connections / 32, ..limits };
         let mut shared = Decryption::default();
         shared.log = log;
-        let last = PacketRef { number: 0, time: None };
+        let last = PacketRef::new(0, None);
         let state = State {
             shared,
             connections: HashMap::new(),
@@ -132,13 +132,13 @@ impl TlsStreams {
 
     /// Processes the next TCP segment.
     pub fn segment(&mut self, segment: &Segment<'_>, output: &mut impl PlainReceiver) {
-        self.state.last = PacketRef { number: segment.packet, time: segment.time };
+        self.state.last = segment.packet_ref();
         self.tcp.segment(segment, &mut Handler { state: &mut self.state, output });
     }
 
     /// Sees any packet. Connections that stay open end with the last one.
     pub fn packet(&mut self, packet: &Packet<'_>) {
-        self.state.last = PacketRef { number: packet.number, time: packet.time };
+        self.state.last = PacketRef::new(packet.number, packet.time);
     }
 
     /// Processes the end of the capture.
@@ -165,7 +165,7 @@ impl<O: PlainReceiver> Handler<'_, O> {
         };
         let session = tls.client_random().copied();
         work(tls, &mut self.state.shared, &mut |event| match event {
-            Event::Data { flow, bytes, packet, is_aligned } => {
+            Event::Data { flow, bytes, packet, is_aligned, .. } => {
                 if !std::mem::replace(is_decrypted, true) {
                     self.output.open(id, &Opening { tls_mark: Some(TlsMark::Used), ..*opening });
                 }

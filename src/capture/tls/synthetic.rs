@@ -280,7 +280,7 @@ mod tests {
     fn streams_become_segments_with_valid_checksums() {
         for (client, server) in [("10.0.0.1", "10.0.0.2"), ("fd00::1", "fd00::2")] {
             let end = |address: &str, port| Endpoint { address: address.parse().unwrap(), port };
-            let at = |time| PacketRef { number: 1, time: Some(Time(time)) };
+            let at = |time| PacketRef::new(1, Some(Time(time)));
             let (from, to) = (end(client, 40_000), end(server, 9093));
             let id = ConnectionId(7);
             let mut packets = SyntheticPackets::new(Vec::new()).unwrap();

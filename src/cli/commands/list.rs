@@ -82,6 +82,9 @@ pub enum ColumnArg {
     Broker,
     /// Addresses of the client and the broker
     Addresses,
+    /// Number of the last packet as in Wireshark, and its file if there are several
+    #[value(alias = "frame")]
+    Packet,
 }
 
 impl ColumnArg {
@@ -90,6 +93,7 @@ impl ColumnArg {
             ColumnArg::Client => &[Column::Client],
             ColumnArg::Broker => &[Column::Broker],
             ColumnArg::Addresses => &[Column::ClientAddress, Column::Broker],
+ ColumnArg::Packet => &[Column::Packet],
         }
     }
 }
@@ -129,7 +133,8 @@ pub fn show(
     let failed = |path, error| Error(format!("{}: {error}", escape::file_name(path)));
     let columns: Vec<Column> = args.columns.iter().flat_map(ColumnArg::columns).copied().collect();
     let clock = Clock::new(capture.filter.time_form());
-    let list = List::new(catalogue, clock.clone(), report.theme(capture)).with_columns(&columns);
+    let list = List::new(catalogue, clock.clone(), report.theme(capture));
+    let list = list.with_files(&source.several_files()).with_columns(&columns);
     let list = list.with_matches(filter.query.clone());
     let mut lines = Lines {
         hints: hints.map(|hints| (catalogue, hints)),

@@ -2,6 +2,7 @@
 //! decode it again.
 
 use std::net::{IpAddr, Ipv4Addr};
+use std::ops::Range;
 
 use kdissect::capture::{
     Endpoint, Identity, Latency, Message, PendingRequest, RequestInfo, Side, Summary, Time, tcp::PacketRef,
@@ -24,6 +25,8 @@ pub struct IndexedMessage {
     pub direction: Direction,
     /// The packets with the first and the last byte.
     pub packets: [PacketRef; 2],
+    /// The numbers of the other packets with its bytes.
+    pub other_packets: Vec<Range<u64>>,
     /// The size in bytes.
     pub size: u64,
     /// The number of bytes that were not captured, and of those that were not kept.
@@ -129,6 +132,7 @@ impl IndexedMessage {
             ends: [message.from, message.to],
             direction: message.direction,
             packets: [message.first, message.last],
+ other_packets: message.other_packets.to_vec(),
             size: message.size,
             lost: [message.missing, message.not_kept],
             interrupted_by: message.interrupted_by,
@@ -185,7 +189,8 @@ impl IndexedMessage {
             connection: 0,
             ends: [NOWHERE; 2],
             direction: heading.direction,
-            packets: [PacketRef { number: 0, time: None }; 2],
+            packets: [PacketRef::new(0, None); 2],
+ other_packets: Vec::new(),
             size,
             lost: [0; 2],
             interrupted_by: None,
@@ -298,6 +303,9 @@ fn with_tree<T>(
         direction: entry.direction,
         first: entry.packets[0],
         last: entry.packets[1],
+ other_packets: &entry.other_packets,
+ // Only the heading names a file.
+ files: &[],
         frame,
         input: frame.bytes,
         size: entry.size,

@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use super::entry::{BytesPlace, IndexedMessage};
 use super::spool::Spool;
 use crate::cli::budget;
-use kdissect::capture::{Time, TopicNames};
+use kdissect::capture::{CaptureFile, Time, TopicNames};
 use kdissect::input::log::LogFile;
 use kdissect::protocol::schema::Topic;
 use kdissect::support::budget::Share;
@@ -30,6 +30,8 @@ pub struct Index {
     others: Vec<u32>,
     /// The files that are not copied.
     pub files: Vec<InputFile>,
+    /// The captures, if there are several.
+    pub captures: Vec<CaptureFile>,
     /// Topic names by id.
     pub names: TopicNames,
     /// Notes about the inputs.
@@ -70,6 +72,7 @@ impl Shared {
             files: Vec::new(),
             names: TopicNames::with_memory(budget::get().limit(Share::Names)),
             notes: Vec::new(),
+            captures: Vec::new(),
             first_time: None,
             has_connections: false,
             is_opened: false,

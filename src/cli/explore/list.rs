@@ -11,6 +11,8 @@ use kdissect::inspect::query::Search;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::render::Theme;
 use kdissect::render::capture::clock::{Clock, TimeForm, duration};
+use kdissect::capture::Message;
+use kdissect::protocol::tree::Tree;
 use kdissect::render::capture::heading::{arrow, client_name, heading_line};
 use kdissect::render::capture::list::{api_and_version, write_details};
 use kdissect::support::escape;
@@ -243,7 +245,9 @@ impl List {
             Ok(entry) if entry.connection > 0 => {
                 let catalogue = self.catalogue;
                 self.messages.with(&entry, at as u64 + 1, other, |message| {
-                    heading_line(message, catalogue, &mut clock)
+                    // A heading asks the tree nothing.
+                    let named = Message { files: &index.captures, tree: &mut Tree::new(), ..*message };
+                    heading_line(&named, catalogue, &mut clock)
                 })
             }
             Ok(IndexedMessage { form: Form::Part { file, .. }, .. }) => {

@@ -16,7 +16,7 @@ use crate::cli::terminal::streams::say;
 use kdissect::Sink;
 use kdissect::capture::reader::{FrameInput, Stated};
 use kdissect::capture::tls::KeyLog;
-use kdissect::capture::{Filter, KeptSummaries};
+use kdissect::capture::{CaptureFile, Filter, KeptSummaries};
 use kdissect::inspect::matching::begins_with_messages;
 use kdissect::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
 use kdissect::protocol::layout::Catalogue;
@@ -173,6 +173,11 @@ impl Source {
     /// Whether all captures are files, which can be read again and do not grow.
     pub fn is_files(&self) -> bool {
         self.inputs.iter().all(|input| input.size.is_some()) && (self.has_packets() || !self.is_piped)
+    }
+
+    /// The captures, if there are several.
+    pub fn several_files(&self) -> Vec<CaptureFile> {
+        CaptureFile::several(&Vec::from_iter(self.inputs.iter().map(|input| input.name.clone())))
     }
 
     /// Whether the messages have connections and times.

@@ -17,7 +17,7 @@ const WIRESHARK: &[(&str, &str)] = &[
     ("kafka.message_value", "record.value"),
     ("kafka.error_code", "error"),
     ("kafka.len", "size_field"),
-    ("frame.number", "last_packet"),
+    ("frame.number", "packet"),
     ("frame.time", "time"),
     ("frame.time_epoch", "time"),
     ("ip.addr", "address"),

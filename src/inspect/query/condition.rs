@@ -75,7 +75,7 @@ impl Condition {
         &self,
         query: &Query,
         known: &Known<'_>,
-        captured: &Captured,
+        captured: &Captured<'_>,
         frame: Frame<'_>,
         tree: &Tree,
     ) -> bool {

@@ -198,7 +198,7 @@ impl Query {
     pub(crate) fn matches_captured(
         &self,
         known: &Known<'_>,
-        captured: &Captured,
+        captured: &Captured<'_>,
         frame: Frame<'_>,
         tree: &Tree,
     ) -> bool {

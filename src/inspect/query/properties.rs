@@ -1,6 +1,7 @@
 //! Properties of messages that are known without their fields.
 
 use std::net::SocketAddr;
+use std::ops::Range;
 
 use super::matcher::Datum;
 use super::types::{Type, Unit, bare};
@@ -34,13 +35,15 @@ pub struct Known<'m> {
 
 /// What is only known about the messages of a capture.
 #[derive(Clone, Copy, Default, Debug)]
-pub(crate) struct Captured {
+pub(crate) struct Captured<'m> {
     pub number: Option<u64>,
     pub request_number: Option<u64>,
     /// The client and the broker.
     pub ends: Option<[SocketAddr; 2]>,
     /// The packets with the first and the last byte.
     pub packets: Option<[u64; 2]>,
+    /// The other packets with its bytes.
+    pub other_packets: &'m [Range<u64>],
     /// The time since the first message, in nanoseconds.
     pub elapsed: Option<i64>,
     /// The latency up to the first byte, in nanoseconds.
@@ -61,11 +64,13 @@ pub(super) enum Property {
     Direction,
     /// Whether the message has this direction.
     Is(Direction),
-    Flag(fn(&Known<'_>, &Captured) -> Option<bool>),
-    Count(fn(&Known<'_>, &Captured) -> Option<u64>),
-    Integer(Unit, fn(&Known<'_>, &Captured) -> Option<i64>),
+    Flag(fn(&Known<'_>, &Captured<'_>) -> Option<bool>),
+    Count(fn(&Known<'_>, &Captured<'_>) -> Option<u64>),
+    Integer(Unit, fn(&Known<'_>, &Captured<'_>) -> Option<i64>),
     Address(End),
     Port(End),
+    /// The number of each packet with bytes of the message.
+    Packet,
 }
 
 /// An end of a connection.
@@ -106,6 +111,7 @@ const PROPERTIES: &[(&[&str], Property)] = &[
     (&["connection"], Property::Count(|known, _| known.connection)),
     (&["number", "message_number"], Property::Count(|_, captured| captured.number)),
     (&["request_number", "answers"], Property::Count(|_, captured| captured.request_number)),
+    (&["packet"], Property::Packet),
     (&["first_packet"], Property::Count(|_, captured| Some(captured.packets?[0]))),
     (&["last_packet"], Property::Count(|_, captured| Some(captured.packets?[1]))),
     (&["missing_bytes"], Property::Count(|_, captured| captured.missing_bytes)),
@@ -149,7 +155,7 @@ impl Property {
     pub fn value_type(self) -> Type {
         match self {
             Property::Api => Type::Integer(Unit::Plain, Meanings::get().named("apiKey")),
-            Property::Count(_) | Property::Port(_) => Type::Integer(Unit::Plain, None),
+            Property::Count(_) | Property::Port(_) | Property::Packet => Type::Integer(Unit::Plain, None),
             Property::Integer(unit, _) => Type::Integer(unit, None),
             Property::ClientId | Property::Topic | Property::Group => Type::String,
             Property::Is(_) | Property::Flag(_) => Type::Bool,
@@ -163,16 +169,16 @@ impl Property {
         matches!(self, Property::Topic | Property::Group)
     }
 
-    /// Whether it has a value for each end of the connection.
-    pub fn has_both_ends(self) -> bool {
-        matches!(self, Property::Address(End::Either) | Property::Port(End::Either))
+    /// Whether it has a value for each end of the connection, or for each packet.
+    pub fn has_differing_values(self) -> bool {
+        matches!(self, Property::Address(End::Either) | Property::Port(End::Either) | Property::Packet)
     }
 
     /// Calls `accept` for each value until it returns `true`. Unknown properties have no value.
     pub fn any(
         self,
         known: &Known<'_>,
-        captured: &Captured,
+        captured: &Captured<'_>,
         mut accept: impl FnMut(Datum<'_>) -> bool,
     ) -> bool {
         let ends = |end: End| captured.ends.iter().flat_map(move |ends| end.of(ends, known.direction));
@@ -188,6 +194,11 @@ impl Property {
             }
             Property::Address(end) => return ends(end).any(|end| accept(Datum::Endpoint(end))),
             Property::Port(end) => return ends(end).any(|end| accept(Datum::Integer(end.port().into()))),
+            Property::Packet => {
+                let others = captured.other_packets.iter().cloned().flatten();
+                let mut numbers = captured.packets.into_iter().flatten().chain(others);
+                return numbers.any(|number| accept(Datum::Integer(number.cast_signed())));
+            }
             Property::Topic | Property::Group => {
                 let names = if matches!(self, Property::Topic) { known.topics } else { known.groups };
                 return names.into_iter().flatten().any(|name| accept(Datum::Bytes(name.as_bytes())));

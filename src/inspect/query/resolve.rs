@@ -183,8 +183,8 @@ impl<'c> Scope<'c> {
                 let comparison =
                     comparison.or_else(|| is_true(property, &path)).ok_or_else(|| no_operator(&path))?;
                 let matchers = property.value_type().matchers(self.catalogue, &part.name, &comparison)?;
-                // One of the two ends nearly always differs.
-                let all = all || (property.has_both_ends() && comparison.operator == Operator::NotEqual);
+                // One of the ends, or of the packets, nearly always differs.
+                let all = all || (property.has_differing_values() && comparison.operator == Operator::NotEqual);
                 return Ok(Condition::Property {
                     property,
                     all,

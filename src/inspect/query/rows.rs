@@ -68,7 +68,7 @@ impl Query {
     pub(crate) fn of_message(
         &self,
         known: &Known<'_>,
-        captured: &Captured,
+        captured: &Captured<'_>,
         frame: Frame<'_>,
         tree: &Tree,
     ) -> RowQuery<'_> {

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::clock::Clock;
 use super::heading::{write_endpoint, write_heading_line};
-use crate::capture::{Endpoint, Identity, Message, Side, Time};
+use crate::capture::{Endpoint, Identity, Message, NumberedPacket, Side, Time};
 use crate::protocol::layout::Catalogue;
 use crate::render::View;
 use crate::render::json_writer::JsonText;
@@ -95,6 +95,8 @@ pub struct Facts {
     to: Endpoint,
     /// The packets with the first and the last byte.
     packets: [u64; 2],
+    /// The same packets in their files, if there are several.
+    in_files: Option<Box<[PacketInFile; 2]>>,
     answers: Option<u64>,
     /// In nanoseconds.
     latency: Option<i64>,
@@ -106,6 +108,18 @@ pub struct Facts {
     is_unfinished: bool,
 }
 
+/// A packet of one of several files.
+struct PacketInFile {
+    file: String,
+    number: u64,
+}
+
+impl PacketInFile {
+    fn of(packet: NumberedPacket<'_>) -> Option<PacketInFile> {
+        Some(PacketInFile { file: packet.file?.name.clone(), number: packet.number })
+    }
+}
+
 impl Facts {
     fn of(message: &Message<'_>) -> Facts {
         Facts {
@@ -115,6 +129,7 @@ impl Facts {
             from: message.from,
             to: message.to,
             packets: [message.first.number, message.last.number],
+            in_files: message.numbered_packets().and_then(|[first, last]| Some(Box::new([PacketInFile::of(first)?, PacketInFile::of(last)?]))),
             answers: message.response_to,
             latency: message.latency.map(|latency| latency.last),
             missing: message.missing,
@@ -166,6 +181,16 @@ impl Facts {
         json.unsigned(self.packets[0])?;
         json.key("lastPacket")?;
         json.unsigned(self.packets[1])?;
+        if let Some([first, last]) = self.in_files.as_deref() {
+            json.key("firstFile")?;
+            json.string(&first.file)?;
+            json.key("firstPacketInFile")?;
+            json.unsigned(first.number)?;
+            json.key("lastFile")?;
+            json.string(&last.file)?;
+            json.key("lastPacketInFile")?;
+            json.unsigned(last.number)?;
+        }
         json.key("answers")?;
         json.optional_int(self.answers.map(u64::cast_signed))?;
         json.key("latencyNanoseconds")?;

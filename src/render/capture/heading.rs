@@ -3,13 +3,15 @@
 use std::net::IpAddr;
 
 use super::clock::{Clock, write_duration};
-use crate::capture::{Endpoint, FirstError, Identity, Latency, Message};
+use crate::capture::{Endpoint, FirstError, Identity, Latency, Message, NumberedPacket};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
 use crate::render::quoted::quoted;
 use crate::render::text::{CommaList, bytes_counted, count, decimal, string};
+use crate::support::escape;
 
-/// `#12 10:00:00 connection 3, 127.0.0.1:51234 -> 127.0.0.1:9092: Fetch request v17, correlation id 42, 120 bytes`.
+/// `#12 10:00:00 connection 3, 127.0.0.1:51234 -> 127.0.0.1:9092: Fetch request v17, correlation id 42, 120 bytes,
+/// packet 31`.
 pub fn heading_line(message: &Message<'_>, catalogue: &Catalogue, clock: &mut Clock) -> String {
     string(|out| write_heading_line(out, message, catalogue, clock))
 }
@@ -72,6 +74,26 @@ pub(crate) fn write_heading_line(
     }
     if let Some(error) = &message.summary.error {
         list.text(&error_text(error));
+    }
+    // Wireshark shows a message at its last packet.
+    if let Some([first, last]) = message.numbered_packets() {
+        let out = list.item();
+        write_packet(out, last);
+        if first != last {
+            out.extend_from_slice(b" (first byte in ");
+            write_packet(out, first);
+            out.push(b')');
+        }
+    }
+}
+
+/// Writes `packet 78`, or `packet 78 of part1.pcap`.
+fn write_packet(out: &mut Vec<u8>, packet: NumberedPacket<'_>) {
+    out.extend_from_slice(b"packet ");
+    decimal(out, packet.number);
+    if let Some(file) = packet.file {
+        out.extend_from_slice(b" of ");
+        out.extend_from_slice(escape::line(&file.short_name).as_bytes());
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::clock::{Clock, write_duration};
 use super::heading::{UNASKED, UNFINISHED, arrow, broken_off, client_name, error_text, write_endpoint};
-use crate::capture::{Identity, Message, Summary};
+use crate::capture::{CaptureFile, Identity, Message, Summary};
 use crate::inspect::query::Query;
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
@@ -30,6 +30,10 @@ pub enum Column {
     Number,
     /// The time of its first byte.
     Time,
+    /// The number of its last packet, where Wireshark shows it.
+    Packet,
+    /// The file of that packet, if there are several.
+    File,
     /// The number of its connection.
     Connection,
     /// The client id.
@@ -54,10 +58,13 @@ pub enum Column {
 const API: usize = 31;
 
 /// The columns with their names, and their widths in full and on a narrow terminal.
-const COLUMNS: [(Column, &str, [Align; 2]); 11] = [
+const COLUMNS: [(Column, &str, [Align; 2]); 13] = [
     (Column::Number, "#", [Right(5); 2]),
     // The full width depends on the time format.
     (Column::Time, "time", [Right(TIME_OF_DAY.end - TIME_OF_DAY.start); 2]),
+    (Column::Packet, "packet", [Right(7); 2]),
+    // The width depends on the names.
+    (Column::File, "file", [Left(4); 2]),
     (Column::Connection, "conn", [Right(4); 2]),
     (Column::Client, "client", [Left(24), Left(14)]),
     (Column::ClientAddress, "client address", [Left(21); 2]),
@@ -68,12 +75,15 @@ const COLUMNS: [(Column, &str, [Align; 2]); 11] = [
     (Column::Size, "size", [Right(8); 2]),
     (Column::Latency, "latency", [Right(8); 2]),
 ];
-const OPTIONAL: [Column; 3] = [Column::Client, Column::ClientAddress, Column::Broker];
+const OPTIONAL: [Column; 5] = [Column::Packet, Column::File, Column::Client, Column::ClientAddress, Column::Broker];
 /// The columns that a narrow terminal does without, in this order.
 const DISPENSABLE: [Column; 5] =
     [Column::CorrelationId, Column::Size, Column::Connection, Column::Latency, Column::Time];
 /// The least width of the last column.
 const DETAILS: usize = 20;
+/// The width from which a terminal has room for the client, in addition to that of the other columns in their narrow
+/// form: 15 for the client, and 25 for the last column.
+const ROOM_FOR_CLIENT: usize = 40;
 /// The start of a further line of a row.
 const INDENT: &str = "      ";
 /// The hours to milliseconds in a date.
@@ -89,6 +99,10 @@ pub struct List<'l> {
     columns: Vec<(Column, &'static str, Align)>,
     /// The width of a terminal on which rows are shortened.
     narrow: Option<usize>,
+    /// Whether the column for the client is there only because the terminal has room.
+    is_client_unasked: bool,
+    /// The width of the names of the files; `None` unless there are several.
+    file_width: Option<usize>,
     /// The last API and version with each of the lowest bits of the API key, as text.
     apis: [ApiText; 32],
     /// The expression whose first match is shown below each message.
@@ -111,27 +125,48 @@ impl List<'_> {
             theme,
             columns: Vec::new(),
             narrow: None,
+ is_client_unasked: false,
+ file_width: None,
             apis: Default::default(),
             query: None,
         }
         .with_columns(&[])
     }
 
-    /// Adds columns to the usual ones.
+    /// Says which files are read, if there are several. It must precede [`List::with_columns`].
+    pub fn with_files(self, files: &[CaptureFile]) -> Self {
+        let widths = files.iter().map(|file| plain(&file.short_name).chars().count());
+        List { file_width: widths.max().map(|width| width.clamp("file".len(), SPACES.len())), ..self }
+    }
+
+    /// Adds columns to the usual ones. A terminal also gets the client, if it has room.
     pub fn with_columns(mut self, added: &[Column]) -> Self {
-        let wanted =
-            COLUMNS.iter().filter(|(column, ..)| added.contains(column) || !OPTIONAL.contains(column));
-        let form = |form: usize| {
-            wanted.clone().map(|(column, name, aligns)| (*column, *name, aligns[form])).collect()
+        let mut added = added.to_vec();
+        if added.contains(&Column::Packet) && self.file_width.is_some() {
+            added.push(Column::File);
+        }
+        let file_width = self.file_width;
+        let layout = |added: &[Column], form: usize| -> Vec<_> {
+            let wanted = COLUMNS.iter().filter(|(column, ..)| added.contains(column) || !OPTIONAL.contains(column));
+            let align = |column: Column, aligns: [Align; 2]| match (column, file_width) {
+                (Column::File, Some(width)) => Left(width),
+                _ => aligns[form],
+            };
+            wanted.map(|&(column, name, aligns)| (column, name, align(column, aligns))).collect()
         };
         let used = |columns: &[(Column, &str, Align)]| -> usize {
             columns.iter().map(|(_, _, Left(width) | Right(width))| width + 1).sum()
         };
-        self.columns = form(0);
+        let has_room = self.theme.width().is_some_and(|width| used(&layout(&added, 1)) + ROOM_FOR_CLIENT <= width);
+        self.is_client_unasked = has_room && !added.contains(&Column::Client);
+        if self.is_client_unasked {
+            added.push(Column::Client);
+        }
+        self.columns = layout(&added, 0);
         self.columns[1].2 = Right(self.clock.width());
         self.narrow = self.theme.width().filter(|width| used(&self.columns) + 2 * DETAILS > *width);
         if let Some(width) = self.narrow {
-            self.columns = form(1);
+            self.columns = layout(&added, 1);
             for dispensable in DISPENSABLE {
                 if used(&self.columns) + DETAILS > width {
                     self.columns.retain(|(column, ..)| *column != dispensable);
@@ -158,8 +193,12 @@ impl List<'_> {
     /// Removes the columns that only captures have.
     pub fn without_packets(mut self) -> Self {
         let of_packets =
-            [Column::Time, Column::Connection, Column::ClientAddress, Column::Broker, Column::Latency];
+            [Column::Time, Column::Packet, Column::Connection, Column::ClientAddress, Column::Broker, Column::Latency];
         self.columns.retain(|(column, ..)| !of_packets.contains(column));
+        // A response without its request has neither a client id nor an address.
+        if self.is_client_unasked {
+            self.columns.retain(|(column, ..)| *column != Column::Client);
+        }
         self
     }
 
@@ -185,6 +224,7 @@ impl List<'_> {
 
     /// Writes the line of a message.
     pub fn message(&mut self, out: &mut Vec<u8>, message: &Message<'_>) {
+        let shortens_client = self.narrow.is_some() || self.is_client_unasked;
         let List { catalogue, clock, theme, columns, narrow, apis, .. } = self;
         let location = Some(Role::Location);
         let name = (message.direction == Direction::Request).then_some(Role::Heading);
@@ -202,12 +242,18 @@ impl List<'_> {
                     Column::Time => {
                         cell(out, align, location, theme, |out| clock.write(out, message.first.time))
                     }
+                    Column::Packet => match message.numbered_packets() {
+                        Some([_, last]) => number(out, align, location, theme, last.number),
+                        None => cell(out, align, location, theme, |out| out.push(b'-')),
+                    },
+                    Column::File => cell(out, align, location, theme, |out| {
+                        let file = message.numbered_packets().and_then(|[_, last]| last.file);
+                        write_name(out, file.map_or("-", |file| &file.short_name));
+                    }),
                     Column::Connection => number(out, align, location, theme, message.connection),
                     Column::Client => cell(out, align, None, theme, |out| {
-                        out.extend(
-                            shortened(&plain(&client_name(message)), narrow.map_or(usize::MAX, |_| width))
-                                .bytes(),
-                        );
+                        let most = if shortens_client { width } else { usize::MAX };
+                        out.extend(shortened(&plain(&client_name(message)), most).bytes());
                     }),
                     Column::ClientAddress | Column::Broker => cell(out, align, location, theme, |out| {
                         write_endpoint(out, &message.ends()[usize::from(column == Column::Broker)]);

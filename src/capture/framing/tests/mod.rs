@@ -120,7 +120,7 @@ impl FrameReceiver for Recorder {
 }
 
 pub fn packet(number: u64) -> PacketRef {
-    PacketRef { number, time: None }
+    PacketRef::new(number, None)
 }
 
 /// A request with header v1.

@@ -52,6 +52,7 @@ fn lost_and_truncated_packets_lose_only_their_frames() {
                 known[at..at + captured].fill(true);
                 segments.push(Segment {
                     packet: segments.len() as u64 + 1,
+                    in_file: Default::default(),
                     time: None,
                     source: end(50000),
                     destination: end(9092),

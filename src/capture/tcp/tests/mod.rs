@@ -96,6 +96,7 @@ pub fn endpoint(port: u16) -> Endpoint {
 pub fn request(sequence: u32, payload: &[u8]) -> Segment<'_> {
     Segment {
         packet: 1,
+        in_file: Default::default(),
         time: None,
         source: endpoint(50000),
         destination: endpoint(9092),

@@ -347,7 +347,7 @@ fn a_truncated_packet_leaves_a_gap() {
     let cut = |sequence, payload, length| Segment { length, ..request(sequence, payload) };
     let out = reassemble(&[syn(request(99, b"")), cut(100, b"ab", 5), request(105, b"fg"), cut(107, b"", 2)]);
     assert_eq!(out.text(1, Forward), "ab...fg..");
-    let packet = |number| GapReason::Truncated(PacketRef { number, time: None });
+    let packet = |number| GapReason::Truncated(PacketRef::new(number, None));
     assert_eq!(
         out.streams[&(ConnectionId(1), Forward)].gaps,
         [(2, 3, packet(2)), (7, 2, packet(4))],

@@ -46,7 +46,7 @@ fn read(is_joined: bool, key_log: &str, parts: &[Part]) -> Found {
     };
     let flow = |side: usize| if side == 0 { Flow::Forward } else { Flow::Backward };
     for (number, part) in parts.iter().enumerate() {
-        let packet = PacketRef { number: number as u64 + 1, time: None };
+        let packet = PacketRef::new(number as u64 + 1, None);
         match part {
             Part::Bytes(side, bytes) => {
                 connection.data(flow(*side), bytes, packet, false, &mut shared, &mut out);

@@ -8,7 +8,7 @@ use super::{Reader, add, failed};
 use crate::cli::exit::Error;
 use crate::cli::inputs::capture_reader::read;
 use crate::cli::inputs::sources::CaptureInput;
-use kdissect::capture::{Message, TopicNames};
+use kdissect::capture::{CaptureFile, Message, TopicNames};
 use kdissect::{Note, Sink};
 
 impl Reader<'_> {
@@ -19,6 +19,8 @@ impl Reader<'_> {
         reader: kdissect::Reader<'_>,
     ) -> Result<(), Error> {
         let name = inputs.first().map(|input| input.name.clone()).unwrap_or_default();
+        let names = Vec::from_iter(inputs.iter().map(|input| input.name.clone()));
+        self.shared.lock().captures = CaptureFile::several(&names);
         let mut messages = Recorder { shared: self.shared, before: self.shared.lock().len() };
         read(reader, inputs, &mut messages).1.map_err(|error| failed(&name, &error))
     }
