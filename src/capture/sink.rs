@@ -74,6 +74,12 @@ pub trait SessionSink: Sink {
         true
     }
 
+    /// Whether it holds back output until it has seen further messages. A reader then goes on beyond the last message
+    /// that is wanted.
+    fn is_waiting(&self) -> bool {
+        false
+    }
+
     /// Whether no more messages are needed. A session only asks this, and ignores errors: the reader's filter, which
     /// stands before every other sink, keeps the first error and is done from then on.
     fn is_done(&self) -> bool {

@@ -34,6 +34,10 @@ pub(super) struct Selection {
     pub files: Arc<[CaptureFile]>,
     pub matched: u64,
     pub is_malformed: bool,
+    /// Whether the sink waits for further messages, selected or not.
+    is_sink_waiting: bool,
+    /// Whether reading has gone on after the last wanted message, only because the sink waited.
+    is_beyond_first: bool,
     /// The first error of the sink.
     error: Option<io::Error>,
     /// Whether anything was passed on since the last flush.
@@ -181,6 +185,15 @@ impl Selected<'_> {
         self.sink.flush()
     }
 
+    /// Finds out whether the sink waits, after something that can have changed that.
+    #[inline]
+    fn ask_if_waiting(&mut self) {
+        // What it has held back may have been written.
+        self.state.has_news |= self.state.is_sink_waiting;
+        self.state.is_sink_waiting = self.sink.session_sink().is_some_and(|sink| sink.is_waiting());
+        self.state.is_beyond_first |= self.state.is_sink_waiting && self.state.has_enough();
+    }
+
     /// Passes on a note.
     pub fn tell(&mut self, note: &Note) {
         self.state.is_malformed |= note.is_error;
@@ -198,8 +211,8 @@ impl Selected<'_> {
         if let Some(late_names) = &mut self.state.late_names {
             late_names.see(message, request, names);
         }
-        let is_wanted =
-            !self.is_done() && self.state.sieve.as_mut().is_none_or(|sieve| sieve.wants(message, request));
+        let has_room = !self.state.has_enough() && self.state.error.is_none();
+        let is_wanted = has_room && self.state.sieve.as_mut().is_none_or(|sieve| sieve.wants(message, request));
         if let (Some(scope), Some(sieve)) = (&mut self.state.scope, &self.state.sieve) {
             scope.see(sieve.filter(), message, is_wanted);
         }
@@ -233,6 +246,7 @@ impl Sink for Selected<'_> {
             let files = Arc::clone(&self.state.files);
             self.select(&mut Message { files: &files, tree: &mut *message.tree, ..*message }, names);
         }
+        self.ask_if_waiting();
         Ok(())
     }
 }
@@ -240,7 +254,7 @@ impl Sink for Selected<'_> {
 impl SessionSink for Selected<'_> {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         let state = &mut *self.state;
-        if state.filter().is_some_and(|filter| !filter.wants_note(note)) {
+        if state.is_beyond_first || state.filter().is_some_and(|filter| !filter.wants_note(note)) {
             return true;
         }
         state.is_malformed |= note.is_error();
@@ -285,6 +299,7 @@ impl SessionSink for Selected<'_> {
         } else {
             sink.skip_closed(connection);
         }
+        self.ask_if_waiting();
     }
 
     #[inline]
@@ -295,6 +310,6 @@ impl SessionSink for Selected<'_> {
     }
 
     fn is_done(&self) -> bool {
-        self.state.has_enough() || self.state.error.is_some()
+        self.state.has_enough() && !self.state.is_sink_waiting || self.state.error.is_some()
     }
 }

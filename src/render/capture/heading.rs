@@ -79,7 +79,9 @@ pub(crate) fn write_heading_line(
     if let Some([first, last]) = message.numbered_packets() {
         let out = list.item();
         write_packet(out, last);
-        if first != last {
+        // With TLS, `first` is the packet that has completed the first record.
+        let is_first = message.other_packets.iter().all(|run| run.start > message.first.number);
+        if first != last && is_first {
             out.extend_from_slice(b" (first byte in ");
             write_packet(out, first);
             out.push(b')');

@@ -13,7 +13,7 @@ use crate::render::dates::Dates;
 use crate::support::escape;
 
 /// The letters after `%`, with their columns in the table of records.
-const PLACEHOLDERS: [(char, &str); 14] = [
+const PLACEHOLDERS: [(char, &str); 15] = [
     ('t', "topic"),
     ('p', "partition"),
     ('o', "log_offset"),
@@ -28,6 +28,7 @@ const PLACEHOLDERS: [(char, &str); 14] = [
     ('m', "message_number"),
     ('c', "client_id"),
     ('a', "is_aborted"),
+    ('e', "is_refused"),
 ];
 
 /// A format string.
@@ -90,6 +91,11 @@ impl RecordFormat {
     pub fn marks_aborted(&self) -> bool {
         self.0.iter().any(|part| matches!(part, Part::Column('a', _)))
     }
+
+    /// Whether it shows which records were refused.
+    pub fn marks_refused(&self) -> bool {
+        self.0.iter().any(|part| matches!(part, Part::Column('e', _)))
+    }
 }
 
 /// Reads the number of a byte after a backslash. As in kcat, it is hex after `x`, octal after `0`, or else decimal.
@@ -118,6 +124,8 @@ pub struct RecordLines<W> {
     is_escaped: bool,
     /// The indexes of the columns that decide how a record is shown.
     columns: [usize; 5],
+    /// The indexes of the columns that only few records need.
+    rare_columns: RareColumns,
     dates: Dates,
     /// Formats timestamps, unless they are shown as dates.
     clock: Option<Clock>,
@@ -126,12 +134,20 @@ pub struct RecordLines<W> {
     line: Vec<u8>,
 }
 
+#[derive(Clone, Copy)]
+struct RareColumns {
+    client_address: usize,
+    error_code: usize,
+    error: usize,
+    control_type: usize,
+}
+
 impl<W: Write> RecordLines<W> {
     /// Without a format, and on a terminal, bytes that are not printable are escaped.
     pub fn new(out: W, format: Option<RecordFormat>, is_terminal: bool) -> RecordLines<W> {
         let is_default = format.is_none();
         let format =
-            format.unwrap_or_else(|| "#%m %d %t-%p %o %k %s%h%a".parse().expect("all placeholders exist"));
+            format.unwrap_or_else(|| "#%m %d %t-%p %o %k %s%h%a%e".parse().expect("all placeholders exist"));
         let columns = ["is_control", "key_size", "value_size", "key_json", "value_json"].map(column);
         let (dates, line) = Default::default();
         RecordLines {
@@ -140,6 +156,12 @@ impl<W: Write> RecordLines<W> {
             is_default,
             is_escaped: is_default || is_terminal,
             columns,
+            rare_columns: RareColumns {
+                client_address: column("client_address"),
+                error_code: column("error_code"),
+                error: column("error"),
+                control_type: column("control_type"),
+            },
             dates,
             clock: None,
             table: None,
@@ -205,6 +227,29 @@ impl<W: Write> RecordLines<W> {
         }
     }
 
+    /// Says so if the broker has refused a record, or may have. `get` returns the cell with an index.
+    fn refusal<'c>(&mut self, is_refused: Cell<'_>, get: impl Fn(usize) -> Cell<'c>) {
+        let word = match is_refused {
+            Cell::Bool(false) => return,
+            Cell::Bool(true) => "refused",
+            _ if self.is_default => "outcome unknown",
+            _ => "unknown",
+        };
+        let columns = self.rare_columns;
+        let mark = match (get(columns.error), get(columns.error_code)) {
+            (Cell::Text(name), _) => format!("{word}: {name}"),
+            (_, Cell::Int(code)) => format!("{word}: error {code}"),
+            // Outside of captures, a request seldom comes with its response.
+            _ if self.is_default && get(columns.client_address) == Cell::Null => return,
+            _ => word.to_owned(),
+        };
+        if self.is_default {
+            self.line.extend(format!(" ({mark})").as_bytes());
+        } else {
+            self.line.extend(mark.as_bytes());
+        }
+    }
+
     fn record(&mut self, common: &[Cell<'_>], own: &[Cell<'_>]) -> io::Result<()> {
         let get = |index: usize| common.iter().chain(own).nth(index).copied().unwrap_or(Cell::Null);
         let [is_control, key_size, value_size, key_json, value_json] = self.columns.map(get);
@@ -212,6 +257,11 @@ impl<W: Write> RecordLines<W> {
         // Consumers do not see control records either.
         if is_control && !self.is_default {
             return Ok(());
+        }
+        let mut control_name = String::new();
+        if is_control && let Cell::Text(name) = get(self.rare_columns.control_type) {
+            // A single word, so that the fields of a line stay where they are.
+            control_name = name.to_uppercase().replace(' ', "_");
         }
         self.line.clear();
         let mut cells = Vec::new();
@@ -227,8 +277,7 @@ impl<W: Write> RecordLines<W> {
                     let cell = match (get(index), json) {
                         (Cell::Null, _) if size != Cell::Null => Cell::Text("(hidden)"),
                         _ if is_control && letter == 's' => Cell::Text("(control record)"),
-                        (Cell::Bytes([_, _, 0, 0]), _) if is_control => Cell::Text("ABORT"),
-                        (Cell::Bytes([_, _, 0, 1]), _) if is_control => Cell::Text("COMMIT"),
+                        _ if !control_name.is_empty() => Cell::Text(&control_name),
                         (cell, Cell::Null) | (_, cell) => cell,
                     };
                     match (letter, cell) {
@@ -239,6 +288,7 @@ impl<W: Write> RecordLines<W> {
                         _ => self.cell(letter, cell),
                     }
                 }
+                Part::Column('e', index) => self.refusal(get(index), get),
                 Part::Column(letter, index) => self.cell(letter, get(index)),
             }
         }

@@ -8,6 +8,7 @@ mod columns;
 mod data_set;
 mod identity;
 mod lines;
+mod outcome;
 mod overlap;
 mod parquet;
 mod partitions;
@@ -19,6 +20,7 @@ mod selection;
 mod stored;
 mod table;
 mod text;
+mod waiting;
 
 pub use data_set::{DataSet, FileFormat, Written};
 pub use lines::{RecordFormat, RecordLines};

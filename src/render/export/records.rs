@@ -1,10 +1,14 @@
 //! The records in a field with record batches.
 
+use std::borrow::Cow;
 use std::io;
 
+use super::outcome::Outcome;
 use super::rows::NOT_DECODED;
 use super::table::{Cell, Header, RECORDS};
 use crate::capture::walk::Place;
+use crate::protocol::codec::primitive::parsed;
+use crate::protocol::codec::record::control_key;
 use crate::protocol::compression::Compression;
 use crate::protocol::decode::Decoder;
 use crate::protocol::decode::records::{DecodedRecord, Ending};
@@ -23,6 +27,7 @@ pub(super) struct Records<'t> {
     pub catalogue: &'t Catalogue,
     /// Whether the batch with these bytes has data of an aborted transaction, if that is known.
     pub is_aborted: &'t dyn Fn(&[u8]) -> Option<bool>,
+    pub outcome: Outcome,
     pub budget: &'t Budget,
 }
 
@@ -162,6 +167,8 @@ impl<'t> Records<'t> {
         }
         let ((key, key_size), (value, value_size)) = (self.content(key), self.content(value));
         let [key_json, value_json] = self.json(index, place);
+        let [is_refused, error_code, error] = self.outcome.cells();
+        let control_type = if batch.is_control { key.and_then(control_type) } else { None };
         receive(&[
             Cell::text(place.topic.as_deref()),
             Cell::int(place.partition),
@@ -182,6 +189,7 @@ impl<'t> Records<'t> {
             Cell::text(key_json.as_deref()),
             Cell::text(value_json.as_deref()),
             batch.is_aborted.map_or(Cell::Null, Cell::Bool),
+ is_refused, error_code, error, Cell::text(control_type.as_deref()),
         ])
     }
 
@@ -242,6 +250,7 @@ impl<'t> Records<'t> {
         let codec = self.int(compressed, builtin::COMPRESSION).unwrap_or(0);
         let (key, key_size) = self.content(entry.part(builtin::KEY));
         let (value, value_size) = self.content(entry.part(builtin::VALUE));
+        let [is_refused, error_code, error] = self.outcome.cells();
         [
             Cell::text(place.topic.as_deref()),
             Cell::int(place.partition),
@@ -262,8 +271,16 @@ impl<'t> Records<'t> {
             Cell::text(json[0].as_deref()),
             Cell::text(json[1].as_deref()),
             Cell::Bool(false),
+ is_refused, error_code, error, Cell::Null,
         ]
     }
+}
+
+/// The name of the type in the key of a control record, or its number if it has no name.
+fn control_type(key: &[u8]) -> Option<Cow<'static, str>> {
+    let number = parsed(control_key(key))?;
+    let name = builtin::fields()[usize::from(builtin::CONTROL_TYPE)].meaning?.name(number.into());
+    Some(name.map_or_else(|| format!("type {number}").into(), Cow::Borrowed))
 }
 
 /// The sequence number of a record. After the highest one follows 0.

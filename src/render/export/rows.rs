@@ -5,18 +5,21 @@ use std::io;
 use std::net::IpAddr;
 
 use super::identity::id_of;
+use super::outcome::{Outcome, Outcomes};
 use super::partitions::Partition;
 use super::records::Records;
 use super::selection::{MessageFilter, RowCounts, RowSelection};
 use super::table::{COMMON, Cell, ERRORS, MESSAGES, Table};
+use super::waiting::{Decoding, Waiting, WaitingMessage};
 use crate::capture::walk::{Found, Place, Places, Walk};
 use crate::capture::{Identity, Message, Time, TopicNames};
+use crate::protocol::api_keys::PRODUCE;
 use crate::protocol::decode::records::DecodedRecord;
-use crate::protocol::decode::{Decoder, Interpretation};
+use crate::protocol::decode::{Decoder, Frame, Interpretation};
 use crate::protocol::layout::{Catalogue, Kind, Marks};
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Data, Limits, Tree};
-use crate::support::budget::Budget;
+use crate::support::budget::{Budget, Share};
 
 /// What is incomplete if records exceed the budget.
 pub(super) const NOT_DECODED: &str = "some records are too large to be decoded";
@@ -81,6 +84,8 @@ pub struct Rows<'c> {
     /// For messages of which not all of the wanted fields are in memory.
     decoder: Decoder<'c>,
     section: Tree,
+    /// `None` if records do not wait for responses.
+    waiting: Option<Waiting>,
 }
 
 impl<'c> Rows<'c> {
@@ -101,6 +106,7 @@ impl<'c> Rows<'c> {
             addresses: [None, None],
             decoder: Decoder::new(catalogue),
             section: Tree::new(),
+ waiting: None,
         }
     }
 
@@ -112,6 +118,17 @@ impl<'c> Rows<'c> {
     /// Decodes records within a budget, and reports those that exceed it.
     pub fn with_budget(self, budget: &Budget) -> Rows<'c> {
         Rows { budget: budget.clone(), ..self }
+    }
+
+    /// Lets the records of Produce requests wait for the responses, which say whether they were refused. The caller
+    /// must then also call [`Rows::see`], [`Rows::close`] and [`Rows::finish`].
+    pub fn with_responses(self) -> Rows<'c> {
+        Rows { waiting: Some(Waiting::default()), ..self }
+    }
+
+    /// Whether records wait for a response.
+    pub fn is_waiting(&self) -> bool {
+        self.waiting.as_ref().is_some_and(|waiting| !waiting.is_empty())
     }
 
     /// The maximum size of a decompressed batch.
@@ -129,9 +146,128 @@ impl<'c> Rows<'c> {
         names: &TopicNames,
         out: &mut dyn RowReceiver,
     ) -> io::Result<()> {
-        self.decoder.limits =
-            Limits { nodes: NODES, decompressed: self.max_decompressed(), ..*message.tree.limits() };
+        self.counts.messages += 1;
+        let has_records = message.summary.record_bytes > 0 && self.tables.contains(&Table::Records);
+        let is_request = message.direction == Direction::Request;
+        let outcomes = Outcomes::all(if is_request { Outcome::Unknown } else { Outcome::Stored });
+        let expects_response = is_request && message.heading.api_key == Some(PRODUCE) && message.heading.answered;
+        let must_wait = has_records && self.waiting.is_some() && (expects_response || self.is_waiting());
+        if !must_wait {
+            return self.convert(message, names, Step::All(&outcomes), out);
+        }
+        let Some(room) = self.budget.limit(Share::Buffers).checked_sub(Waiting::memory_for(message)) else {
+            self.make_room(0, out)?;
+            self.counts.given_up += u64::from(expects_response);
+            return self.convert(message, names, Step::All(&outcomes), out);
+        };
+        self.make_room(room, out)?;
+        self.convert(message, names, Step::WithoutRecords, out)?;
+        if let Some(waiting) = &mut self.waiting {
+            waiting.push(message, names, if expects_response { None } else { Some(outcomes) });
+        }
+        self.release(None, out)
+    }
+
+    /// Looks at a message, whether it is selected or not, and passes on the records that have waited for it.
+    ///
+    /// # Errors
+    /// If `out` fails.
+    pub fn see(&mut self, message: &Message<'_>, names: &TopicNames, out: &mut dyn RowReceiver) -> io::Result<()> {
+        if let Some(request) = message.response_to
+            && self.waiting.as_ref().is_some_and(|waiting| waiting.awaits(message.connection, request))
+        {
+            let outcomes = self.outcomes(message, names)?;
+            if let Some(waiting) = &mut self.waiting {
+                waiting.decide(message.connection, request, outcomes);
+            }
+        }
+        self.release(message.last.time, out)
+    }
+
+    /// Passes on the records that have waited for a connection which has ended.
+    ///
+    /// # Errors
+    /// If `out` fails.
+    pub fn close(&mut self, connection: u64, out: &mut dyn RowReceiver) -> io::Result<()> {
+        if let Some(waiting) = &mut self.waiting {
+            waiting.close(connection);
+        }
+        self.release(None, out)
+    }
+
+    /// Passes on the records that still wait at the end of the input.
+    ///
+    /// # Errors
+    /// If `out` fails.
+    pub fn finish(&mut self, out: &mut dyn RowReceiver) -> io::Result<()> {
+        while let Some(mut message) = self.waiting.as_mut().and_then(Waiting::pop) {
+            message.outcomes.get_or_insert_with(|| Outcomes::all(Outcome::Unknown));
+            self.pass_on(&message, out)?;
+        }
+        Ok(())
+    }
+
+    /// What a Produce response says about the records of its request.
+    fn outcomes(&mut self, response: &Message<'_>, names: &TopicNames) -> io::Result<Outcomes> {
+        let is_whole = response.missing + response.not_kept == 0 && response.tree.is_sound();
+        let mut outcomes = Outcomes::all(if is_whole { Outcome::Stored } else { Outcome::Unknown });
+        // The error codes of a malformed response can be any bytes.
+        if response.summary.error.is_none() || response.is_malformed() {
+            return Ok(outcomes);
+        }
+        let decoding = Decoding::of(response);
+        self.decoder.limits = Limits { nodes: NODES, ..decoding.limits };
+        sections(&mut self.decoder, &mut self.section, response.frame, &decoding.interpretation, false, |tree| {
+            outcomes.add_errors(tree, tree.data(response.frame.bytes), names);
+            Ok(())
+        })?;
+        Ok(outcomes)
+    }
+
+    /// Passes on the first messages, as far as they need not wait any longer.
+    fn release(&mut self, now: Option<Time>, out: &mut dyn RowReceiver) -> io::Result<()> {
+        while let Some(message) = self.waiting.as_mut().and_then(|waiting| waiting.pop_ready(now)) {
+            self.pass_on(&message, out)?;
+        }
+        Ok(())
+    }
+
+    /// Passes on the first messages, until the others take at most this number of bytes.
+    fn make_room(&mut self, bytes: usize, out: &mut dyn RowReceiver) -> io::Result<()> {
+        while let Some(message) = self.waiting.as_mut().filter(|waiting| waiting.memory() > bytes).and_then(Waiting::pop) {
+            self.pass_on(&message, out)?;
+        }
+        Ok(())
+    }
+
+    /// Passes on the records of a message that has waited.
+    fn pass_on(&mut self, waited: &WaitingMessage, out: &mut dyn RowReceiver) -> io::Result<()> {
+        let unknown = Outcomes::all(Outcome::Unknown);
+        self.counts.given_up += u64::from(waited.outcomes.is_none());
+        let mut tree = Tree::new();
+        // Only these filters look at the fields outside of records.
+        if self.selection.filter.query.is_some() || self.selection.filter.errors {
+            self.decoder.limits = waited.decoding.limits;
+            self.decoder.interpreted(waited.frame(), &waited.decoding.interpretation, &mut tree);
+        }
+        let step = Step::Records(waited.outcomes.as_ref().unwrap_or(&unknown), &waited.decoding);
+        self.convert(&waited.with_tree(&mut tree), &waited.names, step, out)
+    }
+
+    /// Passes on some of the rows of a message.
+    fn convert(&mut self, message: &Message<'_>, names: &TopicNames, step: Step<'_>, out: &mut dyn RowReceiver) -> io::Result<()> {
+        let has = |table| self.tables.contains(&table) && step.includes(table);
+        let has_message = has(Table::Messages);
+        // Most messages have none of these.
+        let summary = message.summary;
+        let errors = summary.error.is_some() && has(Table::Errors);
+        let partitions = !summary.topics.is_empty() && has(Table::Partitions);
+        let records = summary.record_bytes > 0 && has(Table::Records);
+        let max_decompressed = self.max_decompressed();
         let capture_id = self.capture_id.get_or_insert_with(|| id_of(message, &self.options));
+        if !(has_message || errors || partitions || records) {
+            return Ok(());
+        }
         let [client, broker] = message.ends();
         for (known, address) in self.addresses.iter_mut().zip([client.address, broker.address]) {
             if known.as_ref().is_none_or(|(known, _)| *known != address) {
@@ -178,20 +314,20 @@ impl<'c> Rows<'c> {
         };
         let mut rows = MessageRows { message, origin: &origin, common: &common, out };
         let selection = &self.selection;
-        self.counts.messages += 1;
         // A strict selection also gets messages of which only some rows match.
         let matches = || !selection.is_strict || selection.filter.wants(message, request);
-        if self.tables.contains(&Table::Messages) && self.counts.admit(selection, matches(), Some(false)) {
+        if has_message && self.counts.admit(selection, matches(), Some(false)) {
             rows.add(Table::Messages, &message_cells(message))?;
         }
-        // Most messages have none of these.
-        let (summary, has) = (message.summary, |table| self.tables.contains(&table));
-        let errors = summary.error.is_some() && has(Table::Errors);
-        let partitions = !summary.topics.is_empty() && has(Table::Partitions);
-        let records = summary.record_bytes > 0 && has(Table::Records);
         if !(errors || partitions || records) {
             return Ok(());
         }
+        let (outcomes, decoding) = match step {
+            Step::All(outcomes) => (outcomes, &Decoding::of(message)),
+            Step::WithoutRecords => (&Outcomes::all(Outcome::Unknown), &Decoding::of(message)),
+            Step::Records(outcomes, decoding) => (outcomes, decoding),
+        };
+        self.decoder.limits = Limits { nodes: NODES, decompressed: max_decompressed, ..decoding.limits };
         let (show_secrets, catalogue) = (self.show_secrets, self.catalogue);
         let (filter, mut by_records) =
             (MessageFilter::new(&selection.filter, message, request), BTreeMap::new());
@@ -205,6 +341,7 @@ impl<'c> Rows<'c> {
                 catalogue,
                 selection,
                 filter: &filter,
+ outcomes,
                 by_records: &mut by_records,
                 counts: &mut self.counts,
                 budget: &self.budget,
@@ -216,21 +353,21 @@ impl<'c> Rows<'c> {
         if errors || partitions {
             if summary.record_bytes > 0 && filter.compares_records() {
                 let wanted = Wanted { by_records: true, ..Wanted::default() };
-                sections(decoder, section, message, true, |tree| visit(tree, wanted))?;
+                sections(decoder, section, message.frame, &decoding.interpretation, true, |tree| visit(tree, wanted))?;
             }
             let wanted = Wanted { errors, partitions, ..Wanted::default() };
             match message.tree.folds().is_empty() {
                 true => visit(message.tree, wanted)?,
-                false => sections(decoder, section, message, false, |tree| visit(tree, wanted))?,
+                false => sections(decoder, section, message.frame, &decoding.interpretation, false, |tree| visit(tree, wanted))?,
             }
         }
         if records {
             // Only the headers of batches have been decoded.
             let wanted = Wanted { records, ..Wanted::default() };
-            sections(decoder, section, message, true, |tree| visit(tree, wanted))?;
+            sections(decoder, section, message.frame, &decoding.interpretation, true, |tree| visit(tree, wanted))?;
             if section.is_limited() {
                 self.budget.report(NOT_DECODED);
-            } else if !section.is_sound() && message.tree.is_sound() {
+            } else if !section.is_sound() && decoding.was_sound {
                 self.damaged += 1;
             }
         }
@@ -238,20 +375,40 @@ impl<'c> Rows<'c> {
     }
 }
 
+/// The rows of a message that are made at one time.
+#[derive(Clone, Copy)]
+enum Step<'s> {
+    All(&'s Outcomes),
+    /// The records have to wait.
+    WithoutRecords,
+    /// The records have waited, and the message has lost its tree.
+    Records(&'s Outcomes, &'s Decoding),
+}
+
+impl Step<'_> {
+    fn includes(self, table: Table) -> bool {
+        match self {
+            Step::All(_) => true,
+            Step::WithoutRecords => table != Table::Records,
+            Step::Records(..) => table == Table::Records,
+        }
+    }
+}
+
 /// Decodes a message again, and passes on each section of its tree.
 fn sections(
     decoder: &mut Decoder<'_>,
     section: &mut Tree,
-    message: &Message<'_>,
+    frame: Frame<'_>,
+    interpretation: &Interpretation,
     records: bool,
     mut visit: impl FnMut(&Tree) -> io::Result<()>,
 ) -> io::Result<()> {
     decoder.limits.records = records;
-    let interpretation = Interpretation::of(message.frame, message.heading, message.tree);
-    decoder.interpreted(message.frame, &interpretation, section);
+    decoder.interpreted(frame, interpretation, section);
     loop {
         visit(section)?;
-        if !decoder.next_section(message.frame, section) {
+        if !decoder.next_section(frame, section) {
             return Ok(());
         }
     }
@@ -321,6 +478,7 @@ struct Converter<'f, 'r, 'm> {
     catalogue: &'f Catalogue,
     selection: &'f RowSelection,
     filter: &'f MessageFilter<'f>,
+    outcomes: &'f Outcomes,
     /// Whether any record of a partition matches, by the offset of its structure in the frame.
     by_records: &'f mut BTreeMap<u32, bool>,
     counts: &'f mut RowCounts,
@@ -391,6 +549,8 @@ impl Converter<'_, '_, '_> {
         }
         // Conditions for the parts of records always apply to each of them.
         let query = selection.filter.query.as_ref().filter(|_| !selection.is_strict);
+        let outcome = self.outcomes.at(place);
+        let written = self.counts.written;
         let mut is_wanted = |record: &DecodedRecord<'_>, is_aborted| {
             let is_shown = query.is_none_or(|query| query.shows(record, direction));
             self.counts.rejected += u64::from(!is_shown);
@@ -398,7 +558,11 @@ impl Converter<'_, '_, '_> {
         };
         let ends = tree.transaction_ends(data, place.structure, field);
         let is_aborted = &|batch: &[u8]| ends.is_aborted(batch);
-        let records = Records { tree, data, direction, show_secrets, catalogue, is_aborted, budget };
-        records.each(field, place, &mut is_wanted, &mut |own| self.rows.add(Table::Records, own))
+        let records = Records { tree, data, direction, show_secrets, catalogue, is_aborted, outcome, budget };
+        records.each(field, place, &mut is_wanted, &mut |own| self.rows.add(Table::Records, own))?;
+        if outcome.is_refused() == Some(true) {
+            self.counts.refused += self.counts.written - written;
+        }
+        Ok(())
     }
 }

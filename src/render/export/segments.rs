@@ -3,6 +3,7 @@
 use std::io::{self, Read};
 
 use super::identity::id_of_segment;
+use super::outcome::Outcome;
 use super::records::Records;
 use super::rows::{NOT_DECODED, Origin, RowReceiver, Rows};
 use super::table::{COMMON, Cell, Table};
@@ -79,6 +80,7 @@ impl Rows<'_> {
                 show_secrets,
                 catalogue,
                 is_aborted: &|_| segment.is_aborted,
+                outcome: Outcome::Stored,
                 budget: &self.budget,
             };
             records.each(

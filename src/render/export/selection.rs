@@ -32,6 +32,10 @@ pub struct RowCounts {
     pub aborted: u64,
     /// The selected records of transactions whose outcome is not known.
     pub undecided: u64,
+    /// The records that were passed on, and that the broker has refused.
+    pub refused: u64,
+    /// The Produce requests whose responses were not waited for any longer, because of a limit.
+    pub given_up: u64,
 }
 
 impl RowCounts {

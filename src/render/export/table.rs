@@ -172,7 +172,7 @@ pub(super) const PARTITIONS: [Column; 12] = [
 ];
 
 /// The other columns of `records`.
-pub(super) const RECORDS: [Column; 19] = [
+pub(super) const RECORDS: [Column; 23] = [
     column("topic", Text, "topic; its id if the name is unknown"),
     column("partition", Int32, "index of the partition"),
     column("log_offset", Counter, "offset in the log; null for a request, as the broker assigns it"),
@@ -196,6 +196,10 @@ pub(super) const RECORDS: [Column; 19] = [
         Bool,
         "whether it is data of an aborted transaction; null if the outcome is not known",
     ),
+    column("is_refused", Bool, "whether the broker refused it; null if the outcome of its Produce request is not known"),
+    column("error_code", Int32, "error code that the Produce response has for its partition; null for none"),
+    column("error", Text, "name of this error, such as `MESSAGE_TOO_LARGE`"),
+    column("control_type", Text, "type of a control record, such as `commit` or `leader change`; null for other records"),
 ];
 
 /// The places of the columns of `records` that only exist if there are schemas.

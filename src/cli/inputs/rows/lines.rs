@@ -28,7 +28,7 @@ pub struct RecordListArgs {
 
     /// List records in a format like that of kcat: %t topic, %p partition, %o offset, %k key, %s value, %K and %S
     /// their sizes, %R the size of the value in four bytes, %T timestamp, %d the same as a date, %h headers, %m
-    /// message number, %c client id, %a whether it was aborted
+    /// message number, %c client id, %a whether it was aborted, %e whether the broker refused it
     #[arg(short = 'f', long, value_name = "FORMAT")]
     record_format: Option<RecordFormat>,
 
@@ -87,12 +87,22 @@ impl RecordListArgs {
             RowSelection { filter: filter.clone(), is_strict: true, skips_aborted: self.skip_aborted };
         let (outcome, result) =
             source.read(args, (catalogue, &selection), &[Table::Records], self.show_secrets, &mut *lines)?;
-        let result = result.map(|counts| self.note_transactions(counts, is_json));
+        let result = result.map(|counts| {
+ self.note_transactions(counts, is_json);
+ self.note_refusals(counts);
+});
         match file {
             Some(path) => result.map_err(|error| failed(path, error))?,
             None => written(result)?,
         }
         Ok(outcome)
+    }
+
+    /// Says that a format does not show which records were refused.
+    fn note_refusals(&self, counts: RowCounts) {
+        if counts.refused > 0 && self.record_format.as_ref().is_some_and(|format| !format.marks_refused()) {
+            say(format!("note: the broker refused some of the records ({}); %e marks them", counts.refused));
+        }
     }
 
     /// Says what the lines do not show about transactions.

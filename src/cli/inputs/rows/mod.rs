@@ -17,7 +17,7 @@ use crate::cli::arguments::message_parts::ExtentArgs;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::terminal::streams::say;
-use kdissect::capture::{Filter, Message, TopicNames};
+use kdissect::capture::{ClosedConnection, Filter, Message, SessionSink, TopicNames};
 use kdissect::inspect::query::Query;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::render::export::{RowCounts, RowReceiver, RowSelection, Rows, Table};
@@ -69,8 +69,8 @@ impl RowSource {
         out: &mut (dyn RowReceiver + Send),
     ) -> Result<(Outcome, io::Result<RowCounts>), Error> {
         let rows = Rows::new(catalogue, tables, show_secrets, args.selection());
-        let rows = rows.with_selection(selection.clone()).with_budget(budget::get());
-        let mut exported = Exported { rows, out };
+        let rows = rows.with_selection(selection.clone()).with_budget(budget::get()).with_responses();
+        let mut exported = Exported { rows, out, error: None };
         let query = selection.filter.query.as_ref();
         let is_log = matches!(self, RowSource::Segments(_));
         let (mut outcome, result) = match self {
@@ -85,9 +85,16 @@ impl RowSource {
             }
             RowSource::Segments(segments) => segments.read(&mut exported.rows, exported.out)?,
         };
-        let Exported { rows, out } = exported;
-        let result = result.and_then(|()| out.pause()).map(|()| rows.counts);
+        let result = result.and_then(|()| exported.finish());
+        let rows = exported.rows;
+        let result = result.map(|()| rows.counts);
         if result.is_ok() {
+            if let given_up @ 1.. = rows.counts.given_up {
+                say(format!(
+                    "note: the outcome of some Produce requests ({given_up}) is unknown, since records wait for a response \
+                     for at most 60 s, and only as long as --max-memory allows"
+                ));
+            }
             if is_log {
                 explain_segments(rows.counts, query);
             } else {
@@ -151,6 +158,24 @@ fn explain_captures(counts: RowCounts, selection: &RowSelection, tables: &[Table
 struct Exported<'e, 'c> {
     rows: Rows<'c>,
     out: &'e mut (dyn RowReceiver + Send),
+    /// The first error of the output in a method that cannot return it.
+    error: Option<io::Error>,
+}
+
+impl Exported<'_, '_> {
+    fn keep(&mut self, result: io::Result<()>) {
+        self.error = self.error.take().or(result.err());
+    }
+
+    fn take_error(&mut self) -> io::Result<()> {
+        self.error.take().map_or(Ok(()), Err)
+    }
+
+    fn finish(&mut self) -> io::Result<()> {
+        self.take_error()?;
+        self.rows.finish(self.out)?;
+        self.out.pause()
+    }
 }
 
 impl Sink for Exported<'_, '_> {
@@ -159,10 +184,36 @@ impl Sink for Exported<'_, '_> {
     }
 
     fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
+        self.take_error()?;
         self.rows.message(message, names, self.out)
     }
 
+    fn see(&mut self, message: &Message<'_>, names: &TopicNames) {
+        let result = self.rows.see(message, names, self.out);
+        self.keep(result);
+    }
+
     fn flush(&mut self) -> io::Result<()> {
+        self.take_error()?;
         self.out.pause()
+    }
+
+    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
+        Some(self)
+    }
+}
+
+impl SessionSink for Exported<'_, '_> {
+    fn see_closed(&mut self, connection: &ClosedConnection) {
+        let result = self.rows.close(connection.number, self.out);
+        self.keep(result);
+    }
+
+    fn skip_closed(&mut self, connection: &ClosedConnection) {
+        self.see_closed(connection);
+    }
+
+    fn is_waiting(&self) -> bool {
+        self.rows.is_waiting()
     }
 }
