@@ -15,6 +15,9 @@ pub enum Outcome {
     Malformed,
     /// The run failed, and the reason has been reported: status 2.
     Refused,
+    /// The command of `kdissect proxy` has failed with this status.
+    #[cfg(feature = "network")]
+    Command(u8),
 }
 
 /// The message of a failed run: wrong usage or unreadable input, status 2. Empty if it has been printed already.
@@ -27,6 +30,8 @@ pub fn status(result: Result<Outcome, Error>) -> ExitCode {
         Ok(Outcome::Fine) => ExitCode::SUCCESS,
         Ok(Outcome::Malformed) => ExitCode::from(1),
         Ok(Outcome::Refused) => ExitCode::from(2),
+        #[cfg(feature = "network")]
+        Ok(Outcome::Command(status)) => ExitCode::from(status),
         Err(Error(message)) => {
             if !message.is_empty() {
                 say(message);

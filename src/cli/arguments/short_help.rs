@@ -57,7 +57,7 @@ const COMMAND_OPTIONS: [(&str, &[&str]); 11] = [
     ("stats", &["by", "interval", "top", "format", "output", "topic", "where"]),
     ("follow", &["connection", "group", "client-id", "topic", "transactional-id", "producer-id", "format"]),
     ("explore", &["api", "topic", "errors", "grep", "where", "keylog"]),
-    ("proxy", &["write", "quiet", "listen", "advertise", "tls", "errors", "view"]),
+    ("proxy", &["write", "quiet", "listen", "advertise", "fail-on", "tls", "errors", "view"]),
     ("cut", &["messages", "output", "connection", "topic", "errors", "from", "to", "where"]),
     ("scrub", &["key", "messages", "output", "connection", "topic", "errors"]),
     ("export", &["output", "format", "tables", "host-name", "where"]),

@@ -53,7 +53,7 @@ of --fail-on, 2 on wrong usage or unreadable input.";
 #[command(mut_arg("time", |time| time.default_value("relative").help(TIME).hide_possible_values(true)))]
 #[command(mut_arg("files", |files| files.help(FILES)))]
 pub struct CheckArgs {
-    /// Exit with status 1 if a finding is at least this serious
+    /// Exit with status 1 if a finding is at least this serious, or if no message was checked
     #[arg(long, value_enum, value_name = "SEVERITY")]
     pub fail_on: Option<SeverityArg>,
 
@@ -121,6 +121,14 @@ pub fn run(args: &CheckArgs) -> Result<Outcome, Error> {
     if let Some(name) = &args.show {
         return evidence::show(name, inputs, args);
     }
+    judge(inputs, args).map(|(_, outcome)| outcome)
+}
+
+/// Checks inputs that are open, and writes the findings.
+///
+/// # Errors
+/// If an input cannot be read, or the output cannot be written.
+pub fn judge(inputs: Inputs, args: &CheckArgs) -> Result<(Findings, Outcome), Error> {
     let (findings, outcome) = match args.format.for_reports() {
         ReportForm::Html => html_report::write_of(
             inputs,
@@ -139,10 +147,11 @@ pub fn run(args: &CheckArgs) -> Result<Outcome, Error> {
     if outcome == Outcome::Malformed && !is_reported {
         say("note: the input is partly malformed (see `kdissect list --errors`)".to_owned());
     }
-    let fails = args
-        .fail_on
-        .is_some_and(|limit| findings.list.iter().any(|finding| finding.severity >= limit.severity()));
-    Ok(if fails { Outcome::Malformed } else { outcome })
+    // A gate with a mistyped filter must not pass.
+    let fails = args.fail_on.is_some_and(|limit| {
+        findings.is_of_nothing() || findings.list.iter().any(|finding| finding.severity >= limit.severity())
+    });
+    Ok((findings, if fails { Outcome::Malformed } else { outcome }))
 }
 
 /// Writes the findings.
@@ -191,7 +200,7 @@ fn name(text: &str) -> Result<String, String> {
 }
 
 /// Parses the id of a finding, or of a rule for messages.
-fn id(text: &str) -> Result<String, String> {
+pub fn id(text: &str) -> Result<String, String> {
     if Kind::find(text).is_some() || Rule::all().iter().any(|rule| rule.id == text) {
         return Ok(text.to_owned());
     }

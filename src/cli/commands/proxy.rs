@@ -1,5 +1,7 @@
 //! `kdissect proxy`: shows and records the traffic of a live client.
 
+mod gate;
+
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::thread;
@@ -17,6 +19,7 @@ use crate::cli::network::{TlsArgs, TreeArgs, properties, recording, spool, tls};
 use crate::cli::output::html_report::ReportArgs;
 use crate::cli::terminal::streams::{say, say_lines};
 use crate::cli::{budget, dissect, signals};
+use gate::GateArgs;
 use kdissect::CaptureInput;
 use kdissect::capture::Filter;
 use kdissect::network::proxy::{Proxy, Settings};
@@ -32,12 +35,16 @@ Filters apply to what is shown; the recording has everything, including password
 Examples:
   kdissect proxy localhost:9092
   kdissect proxy --tls -w traffic.pcapng kafka-1.example.com:9093,kafka-2.example.com:9093
+  kdissect proxy localhost:9092 --fail-on error -- pytest
   kdissect proxy -F client.properties
   kdissect proxy --errors --view tree localhost:9092
   kdissect proxy --listen 0.0.0.0 --advertise localhost --first-port 19092 kafka:9092
 
 Exit status: 0 after Ctrl-C, 1 if the result is incomplete, or if the live view saw a malformed message or no \
-message at all, 2 on wrong usage or if the recording failed.";
+message at all, 2 on wrong usage or if the recording failed. With a COMMAND, the status is that of the command if it \
+failed, and otherwise that of `kdissect check`; without any message, it is 1.";
+
+const WITHOUT_TLS: &str = "security.protocol=PLAINTEXT, or SASL_PLAINTEXT if it was SASL_SSL";
 
 const FIRST_PORT: u16 = 19092;
 /// The time between two looks at whether a signal has come.
@@ -79,6 +86,9 @@ pub struct ProxyArgs {
     first_port: Option<u16>,
 
     #[command(flatten)]
+    gate: GateArgs,
+
+    #[command(flatten)]
     tls: TlsArgs,
 
     #[command(flatten)]
@@ -107,7 +117,7 @@ fn host(text: &str) -> Result<String, &'static str> {
     Address::host(text).ok_or("expected a name or an IP address, without a port")
 }
 
-/// Runs `kdissect proxy` until a signal comes, or nothing more is to be shown.
+/// Runs `kdissect proxy` until a signal comes, its command ends, or nothing more is to be shown.
 ///
 /// # Errors
 /// If an argument is invalid, a port cannot be opened, or the recording cannot be written.
@@ -133,6 +143,13 @@ pub fn run(args: &ProxyArgs) -> Result<Outcome, Error> {
     }
     let mut proxy =
         Proxy::bind(catalogue, budget::get(), settings(args, brokers, tls.as_ref())?).map_err(Error)?;
+    if let Some(command) = args.gate.tested.split_first() {
+        warn_if_exposed(args, tls.as_ref());
+        if tls.is_some() {
+            say(format!("note: the command must connect without TLS: {WITHOUT_TLS}"));
+        }
+        return gate::run(args, command, proxy, capture);
+    }
     let path = args.save_capture.as_deref();
     let failed = |error| Error(format!("{}: {error}", escape::file_name(path.unwrap_or(Path::new("")))));
     if let Some(path) = path {
@@ -189,8 +206,7 @@ fn settings(
     })
 }
 
-/// Says how to point a client at the proxy.
-fn introduce(args: &ProxyArgs, tls: Option<&TlsSettings>, proxy: &Proxy) {
+fn warn_if_exposed(args: &ProxyArgs, tls: Option<&TlsSettings>) {
     if !args.listen.is_loopback() {
         let certificate = tls.is_some_and(|tls| tls.certificate.is_some());
         say(format!(
@@ -203,12 +219,18 @@ fn introduce(args: &ProxyArgs, tls: Option<&TlsSettings>, proxy: &Proxy) {
             }
         ));
     }
-    let servers = Vec::from_iter(proxy.bootstrap().iter().map(Address::to_string)).join(",");
-    let protocol = if tls.is_some() {
-        "\n  security.protocol=PLAINTEXT, or SASL_PLAINTEXT if it was SASL_SSL"
-    } else {
-        ""
-    };
+}
+
+/// The value of `bootstrap.servers` for clients.
+fn servers(proxy: &Proxy) -> String {
+    Vec::from_iter(proxy.bootstrap().iter().map(Address::to_string)).join(",")
+}
+
+/// Says how to point a client at the proxy.
+fn introduce(args: &ProxyArgs, tls: Option<&TlsSettings>, proxy: &Proxy) {
+    warn_if_exposed(args, tls);
+    let servers = servers(proxy);
+    let protocol = if tls.is_some() { format!("\n  {WITHOUT_TLS}") } else { String::new() };
     say_lines(format!(
         "start the client with these settings; Ctrl-C ends the proxy\n  bootstrap.servers={servers}{protocol}"
     ));

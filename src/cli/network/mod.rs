@@ -3,6 +3,7 @@
 
 pub mod recording;
 pub mod spool;
+pub mod tested_command;
 
 use std::env;
 use std::path::{Path, PathBuf};

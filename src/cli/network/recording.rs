@@ -36,6 +36,21 @@ pub fn create(path: &Path) -> io::Result<Box<dyn Write + Send>> {
     })
 }
 
+/// Writes to two outputs.
+pub struct Both(pub File, pub Box<dyn Write + Send>);
+
+impl Write for Both {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.write_all(bytes)?;
+        self.1.write_all(bytes)?;
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.1.flush()
+    }
+}
+
 /// A file from which a write that fails is removed, so that it ends with a whole packet when the disk is
 /// full.
 struct WholeWrites {

@@ -142,6 +142,8 @@ pub fn finish(result: Result<Outcome, Error>) -> Result<Outcome, Error> {
                         || fs::metadata(file.path()).is_ok_and(|new| new.len() == 0))
             }
             Outcome::Refused => true,
+            #[cfg(feature = "network")]
+            Outcome::Command(_) => false,
         };
         let name = escape::file_name(file.target());
         if !has_failed {

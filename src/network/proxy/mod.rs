@@ -166,6 +166,14 @@ impl Proxy {
         self.listeners.drain(..).try_for_each(|(listener, broker)| self.shared.listen(listener, broker))
     }
 
+    /// Waits briefly until the connections of clients that have ended are served and closed, so that the recording has
+    /// their last requests and their ends.
+    pub fn wait_for_clients(&self) {
+        // A client that waits for no response can end before its connection is accepted.
+        thread::sleep(ACCEPT_PAUSE);
+        self.shared.slots.wait_until_unused(GRACE);
+    }
+
     /// Passes on what clients have sent, waits briefly for the responses, and ends the recording.
     ///
     /// # Errors

@@ -39,6 +39,11 @@ impl Findings {
         self.list.chunk_by(is_same).map(|all| all.split_at(all.partition_point(|one| one.cause.is_none())))
     }
 
+    /// Whether no message and no file was checked, so that a lack of findings says nothing.
+    pub fn is_of_nothing(&self) -> bool {
+        self.messages == 0 && self.files == 0
+    }
+
     /// Whether the memory budget sufficed. If not, findings can be missing.
     pub fn is_complete(&self) -> bool {
         self.incomplete.is_empty()

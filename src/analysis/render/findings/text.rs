@@ -56,7 +56,9 @@ pub fn write(
             writeln!(text.out, "  show: {command}")?;
         }
     }
-    if findings.list.is_empty() {
+    if findings.list.is_empty() && findings.is_of_nothing() {
+        writeln!(text.out, "nothing was checked: 0 messages")?;
+    } else if findings.list.is_empty() {
         writeln!(text.out, "no findings in {}", checked(findings))?;
     } else if !findings.not_judged.is_empty() {
         text.out.push(b'\n');

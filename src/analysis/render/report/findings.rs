@@ -21,7 +21,8 @@ pub fn section(report: &Report<'_>) -> Markup {
     let list = |findings: &[Finding]| html! { ul { @for finding in findings { (item(finding, report)) } } };
     html! {
         (incomplete(&findings.incomplete))
-        @if findings.list.is_empty() { p { "No findings in " (checked(findings)) "." } }
+        @if findings.list.is_empty() && findings.is_of_nothing() { p { "Nothing was checked: 0 messages." } }
+        @else if findings.list.is_empty() { p { "No findings in " (checked(findings)) "." } }
         @for (place, (causes, consequences)) in findings.diagnoses().enumerate() {
             @let (kind, severity) = (causes[0].kind, causes[0].severity.name());
             @let id = format!("finding-{place}");
