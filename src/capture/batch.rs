@@ -105,7 +105,7 @@ impl Details {
     fn of(message: &Message<'_>) -> Details {
         Details {
             first: message.first,
- other_packets: message.other_packets.into(),
+            other_packets: message.other_packets.into(),
             sized: message.frame.sized,
             input: (message.input.len() > message.frame.bytes.len()).then(|| message.input.into()),
             size: message.size,
@@ -148,7 +148,7 @@ impl Details {
         };
         Details {
             first: last,
- other_packets: Box::default(),
+            other_packets: Box::default(),
             sized: true,
             input: None,
             size: frame as u64,
@@ -457,8 +457,8 @@ impl Replay {
             direction: message.direction,
             first: details.first,
             last: message.last,
- other_packets: &details.other_packets,
- files: &[],
+            other_packets: &details.other_packets,
+            files: &[],
             frame,
             input: details.input.as_deref().unwrap_or(frame.bytes),
             size: details.size,

@@ -22,8 +22,8 @@ pub(crate) use closing::FinOrRst;
 pub(crate) use deferred::{MAX_RESPONSE_WAIT, RESPONSE_WAIT, ReleaseCondition};
 pub(crate) use encryption::ClientHello;
 
-use std::ops::Range;
 use std::borrow::Cow;
+use std::ops::Range;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};

@@ -169,7 +169,7 @@ impl Filter {
             request_number: message.response_to,
             ends: Some(message.ends().map(SocketAddr::from)),
             packets: Some([message.first.number, message.last.number]),
- other_packets: message.other_packets,
+            other_packets: message.other_packets,
             elapsed: message.first.time.zip(self.origin.0.get()).map(since),
             first_byte: message.latency.map(|latency| latency.first),
             missing_bytes: Some(message.missing),

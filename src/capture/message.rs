@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::rules::partitions::asked_values;
 use super::tcp::PacketRef;
-use super::{CaptureFile, NumberedPacket, Endpoint, Identity, Side, Summary, Time};
+use super::{CaptureFile, Endpoint, Identity, NumberedPacket, Side, Summary, Time};
 use crate::inspect::matching::repair::{Asked, Suspect, is_flawed};
 use crate::protocol::decode::{Frame, Heading};
 use crate::protocol::schema::Direction;

@@ -1,7 +1,7 @@
 //! What is known about the TLS of a connection. Its hellos and the outcome of its handshake can be read without secrets.
 
-use super::record_packets::RecordPackets;
 use super::SessionConnection;
+use super::record_packets::RecordPackets;
 use crate::capture::Time;
 use crate::capture::handshake::{FailedHandshake, Handshake};
 use crate::capture::tcp::{Flow, PacketRef};
@@ -99,7 +99,7 @@ impl Encryption {
         self.partial_hellos.iter().map(Vec::capacity).sum::<usize>()
             + self.handshake.as_deref().map_or(0, Handshake::memory)
             + self.tls.as_deref().map_or(0, TlsConnection::memory)
- + self.record_packets.iter().flat_map(|both| &**both).map(RecordPackets::memory).sum::<usize>()
+            + self.record_packets.iter().flat_map(|both| &**both).map(RecordPackets::memory).sum::<usize>()
     }
 
     /// Adds bytes to the first record of a direction. Returns its hello once it is complete.

@@ -122,7 +122,10 @@ impl<R: Read> Merge<R> {
         let own = self.files[file].reader.as_ref()?.packet();
         self.packets += own.number.saturating_sub(self.numbers[file]);
         self.numbers[file] = own.number;
-        Some(Merged { file, item: Ok((Packet { number: self.packets, ..own }, InFile::new(file, own.number))) })
+        Some(Merged {
+            file,
+            item: Ok((Packet { number: self.packets, ..own }, InFile::new(file, own.number))),
+        })
     }
 
     #[cold]

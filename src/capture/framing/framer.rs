@@ -398,7 +398,7 @@ impl Framer {
                         not_kept: 0,
                         first: packet,
                         last: packet,
- between: &[],
+                        between: &[],
                         completeness: Completeness::Whole,
                     });
                     self.position += whole;
@@ -599,7 +599,7 @@ impl Framer {
                 not_kept: self.buffer.not_kept,
                 first,
                 last,
- between: self.buffer.between.runs(),
+                between: self.buffer.between.runs(),
                 completeness,
             });
         }

@@ -9,7 +9,7 @@ use super::link;
 use super::note::{Header, LayerNoteKind};
 use super::packet_slice::PacketSlice;
 use crate::capture::file::Packet;
-use crate::capture::{InFile, Endpoint, Segment};
+use crate::capture::{Endpoint, InFile, Segment};
 use crate::input::made_up::TlsMark;
 
 /// The length of the header without options.

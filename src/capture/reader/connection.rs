@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::{Item, Outcome, Reader, Reading, Sink};
-use crate::capture::{InFile, Endpoint, Segment, Time};
+use crate::capture::{Endpoint, InFile, Segment, Time};
 use crate::protocol::schema::Direction;
 
 /// The bytes are passed on as TCP segments of at most this size.

@@ -96,10 +96,8 @@ impl FrameMessages {
         self.client_id = client_id.map(|bytes| String::from_utf8_lossy(bytes).into());
         self.identity = self.identify(catalogue, found);
         self.summary.drop_doubtful_error(&self.identity);
-        let (unknown, packet) = (
-            Endpoint { address: Ipv4Addr::UNSPECIFIED.into(), port: 0 },
-            PacketRef::new(0, None),
-        );
+        let (unknown, packet) =
+            (Endpoint { address: Ipv4Addr::UNSPECIFIED.into(), port: 0 }, PacketRef::new(0, None));
         let message = Message {
             number: self.number,
             connection: 1,
@@ -109,8 +107,8 @@ impl FrameMessages {
             direction: heading.direction,
             first: packet,
             last: packet,
- other_packets: &[],
- files: &[],
+            other_packets: &[],
+            files: &[],
             frame: *frame,
             input: frame.bytes,
             size: frame.bytes.len() as u64,

@@ -8,7 +8,8 @@ use super::topic_ids::LateNames;
 use super::{Note, Outcome, SessionSink, Sieve, Sink};
 use crate::capture::tcp::Opening;
 use crate::capture::{
-    CaptureFile, CaptureNote, CaptureNoteKind, ClosedConnection, Filter, Gap, Identity, Message, Segment, TopicNames,
+    CaptureFile, CaptureNote, CaptureNoteKind, ClosedConnection, Filter, Gap, Identity, Message, Segment,
+    TopicNames,
 };
 use crate::support::budget::Budget;
 
@@ -212,7 +213,8 @@ impl Selected<'_> {
             late_names.see(message, request, names);
         }
         let has_room = !self.state.has_enough() && self.state.error.is_none();
-        let is_wanted = has_room && self.state.sieve.as_mut().is_none_or(|sieve| sieve.wants(message, request));
+        let is_wanted =
+            has_room && self.state.sieve.as_mut().is_none_or(|sieve| sieve.wants(message, request));
         if let (Some(scope), Some(sieve)) = (&mut self.state.scope, &self.state.sieve) {
             scope.see(sieve.filter(), message, is_wanted);
         }

@@ -159,7 +159,8 @@ impl StreamHandler<'_, '_> {
         let (client, note) = match event {
             Event::Data { flow, bytes, packet, earlier, is_aligned } => {
                 if !earlier.is_empty() {
-                    conn.encryption.record_packets.get_or_insert_default()[flow.index()].add(earlier, packet.number);
+                    conn.encryption.record_packets.get_or_insert_default()[flow.index()]
+                        .add(earlier, packet.number);
                 }
                 if conn.flows[flow].is_midway() && is_aligned {
                     // The handshake was captured, but not SYN.

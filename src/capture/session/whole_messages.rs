@@ -49,7 +49,7 @@ impl SessionState<'_> {
             is_cut: false,
             first: packet,
             last: packet,
- other_packets: Box::default(),
+            other_packets: Box::default(),
         };
         // Of the connection's memory, only that for pending requests changes.
         let before = conn.request_memory();

@@ -124,12 +124,7 @@ impl Tcp {
         while self.due.front().is_some_and(|due| due.count <= self.count)
             && let Some(due) = self.due.pop_front()
         {
-            self.skip_missed_of(
-                due.key,
-                due.packet,
-                segment.packet_ref(),
-                receiver,
-            );
+            self.skip_missed_of(due.key, due.packet, segment.packet_ref(), receiver);
         }
         let key = Key::of(segment);
         if let Some(connection) = self.table.get_mut(&key) {

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::capture::{InFile, Endpoint, Period, Time};
+use crate::capture::{Endpoint, InFile, Period, Time};
 use crate::input::made_up::TlsMark;
 
 /// The number of a connection, from 1 in order of appearance.

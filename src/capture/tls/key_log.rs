@@ -70,6 +70,8 @@ struct Lines {
     count: u64,
     /// The beginning of the next line.
     partial: Vec<u8>,
+    /// Whether a line has had a secret.
+    has_secret: bool,
 }
 
 /// The secrets of TLS sessions.
@@ -168,6 +170,13 @@ impl KeyLog {
         self.sources.is_empty() && self.sessions.len() + self.resumable.len() == 0
     }
 
+    /// The logs in which no secret was found so far, each with whether it is empty.
+    pub fn without_secrets(&self) -> impl Iterator<Item = (&str, bool)> {
+        let sources = self.sources.iter().filter(|source| !source.lines.has_secret);
+        sources
+            .map(|Source { name, lines, .. }| (name.as_str(), lines.count == 0 && lines.partial.is_empty()))
+    }
+
     /// Reads what was appended to the logs.
     pub(crate) fn refresh(&mut self) {
         let mut sources = std::mem::take(&mut self.sources);
@@ -261,6 +270,7 @@ impl KeyLog {
                     self.line(&lines.partial)
                 };
                 lines.partial.clear();
+                lines.has_secret |= result == Ok(true);
                 if let Err(expected) = result {
                     self.note(name, KeyLogNoteKind::Malformed { line: lines.count, expected });
                 }
@@ -274,17 +284,18 @@ impl KeyLog {
     /// replaces the secret.
     fn last_line(&mut self, lines: &mut Lines) {
         if !lines.partial.is_empty() {
-            _ = self.line(&lines.partial);
+            lines.has_secret |= self.line(&lines.partial) == Ok(true);
         }
     }
 
-    fn line(&mut self, line: &[u8]) -> Result<(), &'static str> {
+    /// Returns whether the line has a secret.
+    fn line(&mut self, line: &[u8]) -> Result<bool, &'static str> {
         let mut words = line.split(u8::is_ascii_whitespace).filter(|word| !word.is_empty());
-        let Some(label) = words.next() else { return Ok(()) };
+        let Some(label) = words.next() else { return Ok(false) };
         if label == b"RSA" {
             let mut field = |name: &[u8]| words.next()?.strip_prefix(name);
             // The same label has other fields in very old logs.
-            let Some(id) = field(b"Session-ID:") else { return Ok(()) };
+            let Some(id) = field(b"Session-ID:") else { return Ok(false) };
             let id = hex::parse(id).filter(|id| id.len() <= 32).ok_or("a session id in hex")?;
             let master = field(b"Master-Key:").and_then(hex::parse);
             let master = master.filter(|master| master.len() == MASTER);
@@ -292,9 +303,11 @@ impl KeyLog {
             if !id.is_empty() {
                 self.remember(&id, &master);
             }
-            return Ok(());
+            return Ok(!id.is_empty());
         }
-        let Some((_, kind)) = LABELS.iter().find(|(name, _)| name.as_bytes() == label) else { return Ok(()) };
+        let Some((_, kind)) = LABELS.iter().find(|(name, _)| name.as_bytes() == label) else {
+            return Ok(false);
+        };
         let random = words.next().and_then(hex::parse).and_then(|random| Random::try_from(random).ok());
         let random = random.ok_or("a client random of 64 hex digits")?;
         let secret = words.next().and_then(hex::parse).unwrap_or_default();
@@ -306,7 +319,7 @@ impl KeyLog {
             return Err(expected);
         }
         self.sessions.set(&random, *kind, &secret);
-        Ok(())
+        Ok(true)
     }
 
     fn note(&mut self, name: &str, kind: KeyLogNoteKind) {

@@ -65,7 +65,13 @@ impl TlsConnection {
                     let client = flow.other();
                     self.sides[client.index()].has_data = true;
                     for (bytes, packet) in early {
-                        out(Event::Data { flow: client, bytes: &bytes, packet, earlier: &[], is_aligned: true });
+                        out(Event::Data {
+                            flow: client,
+                            bytes: &bytes,
+                            packet,
+                            earlier: &[],
+                            is_aligned: true,
+                        });
                     }
                 }
             }

@@ -1,11 +1,11 @@
 //! The state of the records of one direction.
 
-use crate::capture::packet_runs::PacketRuns;
 use super::alert::Alert;
 use super::handshake::Messages;
 use super::protection::{HEADER, Protection};
 use super::record;
 use super::suites::Suite;
+use crate::capture::packet_runs::PacketRuns;
 
 /// The maximum length of a record without its header, in bytes (RFC 5246, section 6.2.3).
 pub const MAX_BODY: usize = (1 << 14) + 2048;
@@ -72,7 +72,7 @@ impl Side {
             sequence: 0,
             secret: Vec::new(),
             pending: Vec::new(),
- pending_packets: PacketRuns::default(),
+            pending_packets: PacketRuns::default(),
             is_aligned: true,
             missing: None,
             messages: Messages::default(),
@@ -89,7 +89,11 @@ impl Side {
     /// The memory that it has allocated, in bytes.
     pub fn memory(&self) -> usize {
         let keys = if matches!(self.phase, Phase::Sealed(..)) { KEYS } else { 0 };
-        self.pending.capacity() + self.pending_packets.memory() + self.messages.memory() + self.secret.capacity() + keys
+        self.pending.capacity()
+            + self.pending_packets.memory()
+            + self.messages.memory()
+            + self.secret.capacity()
+            + keys
     }
 
     /// Uses other keys from the next record on.

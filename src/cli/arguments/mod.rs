@@ -8,6 +8,7 @@ pub mod filter;
 mod guesses;
 pub mod message_parts;
 pub mod options;
+mod output_names;
 pub mod secrets;
 pub mod settings;
 mod short_help;

@@ -43,7 +43,16 @@ pub fn catalogue_with_records(
     records: &RecordSchemaArgs,
 ) -> Result<&'static Catalogue, Error> {
     let mut builder = definitions(schemas)?;
+    for (option, texts) in [("--key-schema", &records.key_schema), ("--value-schema", &records.value_schema)]
+    {
+        if texts.iter().any(|text| is_url(text)) {
+            return Err(url_refused(option));
+        }
+    }
     for path in &records.schema_registry {
+        if let Some(address) = path.to_str().filter(|text| is_url(text) || is_host_and_port(text)) {
+            return Err(registry_refused(address));
+        }
         builder = builder.schema_registry(path).map_err(about("--schema-registry"))?;
     }
     for (topic, file, message) in records.key_schema.iter().map(|text| given_schema(text)) {
@@ -82,7 +91,34 @@ fn given_schema(text: &str) -> (Option<&str>, &str, Option<&str>) {
     (topic, file, message)
 }
 
+/// Whether a text in the place of a file is a URL.
+pub fn is_url(text: &str) -> bool {
+    text.contains("://") && !Path::new(text).exists()
+}
+
+fn is_host_and_port(text: &str) -> bool {
+    text.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok()) && !Path::new(text).exists()
+}
+
+fn url_refused(option: &str) -> Error {
+    Error(format!("{option} takes a file, and does not read URLs; download it first, for example with curl"))
+}
+
+/// Says how to save the schemas of a registry.
+fn registry_refused(address: &str) -> Error {
+    // Anything else can be a password or a token, or mean something to a shell.
+    let is_plain = address.chars().all(|letter| letter.is_ascii_alphanumeric() || ":/.-_".contains(letter));
+    let base = if is_plain { address.trim_end_matches('/').trim_end_matches("/schemas") } else { "URL" };
+    Error(format!(
+        "--schema-registry takes a file or a directory, and does not read URLs; save the schemas with \
+         `curl '{base}/schemas?deleted=true' > schemas.json`, and use --schema-registry schemas.json"
+    ))
+}
+
 fn definitions(schemas: &SchemaArgs) -> Result<DefinitionsBuilder, Error> {
+    if schemas.schemas.iter().any(|path| path.to_str().is_some_and(is_url)) {
+        return Err(url_refused("--schemas"));
+    }
     schemas
         .schemas
         .iter()

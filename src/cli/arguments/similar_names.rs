@@ -48,10 +48,23 @@ fn with_part<'n>(text: &str, known: &[&'n str]) -> Vec<&'n str> {
     names
 }
 
+/// Finds the names that begin with a text, shorter ones first.
+pub fn beginning_with<'n>(text: &str, known: &[&'n str]) -> Vec<&'n str> {
+    let wanted = plain(text);
+    let mut names = with_part(text, known);
+    names.retain(|name| plain(name).starts_with(&wanted));
+    names
+}
+
 /// `; did you mean Fetch?` for a typo or a part of a name, or else an empty string.
 pub fn did_you_mean<'n>(name: &str, known: impl IntoIterator<Item = &'n str>) -> String {
     let known = Vec::from_iter(known);
+    let begun = beginning_with(name, &known);
     let names = match nearest(name, known.iter().copied()) {
+        // UNKNOWN_TOPIC_OR is the start of one name, and by chance close to another.
+        Some(meant) if !begun.is_empty() && strsim::damerau_levenshtein(&plain(name), &plain(meant)) > 1 => {
+            begun
+        }
         Some(meant) => vec![meant],
         None => with_part(name, &known),
     };

@@ -5,23 +5,21 @@
 
 use std::env;
 use std::ffi::OsString;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::ExitCode;
 
 use clap::error::{ContextKind, ContextValue, Error};
-use clap::parser::ValueSource;
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser};
 use owo_colors::Stream;
 
 use super::options::Args;
 use super::settings::has_colors;
-use super::{api_versions, guesses, short_help};
+use super::{api_versions, guesses, output_names, short_help};
 use crate::cli::exit::{self, Outcome};
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{forbid_styles, print, say, write_error};
 use crate::cli::{budget, commands};
 use kdissect::support::escape;
-use kdissect::support::text_file::has_extension;
 
 /// The arguments of the process.
 ///
@@ -34,7 +32,9 @@ pub fn arguments() -> Result<Args, ExitCode> {
     let mut args = Args::from_arg_matches(&matches).map_err(|error| end(&error, &arguments))?;
     budget::set(&matches);
     output_files::begin(&matches).map_err(|error| exit::status(Err(error)))?;
-    hint_at_html(&matches);
+    if let Some(advice) = output_names::advice(&matches) {
+        say(format!("hint: {advice}"));
+    }
     if !is_text(&matches) {
         forbid_styles();
     }
@@ -77,18 +77,6 @@ fn with_advice(mut error: Error, arguments: &[OsString]) -> Error {
 fn is_text(matches: &ArgMatches) -> bool {
     let matches = matches.subcommand().map_or(matches, |(_, command)| command);
     matches.try_get_raw("format").ok().flatten().is_none_or(|mut formats| formats.all(|name| name == "text"))
-}
-
-/// Says so if a file that is named as a page gets text, although the command can write HTML.
-fn hint_at_html(matches: &ArgMatches) {
-    let (command, matches) = matches.subcommand().unwrap_or(("", matches));
-    let is_page = |path: &PathBuf| has_extension(path, "html") || has_extension(path, "htm");
-    if matches!(command, "" | "check" | "stats" | "page" | "tour")
-        && matches.value_source("format") == Some(ValueSource::DefaultValue)
-        && let Some(path) = matches.get_one::<PathBuf>("output").filter(|path| is_page(path))
-    {
-        say(format!("hint: {} gets plain text; add --format html for a page", escape::file_name(path)));
-    }
 }
 
 /// Prints the message of clap. Returns the exit status.

@@ -93,7 +93,7 @@ impl ColumnArg {
             ColumnArg::Client => &[Column::Client],
             ColumnArg::Broker => &[Column::Broker],
             ColumnArg::Addresses => &[Column::ClientAddress, Column::Broker],
- ColumnArg::Packet => &[Column::Packet],
+            ColumnArg::Packet => &[Column::Packet],
         }
     }
 }

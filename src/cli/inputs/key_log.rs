@@ -4,15 +4,20 @@ use std::env;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
+use std::sync::Once;
 
 use crate::cli::budget;
 use crate::cli::exit::Error;
 use crate::cli::output::output_files;
+use crate::cli::terminal::streams::say;
 use kdissect::capture::tls::KeyLog;
 use kdissect::support::escape;
 
 /// The environment variable that names the key log of many programs.
 const VARIABLE: &str = "SSLKEYLOGFILE";
+
+const NO_LINE: &str =
+    "a key log has lines such as CLIENT_RANDOM or CLIENT_TRAFFIC_SECRET_0, each with two values in hex";
 
 /// Reads key logs, and the one that `SSLKEYLOGFILE` names.
 ///
@@ -25,6 +30,14 @@ pub fn key_log(files: &[PathBuf]) -> Result<KeyLog, Error> {
         let file = File::open(path).map_err(|error| Error(format!("{name}: {error}")))?;
         log.add(name, Box::new(file));
     }
+    // Some commands read their input twice. The variable is often set for other programs, so its log gets no note.
+    static TELL: Once = Once::new();
+    TELL.call_once(|| {
+        for (name, is_empty) in log.without_secrets() {
+            let reason = if is_empty { "it is empty" } else { NO_LINE };
+            say(format!("note: {name} has no secrets: {reason}"));
+        }
+    });
     if let Some(path) = environment_path()
         && !files.contains(&path)
     {

@@ -184,7 +184,8 @@ impl<'c> Scope<'c> {
                     comparison.or_else(|| is_true(property, &path)).ok_or_else(|| no_operator(&path))?;
                 let matchers = property.value_type().matchers(self.catalogue, &part.name, &comparison)?;
                 // One of the ends, or of the packets, nearly always differs.
-                let all = all || (property.has_differing_values() && comparison.operator == Operator::NotEqual);
+                let all =
+                    all || (property.has_differing_values() && comparison.operator == Operator::NotEqual);
                 return Ok(Condition::Property {
                     property,
                     all,

@@ -129,7 +129,9 @@ impl Facts {
             from: message.from,
             to: message.to,
             packets: [message.first.number, message.last.number],
-            in_files: message.numbered_packets().and_then(|[first, last]| Some(Box::new([PacketInFile::of(first)?, PacketInFile::of(last)?]))),
+            in_files: message.numbered_packets().and_then(|[first, last]| {
+                Some(Box::new([PacketInFile::of(first)?, PacketInFile::of(last)?]))
+            }),
             answers: message.response_to,
             latency: message.latency.map(|latency| latency.last),
             missing: message.missing,

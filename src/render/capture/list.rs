@@ -75,7 +75,8 @@ const COLUMNS: [(Column, &str, [Align; 2]); 13] = [
     (Column::Size, "size", [Right(8); 2]),
     (Column::Latency, "latency", [Right(8); 2]),
 ];
-const OPTIONAL: [Column; 5] = [Column::Packet, Column::File, Column::Client, Column::ClientAddress, Column::Broker];
+const OPTIONAL: [Column; 5] =
+    [Column::Packet, Column::File, Column::Client, Column::ClientAddress, Column::Broker];
 /// The columns that a narrow terminal does without, in this order.
 const DISPENSABLE: [Column; 5] =
     [Column::CorrelationId, Column::Size, Column::Connection, Column::Latency, Column::Time];
@@ -125,8 +126,8 @@ impl List<'_> {
             theme,
             columns: Vec::new(),
             narrow: None,
- is_client_unasked: false,
- file_width: None,
+            is_client_unasked: false,
+            file_width: None,
             apis: Default::default(),
             query: None,
         }
@@ -147,7 +148,8 @@ impl List<'_> {
         }
         let file_width = self.file_width;
         let layout = |added: &[Column], form: usize| -> Vec<_> {
-            let wanted = COLUMNS.iter().filter(|(column, ..)| added.contains(column) || !OPTIONAL.contains(column));
+            let wanted =
+                COLUMNS.iter().filter(|(column, ..)| added.contains(column) || !OPTIONAL.contains(column));
             let align = |column: Column, aligns: [Align; 2]| match (column, file_width) {
                 (Column::File, Some(width)) => Left(width),
                 _ => aligns[form],
@@ -157,7 +159,8 @@ impl List<'_> {
         let used = |columns: &[(Column, &str, Align)]| -> usize {
             columns.iter().map(|(_, _, Left(width) | Right(width))| width + 1).sum()
         };
-        let has_room = self.theme.width().is_some_and(|width| used(&layout(&added, 1)) + ROOM_FOR_CLIENT <= width);
+        let has_room =
+            self.theme.width().is_some_and(|width| used(&layout(&added, 1)) + ROOM_FOR_CLIENT <= width);
         self.is_client_unasked = has_room && !added.contains(&Column::Client);
         if self.is_client_unasked {
             added.push(Column::Client);
@@ -192,8 +195,14 @@ impl List<'_> {
 
     /// Removes the columns that only captures have.
     pub fn without_packets(mut self) -> Self {
-        let of_packets =
-            [Column::Time, Column::Packet, Column::Connection, Column::ClientAddress, Column::Broker, Column::Latency];
+        let of_packets = [
+            Column::Time,
+            Column::Packet,
+            Column::Connection,
+            Column::ClientAddress,
+            Column::Broker,
+            Column::Latency,
+        ];
         self.columns.retain(|(column, ..)| !of_packets.contains(column));
         // A response without its request has neither a client id nor an address.
         if self.is_client_unasked {

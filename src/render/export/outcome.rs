@@ -3,8 +3,8 @@
 use std::collections::HashMap;
 
 use super::table::Cell;
-use crate::capture::walk::{Place, Places, Walk};
 use crate::capture::TopicNames;
+use crate::capture::walk::{Place, Places, Walk};
 use crate::inspect::error_meaning::described;
 use crate::protocol::error_codes::{
     KAFKA_STORAGE_ERROR, NETWORK_EXCEPTION, NOT_ENOUGH_REPLICAS_AFTER_APPEND, REQUEST_TIMED_OUT,

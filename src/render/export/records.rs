@@ -189,7 +189,10 @@ impl<'t> Records<'t> {
             Cell::text(key_json.as_deref()),
             Cell::text(value_json.as_deref()),
             batch.is_aborted.map_or(Cell::Null, Cell::Bool),
- is_refused, error_code, error, Cell::text(control_type.as_deref()),
+            is_refused,
+            error_code,
+            error,
+            Cell::text(control_type.as_deref()),
         ])
     }
 
@@ -271,7 +274,10 @@ impl<'t> Records<'t> {
             Cell::text(json[0].as_deref()),
             Cell::text(json[1].as_deref()),
             Cell::Bool(false),
- is_refused, error_code, error, Cell::Null,
+            is_refused,
+            error_code,
+            error,
+            Cell::Null,
         ]
     }
 }

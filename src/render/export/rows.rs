@@ -106,7 +106,7 @@ impl<'c> Rows<'c> {
             addresses: [None, None],
             decoder: Decoder::new(catalogue),
             section: Tree::new(),
- waiting: None,
+            waiting: None,
         }
     }
 
@@ -150,7 +150,8 @@ impl<'c> Rows<'c> {
         let has_records = message.summary.record_bytes > 0 && self.tables.contains(&Table::Records);
         let is_request = message.direction == Direction::Request;
         let outcomes = Outcomes::all(if is_request { Outcome::Unknown } else { Outcome::Stored });
-        let expects_response = is_request && message.heading.api_key == Some(PRODUCE) && message.heading.answered;
+        let expects_response =
+            is_request && message.heading.api_key == Some(PRODUCE) && message.heading.answered;
         let must_wait = has_records && self.waiting.is_some() && (expects_response || self.is_waiting());
         if !must_wait {
             return self.convert(message, names, Step::All(&outcomes), out);
@@ -172,7 +173,12 @@ impl<'c> Rows<'c> {
     ///
     /// # Errors
     /// If `out` fails.
-    pub fn see(&mut self, message: &Message<'_>, names: &TopicNames, out: &mut dyn RowReceiver) -> io::Result<()> {
+    pub fn see(
+        &mut self,
+        message: &Message<'_>,
+        names: &TopicNames,
+        out: &mut dyn RowReceiver,
+    ) -> io::Result<()> {
         if let Some(request) = message.response_to
             && self.waiting.as_ref().is_some_and(|waiting| waiting.awaits(message.connection, request))
         {
@@ -217,10 +223,17 @@ impl<'c> Rows<'c> {
         }
         let decoding = Decoding::of(response);
         self.decoder.limits = Limits { nodes: NODES, ..decoding.limits };
-        sections(&mut self.decoder, &mut self.section, response.frame, &decoding.interpretation, false, |tree| {
-            outcomes.add_errors(tree, tree.data(response.frame.bytes), names);
-            Ok(())
-        })?;
+        sections(
+            &mut self.decoder,
+            &mut self.section,
+            response.frame,
+            &decoding.interpretation,
+            false,
+            |tree| {
+                outcomes.add_errors(tree, tree.data(response.frame.bytes), names);
+                Ok(())
+            },
+        )?;
         Ok(outcomes)
     }
 
@@ -234,7 +247,9 @@ impl<'c> Rows<'c> {
 
     /// Passes on the first messages, until the others take at most this number of bytes.
     fn make_room(&mut self, bytes: usize, out: &mut dyn RowReceiver) -> io::Result<()> {
-        while let Some(message) = self.waiting.as_mut().filter(|waiting| waiting.memory() > bytes).and_then(Waiting::pop) {
+        while let Some(message) =
+            self.waiting.as_mut().filter(|waiting| waiting.memory() > bytes).and_then(Waiting::pop)
+        {
             self.pass_on(&message, out)?;
         }
         Ok(())
@@ -255,7 +270,13 @@ impl<'c> Rows<'c> {
     }
 
     /// Passes on some of the rows of a message.
-    fn convert(&mut self, message: &Message<'_>, names: &TopicNames, step: Step<'_>, out: &mut dyn RowReceiver) -> io::Result<()> {
+    fn convert(
+        &mut self,
+        message: &Message<'_>,
+        names: &TopicNames,
+        step: Step<'_>,
+        out: &mut dyn RowReceiver,
+    ) -> io::Result<()> {
         let has = |table| self.tables.contains(&table) && step.includes(table);
         let has_message = has(Table::Messages);
         // Most messages have none of these.
@@ -341,7 +362,7 @@ impl<'c> Rows<'c> {
                 catalogue,
                 selection,
                 filter: &filter,
- outcomes,
+                outcomes,
                 by_records: &mut by_records,
                 counts: &mut self.counts,
                 budget: &self.budget,
@@ -353,18 +374,26 @@ impl<'c> Rows<'c> {
         if errors || partitions {
             if summary.record_bytes > 0 && filter.compares_records() {
                 let wanted = Wanted { by_records: true, ..Wanted::default() };
-                sections(decoder, section, message.frame, &decoding.interpretation, true, |tree| visit(tree, wanted))?;
+                sections(decoder, section, message.frame, &decoding.interpretation, true, |tree| {
+                    visit(tree, wanted)
+                })?;
             }
             let wanted = Wanted { errors, partitions, ..Wanted::default() };
             match message.tree.folds().is_empty() {
                 true => visit(message.tree, wanted)?,
-                false => sections(decoder, section, message.frame, &decoding.interpretation, false, |tree| visit(tree, wanted))?,
+                false => {
+                    sections(decoder, section, message.frame, &decoding.interpretation, false, |tree| {
+                        visit(tree, wanted)
+                    })?
+                }
             }
         }
         if records {
             // Only the headers of batches have been decoded.
             let wanted = Wanted { records, ..Wanted::default() };
-            sections(decoder, section, message.frame, &decoding.interpretation, true, |tree| visit(tree, wanted))?;
+            sections(decoder, section, message.frame, &decoding.interpretation, true, |tree| {
+                visit(tree, wanted)
+            })?;
             if section.is_limited() {
                 self.budget.report(NOT_DECODED);
             } else if !section.is_sound() && decoding.was_sound {

@@ -196,10 +196,18 @@ pub(super) const RECORDS: [Column; 23] = [
         Bool,
         "whether it is data of an aborted transaction; null if the outcome is not known",
     ),
-    column("is_refused", Bool, "whether the broker refused it; null if the outcome of its Produce request is not known"),
+    column(
+        "is_refused",
+        Bool,
+        "whether the broker refused it; null if the outcome of its Produce request is not known",
+    ),
     column("error_code", Int32, "error code that the Produce response has for its partition; null for none"),
     column("error", Text, "name of this error, such as `MESSAGE_TOO_LARGE`"),
-    column("control_type", Text, "type of a control record, such as `commit` or `leader change`; null for other records"),
+    column(
+        "control_type",
+        Text,
+        "type of a control record, such as `commit` or `leader change`; null for other records",
+    ),
 ];
 
 /// The places of the columns of `records` that only exist if there are schemas.

@@ -7,7 +7,8 @@ use std::ops::Range;
 use super::outcome::{Outcome, Outcomes};
 use crate::capture::tcp::PacketRef;
 use crate::capture::{
-    Duration, Endpoint, Identity, Latency, Message, RequestInfo, SECOND, Side, Summary, Time, TopicNames, elapsed,
+    Duration, Endpoint, Identity, Latency, Message, RequestInfo, SECOND, Side, Summary, Time, TopicNames,
+    elapsed,
 };
 use crate::protocol::decode::{Frame, Heading, Interpretation};
 use crate::protocol::schema::Direction;

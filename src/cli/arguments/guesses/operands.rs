@@ -7,7 +7,8 @@ use clap::CommandFactory;
 use super::{Guess, quoted, shown};
 use crate::cli::arguments::api_versions;
 use crate::cli::arguments::options::Args;
-use crate::cli::arguments::similar_names::nearest;
+use crate::cli::arguments::settings::is_url;
+use crate::cli::arguments::similar_names::{beginning_with, did_you_mean, nearest};
 use crate::cli::arguments::word_roles::{Role, Word, option};
 use kdissect::analysis::findings::Kind;
 use kdissect::input::text;
@@ -37,6 +38,12 @@ const SYNONYMS: [(&str, &[&str]); 12] = [
     ("proxy", &["sniff", "listen"]),
 ];
 
+/// The words that ask for the meaning of the name after them.
+const QUESTIONS: [&str; 13] = [
+    "explain", "describe", "define", "doc", "docs", "show", "what", "whatis", "info", "lookup", "help",
+    "type", "error",
+];
+
 /// The synonyms of `list` that are followed by a text to search for.
 const SEARCHES: [&str; 3] = ["grep", "search", "find"];
 
@@ -51,6 +58,9 @@ struct Meaning {
 impl Guess<'_> {
     /// A command after other arguments, or another word for one.
     pub(super) fn misplaced_command(&self) -> Option<String> {
+        if let Some(advice) = self.as_question() {
+            return Some(advice);
+        }
         for (place, word) in self.missing_files() {
             let others = self.replaced(place..=place, &[]);
             if self.line.name.is_empty() && self.program.find_subcommand(&word.text).is_some() {
@@ -67,6 +77,24 @@ impl Guess<'_> {
             }
         }
         None
+    }
+
+    /// A verb and a name without any file: `explain varint`, `--explain varint`, `what is a tombstone`.
+    fn as_question(&self) -> Option<String> {
+        let words = self.words();
+        let (verb, rest) = words.split_first()?;
+        let is_asking = QUESTIONS.contains(&verb.trim_start_matches('-')) && !exists(verb);
+        if !is_asking || rest.iter().any(|word| is_file_name(word) || word.starts_with('-')) {
+            return None;
+        }
+        let rest = rest.iter().copied().skip_while(|word| matches!(*word, "is" | "a" | "an" | "the"));
+        let name = Vec::from_iter(rest).join(" ");
+        let catalogue = Catalogue::embedded();
+        let (api, version) = api_versions::split(&name);
+        if api.parse::<i64>().is_err() && catalogue.find_api(api).is_some() {
+            return about_api(api, version, &catalogue);
+        }
+        self.about_name(&name, &catalogue)
     }
 
     /// Advice to use a command, or none, with these words.
@@ -136,6 +164,9 @@ impl Guess<'_> {
     fn instead_of_file(&self, place: usize, catalogue: &Catalogue) -> Option<String> {
         let text = &self.line.words[place].text;
         let has_files = self.line.words.iter().any(|word| is_for_file(word) && exists(&word.text));
+        if is_url(text) {
+            return Some("URLs are not read; download the file first, for example with curl".to_owned());
+        }
         let (name, version) = api_versions::split(text);
         let is_number = name.parse::<i64>().is_ok();
         let is_api = !is_number && catalogue.find_api(name).is_some();
@@ -214,9 +245,33 @@ impl Guess<'_> {
 
     /// A name that another command explains.
     fn about_name(&self, name: &str, catalogue: &Catalogue) -> Option<String> {
-        let Meaning { what, command, option } = meaning(name, catalogue)?;
+        let Some(Meaning { what, command, option }) = meaning(name, catalogue) else {
+            return self.as_start_of_error(name);
+        };
         let words = Vec::from_iter(option.into_iter().chain([name]));
         Some(format!("{} is {what}; try: {}", quoted(name), shown(command, &words)))
+    }
+
+    /// The start of the name of an error, as a log or a narrow column has cut it off.
+    fn as_start_of_error(&self, text: &str) -> Option<String> {
+        // That command has suggested the names itself. A word in lower case is more likely a missing file.
+        if self.line.name == "errors"
+            || !text.contains('_') && text.contains(char::is_lowercase)
+            || is_file_name(text)
+        {
+            return None;
+        }
+        let names = Vec::from_iter(ErrorCode::all().iter().map(|error| error.name));
+        match beginning_with(text, &names)[..] {
+            [] => None,
+            [name] => Some(format!("{name} is an error code; try: {}", shown("errors", &[name]))),
+            [name, ..] => Some(format!(
+                "several error codes begin with {}{} Try: {}",
+                quoted(text),
+                did_you_mean(text, beginning_with(text, &names)),
+                shown("errors", &[name])
+            )),
+        }
     }
 }
 

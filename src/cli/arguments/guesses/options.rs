@@ -10,23 +10,31 @@ use super::files::{has, values};
 use super::operands::exists;
 use super::working::{can_be_shown, help};
 use super::{Guess, quoted, shown};
+use crate::cli::arguments::output_names::is_capture_name;
 use crate::cli::arguments::similar_names::nearest;
 use crate::cli::arguments::word_roles::{Role, option};
 use kdissect::inspect::query::Query;
 use kdissect::protocol::layout::Catalogue;
 
 /// The names that other programs have for an option. The empty name stands for a file, which needs no option.
-const SYNONYMS: [(&str, &[&str]); 9] = [
+const SYNONYMS: [(&str, &[&str]); 10] = [
     ("", &["--file", "--pcap", "--read", "-r", "-i"]),
     ("--where", &["--filter", "--query", "-Y"]),
     ("--grep", &["--search", "--find", "--contains"]),
     ("--first", &["--limit", "--count", "--head", "-n", "-c"]),
     ("--from", &["--since", "--start", "--after"]),
     ("--to", &["--until", "--end", "--before"]),
+    (
+        "--slower-than",
+        &["--latency", "--min-latency", "--slow", "--slower", "--longer-than", "--response-time"],
+    ),
     ("--api", &["--api-key"]),
     ("--api-version", &["--version"]),
     ("--at", &["--offset", "--path"]),
 ];
+
+/// The options with which other programs write packets to a file.
+const WRITING: [&str; 3] = ["-w", "--write", "--save"];
 
 /// The words with which a filter of tcpdump can begin, or go on after an option.
 const PACKET_FILTERS: [&str; 13] =
@@ -38,6 +46,9 @@ const LISTING: [&str; 4] = ["tour", "errors", "types", "apis"];
 impl Guess<'_> {
     /// The first option or value that the command does not have.
     pub(super) fn wrong_option(&self) -> Option<String> {
+        if let Some(advice) = self.as_output() {
+            return Some(advice);
+        }
         for (place, word) in self.line.words.iter().enumerate() {
             match word.role {
                 Role::Unknown => return self.unknown_option(place),
@@ -95,6 +106,34 @@ impl Guess<'_> {
         let condition = conditions.iter().find(|text| Query::parse(text, Arc::clone(&catalogue)).is_ok())?;
         let words = self.replaced(place..=place + 1, &["--where", condition]);
         Some(self.with_options(&["--where", &quoted(condition)], &words))
+    }
+
+    /// The `-w FILE` of tcpdump and tshark, for packets from a file.
+    fn as_output(&self) -> Option<String> {
+        let unknown = |place: &usize| matches!(self.line.words[*place].role, Role::Unknown);
+        let places = Vec::from_iter((0..self.line.words.len()).filter(unknown));
+        let place = *places.iter().find(|place| WRITING.contains(&self.line.words[**place].text.as_str()))?;
+        if !self.line.has("files") || places.iter().any(|place| self.as_interface(*place).is_some()) {
+            return None;
+        }
+        let mut words = self.words();
+        words[place] = "-o";
+        // Who types -w often types tshark's -r and -Y too.
+        for other in places.into_iter().rev() {
+            match SYNONYMS.iter().find(|(_, synonyms)| synonyms.contains(&words[other])) {
+                Some(("", _)) => _ = words.remove(other),
+                Some((name, _)) => words[other] = name,
+                None => {}
+            }
+        }
+        let target = self.line.words.get(place + 1).map(|word| Path::new(&word.text));
+        let is_other_file = target.is_some_and(|path| path.extension().is_some() && !is_capture_name(path));
+        if self.line.has("output")
+            && (is_other_file || matches!(self.line.name, "cut" | "scrub" | "decrypt" | "export"))
+        {
+            return Some(self.with_options(&["-o"], &words));
+        }
+        Some(format!("to write packets to a capture, try: {}", self.working_or_help("cut", &words)))
     }
 
     /// tcpdump's `-i eth0`, which a filter for packets can follow.

@@ -80,7 +80,9 @@ fn record(path: Option<&Path>, proxy: &Proxy) -> Result<File, Error> {
         Some(path) if path == Path::new("-") => {
             return Err(Error("-w -: standard output belongs to the command; name a file".to_owned()));
         }
-        Some(path) => recording::create(path).map_err(|error| Error(format!("{}: {error}", escape::file_name(path))))?,
+        Some(path) => {
+            recording::create(path).map_err(|error| Error(format!("{}: {error}", escape::file_name(path))))?
+        }
         None => Box::new(io::sink()),
     };
     let both = Both(copy.try_clone().map_err(temporary)?, kept);
@@ -107,7 +109,9 @@ fn judge(args: &ProxyArgs, mut copy: File, mut capture: CaptureArgs) -> Result<O
     };
     let (findings, outcome) = check::judge(Inputs::Captures(Box::new(source)), &check)?;
     if findings.is_of_nothing() {
-        say("hint: the clients of the command must take their bootstrap servers from KAFKA_BOOTSTRAP_SERVERS");
+        say(
+            "hint: the clients of the command must take their bootstrap servers from KAFKA_BOOTSTRAP_SERVERS",
+        );
     }
     // After a signal, only a part was checked.
     Ok(if findings.is_of_nothing() || signals::has_stopped() { Outcome::Malformed } else { outcome })

@@ -88,9 +88,9 @@ impl RecordListArgs {
         let (outcome, result) =
             source.read(args, (catalogue, &selection), &[Table::Records], self.show_secrets, &mut *lines)?;
         let result = result.map(|counts| {
- self.note_transactions(counts, is_json);
- self.note_refusals(counts);
-});
+            self.note_transactions(counts, is_json);
+            self.note_refusals(counts);
+        });
         match file {
             Some(path) => result.map_err(|error| failed(path, error))?,
             None => written(result)?,

@@ -33,7 +33,9 @@ impl Properties {
         };
         let user = self.get("sasl.username").map_err(way_out)?;
         let password = self.get("sasl.password").map_err(way_out)?;
-        let module = self.get("sasl.jaas.config").and_then(|text| text.map(jaas::options).transpose());
+        let module = self.get("sasl.jaas.config").and_then(|text| {
+            text.map(jaas::options).transpose().map_err(|error| self.wrong(&["sasl.jaas.config"], &error))
+        });
         let options = match module {
             // The environment replaces what cannot be read.
             Err(_) if user.is_some() && password.is_some() => Default::default(),
@@ -44,10 +46,14 @@ impl Properties {
         if protocol.is_none() && user.is_none() && password.is_none() {
             return Ok(None);
         }
-        let name = self.first_of(&["sasl.mechanism", "sasl.mechanisms"])?;
-        let mechanism = name.and_then(Mechanism::named).ok_or(
-            "sasl.mechanism or KDISSECT_SASL_MECHANISM must be PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512",
-        )?;
+        let keys = ["sasl.mechanism", "sasl.mechanisms"];
+        let name = self.first_of(&keys)?;
+        let mechanism = name.and_then(Mechanism::named).ok_or_else(|| {
+            self.wrong(
+                &keys,
+                "sasl.mechanism or KDISSECT_SASL_MECHANISM must be PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512",
+            )
+        })?;
         self.refuse_others("sasl.", [HONORED, IRRELEVANT])?;
         let (user, password) = user.zip(password).ok_or(
             "a login needs a user name and a password: in sasl.jaas.config, in sasl.username and sasl.password, or in \

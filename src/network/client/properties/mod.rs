@@ -11,7 +11,9 @@ use std::collections::BTreeMap;
 
 use crate::network::tls::{KEY_PASSWORD, KEYSTORE_PASSWORD, TRUSTSTORE_PASSWORD};
 use crate::network::{Address, variable_for};
+use crate::protocol::decode::text_has_secret;
 use crate::support::escape;
+use syntax::Entry;
 
 /// The settings in a file, and the variables of the environment that override them.
 #[derive(Default)]
@@ -21,7 +23,27 @@ pub struct Properties {
     settings: BTreeMap<String, Result<String, String>>,
     /// By the names of their settings.
     variables: BTreeMap<&'static str, String>,
+    /// The settings as the file has them, for errors.
+    entries: BTreeMap<String, Entry>,
 }
+
+/// The settings whose values are no secrets, so that an error can quote them.
+const PUBLIC: [&str; 12] = [
+    "bootstrap.servers",
+    "enable.ssl.certificate.verification",
+    "metadata.broker.list",
+    "sasl.mechanism",
+    "sasl.mechanisms",
+    "security.protocol",
+    "ssl.enabled.protocols",
+    "ssl.endpoint.identification.algorithm",
+    "ssl.keystore.type",
+    "ssl.protocol",
+    "ssl.trustmanager.algorithm",
+    "ssl.truststore.type",
+];
+/// The maximum length of a value that is quoted, in bytes.
+const MAX_QUOTED: usize = 200;
 
 /// The settings that a variable overrides unless it is empty.
 const LOGIN: [&str; 3] = ["sasl.mechanism", "sasl.username", "sasl.password"];
@@ -34,9 +56,10 @@ const DEFAULT_PORT: i64 = 9092;
 impl Properties {
     /// Reads the format of `java.util.Properties`, in which any text is valid.
     pub fn parse(text: &str) -> Properties {
-        let settings =
-            syntax::client_entries(text).into_iter().map(|(key, value)| (key, Ok(value))).collect();
-        Properties { settings, variables: BTreeMap::new() }
+        let entries = syntax::client_entries(text).into_iter().map(|entry| (entry.key.clone(), entry));
+        let entries = BTreeMap::from_iter(entries);
+        let settings = entries.iter().map(|(key, entry)| (key.clone(), Ok(entry.value.clone()))).collect();
+        Properties { settings, variables: BTreeMap::new(), entries }
     }
 
     /// Adds the variables of the environment.
@@ -56,7 +79,8 @@ impl Properties {
     /// # Errors
     /// If there is none, or one is invalid.
     pub fn brokers(&self) -> Result<Vec<Address>, String> {
-        let list = self.first_of(&["bootstrap.servers", "metadata.broker.list"])?;
+        let keys = ["bootstrap.servers", "metadata.broker.list"];
+        let list = self.first_of(&keys)?;
         let mut brokers = Vec::new();
         for entry in list.unwrap_or_default().split(',').map(str::trim).filter(|entry| !entry.is_empty()) {
             // Clients accept the name of a listener before an address.
@@ -67,7 +91,10 @@ impl Properties {
                 );
             }
             let address = text.parse().ok().or_else(|| Address::new(text, DEFAULT_PORT));
-            brokers.push(address.ok_or("bootstrap.servers: expected a list of HOST:PORT")?);
+            brokers.push(
+                address
+                    .ok_or_else(|| self.wrong(&keys, "bootstrap.servers: expected a list of HOST:PORT"))?,
+            );
         }
         if brokers.is_empty() {
             return Err(
@@ -81,10 +108,24 @@ impl Properties {
     fn get(&self, key: &str) -> Result<Option<&str>, String> {
         let value = match (self.variables.get(key), self.settings.get(key)) {
             (Some(value), _) | (None, Some(Ok(value))) => value.as_str(),
-            (None, Some(Err(reason))) => return Err(format!("{key}: {reason}")),
+            (None, Some(Err(reason))) => return Err(self.wrong(&[key], &format!("{key}: {reason}"))),
             (None, None) => "",
         };
         Ok(if value.is_empty() { None } else { Some(value) })
+    }
+
+    /// Completes an error about some settings with their lines, and with their values unless these can be secret.
+    fn wrong(&self, keys: &[&str], error: &str) -> String {
+        let from_file = keys.iter().filter(|key| !self.variables.contains_key(**key));
+        let places = from_file.filter_map(|key| self.entries.get(*key)).map(|entry| {
+            if is_public(entry) {
+                format!("line {} has {}", entry.line, escape::quoted(&entry.value))
+            } else {
+                format!("line {}", entry.line)
+            }
+        });
+        let places = Vec::from_iter(places);
+        if places.is_empty() { error.to_owned() } else { format!("{error} ({})", places.join(", ")) }
     }
 
     fn first_of(&self, keys: &[&str]) -> Result<Option<&str>, String> {
@@ -96,9 +137,12 @@ impl Properties {
         let known = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"]
             .into_iter()
             .find(|name| name.eq_ignore_ascii_case(given));
-        known
-            .map(Some)
-            .ok_or_else(|| "security.protocol must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL".to_owned())
+        known.map(Some).ok_or_else(|| {
+            self.wrong(
+                &["security.protocol"],
+                "security.protocol must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL",
+            )
+        })
     }
 
     /// Refuses a setting with a prefix unless it is in one of the lists, in which a name that ends with a dot
@@ -109,14 +153,29 @@ impl Properties {
             let is_it = |name: &&str| key == name || name.ends_with('.') && key.starts_with(name);
             let is_set = !value.as_ref().is_ok_and(String::is_empty);
             if key.starts_with(prefix) && is_set && !lists.concat().iter().any(is_it) {
-                return Err(format!(
+                let error = format!(
                     "{} is not supported; to connect without it, remove it from a copy of the file",
                     escape::line(key)
-                ));
+                );
+                return Err(self.wrong(&[key], &error));
             }
         }
         Ok(())
     }
+}
+
+/// Whether a value can be quoted. A stray backslash or a missing line break makes the next setting a part of it, and an
+/// address can have a password before an `@`.
+fn is_public(entry: &Entry) -> bool {
+    let Entry { key, value, is_continued, .. } = entry;
+    let is_plain = |letter: char| letter.is_alphanumeric() || " .,:;/_-[]\"'".contains(letter);
+    let lowercase = value.to_lowercase();
+    PUBLIC.contains(&key.as_str())
+        && !is_continued
+        && value.len() <= MAX_QUOTED
+        && value.chars().all(is_plain)
+        && !["password", "secret", "jaas"].iter().any(|word| lowercase.contains(word))
+        && !text_has_secret(value)
 }
 
 #[cfg(test)]

@@ -68,7 +68,7 @@ impl Properties {
         let value = match class.and_then(|class| class.strip_prefix(PACKAGE)) {
             Some("FileConfigProvider") => {
                 let entries = syntax::entries(&read(path)?, &[]);
-                entries.into_iter().rfind(|(own, _)| own == key).map(|(_, value)| value)
+                entries.into_iter().rfind(|entry| entry.key == key).map(|entry| entry.value)
             }
             Some("DirectoryConfigProvider") if !key.contains(['/', '\\']) => Some(read(&path.join(key))?),
             Some("DirectoryConfigProvider") => None,

@@ -12,11 +12,21 @@ const SHARED_TLS: [&str; 3] = [KEY_PASSWORD, "ssl.keystore.location", KEYSTORE_P
 
 const BLANKS: [char; 3] = [' ', '\t', '\x0c'];
 
+/// A setting in a file.
+pub(super) struct Entry {
+    pub key: String,
+    pub value: String,
+    /// The number of its first line, from 1.
+    pub line: usize,
+    /// Whether it goes on in further lines.
+    pub is_continued: bool,
+}
+
 /// The keys and values in the file of a client, each read as that client would.
-pub(super) fn client_entries(text: &str) -> Vec<(String, String)> {
+pub(super) fn client_entries(text: &str) -> Vec<Entry> {
     let literal = [&LIBRDKAFKA_TLS[..], &LIBRDKAFKA_LOGIN].concat();
     let found = entries(text, &literal);
-    if found.iter().any(|(key, _)| LIBRDKAFKA_TLS.contains(&key.as_str())) {
+    if found.iter().any(|entry| LIBRDKAFKA_TLS.contains(&entry.key.as_str())) {
         return entries(text, &[&literal[..], &SHARED_TLS].concat());
     }
     found
@@ -24,25 +34,30 @@ pub(super) fn client_entries(text: &str) -> Vec<(String, String)> {
 
 /// The keys and values in their order. Values are trimmed, as Kafka does. A backslash means nothing in those
 /// of the keys in `literal`.
-pub(super) fn entries(text: &str, literal: &[&str]) -> Vec<(String, String)> {
+pub(super) fn entries(text: &str, literal: &[&str]) -> Vec<Entry> {
     let text = text.replace("\r\n", "\n");
-    let mut lines = text.split(['\n', '\r']).map(|line| line.trim_start_matches(BLANKS));
+    let mut lines = text.split(['\n', '\r']).map(|line| line.trim_start_matches(BLANKS)).zip(1..);
     let mut all = Vec::new();
-    while let Some(mut part) = lines.find(|line| !line.is_empty() && !line.starts_with(['#', '!'])) {
+    while let Some((mut part, number)) =
+        lines.find(|(line, _)| !line.is_empty() && !line.starts_with(['#', '!']))
+    {
         // Text from a web page can begin with a no-break space, and the setting must not be lost for that.
         part = part.trim_start();
         let is_literal = literal.contains(&&part[..key_length(part)]);
         let mut line = String::new();
+        let mut is_continued = false;
         while !is_literal && (part.len() - part.trim_end_matches('\\').len()) % 2 == 1 {
             line += &part[..part.len() - 1];
-            part = lines.next().unwrap_or_default();
+            part = lines.next().map_or("", |(next, _)| next);
+            is_continued = true;
         }
         line += part;
         let (key, rest) = line.split_at(key_length(&line));
         let (key, rest) = (unescape(key), rest.trim_start_matches(BLANKS));
         let value = rest.strip_prefix(['=', ':']).unwrap_or(rest);
         let value = if is_literal { value.to_owned() } else { unescape(value) };
-        all.push((key, value.trim_matches(|letter| letter <= ' ').to_owned()));
+        let value = value.trim_matches(|letter| letter <= ' ').to_owned();
+        all.push(Entry { key, value, line: number, is_continued });
     }
     all
 }

@@ -119,11 +119,15 @@ impl Properties {
         }
         match self.get(file)? {
             // An error would quote these secrets as the name of a file.
-            Some(text) if text.contains("-----BEGIN") => {
-                Err(format!("{file}: expected the name of a file, found text in the PEM format"))
-            }
-            Some(text) if text.contains("password=") => Err(format!(
-                "{file}: expected the name of a file, found more settings; remove the backslash after it"
+            Some(text) if text.contains("-----BEGIN") => Err(self.wrong(
+                &[file],
+                &format!("{file}: expected the name of a file, found text in the PEM format"),
+            )),
+            Some(text) if text.contains("password=") => Err(self.wrong(
+                &[file],
+                &format!(
+                    "{file}: expected the name of a file, found more settings; remove the backslash after it"
+                ),
             )),
             path => Ok(path.map(|path| StoreLocation::File(PathBuf::from(path)))),
         }
@@ -135,7 +139,8 @@ impl Properties {
         let file = self.location(&[], &format!("ssl.{name}.location"))?;
         // Such a store has no file: it is one of the system, or a device.
         if file.is_none() && !matches!(&*kind, "JKS" | "PKCS12" | "PEM") {
-            return Err(format!("ssl.{name}.type must be JKS, PKCS12 or PEM"));
+            let key = format!("ssl.{name}.type");
+            return Err(self.wrong(&[&key], &format!("{key} must be JKS, PKCS12 or PEM")));
         }
         Ok(file)
     }
@@ -143,9 +148,10 @@ impl Properties {
     fn trusted(&self) -> Result<Vec<StoreLocation>, String> {
         let algorithm = self.get("ssl.trustmanager.algorithm")?.unwrap_or("PKIX");
         if !["PKIX", "SunX509"].iter().any(|usual| usual.eq_ignore_ascii_case(algorithm)) {
-            return Err(
-                "ssl.trustmanager.algorithm must be PKIX or SunX509, unless --ca-file is given".to_owned()
-            );
+            return Err(self.wrong(
+                &["ssl.trustmanager.algorithm"],
+                "ssl.trustmanager.algorithm must be PKIX or SunX509, unless --ca-file is given",
+            ));
         }
         let mut locations = Vec::from_iter(self.first_source(&TRUST)?);
         // librdkafka trusts both.
@@ -178,7 +184,10 @@ impl Properties {
         let store = format!("ssl.{}.location", sources.store);
         for key in sources.inline.into_iter().chain([sources.file, &store]) {
             if self.settings.contains_key(key) {
-                return Err(format!("{key} is empty, or its lines do not end with a backslash; {way_out}"));
+                return Err(self.wrong(
+                    &[key],
+                    &format!("{key} is empty, or its lines do not end with a backslash; {way_out}"),
+                ));
             }
         }
         if self.settings.contains_key(sources.password) {
@@ -206,7 +215,7 @@ impl Properties {
         match self.get(key)?.map(str::to_ascii_lowercase).as_deref() {
             None | Some("true" | "t" | "1") => Ok(false),
             Some("false" | "f" | "0") => Ok(true),
-            Some(_) => Err(format!("{key} must be true or false")),
+            Some(_) => Err(self.wrong(&[key], &format!("{key} must be true or false"))),
         }
     }
 
@@ -217,7 +226,7 @@ impl Properties {
             None => Ok(self.settings.contains_key(key)),
             Some("none") => Ok(true),
             Some("https") => Ok(false),
-            Some(_) => Err(format!("{key} must be https, none or empty")),
+            Some(_) => Err(self.wrong(&[key], &format!("{key} must be https, none or empty"))),
         }
     }
 
@@ -233,9 +242,10 @@ impl Properties {
             (true, true) => Ok(None),
             (true, false) => Ok(Some(TlsVersion::Tls12)),
             (false, true) => Ok(Some(TlsVersion::Tls13)),
-            (false, false) => {
-                Err("ssl.enabled.protocols and ssl.protocol must allow TLSv1.2 or TLSv1.3".to_owned())
-            }
+            (false, false) => Err(self.wrong(
+                &["ssl.enabled.protocols", "ssl.protocol"],
+                "ssl.enabled.protocols and ssl.protocol must allow TLSv1.2 or TLSv1.3",
+            )),
         }
     }
 }
