@@ -7,15 +7,14 @@ use std::ops::Range;
 use super::outcome::{Outcome, Outcomes};
 use crate::capture::tcp::PacketRef;
 use crate::capture::{
-    Duration, Endpoint, Identity, Latency, Message, RequestInfo, SECOND, Side, Summary, Time, TopicNames,
-    elapsed,
+    Duration, Endpoint, Identity, Latency, Message, RequestInfo, Side, Summary, Time, TopicNames, elapsed,
 };
 use crate::protocol::decode::{Frame, Heading, Interpretation};
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Limits, Tree};
 
 /// The maximum wait for a response, in the time of the capture. Clients give up after 30 seconds by default.
-const MAX_WAIT: Duration = 60 * SECOND;
+const MAX_WAIT: Duration = Duration::from_secs(60);
 /// An estimate of the memory for the small allocations of a message, and for each of its topics, in bytes.
 const OVERHEAD: usize = 256;
 
