@@ -12,6 +12,7 @@ mod expected_messages;
 mod foreign_captures;
 mod joined_midway;
 mod large_messages;
+mod packet_numbers;
 mod recorded_captures;
 mod tls_captures;
 mod tls_secrets;

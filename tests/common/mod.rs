@@ -5,6 +5,7 @@ pub mod batches;
 pub mod broker;
 pub mod capture_files;
 pub mod commands;
+pub mod conversation;
 pub mod cut_captures;
 pub mod limited;
 pub mod messages;

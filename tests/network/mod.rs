@@ -1,5 +1,7 @@
 //! `kdissect proxy` and `kdissect send`, against scripted brokers and a real one on loopback.
 
+#[cfg(unix)]
+mod gate;
 mod one_diagnosis;
 mod peer;
 mod properties;

@@ -86,6 +86,19 @@ fn common_mistakes_get_the_command_that_was_meant() {
         ("errors --list", "kdissect errors"),
         ("show 0 c.pcap", "kdissect --help"),
         ("--svg c.pcap", "kdissect --format svg c.pcap --first 1"),
+        ("explain varint", "kdissect types varint"),
+        ("--explain varint", "kdissect types varint"),
+        ("what is a tombstone", "kdissect types tombstone"),
+        ("explain Fetch v4", "kdissect page Fetch v4"),
+        ("explain growing-lag", "kdissect check --explain growing-lag"),
+        ("explain NOT_LEADER", "kdissect errors NOT_LEADER_OR_FOLLOWER"),
+        ("UNKNOWN_TOPIC_OR", "kdissect errors UNKNOWN_TOPIC_OR_PARTITION"),
+        ("explain c.pcap", "kdissect c.pcap"),
+        ("list --api Metadata -w out.pcap c.pcap", "kdissect cut --api Metadata -o out.pcap c.pcap"),
+        ("-r c.pcap -Y request -w out.pcap", "kdissect cut c.pcap --where request -o out.pcap"),
+        ("scrub c.pcap -w out.pcap", "kdissect scrub c.pcap -o out.pcap"),
+        ("list -w out.txt c.pcap", "kdissect list -o out.txt c.pcap"),
+        ("list --latency 100ms c.pcap", "kdissect list --slower-than 100ms c.pcap"),
         // Only the words of a filter go to tcpdump.
         ("-i eth0 -w out.pcap", "tcpdump -i eth0 -U -w - port 9092 | kdissect -"),
         ("list -i eth0 -c 10", "tcpdump -i eth0 -U -w - port 9092 | kdissect list -"),
@@ -157,6 +170,9 @@ fn a_part_of_a_name_gets_the_names_that_have_it() {
     let desk = Desk::new();
     for (mistake, expected) in [
         ("errors NOT_LEADER", "did you mean NOT_LEADER_OR_FOLLOWER?"),
+        ("errors UNKNOWN_TOPIC_OR", "did you mean UNKNOWN_TOPIC_OR_PARTITION?"),
+        ("errors unknown_topic", "did you mean UNKNOWN_TOPIC_ID or UNKNOWN_TOPIC_OR_PARTITION?"),
+        ("--where 'error == UNKNOWN_TOPIC_OR' c.pcap", "did you mean UNKNOWN_TOPIC_OR_PARTITION?"),
         ("types crc32c", "did you mean CRC"),
         ("page Telemetry", "did you mean PushTelemetry or GetTelemetrySubscriptions?"),
         ("tour sasl", "did you mean sasl-scram?"),
@@ -168,4 +184,80 @@ fn a_part_of_a_name_gets_the_names_that_have_it() {
         assert!(ran.status == 2 && ran.errors.contains(expected), "{mistake}: {}", ran.errors);
     }
     assert!(!desk.run("kdissect errors XYZZY").errors.contains("did you mean"));
+}
+
+#[test]
+fn the_name_of_an_output_leads_to_its_format() {
+    let desk = Desk::new();
+    for (line, expected) in [
+        ("-o x.json", "--format json"),
+        ("stats -o x.JSON", "--format json"),
+        ("list -o x.csv", "export --format csv"),
+        ("list -o x.pcap", "kdissect cut"),
+        ("check -o x.pcapng.gz", "kdissect cut"),
+        ("list -o x.txt", ""),
+        ("list --format json -o x.json", ""),
+        ("list --format text -o x.json", ""),
+        ("list -f %k,%s -o x.csv", ""),
+        ("cut --requests -o x.pcap", ""),
+    ] {
+        let ran = desk.run(&format!("kdissect {line} c.pcap"));
+        assert_eq!(ran.errors.contains("gets plain text"), !expected.is_empty(), "{line}: {}", ran.errors);
+        assert!(ran.status == 0 && ran.errors.contains(expected), "{line}: {}", ran.errors);
+    }
+}
+
+#[test]
+fn a_url_is_not_taken_for_a_file() {
+    let desk = Desk::new();
+    for (option, expected) in [
+        ("--schema-registry http://127.0.0.1:1/", "curl 'http://127.0.0.1:1/schemas?"),
+        ("--schema-registry 127.0.0.1:1", "curl '127.0.0.1:1/schemas?"),
+        ("--schema-registry https://ann:hush@127.0.0.1:1", "curl 'URL/schemas?"),
+        ("--value-schema orders=http://127.0.0.1:1/a.avsc", "does not read URLs"),
+        ("--schema-registry absent.json", "absent.json: No such file"),
+    ] {
+        let ran = desk.run(&format!("kdissect list {option} c.pcap"));
+        assert!(ran.status == 2 && ran.errors.contains(expected) && !ran.errors.contains("hush"), "{ran:?}");
+    }
+}
+
+#[test]
+fn a_key_log_without_secrets_is_called_that() {
+    let desk = Desk::new();
+    let secret = format!("CLIENT_RANDOM {} {}", "01".repeat(32), "02".repeat(48));
+    for (text, expected) in [("", Some("it is empty")), ("# hush\n", Some("a key log has")), (&*secret, None)]
+    {
+        fs::write(desk.0.path().join("k.log"), text).unwrap();
+        let errors = desk.run("kdissect list --keylog k.log c.pcap").errors;
+        let reason = errors.split_once("k.log has no secrets: ").map(|(_, reason)| reason);
+        assert_eq!(reason.is_some(), expected.is_some(), "{errors}");
+        assert!(
+            reason.unwrap_or("").starts_with(expected.unwrap_or("")) && !errors.contains("hush"),
+            "{errors}"
+        );
+    }
+}
+
+#[test]
+fn a_bad_property_is_given_with_its_line_unless_it_is_secret() {
+    let desk = Desk::new();
+    for (settings, expected) in [
+        ("security.protocol=SASL-SSL", r#"(line 4 has "SASL-SSL")"#),
+        ("security.protocol=SASL_PLAINTEXT\r\nsasl.mechanism=SCRAM", r#"(line 5 has "SCRAM")"#),
+        ("security.protocol=SSL\nssl.endpoint.identification.algorithm=off", r#"(line 5 has "off")"#),
+        ("bootstrap.servers=a:b:c", r#"(line 4 has "a:b:c")"#),
+        ("bootstrap.servers=ann:hush@a:1", "(line 4)"),
+        ("security.protocol=SSL\\\n  hush", "(line 4)"),
+        ("security.protocol=SSL ssl.key.password=hush", "(line 4)"),
+        ("security.protocol=SASL_PLAINTEXT\nsasl.jaas.config=M required password='hush", "(line 5)"),
+    ] {
+        let text = format!("# a client\n\nbootstrap.servers=127.0.0.1:1\n{settings}\n");
+        fs::write(desk.0.path().join("p"), text).unwrap();
+        let ran = desk.run("kdissect send -F p --api Metadata");
+        assert!(
+            ran.status == 2 && ran.errors.contains(expected) && !ran.errors.contains("hush"),
+            "{settings}: {ran:?}"
+        );
+    }
 }

@@ -14,6 +14,7 @@ mod marks;
 mod pages;
 mod pictures;
 mod raw;
+mod refused_records;
 mod site;
 mod terminals;
 mod tour;

@@ -41,8 +41,8 @@ Examples:
   kdissect proxy --listen 0.0.0.0 --advertise localhost --first-port 19092 kafka:9092
 
 Exit status: 0 after Ctrl-C, 1 if the result is incomplete, or if the live view saw a malformed message or no \
-message at all, 2 on wrong usage or if the recording failed. With a COMMAND, the status is that of the command if it \
-failed, and otherwise that of `kdissect check`; without any message, it is 1.";
+message at all, 2 on wrong usage or if the recording failed. With a COMMAND, its status if it failed, or else that of \
+`kdissect check`.";
 
 const WITHOUT_TLS: &str = "security.protocol=PLAINTEXT, or SASL_PLAINTEXT if it was SASL_SSL";
 

@@ -158,8 +158,8 @@ impl<W: Write> RecordLines<W> {
             columns,
             rare_columns: RareColumns {
                 client_address: column("client_address"),
-                error_code: column("error_code"),
-                error: column("error"),
+                error_code: column("produce_error_code"),
+                error: column("produce_error"),
                 control_type: column("control_type"),
             },
             dates,

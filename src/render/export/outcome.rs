@@ -42,7 +42,7 @@ impl Outcome {
         }
     }
 
-    /// The columns `is_refused`, `error_code` and `error`.
+    /// The columns `is_refused`, `produce_error_code` and `produce_error`.
     pub fn cells(self) -> [Cell<'static>; 3] {
         let code = if let Outcome::Failed(code) = self { Some(code) } else { None };
         let name = code.and_then(described).map(|error| error.name);

@@ -201,8 +201,12 @@ pub(super) const RECORDS: [Column; 23] = [
         Bool,
         "whether the broker refused it; null if the outcome of its Produce request is not known",
     ),
-    column("error_code", Int32, "error code that the Produce response has for its partition; null for none"),
-    column("error", Text, "name of this error, such as `MESSAGE_TOO_LARGE`"),
+    column(
+        "produce_error_code",
+        Int32,
+        "error code that the Produce response has for its partition; null for none",
+    ),
+    column("produce_error", Text, "name of this error, such as `MESSAGE_TOO_LARGE`"),
     column(
         "control_type",
         Text,

@@ -218,3 +218,20 @@ fn lists_and_the_first_table_keep_their_columns() {
     let table = shown(120, &["stats", "--by", "api", "captures/java_errors.pcap"]);
     assert!(!table.contains("\n\n") && table.contains("\n+-- OFFSET_OUT_OF_RANGE (1)\n"), "{table}");
 }
+
+#[test]
+#[ignore = "needs script"]
+fn a_list_has_the_client_if_there_is_room() {
+    let samples = crate::common::samples();
+    for (width, has_client) in [(80, false), (100, false), (120, true), (150, true), (200, true)] {
+        let arguments = ["list", "--no-pager", "--first", "12", "captures/java_errors.pcap"];
+        let list = in_terminal(&samples, (width, 24), &arguments, &[("NO_COLOR", "1")], "").0;
+        let heading = list.lines().next().unwrap();
+        assert_eq!(
+            (heading.contains("client"), list.contains("shop-admin")),
+            (has_client, has_client),
+            "{list}"
+        );
+        assert!(width < 100 || heading.contains("corr. id"), "{list}");
+    }
+}

@@ -1,0 +1,159 @@
+//! `kdissect proxy -- COMMAND`. The client is `kdissect send`, or a real one.
+
+use std::fs;
+use std::process::{Command, Stdio};
+
+use serde_json::json;
+use tempfile::TempDir;
+
+use super::peer::{LONG, address, answering};
+use super::running::lines;
+use crate::common::broker::RealBroker;
+use crate::common::conversation::produce;
+use crate::common::program::{self, Ran, Run, kdissect};
+use crate::common::terminal::Terminal;
+
+const SEND: &str = r#""$KDISSECT" send "$KAFKA_BOOTSTRAP_SERVERS" --write request > /dev/null"#;
+
+/// A broker that answers Produce requests with an error code, and a folder with such a request.
+struct Bench {
+    broker: String,
+    folder: TempDir,
+}
+
+impl Bench {
+    fn new(code: i16) -> Bench {
+        let topics = json!([{"name": "orders", "partitionResponses": [{"index": 0, "errorCode": code}]}]);
+        let broker = address(answering(move |_, _| Some(json!({"responses": topics}))));
+        let folder = tempfile::tempdir().unwrap();
+        fs::write(folder.path().join("request"), produce(1, -1, &["paid"])).unwrap();
+        Bench { broker, folder }
+    }
+
+    fn command(&self, options: &[&str], tested: &[&str]) -> Command {
+        let mut command = kdissect(["proxy", "--first-port", "0", &self.broker]);
+        command
+            .args(options)
+            .arg("--")
+            .args(tested)
+            .current_dir(self.folder.path())
+            .env("KDISSECT", program::PATH);
+        command
+    }
+
+    fn shell(&self, options: &[&str], script: &str) -> Ran {
+        self.command(options, &["sh", "-c", script]).run()
+    }
+}
+
+#[test]
+fn the_status_is_that_of_the_command_or_else_of_the_check() {
+    let (healthy, refusing) = (Bench::new(0), Bench::new(10));
+    let gate = ["--fail-on", "error"];
+    assert!(healthy.shell(&gate, SEND).ok().contains("no findings in 2 messages"));
+    let failed = refusing.shell(&gate, SEND);
+    assert!(failed.status == 1 && failed.text().contains("(records-too-large)"), "{failed:?}");
+    assert!(refusing.shell(&[], SEND).ok().contains("(records-too-large)"));
+    refusing.shell(&["--fail-on", "error", "--ignore", "records-too-large"], SEND).ok();
+    for bench in [&healthy, &refusing] {
+        assert_eq!(bench.shell(&gate, &format!("{SEND}; exit 42")).status, 42);
+    }
+    let killed = refusing.shell(&gate, &format!("{SEND}; kill -KILL $$"));
+    assert!(killed.status == 137 && killed.text().contains("(records-too-large)"), "{killed:?}");
+    let missing = healthy.command(&gate, &["./absent"]).run();
+    assert!(missing.status == 2 && missing.errors.contains("cannot run ./absent"), "{missing:?}");
+}
+
+#[test]
+fn a_gate_that_checked_nothing_fails() {
+    let bench = Bench::new(0);
+    bench.shell(&["-w", "traffic"], SEND).ok();
+    // The earlier recording is still there, and must not count.
+    for ran in [bench.shell(&["-w", "traffic"], "true"), bench.shell(&["--client-id", "klin"], SEND)] {
+        assert!(ran.status == 1 && ran.text().starts_with("nothing was checked"), "{ran:?}");
+    }
+    let check = |options: &[&str]| {
+        kdissect(["check", "traffic"]).args(options).current_dir(bench.folder.path()).run()
+    };
+    assert_eq!(check(&["--fail-on", "error", "--client-id", "kiln"]).status, 0);
+    assert_eq!(check(&["--fail-on", "error", "--client-id", "klin"]).status, 1);
+    assert_eq!(check(&["--client-id", "klin"]).status, 0);
+}
+
+#[test]
+fn the_findings_are_those_of_check_in_the_recording() {
+    let bench = Bench::new(10);
+    let ran = bench
+        .shell(&["-w", "traffic", "--format", "json", "-o", "found"], &format!("echo own; {SEND}; exit 3"));
+    assert_eq!((ran.status, ran.text()), (3, "own\n"));
+    let port = bench.broker.rsplit_once(':').unwrap().1;
+    let again = kdissect(["check", "--format", "json", "--port", port, "traffic"])
+        .current_dir(bench.folder.path())
+        .run();
+    assert_eq!(fs::read_to_string(bench.folder.path().join("found")).unwrap(), again.text());
+}
+
+#[test]
+fn no_shell_reads_the_arguments() {
+    let ran = Bench::new(0).command(&[], &["echo", "$HOME; *", "--api", "Fetch", "v4"]).run();
+    assert!(ran.text().starts_with("$HOME; * --api Fetch v4\n"), "{ran:?}");
+}
+
+#[test]
+fn signals_reach_the_command() {
+    let bench = Bench::new(0);
+    for signal in [libc::SIGINT, libc::SIGTERM, libc::SIGHUP] {
+        // The proxy still serves a command that cleans up.
+        let script =
+            format!("trap '{SEND}; exit 9' INT TERM HUP; {SEND}; echo ready; while :; do sleep 0.1; done");
+        let mut child = bench.command(&[], &["sh", "-c", &script]).stdout(Stdio::piped()).spawn().unwrap();
+        let output = lines(child.stdout.take().unwrap());
+        assert_eq!(output.recv_timeout(LONG).unwrap(), "ready");
+        // SAFETY: it takes no pointer, and the process is our child.
+        assert_eq!(unsafe { libc::kill(child.id() as i32, signal) }, 0);
+        assert_eq!(output.recv_timeout(LONG).unwrap(), "no findings in 4 messages");
+        assert_eq!(child.wait().unwrap().code(), Some(9));
+    }
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+#[ignore = "needs script"]
+fn ctrl_c_reaches_the_command_once() {
+    let script = "n=0; trap \"n=\\$((n+1))\" INT; echo ready; while [ $n = 0 ]; do sleep 0.1; done; sleep 0.5; exit $((10+n))";
+    let line = format!("exec $KDISSECT proxy --first-port 0 {} -- sh -c '{script}'", Bench::new(0).broker);
+    let mut terminal = Terminal::run(&line, 80);
+    terminal.wait_for("ready");
+    terminal.press("\x03");
+    assert_eq!(terminal.end().status, 11);
+}
+
+#[test]
+#[ignore = "needs Java, Maven, Kafka and confluent-kafka"]
+fn a_real_client_passes_and_a_faulty_one_fails() {
+    // It ignores the results of its deliveries, so only the traffic shows a loss.
+    const CLIENT: &str = "
+import os, sys
+from confluent_kafka import Producer
+producer = Producer({'bootstrap.servers': os.environ['KAFKA_BOOTSTRAP_SERVERS'], 'message.max.bytes': 9000000})
+producer.produce('orders', b'x' * int(sys.argv[1]), b'key')
+sys.exit(producer.flush(60))";
+    let broker = RealBroker::start(&[]);
+    let gate = |size: &str| {
+        kdissect([
+            "proxy",
+            &broker.address("PLAINTEXT"),
+            "--fail-on",
+            "error",
+            "--",
+            "python3",
+            "-c",
+            CLIENT,
+            size,
+        ])
+        .run()
+    };
+    gate("100").ok();
+    let faulty = gate("2000000");
+    assert!(faulty.status == 1 && faulty.text().contains("(records-too-large)"), "{faulty:?}");
+}
