@@ -169,10 +169,11 @@ fn sections_and_interfaces() {
             (1, time(0), 276, 7, 7),
             (2, time(1), 1, 68, 68),
             (3, Some(whole_seconds.time), 101, 9, 9),
-            (4, None, 113, 50, 129),
-            (5, time(3), 113, 190, 190),
-            (6, time(4), 113, 251, 251),
-            (7, None, 113, 3, 3),
+            // Wireshark gives numbers to the two custom blocks.
+            (6, None, 113, 50, 129),
+            (7, time(3), 113, 190, 190),
+            (8, time(4), 113, 251, 251),
+            (9, None, 113, 3, 3),
         ]
     );
 }

@@ -105,7 +105,7 @@ fn a_response_that_is_cut_or_late_confirms_nothing() {
 
 #[test]
 fn control_records_have_names() {
-    let control = |key| json!({"attributes": 32, "records": [{"timestamp": 1, "key": {"base64": key}}]});
+    let control = |key| json!({"attributes": {"isControl": true}, "records": [{"timestamp": 1, "key": {"base64": key}}]});
     // The types 0, 1, 2, 3 and 99.
     let types = ["AAAAAA==", "AAAAAQ==", "AAAAAg==", "AAAAAw==", "AAAAYw=="];
     let plain = json!({"records": [{"timestamp": 1, "key": {"base64": "AAAAAg=="}}]});

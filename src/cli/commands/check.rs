@@ -112,16 +112,25 @@ pub fn run(args: &CheckArgs) -> Result<Outcome, Error> {
     if let Some(id) = &args.explain {
         return explain(id, args);
     }
-    if args.capture.filter.time_form() == TimeForm::Delta {
-        return Err(Error(
-            "--time delta: findings are not in order of time; use absolute or relative".to_owned(),
-        ));
-    }
+    refuse_delta(&args.capture)?;
     let inputs = Inputs::open(&args.capture, &args.extent)?;
     if let Some(name) = &args.show {
         return evidence::show(name, inputs, args);
     }
     judge(inputs, args).map(|(_, outcome)| outcome)
+}
+
+/// Refuses the format of times that findings cannot have.
+///
+/// # Errors
+/// If it was given.
+pub fn refuse_delta(capture: &CaptureArgs) -> Result<(), Error> {
+    if capture.filter.time_form() == TimeForm::Delta {
+        return Err(Error(
+            "--time delta: findings are not in order of time; use absolute or relative".to_owned(),
+        ));
+    }
+    Ok(())
 }
 
 /// Checks inputs that are open, and writes the findings.

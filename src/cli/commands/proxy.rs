@@ -7,6 +7,8 @@ use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::Duration;
 
+use clap::builder::ArgPredicate;
+
 use super::list::{self, LineArgs};
 use crate::cli::arguments::filter::{CaptureArgs, FilterArgs, MessageArgs};
 use crate::cli::arguments::options::{ColorArgs, RecordSchemaArgs, SchemaArgs};
@@ -54,6 +56,7 @@ const INTERVAL: Duration = Duration::from_millis(50);
 #[derive(clap::Args, Debug)]
 #[command(after_help = EXAMPLES)]
 #[command(mut_arg("port", |port| port.hide(true)), mut_arg("keylog", |keylog| keylog.hide(true)))]
+#[command(mut_arg("time", |time| time.default_value_if("tested", ArgPredicate::IsPresent, "relative")))]
 #[command(mut_arg("no_pager", |pager| pager.hide(true)))]
 #[command(mut_arg("view", |view| view.help("Show messages in full instead of one per line")))]
 pub struct ProxyArgs {

@@ -55,6 +55,7 @@ pub fn run(
     mut proxy: Proxy,
     capture: CaptureArgs,
 ) -> Result<Outcome, Error> {
+    check::refuse_delta(&capture)?;
     let copy = record(args.save_capture.as_deref(), &proxy)?;
     proxy.start().map_err(|error| Error(format!("cannot start a thread: {error}")))?;
     let status = tested_command::run(program, arguments, &servers(&proxy))?;
