@@ -357,7 +357,10 @@ fn records_are_listed_one_per_line_or_exactly_in_a_format() {
     let list = |more: &[&str]| program::kdissect(["list"]).arg(&path).args(more).run();
     let text = list(&["--records"]).ok();
     let lines = Vec::from_iter(text.lines());
-    assert_eq!(lines[3], r#"#1 2023-11-14T22:13:20.000Z orders-0 ? "" \xff\0\u{1} a,"b"=\xff\0,a,"b"=NULL"#);
+    assert_eq!(
+        lines[3],
+        r#"#1 2023-11-14T22:13:20.000Z orders-0 ? "" \xff\0\u{1} a,"b"=\xff\0,a,"b"=NULL (outcome unknown)"#
+    );
     assert!(lines.len() == 6 && lines[5].contains("(hidden)") && !text.contains("alice"), "{text}");
     assert_eq!(
         list(&["--topic", "orders", "-f", "%S:%s"]).bytes,
