@@ -1,8 +1,8 @@
 //! The error codes that the code refers to. `schema/errors.json` describes all of them.
 
 macro_rules! error_codes {
-    ($($name:ident = $code:literal,)*) => {
-        $(pub(crate) const $name: i16 = $code;)*
+    ($($(#[$attribute:meta])* $name:ident = $code:literal,)*) => {
+        $($(#[$attribute])* pub(crate) const $name: i16 = $code;)*
 
         #[cfg(test)]
         const ALL: &[(i16, &str)] = &[$(($name, stringify!($name))),*];
@@ -19,6 +19,7 @@ error_codes! {
     REQUEST_TIMED_OUT = 7,
     REPLICA_NOT_AVAILABLE = 9,
     MESSAGE_TOO_LARGE = 10,
+    #[cfg(any(test, feature = "export"))]
     NETWORK_EXCEPTION = 13,
     COORDINATOR_LOAD_IN_PROGRESS = 14,
     COORDINATOR_NOT_AVAILABLE = 15,
