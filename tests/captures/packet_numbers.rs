@@ -12,6 +12,7 @@ use crate::common::conversation::{Conversation, RAW_IP, file_of, produce, produc
 use crate::common::packets::{Layer, TcpSegment, wrap};
 use crate::common::program::{Run, kdissect};
 use crate::common::samples;
+use crate::common::terminal::Terminal;
 
 /// Message 2 is in the packets 7, 9 and 11. Message 1, of another connection, is in 8 and 10, and packet 11 also has
 /// message 3. Message 4 is in packet 12.
@@ -186,4 +187,17 @@ fn the_numbers_are_those_of_tshark() {
         let theirs = BTreeSet::from_iter(files.iter().flat_map(|file| of_tshark(file, &ports)));
         assert_eq!(own, theirs);
     }
+}
+
+#[test]
+#[ignore = "needs script"]
+fn explore_names_the_packet() {
+    let (folder, talk) = (tempfile::tempdir().unwrap(), interleaved());
+    fs::write(folder.path().join("a"), file_of(&talk.packets[..8])).unwrap();
+    fs::write(folder.path().join("b"), file_of(&talk.packets[8..])).unwrap();
+    let line = format!("cd {}; $KDISSECT explore --where 'frame.number == 9' a b", folder.path().display());
+    let mut terminal = Terminal::run(&line, 80);
+    terminal.wait_for("fields, packet 3 of b");
+    terminal.press("q");
+    assert_eq!(terminal.end().status, 0);
 }

@@ -13,7 +13,7 @@ use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::tree::Tree;
 use kdissect::render::Theme;
 use kdissect::render::capture::clock::{Clock, TimeForm, duration};
-use kdissect::render::capture::heading::{arrow, client_name, heading_line};
+use kdissect::render::capture::heading::{arrow, client_name, heading_line, packet_text};
 use kdissect::render::capture::list::{api_and_version, write_details};
 use kdissect::support::escape;
 
@@ -234,6 +234,15 @@ impl List {
             is_bad: entry.is_malformed || entry.summary.has_failure(entry.heading.api_key),
             is_request: entry.direction == kdissect::protocol::schema::Direction::Request,
         }
+    }
+
+    /// The packet of a captured message, with its file if there are several.
+    pub fn packet(&mut self, at: usize) -> Option<String> {
+        let mut index = self.shared.lock();
+        let entry = index.entry(at).ok()?;
+        self.messages.with(&entry, at as u64 + 1, None, |message| {
+            packet_text(&Message { files: &index.captures, tree: &mut Tree::new(), ..*message })
+        })
     }
 
     /// The heading of a captured message, or the name of a log file; empty for others.

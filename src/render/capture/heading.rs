@@ -89,6 +89,12 @@ pub(crate) fn write_heading_line(
     }
 }
 
+/// The packet at which Wireshark shows a message, as in its heading. `None` outside of captures.
+pub fn packet_text(message: &Message<'_>) -> Option<String> {
+    let [_, last] = message.numbered_packets()?;
+    Some(string(|out| write_packet(out, last)))
+}
+
 /// Writes `packet 78`, or `packet 78 of part1.pcap`.
 fn write_packet(out: &mut Vec<u8>, packet: NumberedPacket<'_>) {
     out.extend_from_slice(b"packet ");

@@ -24,7 +24,9 @@ const LEAST_DOC: usize = 12;
 
 /// Draws the lines of the object tree.
 pub fn draw(frame: &mut Frame<'_>, area: Rect, explorer: &mut Explorer, palette: Palette) {
-    let inside = begin(frame, area, Pane::Tree, "fields".to_owned(), explorer, palette);
+    let packet = explorer.opened.as_ref().and_then(|opened| explorer.list.packet(opened.index));
+    let title = packet.map_or_else(|| "fields".to_owned(), |packet| format!("fields, {packet}"));
+    let inside = begin(frame, area, Pane::Tree, title, explorer, palette);
     if let Some((_, reason)) = &explorer.unreadable {
         let text = format!("cannot read the message: {}", kdissect::support::escape::line(reason));
         draw_lines(frame, inside, vec![Line::styled(text, palette.style(Role::Diagnostic))]);
