@@ -23,8 +23,8 @@ enum Align {
 
 use Align::{Left, Right};
 
-/// A column before the last one, which has the groups, topics, records and error.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+/// A column before the last one, which has the groups, topics, records and error. They are in this order.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Column {
     /// The number of the message.
     Number,
@@ -56,6 +56,9 @@ pub enum Column {
 
 /// The full width of the column of APIs.
 const API: usize = 31;
+/// The width of the column of clients, in full and on a narrow terminal.
+const CLIENT: usize = 24;
+const NARROW_CLIENT: usize = 14;
 
 /// The columns with their names, and their widths in full and on a narrow terminal.
 const COLUMNS: [(Column, &str, [Align; 2]); 13] = [
@@ -66,7 +69,7 @@ const COLUMNS: [(Column, &str, [Align; 2]); 13] = [
     // The width depends on the names.
     (Column::File, "file", [Left(4); 2]),
     (Column::Connection, "conn", [Right(4); 2]),
-    (Column::Client, "client", [Left(24), Left(14)]),
+    (Column::Client, "client", [Left(CLIENT), Left(NARROW_CLIENT)]),
     (Column::ClientAddress, "client address", [Left(21); 2]),
     (Column::Broker, "broker", [Left(21); 2]),
     (Column::Direction, "", [Left(1); 2]),
@@ -162,12 +165,17 @@ impl List<'_> {
         let has_room =
             self.theme.width().is_some_and(|width| used(&layout(&added, 1)) + ROOM_FOR_CLIENT <= width);
         self.is_client_unasked = has_room && !added.contains(&Column::Client);
-        if self.is_client_unasked {
-            added.push(Column::Client);
-        }
         self.columns = layout(&added, 0);
         self.columns[1].2 = Right(self.clock.width());
-        self.narrow = self.theme.width().filter(|width| used(&self.columns) + 2 * DETAILS > *width);
+        // A column that was not asked for must not cost the dates and the details their full form.
+        let spare = self.theme.width().and_then(|width| width.checked_sub(used(&self.columns) + 2 * DETAILS));
+        self.narrow = if spare.is_some() { None } else { self.theme.width() };
+        if self.is_client_unasked {
+            added.push(Column::Client);
+            let width = spare.unwrap_or(0).clamp(NARROW_CLIENT, CLIENT);
+            let place = self.columns.partition_point(|(column, ..)| *column < Column::Client);
+            self.columns.insert(place, (Column::Client, "client", Left(width)));
+        }
         if let Some(width) = self.narrow {
             self.columns = layout(&added, 1);
             for dispensable in DISPENSABLE {

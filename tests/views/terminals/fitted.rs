@@ -169,7 +169,16 @@ fn a_row_of_a_list_is_one_line_and_its_error_another() {
         (crate::common::samples(), ["list", "--no-pager", "captures/java_errors.pcap"]);
     let shown = |width| in_terminal(&samples, (width, 24), &arguments, &[("NO_COLOR", "1")], "").0;
     let (narrow, piped) = (shown(80), text(&kdissect(&samples).args(arguments).output().unwrap()));
-    assert_eq!(letters(&shown(150)), letters(&piped));
+    // A wide terminal has all that a pipe has, and 15 columns for the client.
+    let wide = shown(150);
+    let client = wide.find("client").unwrap();
+    let without_client = |row: &str| {
+        if row.starts_with("note:") {
+            return row.to_owned();
+        }
+        String::from_iter(row.chars().take(client).chain(row.chars().skip(client + 15)))
+    };
+    assert_eq!(letters(&Vec::from_iter(wide.lines().map(without_client)).join("\n")), letters(&piped));
     let mut lines = narrow.lines();
     for row in piped.lines() {
         assert_eq!(lines.next().unwrap()[..6], row[..6], "{narrow}");
