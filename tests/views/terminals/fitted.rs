@@ -173,7 +173,8 @@ fn a_row_of_a_list_is_one_line_and_its_error_another() {
     let wide = shown(150);
     let client = wide.find("client").unwrap();
     let without_client = |row: &str| {
-        if row.starts_with("note:") {
+        // Notes and the further lines of a row have no such column.
+        if !row.contains(['→', '←']) && !row.starts_with("    #") {
             return row.to_owned();
         }
         String::from_iter(row.chars().take(client).chain(row.chars().skip(client + 15)))
