@@ -6,6 +6,7 @@
 //!
 //! - [`mod@file`]: reads the packets of pcap and pcapng files.
 //! - [`layers`]: extracts the TCP segment of each packet.
+//! - `points`: corrects the clocks of files from several hosts, and chooses among the copies of each segment.
 //! - [`tcp`]: reassembles the streams of each connection.
 //! - [`tls`]: decrypts the streams of TLS connections whose secrets are known.
 //! - [`framing`]: splits streams into frames, and finds the next one after a gap.
@@ -33,6 +34,7 @@ mod nat;
 mod note;
 mod packet_numbers;
 mod packet_runs;
+mod points;
 mod preamble;
 pub mod reader;
 mod recognition;
@@ -68,6 +70,7 @@ pub use names::Names;
 pub use note::CaptureNote;
 pub(crate) use note::{CaptureNoteKind, ConnectionEnd, ConnectionNote, TlsNote};
 pub use packet_numbers::{CaptureFile, InFile, NumberedPacket};
+pub(crate) use points::{Crossing, PointsNote};
 pub(crate) use preamble::Preamble;
 pub use rules::ConversationRule;
 pub(crate) use rules::Violation;

@@ -10,8 +10,8 @@ use super::layers::{LayerNote, LayerNoteKind};
 use super::tcp::{CloseReason, EndFlag, PacketRef, TcpNote};
 use super::tls::{Alert, Hello, KeyLogNote, Parameters, Reason};
 use super::{
-    ConnectFailure, ConversationRule, Endpoint, FailedHandshake, ForeignResponse, PendingRequest, Preamble,
-    RefusedTunnel, RequestInfo, Side, Violation, duration,
+    ConnectFailure, ConversationRule, Endpoint, FailedHandshake, ForeignResponse, PendingRequest, PointsNote,
+    Preamble, RefusedTunnel, RequestInfo, Side, Violation, duration,
 };
 
 /// The first end of a connection.
@@ -215,6 +215,8 @@ pub enum CaptureNote {
         /// Those of its copy.
         copy: [Endpoint; 2],
     },
+    /// A note about captures that have the same traffic.
+    Points(Box<PointsNote>),
 }
 
 /// The kind of a note. Notes of the same kind differ only in places and numbers.
@@ -229,6 +231,7 @@ enum Detail {
     Skipped(Discriminant<SkipReason>),
     Unanswered(Discriminant<CloseReason>),
     Tls(Discriminant<TlsNote>),
+    Points(Discriminant<PointsNote>),
     Connection(Discriminant<ConnectionNote>, Option<ConversationRule>),
 }
 
@@ -245,6 +248,7 @@ impl CaptureNote {
             CaptureNote::Connection { note, .. } => {
                 Detail::Connection(discriminant(&**note), self.violation().map(|violation| violation.rule))
             }
+            CaptureNote::Points(note) => Detail::Points(discriminant(&**note)),
             _ => return CaptureNoteKind(discriminant(self), None),
         };
         CaptureNoteKind(discriminant(self), Some(detail))
@@ -274,6 +278,7 @@ impl CaptureNote {
             | CaptureNote::ForeignConnections { .. }
             | CaptureNote::SnapLength { .. }
             | CaptureNote::Translated { .. }
+            | CaptureNote::Points(_)
             | CaptureNote::Dropped(_) => None,
             CaptureNote::Tcp { connection, .. }
             | CaptureNote::Skipped { connection, .. }
@@ -316,6 +321,7 @@ impl CaptureNote {
             | CaptureNote::ForeignConnections { .. }
             | CaptureNote::SnapLength { .. }
             | CaptureNote::Translated { .. }
+            | CaptureNote::Points(_)
             | CaptureNote::Dropped(_) => None,
             CaptureNote::Tcp { from, to, .. }
             | CaptureNote::Skipped { from, to, .. }
@@ -427,6 +433,7 @@ impl fmt::Display for CaptureNote {
                 }
             }
             CaptureNote::KeyLog(note) => note.fmt(f),
+            CaptureNote::Points(note) => note.fmt(f),
             CaptureNote::Foreign { connection, from, to, name, packet } => {
                 let protocol = name.map(|name| format!(" ({name})")).unwrap_or_default();
                 write!(

@@ -74,6 +74,10 @@ pub struct Segment<'s> {
 }
 
 impl Segment<'_> {
+    /// The [`Segment::hop`] of a segment that the capture of its connection has missed, and another host's supplies. Its
+    /// time does not fit those of its neighbors.
+    pub(crate) const OTHER_POINT: u16 = u16::MAX;
+
     /// Its packet.
     #[inline]
     pub fn packet_ref(&self) -> PacketRef {

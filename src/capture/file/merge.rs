@@ -7,6 +7,7 @@ use std::mem::take;
 
 use super::reader::Reached;
 use super::{CaptureError, FileNote, Packet, PacketReader};
+use crate::capture::points::Clock;
 use crate::capture::{InFile, Time};
 
 /// Several capture files, read as one in order of time. Each file is assumed to be in order. A packet without
@@ -16,6 +17,8 @@ use crate::capture::{InFile, Time};
 /// rotated files.
 pub struct Merge<R: Read> {
     files: Vec<MergedFile<R>>,
+    /// The clock of each file. Empty if times need no correction.
+    clocks: Vec<Clock>,
     /// The time of the next packet and the index of its reader, if it is not in `waiting`. Usually the next
     /// packet is in the same file as the one before.
     next: Option<(Time, usize)>,
@@ -82,11 +85,17 @@ impl<R: Read> Merge<R> {
         Merge::of_files(sources.into_iter().map(file).collect())
     }
 
+    /// Corrects the times of each file, before they are compared and in the packets that are returned.
+    pub(in crate::capture) fn with_clocks(self, clocks: Vec<Clock>) -> Merge<R> {
+        Merge { clocks, ..self }
+    }
+
     fn of_files(files: Vec<MergedFile<R>>) -> Merge<R> {
         let to_advance = (0..files.len()).rev().map(|index| (index, Time(i64::MIN))).collect();
         Merge {
             numbers: vec![0; files.len()],
             files,
+            clocks: Vec::new(),
             next: None,
             waiting: BinaryHeap::new(),
             to_advance,
@@ -124,7 +133,10 @@ impl<R: Read> Merge<R> {
         self.numbers[file] = own.number;
         Some(Merged {
             file,
-            item: Ok((Packet { number: self.packets, ..own }, InFile::new(file, own.number))),
+            item: Ok((
+                Packet { number: self.packets, time: corrected(own.time, self.clocks.get(file)), ..own },
+                InFile::new(file, own.number),
+            )),
         })
     }
 
@@ -183,7 +195,7 @@ impl<R: Read> Merge<R> {
                 self.to_advance.push((file, before));
             }
             Ok(Reached::Packet) => {
-                let time = reader.packet().time.unwrap_or(before);
+                let time = corrected(reader.packet().time, self.clocks.get(file)).unwrap_or(before);
                 if open.is_some() {
                     match take(is_repeating) || is_alone {
                         true => *open = None,
@@ -222,5 +234,13 @@ impl<R: Read> Merge<R> {
     #[inline]
     pub fn take_notes(&mut self) -> Vec<Merged<FileNote>> {
         take(&mut self.notes)
+    }
+}
+
+#[inline]
+fn corrected(time: Option<Time>, clock: Option<&Clock>) -> Option<Time> {
+    match clock {
+        Some(clock) => time.map(|time| clock.correct(time)),
+        None => time,
     }
 }

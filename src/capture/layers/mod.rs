@@ -81,13 +81,8 @@ impl Layers {
     pub fn segment<'p>(&'p mut self, packet: &Packet<'p>) -> Result<Option<Segment<'p>>, LayerNote> {
         self.packet = packet.number;
         self.was_fragment = false;
-        let wire = match packet.original_length {
-            wire @ ..=MAX_PACKET_LEN => wire as usize,
-            _ => packet.data.len(),
-        };
-        let slice = PacketSlice { data: packet.data, wire: wire.max(packet.data.len()) };
         let mut offload = false;
-        let found = decapsulate(Layer::Link(Linktype(packet.link_type.into())), slice, &mut offload);
+        let found = innermost(packet, &mut offload);
         if offload && !self.reported_offload {
             self.reported_offload = true;
             self.notes.add(LayerNote { packet: packet.number, kind: LayerNoteKind::Offload });
@@ -138,4 +133,23 @@ impl Layers {
         let packet = self.packet;
         self.notes.take(|notes| LayerNote { packet, kind: LayerNoteKind::Omitted { notes } })
     }
+}
+
+/// The sender's TCP timestamp in a packet that is not a fragment. Only the comparison of files needs it, so a
+/// [`Segment`] does not carry it.
+pub(super) fn tcp_timestamp(packet: &Packet<'_>) -> Option<u32> {
+    match innermost(packet, &mut false) {
+        Ok(Innermost::Segment(segment)) => segment.timestamp(),
+        _ => None,
+    }
+}
+
+#[inline]
+fn innermost<'p>(packet: &Packet<'p>, offload: &mut bool) -> Result<Innermost<'p>, LayerNoteKind> {
+    let wire = match packet.original_length {
+        wire @ ..=MAX_PACKET_LEN => wire as usize,
+        _ => packet.data.len(),
+    };
+    let slice = PacketSlice { data: packet.data, wire: wire.max(packet.data.len()) };
+    decapsulate(Layer::Link(Linktype(packet.link_type.into())), slice, offload)
 }

@@ -21,6 +21,7 @@ const ACK: u8 = 1 << 4;
 const END_OF_OPTIONS: u8 = 0;
 const NO_OPERATION: u8 = 1;
 const SACK: u8 = 5;
+const TIMESTAMPS: u8 = 8;
 
 /// The header without its checksum, urgent pointer and options.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -111,6 +112,13 @@ impl<'d> TcpSegment<'d> {
         let is_within =
             block(rest).is_ok_and(|(_, second)| is_at_most(second.0, left) && is_at_most(right, second.1));
         is_at_most(right, self.head.acknowledgment) || is_within
+    }
+
+    /// The sender's value in the timestamps option (RFC 7323).
+    pub fn timestamp(&self) -> Option<u32> {
+        let (_, values) =
+            nom::combinator::iterator(self.options, option).find(|(kind, _)| *kind == TIMESTAMPS)?;
+        values.first_chunk().copied().map(u32::from_be_bytes)
     }
 
     #[inline]

@@ -4,8 +4,9 @@ use super::items::{Item, Items, Other};
 use super::read_ahead::ReadAhead;
 use super::{CaptureInput, Note, SessionSink};
 use crate::capture::file::Merged;
-use crate::capture::{CaptureNote, Session, Settings};
+use crate::capture::{CaptureNote, PointsNote, Session, Settings};
 use crate::protocol::layout::Catalogue;
+use crate::support::budget::Budget;
 
 /// A session, and what its inputs have had so far.
 pub(super) struct CaptureDecoder<'d> {
@@ -18,12 +19,21 @@ pub(super) struct CaptureDecoder<'d> {
     pub has_secrets: bool,
     /// Whether an input contains a TCP segment.
     pub has_segments: bool,
+    budget: Budget,
 }
 
 impl<'d> CaptureDecoder<'d> {
     pub fn new(catalogue: &'d Catalogue, settings: Settings, input_names: Vec<String>) -> Self {
+        let budget = settings.budget.clone();
         let session = Session::new(catalogue, settings);
-        CaptureDecoder { session, input_names, failed_inputs: 0, has_secrets: false, has_segments: false }
+        CaptureDecoder {
+            session,
+            input_names,
+            failed_inputs: 0,
+            has_secrets: false,
+            has_segments: false,
+            budget,
+        }
     }
 
     /// Reads files until they end or the output is done. With `has_thread`, another thread reads their packets.
@@ -60,6 +70,15 @@ impl<'d> CaptureDecoder<'d> {
             }
             Item::Other(Other::FileNote(Merged { file, item: note })) => {
                 output.see_note(&CaptureNote::File { file, note });
+            }
+            Item::Other(Other::Points(note)) => {
+                if *note == PointsNote::TooManyConnections {
+                    self.budget.report_limit(
+                        "some connections count once for each capture that has them",
+                        "read fewer or shorter captures",
+                    );
+                }
+                output.see_note(&CaptureNote::Points(note));
             }
         }
         !output.is_done()

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::capture::file::{Merge, MergeSource};
+use crate::capture::points::{Comparison, Survey};
 use crate::support::escape;
 
 type Bytes = Box<dyn Read + Send>;
@@ -64,6 +65,28 @@ impl CaptureInput {
     /// The names of captures, for notes.
     pub(super) fn names(inputs: &[CaptureInput]) -> Vec<String> {
         inputs.iter().map(|input| input.name.clone()).collect()
+    }
+
+    /// Reads several files to find the traffic that they have in common. Returns `None` if there is none, or if one can
+    /// be read only once.
+    pub(super) fn compare(inputs: &[CaptureInput]) -> Option<Comparison> {
+        if inputs.len() < 2 {
+            return None;
+        }
+        let mut files = Vec::new();
+        for (index, input) in inputs.iter().enumerate() {
+            let Source::Repeatable(open) = &input.source else { return None };
+            files.push((index, open));
+        }
+        files.sort_by_key(|(index, _)| inputs[*index].size);
+        let mut survey = Survey::new(CaptureInput::names(inputs));
+        for (index, open) in files {
+            // The main reading reports a file that cannot be opened.
+            if let Ok(bytes) = open() {
+                survey.read(index, bytes);
+            }
+        }
+        Comparison::new(survey)
     }
 
     /// The same capture, unless it can be read only once.

@@ -4,13 +4,15 @@ use std::io::Read;
 
 use super::CaptureInput;
 use crate::capture::file::{CaptureError, FileNote, Merge, Merged};
-use crate::capture::layers::LayerNote;
+use crate::capture::layers::{LayerNote, tcp_timestamp};
+use crate::capture::points::{Comparison, PointsNote};
 use crate::capture::{Layers, Packet, PacketReader, Segment};
 
 /// Anything found in captures.
 pub enum Item<'i> {
     Segment(Segment<'i>),
     /// A packet, after its segment if it has one. [`ReadAhead`](super::read_ahead::ReadAhead) leaves these out.
+    /// A copy of a packet in another host's capture has no items.
     Packet {
         /// The packet.
         packet: &'i Packet<'i>,
@@ -31,19 +33,25 @@ pub enum Other {
     /// The reason why a file cannot be read any further.
     Error(Merged<CaptureError>),
     FileNote(Merged<FileNote>),
+    /// A note about captures that have the same traffic.
+    Points(Box<PointsNote>),
 }
 
 /// The items of captures that are read as one.
 pub struct Items<R: Read> {
     packets: Merge<R>,
     layers: Layers,
+    /// `None` unless files have the same traffic.
+    comparison: Option<Box<Comparison>>,
     /// The number of the last packet.
     number: u64,
 }
 
 impl Items<Box<dyn Read>> {
     pub fn of_files(inputs: Vec<CaptureInput>) -> Self {
-        Items::new(CaptureInput::merge(inputs, &|bytes| bytes))
+        let comparison = CaptureInput::compare(&inputs).map(Box::new);
+        let clocks = comparison.as_deref().map(Comparison::clocks).unwrap_or_default();
+        Items { comparison, ..Items::new(CaptureInput::merge(inputs, &|bytes| bytes).with_clocks(clocks)) }
     }
 }
 
@@ -53,7 +61,7 @@ impl<R: Read> Items<R> {
     }
 
     pub fn new(packets: Merge<R>) -> Self {
-        Items { packets, layers: Layers::new(), number: 0 }
+        Items { packets, layers: Layers::new(), comparison: None, number: 0 }
     }
 
     /// Passes all items to `receive`. Ends early if it returns false for [`Item::ReadUpTo`], which follows the items
@@ -65,21 +73,37 @@ impl<R: Read> Items<R> {
     /// Passes on the items of one packet. Returns whether more are there and wanted.
     #[inline]
     pub fn next_packet(&mut self, receive: &mut impl FnMut(Item<'_>) -> bool) -> bool {
-        let Items { packets, layers, number } = self;
+        let Items { packets, layers, comparison, number } = self;
+        if let Some(comparison) = comparison {
+            pass_notes(comparison.take_notes(), receive);
+        }
         packets.read_ahead();
         for secrets in packets.take_secrets() {
             receive(Item::Other(Other::Secrets(secrets)));
         }
         let mut is_over = false;
         match packets.next_in_file() {
-            Some(Merged { item: Ok((packet, in_file)), .. }) => {
+            Some(Merged { file, item: Ok((packet, in_file)) }) => {
                 *number = packet.number;
+                let mut is_copy = false;
                 match layers.segment(&packet) {
-                    Ok(Some(segment)) => _ = receive(Item::Segment(Segment { in_file, ..segment })),
+                    Ok(Some(segment)) => {
+                        let segment = Segment { in_file, ..segment };
+                        let selected = match comparison {
+                            Some(comparison) => comparison.select(file, segment, tcp_timestamp(&packet)),
+                            None => Some(segment),
+                        };
+                        match selected {
+                            Some(segment) => _ = receive(Item::Segment(segment)),
+                            None => is_copy = true,
+                        }
+                    }
                     Ok(None) => {}
                     Err(note) => _ = receive(Item::Other(Other::LayerNote(*number, note))),
                 }
-                receive(Item::Packet { packet: &packet, is_fragment: layers.was_fragment() });
+                if !is_copy {
+                    receive(Item::Packet { packet: &packet, is_fragment: layers.was_fragment() });
+                }
             }
             Some(Merged { file, item: Err(item) }) => {
                 receive(Item::Other(Other::Error(Merged { file, item })));
@@ -88,6 +112,9 @@ impl<R: Read> Items<R> {
         }
         if is_over {
             layers.finish();
+            if let Some(comparison) = comparison.take() {
+                pass_notes(comparison.finish(), receive);
+            }
         }
         for note in layers.take_notes() {
             receive(Item::Other(Other::LayerNote(*number, note)));
@@ -96,5 +123,11 @@ impl<R: Read> Items<R> {
             receive(Item::Other(Other::FileNote(note)));
         }
         receive(Item::ReadUpTo(*number)) && !is_over
+    }
+}
+
+fn pass_notes(notes: Vec<PointsNote>, receive: &mut impl FnMut(Item<'_>) -> bool) {
+    for note in notes {
+        receive(Item::Other(Other::Points(Box::new(note))));
     }
 }

@@ -50,7 +50,7 @@ impl Reader<'_> {
                     Item::Other(Other::FileNote(Merged { file, item })) => {
                         receive(damage(file, item.to_string()))
                     }
-                    Item::Other(Other::LayerNote(..)) | Item::ReadUpTo(_) => Ok(()),
+                    Item::Other(Other::LayerNote(..) | Other::Points(_)) | Item::ReadUpTo(_) => Ok(()),
                 };
             }
             result.is_ok()

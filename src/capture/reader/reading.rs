@@ -14,7 +14,7 @@ use super::live::{Live, Watcher};
 use super::relay::relayed;
 use super::selected::Selection;
 use super::{CaptureInput, Note, Outcome, Reader, SessionSink, Sink};
-use crate::capture::{CaptureFile, KeptSummaries};
+use crate::capture::{CaptureFile, KeptSummaries, PointsNote};
 
 /// The state of reading. The sink is passed to each step, so that its owner can use it in between.
 pub(crate) struct Reading<'d> {
@@ -107,6 +107,9 @@ impl<'d> Reading<'d> {
         stop: Option<&AtomicBool>,
         sink: &mut (dyn Sink + Send),
     ) {
+        if inputs.len() > 1 {
+            self.item(Item::Other(Other::Points(Box::new(PointsNote::Stream))), sink);
+        }
         // A pause is detected inside a read of the input, between two items. So both need the reading, but never at
         // the same time.
         let shared = RefCell::new(LiveReading { reading: self, sink });

@@ -148,6 +148,8 @@ impl StreamHandler<'_, '_> {
                 translated = Segment { source, destination, ..*segment };
                 &translated
             }
+            // It would look like a retransmission, or make its neighbors look so.
+            None if segment.hop == Segment::OTHER_POINT => segment,
             None => {
                 self.output.see_segment(segment);
                 segment

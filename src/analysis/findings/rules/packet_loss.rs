@@ -1,7 +1,11 @@
 //! Lost TCP segments.
 
+use std::net::IpAddr;
+
 use super::prelude::*;
 use crate::analysis::events::{Flow, Occurrences};
+use crate::analysis::findings::Finding;
+use crate::capture::{Crossing, PointsNote};
 
 pub(super) static KIND: Kind = Kind {
     id: "packet-loss",
@@ -12,6 +16,8 @@ pub(super) static KIND: Kind = Kind {
             "One side of a connection retransmits at least ten segments, which are 1 % or more of those \
              that it sends in that time. Segments that the receiver reports as duplicates do not count, nor \
              do packets that only the capture lacks or has twice.",
+            "In captures from both ends, at least ten segments that one host sends to the other are lost \
+             between the two capture points, and they are 1 % or more of its segments.",
         ],
         severity: "It is always a warning.",
     },
@@ -23,6 +29,10 @@ pub(super) static KIND: Kind = Kind {
     codes: Codes::NONE,
     proof: Proof::tables("connection"),
 };
+
+/// The fewest segments that are reported as lost between two capture points, and the most that are sent for each.
+const MIN_LOST: u64 = 10;
+const SEGMENTS_PER_LOSS: u64 = 100;
 
 /// Segments by their route and their sender.
 pub(super) type Segments = Rows<(Route, &'static str), Evidence>;
@@ -49,11 +59,36 @@ pub(super) struct State {
     lost: Segments,
     /// The number of retransmissions that can all be spurious.
     unconfirmed: u64,
+    /// Whether there are captures from several points.
+    is_compared: bool,
+    /// In that case, what happened between them, by sender and receiver.
+    crossings: Rows<[IpAddr; 2], Crossing, 0>,
+    /// In that case, a route with Kafka connections for each sender and receiver, and the side of the sender.
+    routes: Rows<[IpAddr; 2], (Route, &'static str), 0>,
 }
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { lost: Rows::new(budget), unconfirmed: 0 }
+        State {
+            lost: Rows::new(budget),
+            unconfirmed: 0,
+            is_compared: false,
+            crossings: Rows::new(budget),
+            routes: Rows::new(budget),
+        }
+    }
+
+    fn note(&mut self, note: &CaptureNote) {
+        let CaptureNote::Points(note) = note else { return };
+        self.is_compared = true;
+        // With the same address at both ends, the directions cannot be told apart.
+        if let PointsNote::Path(path) = &**note
+            && let [first, second] = path.hosts
+            && first != second
+        {
+            self.crossings.set([first, second], path.crossings[0]);
+            self.crossings.set([second, first], path.crossings[1]);
+        }
     }
 
     fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
@@ -64,25 +99,69 @@ impl Observer for State {
         {
             self.unconfirmed += flow.lost.count;
         }
+        if self.is_compared && closed.connection.is_kafka {
+            for side in ["client", "broker"] {
+                self.routes.at_or(hosts(route(closed), side), || (route(closed), side));
+            }
+        }
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for ((route, side), evidence) in state.lost.iter() {
-        let receiver = if side == "client" { "broker" } else { "client" };
-        report
-            .add(&KIND, route, evidence, format!("retransmissions by the {side}"))
-            .fact("sender", side)
-            .advise(format!(
-                "Look for congestion or faulty hardware on the way from the {side} to the {receiver}."
-            ));
-    }
+    report_retransmissions(state, report);
+    report_crossings(state, report);
     if state.unconfirmed > 0 {
         report.not_judged(format!(
             "{} retransmissions whose acknowledgments were not captured",
             state.unconfirmed
         ));
     }
+}
+
+fn report_retransmissions(state: &State, report: &mut Report<'_>) {
+    for ((route, side), evidence) in state.lost.iter() {
+        let finding = report.add(&KIND, route, evidence, format!("retransmissions by the {side}"));
+        describe(finding, route, side, state.crossings.get(hosts(route, side)));
+    }
+}
+
+/// Reports loss that the retransmissions do not show. At the receiver, the retransmission of the last segment of a
+/// message looks like its first transmission.
+fn report_crossings(state: &State, report: &mut Report<'_>) {
+    for (pair, crossing) in state.crossings.iter() {
+        let Some(&(route, side)) = state.routes.get(pair) else { continue };
+        let is_lossy = crossing.lost >= MIN_LOST && crossing.lost * SEGMENTS_PER_LOSS >= crossing.segments;
+        if is_lossy && !state.lost.iter().any(|((route, side), _)| hosts(route, side) == pair) {
+            let evidence =
+                Evidence { count: crossing.lost, times: crossing.loss_times, messages: Vec::new() };
+            let finding = report.add(&KIND, route, &evidence, format!("retransmissions by the {side}"));
+            describe(finding, route, side, Some(crossing));
+        }
+    }
+}
+
+fn describe(finding: &mut Finding, route: Route, side: &'static str, crossing: Option<&Crossing>) {
+    let receiver = if side == "client" { "broker" } else { "client" };
+    finding.fact("sender", side).advise(format!(
+        "Look for congestion or faulty hardware on the way from the {side} to the {receiver}."
+    ));
+    let Some(crossing) = crossing else { return };
+    let [from, to] = hosts(route, side);
+    finding
+        .and(format!("between the two captures, from {from} to {to}: {crossing}"))
+        .fact("segmentsBetweenCaptures", crossing.segments as i64)
+        .fact("lostBetweenCaptures", crossing.lost as i64);
+    if crossing.lost == 0 {
+        finding.advise(
+            "This data was not lost between the two capture points. Look for drops in the hosts themselves, such as \
+             by a firewall or a full queue, on any part of the way beyond the captures, and for lost acknowledgments.",
+        );
+    }
+}
+
+/// The sender and the receiver of the segments of one side.
+fn hosts((client, broker): Route, side: &str) -> [IpAddr; 2] {
+    if side == "client" { [client, broker.address] } else { [broker.address, client] }
 }
 
 #[cfg(test)]

@@ -1,0 +1,198 @@
+//! The part of a flow that one file has.
+//!
+//! A file stands for all segments of the flow while it was recorded, including those that never reached its host.
+//! Times are too vague where it begins and ends, so sequence numbers decide there. They also do if segmentation offload
+//! has cut the same bytes into different segments.
+
+use super::Clock;
+use crate::capture::{Duration, Period, SECOND, Segment, Time};
+
+/// The time by which the copies of a segment can differ after the clocks are corrected.
+const MARGIN: Duration = SECOND;
+/// A sequence number that is further from another belongs to another connection with the same ports.
+const MAX_DISTANCE: u32 = 64 << 20;
+/// The number of gaps that are searched for a segment.
+const SEARCHED_GAPS: usize = 1024;
+
+/// Whether a file has a segment. Of the answers of several files, the greatest holds.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) enum Presence {
+    /// The file was not being recorded.
+    Unwatched,
+    /// It was, but it lacks the segment.
+    Missed,
+    Present,
+}
+
+pub(super) struct Extent {
+    pub file: usize,
+    /// The times of the file's segments of this flow.
+    times: Period,
+    sequences: Bounds,
+    acknowledgments: Bounds,
+    /// The sequence number of the last SYN.
+    initial: Option<u32>,
+    has_reset: bool,
+    /// The data that never appears, in order.
+    gaps: Vec<MissingData>,
+}
+
+/// The lowest and the highest of numbers that wrap around.
+#[derive(Default)]
+struct Bounds {
+    lowest: Option<u32>,
+    highest: Option<u32>,
+}
+
+#[derive(Clone, Copy)]
+struct MissingData {
+    start: u32,
+    end: u32,
+    /// The times of the segments before and after it.
+    times: Period,
+}
+
+impl Extent {
+    pub fn new(file: usize, time: Time) -> Extent {
+        Extent {
+            file,
+            times: Period::at(time),
+            sequences: Bounds::default(),
+            acknowledgments: Bounds::default(),
+            initial: None,
+            has_reset: false,
+            gaps: Vec::new(),
+        }
+    }
+
+    /// Adds a segment of the file. `room` is the number of gaps that can still be kept.
+    pub fn add(&mut self, segment: &Segment<'_>, time: Time, room: &mut usize) {
+        let previous = self.times.end;
+        self.times.end = previous.max(time);
+        if segment.rst {
+            self.has_reset = true;
+            return;
+        }
+        if segment.syn && self.initial.replace(segment.sequence) != Some(segment.sequence) {
+            self.sequences.highest = None;
+            self.acknowledgments.highest = None;
+        }
+        match self.sequences.highest {
+            Some(next) if is_ahead(segment.sequence, next) && *room > 0 => {
+                *room -= 1;
+                let times = Period::new(previous, self.times.end);
+                self.gaps.push(MissingData { start: next, end: segment.sequence, times });
+            }
+            Some(next) if is_ahead(next, segment.sequence) => self.fill(segment, room),
+            _ => {}
+        }
+        let is_early = time <= self.times.start + MARGIN;
+        self.sequences.add(segment.sequence, end(segment), is_early);
+        if let Some(number) = segment.acknowledgment {
+            self.acknowledgments.add(number, number, is_early);
+        }
+    }
+
+    /// Corrects its times.
+    pub fn correct(&mut self, clock: Clock) {
+        self.times = clock.correct_period(self.times);
+        for gap in &mut self.gaps {
+            gap.times = clock.correct_period(gap.times);
+        }
+    }
+
+    /// Whether it has a segment of another file. `recorded` is the period of its own file.
+    pub fn presence(&self, segment: &Segment<'_>, time: Time, recorded: Period) -> Presence {
+        if time < recorded.start - MARGIN || time > recorded.end + MARGIN {
+            return Presence::Unwatched;
+        }
+        let is_before = time <= self.times.start + MARGIN && self.begins_after(segment);
+        let is_after = time >= recorded.end - MARGIN && self.ends_before(segment);
+        if !is_before && !is_after && !self.lacks_data(segment, time) {
+            Presence::Present
+        } else if recorded.contains(time) {
+            Presence::Missed
+        } else {
+            Presence::Unwatched
+        }
+    }
+
+    fn begins_after(&self, segment: &Segment<'_>) -> bool {
+        !segment.rst
+            && (self.sequences.is_above(segment.sequence)
+                || segment.acknowledgment.is_some_and(|number| self.acknowledgments.is_above(number)))
+    }
+
+    fn ends_before(&self, segment: &Segment<'_>) -> bool {
+        if segment.rst {
+            return !self.has_reset;
+        }
+        self.sequences.is_below(end(segment))
+            || segment.acknowledgment.is_some_and(|number| self.acknowledgments.is_below(number))
+    }
+
+    fn lacks_data(&self, segment: &Segment<'_>, time: Time) -> bool {
+        let first = self.gaps.partition_point(|gap| gap.times.end + MARGIN < time);
+        let near = self.gaps[first..].iter().take_while(|gap| gap.times.start - MARGIN <= time);
+        near.take(SEARCHED_GAPS).any(|gap| gap.overlaps(segment))
+    }
+
+    /// Removes the data of a retransmitted or reordered segment from the gaps.
+    fn fill(&mut self, segment: &Segment<'_>, room: &mut usize) {
+        for index in (0..self.gaps.len()).rev().take(SEARCHED_GAPS) {
+            let gap = self.gaps[index];
+            if !gap.overlaps(segment) {
+                continue;
+            }
+            self.gaps.remove(index);
+            *room += 1;
+            let after = MissingData { start: end(segment), ..gap };
+            let before = MissingData { end: segment.sequence, ..gap };
+            for rest in [after, before] {
+                if is_ahead(rest.end, rest.start) && *room > 0 {
+                    *room -= 1;
+                    self.gaps.insert(index, rest);
+                }
+            }
+        }
+    }
+}
+
+impl Bounds {
+    /// Adds a range of numbers. Only early ones can be the lowest; later ones have wrapped around.
+    fn add(&mut self, start: u32, end: u32, is_early: bool) {
+        if self.lowest.is_none() || is_early && self.is_above(start) {
+            self.lowest = Some(start);
+        }
+        if self.highest.is_none_or(|highest| end.wrapping_sub(highest).cast_signed() > 0) {
+            self.highest = Some(end);
+        }
+    }
+
+    fn is_above(&self, number: u32) -> bool {
+        self.lowest.is_none_or(|lowest| is_ahead(lowest, number))
+    }
+
+    fn is_below(&self, number: u32) -> bool {
+        self.highest.is_none_or(|highest| is_ahead(number, highest))
+    }
+}
+
+impl MissingData {
+    fn overlaps(&self, segment: &Segment<'_>) -> bool {
+        let end = end(segment);
+        end != segment.sequence && is_ahead(end, self.start) && is_ahead(self.end, segment.sequence)
+    }
+}
+
+/// The sequence number after a segment.
+fn end(segment: &Segment<'_>) -> u32 {
+    segment
+        .sequence
+        .wrapping_add(segment.length)
+        .wrapping_add(u32::from(segment.syn) + u32::from(segment.fin))
+}
+
+fn is_ahead(number: u32, of: u32) -> bool {
+    (1..=MAX_DISTANCE).contains(&number.wrapping_sub(of))
+}

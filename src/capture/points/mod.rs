@@ -1,0 +1,94 @@
+//! Captures of the same traffic from several capture points, such as a client's host and a broker's.
+//!
+//! Each point has its own clock, and its own files. Before they are merged, the files are read once:
+//!
+//! | Module | Question |
+//! |---|---|
+//! | `survey` | Which flows does each file have? |
+//! | `samples` | Which segments are in two files? |
+//! | `rotation` | Which files come from the same point? |
+//! | `clock` | How far is the clock of one point ahead of another's? |
+//! | `plan` | Which point is preferred for each flow? |
+//!
+//! If no files have segments in common, that is all. Otherwise a [`Comparison`] sees each segment of the merged files:
+//!
+//! | Module | Question |
+//! |---|---|
+//! | `extent` | Does a preferred point have this segment too? |
+//! | `transit` | Did it get from one point to the other, and how long did that take? |
+//!
+//! A connection is read from one point, since its latencies and retransmissions only make sense from one place. The
+//! other points add what that one has not captured.
+
+mod clock;
+mod extent;
+mod flows;
+mod note;
+mod plan;
+mod rotation;
+mod samples;
+mod survey;
+mod transit;
+
+pub(super) use clock::Clock;
+pub use note::PointsNote;
+pub(super) use survey::Survey;
+pub use transit::{Crossing, Path};
+
+use self::extent::Presence;
+use self::plan::Plan;
+use self::transit::Transit;
+use super::Segment;
+
+/// Chooses among the copies of each segment, and compares them.
+pub(super) struct Comparison {
+    plan: Plan,
+    transit: Transit,
+}
+
+impl Comparison {
+    /// Returns `None` if the files have no segments in common.
+    pub fn new(survey: Survey) -> Option<Comparison> {
+        Some(Comparison { plan: Plan::new(survey)?, transit: Transit::default() })
+    }
+
+    /// The clock of each file.
+    pub fn clocks(&self) -> Vec<Clock> {
+        self.plan.point_of_file.iter().map(|point| self.plan.points[*point].clock).collect()
+    }
+
+    /// Takes the notes that precede the first packet.
+    pub fn take_notes(&mut self) -> Vec<PointsNote> {
+        std::mem::take(&mut self.plan.notes)
+    }
+
+    /// Returns a segment unless a preferred point has it. Its time is corrected already, and `timestamp` is that
+    /// of its TCP option.
+    pub fn select<'s>(
+        &mut self,
+        file: usize,
+        segment: Segment<'s>,
+        timestamp: Option<u32>,
+    ) -> Option<Segment<'s>> {
+        let (Some(flow), Some(time)) = (self.plan.flows.find(&segment), segment.time) else {
+            return Some(segment);
+        };
+        let point = self.plan.point_of_file[file];
+        if self.plan.is_shared(flow) {
+            self.transit.add(flow, point, &segment, timestamp, &self.plan);
+        }
+        match self.plan.presence_at_preferred(flow, point, &segment, time) {
+            Presence::Present => None,
+            Presence::Missed => Some(Segment { hop: Segment::OTHER_POINT, ..segment }),
+            Presence::Unwatched => {
+                self.plan.flows.show_as(flow, &segment);
+                Some(segment)
+            }
+        }
+    }
+
+    /// The notes that follow the last packet.
+    pub fn finish(self) -> Vec<PointsNote> {
+        self.transit.finish(&self.plan).into_iter().map(PointsNote::Path).collect()
+    }
+}
