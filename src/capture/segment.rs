@@ -77,6 +77,8 @@ impl Segment<'_> {
     /// The [`Segment::hop`] of a segment that the capture of its connection has missed, and another host's supplies. Its
     /// time does not fit those of its neighbors.
     pub(crate) const OTHER_POINT: u16 = u16::MAX;
+    /// The [`Segment::hop`] of the segment with which another host's capture takes over its connection.
+    pub(crate) const NEW_POINT: u16 = u16::MAX - 1;
 
     /// Its packet.
     #[inline]

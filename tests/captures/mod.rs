@@ -1,5 +1,6 @@
 //! From packets to messages.
 
+mod both_ends;
 mod bounded_captures;
 mod capture_corpus;
 mod capture_details;

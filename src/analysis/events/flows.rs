@@ -83,6 +83,8 @@ struct Sender {
     /// Whether its last new data filled a segment.
     was_full: bool,
     is_unacknowledged: bool,
+    /// Whether another host's capture has taken over, from which the legs of the round trip differ.
+    has_moved: bool,
     stopwatch: Stopwatch,
 }
 
@@ -136,6 +138,12 @@ impl Flows {
         };
         let Some(Pair { senders, round_trip, established, rare }) = pair else { return };
         let now = time.map_or(0, |time| time.0);
+        if segment.hop == Segment::NEW_POINT {
+            for sender in senders.iter_mut() {
+                sender.stopwatch = Stopwatch::default();
+                sender.has_moved = true;
+            }
+        }
         let other = &mut senders[1 - side];
         // Sequence numbers wrap around, so their order follows from the sign of the difference.
         if other.is_unacknowledged
@@ -239,14 +247,17 @@ impl Flows {
             return RoundTrip::default();
         }
         let (key, first) = key(client, broker);
-        let Some(Pair { senders, .. }) = self.pairs.get(&key) else { return RoundTrip::default() };
+        let Some(Pair { senders, round_trip, .. }) = self.pairs.get(&key) else {
+            return RoundTrip::default();
+        };
         let has_bare_acknowledgments = senders.iter().any(|sender| sender.has_bare_acknowledgment);
-        RoundTrip {
+        let legs = RoundTrip {
             to_broker: senders[first].stopwatch.shortest,
             to_client: senders[1 - first].stopwatch.shortest,
             latest_to_broker: if has_bare_acknowledgments { senders[first].stopwatch.latest } else { None },
             is_exact: senders.iter().all(|sender| sender.syns > 0),
-        }
+        };
+        if senders[first].has_moved && legs.is_exact { legs.with_total(*round_trip) } else { legs }
     }
 
     /// The last time at which the receiver of a message has announced a full window.

@@ -21,6 +21,8 @@ pub(super) struct SurveyedFlow {
     pub has_opened: bool,
     /// One for each file that has it.
     pub extents: Vec<Extent>,
+    /// The point of the last segment that was passed on.
+    pub read_from: Option<usize>,
     /// The flow itself, or an earlier one that is the same on the other side of a NAT.
     original: FlowId,
 }
@@ -82,6 +84,7 @@ impl FlowTable {
                 destination,
                 has_opened: false,
                 extents: Vec::new(),
+                read_from: None,
                 original,
             });
         }

@@ -82,6 +82,10 @@ impl Comparison {
             Presence::Missed => Some(Segment { hop: Segment::OTHER_POINT, ..segment }),
             Presence::Unwatched => {
                 self.plan.flows.show_as(flow, &segment);
+                let previous = self.plan.flows.get_mut(flow).read_from.replace(point);
+                if previous.is_some_and(|previous| previous != point) {
+                    return Some(Segment { hop: Segment::NEW_POINT, ..segment });
+                }
                 Some(segment)
             }
         }
