@@ -72,6 +72,8 @@ pub(super) struct Transit {
     judged: u64,
     /// The start of the last transmission of each flow.
     positions: HashMap<FlowId, i64>,
+    /// The last acknowledgment of each flow's data at each point.
+    acknowledgments: HashMap<(FlowId, usize), u32>,
     crossings: BTreeMap<Way, Crossing>,
 }
 
@@ -93,6 +95,8 @@ struct Transmission {
     /// Sequence numbers that do not wrap around.
     start: i64,
     end: i64,
+    /// The sequence number up to which its point has seen the data acknowledged.
+    acknowledged: Option<i64>,
     timestamp: Option<u32>,
     time: Time,
 }
@@ -107,6 +111,11 @@ impl Transit {
         plan: &Plan,
     ) {
         let Some(time) = segment.time else { return };
+        if let Some(number) = segment.acknowledgment
+            && !segment.rst
+        {
+            self.acknowledgments.insert((flow.reverse(), point), number);
+        }
         // Keepalives repeat one byte.
         if segment.length <= 1 && !segment.syn || segment.rst {
             return;
@@ -116,7 +125,19 @@ impl Transit {
         *position = position.saturating_add(distance.into());
         let start = *position;
         let end = start.saturating_add(i64::from(segment.length) + i64::from(segment.syn));
-        self.recent.push(Transmission { number: self.count, flow, point, start, end, timestamp, time });
+        let acknowledged = self.acknowledgments.get(&(flow, point));
+        let acknowledged = acknowledged
+            .map(|number| start.saturating_add(number.wrapping_sub(segment.sequence).cast_signed().into()));
+        self.recent.push(Transmission {
+            number: self.count,
+            flow,
+            point,
+            start,
+            end,
+            acknowledged,
+            timestamp,
+            time,
+        });
         self.count += 1;
         if self.count - self.judged >= 3 * HORIZON {
             self.judge_up_to(self.count - HORIZON, plan);
@@ -233,13 +254,16 @@ impl Crossing {
         }
         let delivered = if let Some(byte) = first_missing {
             let is_later = |each: &&Transmission| each.has(byte) && each.time > sent.time;
-            if !own.iter().any(|each| is_later(&each)) {
+            let next_copy = others.iter().filter(is_later).min_by_key(|each| each.time);
+            // Data that is acknowledged before its retransmission arrives was only missed by the capture tool.
+            let had_arrived = next_copy.is_some_and(|copy| copy.acknowledged > Some(byte));
+            if had_arrived || !own.iter().any(|each| is_later(&each)) {
                 return;
             }
             self.lost += 1;
             self.lost_bytes += missing.unsigned_abs();
             Period::extend(&mut self.loss_times, Some(sent.time));
-            others.iter().filter(is_later).map(|each| each.time).min()
+            next_copy.map(|copy| copy.time)
         } else {
             let Some(arrival) = arrival else { return };
             self.delays.add(arrival.start - sent.time);
