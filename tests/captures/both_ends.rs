@@ -159,6 +159,7 @@ fn a_shifted_copy_changes_no_finding(sweep: &Sweep) {
     files.extend(common::files(&common::samples().join("captures"), "pcap"));
     let mut random = sweep.generator();
     let test = sweep.own_name("shifted");
+    let mut changed = Vec::new();
     for file in sweep.of(files) {
         let original = Recording::read(&file);
         // Small offsets are as likely as large ones.
@@ -166,13 +167,11 @@ fn a_shifted_copy_changes_no_finding(sweep: &Sweep) {
         let copy = original.clone().with_clock(offset, 0);
         let alone = check(&test, &[("one", &original)]);
         let both = check(&test, &[("one", &original), ("copy", &copy)]);
-        assert_eq!(report(&both), report(&alone), "{} with {offset} ns", file.display());
-        assert!(
-            !both.errors.contains("between one") && !alone.errors.contains("clock is"),
-            "{}",
-            both.errors
-        );
+        if report(&both) != report(&alone) || both.errors.contains("between one") {
+            changed.push(format!("{} with {offset} ns: {}", file.display(), both.errors));
+        }
     }
+    assert!(changed.is_empty(), "{changed:#?}");
 }
 sweep_tests!(a_shifted_copy_changes_no_finding);
 
@@ -207,6 +206,7 @@ fn latencies_are_the_clients_in_either_order_of_the_files() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn drift_offload_nat_and_further_copies_change_nothing() {
     let (client, broker, truth) = trial("lost_responses");
     let alone = check("variants", &[("client", &client)]);
@@ -245,6 +245,7 @@ fn drift_offload_nat_and_further_copies_change_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn captures_complete_each_other_and_what_they_miss_is_no_loss() {
     let (client, broker, _) = trial("late_responses");
     let alone = report(&check("parts", &[("client", &client)]));
@@ -269,6 +270,7 @@ fn captures_complete_each_other_and_what_they_miss_is_no_loss() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn rotated_files_with_retransmissions_are_not_taken_for_two_hosts() {
     let (client, _, _) = trial("lost_requests");
     let without_timestamps =

@@ -165,10 +165,9 @@ impl Overlap {
     /// acknowledgments never go back, so it repeats only one acknowledgment number of each flow.
     fn is_real(&self, segments: usize) -> bool {
         let count = self.matches.len();
-        let stamped = self.matches.iter().filter(|found| found.has_timestamp).count();
-        let is_enough = |count: usize| count >= MIN_MATCHES || count > segments / 2;
-        (is_enough(stamped) || is_enough(count) && self.has_progress)
-            && self.conflicts * MATCHES_PER_CONFLICT <= count
+        let is_enough = count >= MIN_MATCHES || count > segments / 2;
+        let is_no_repetition = self.has_progress || self.matches.iter().any(|found| found.has_timestamp);
+        is_enough && is_no_repetition && self.conflicts * MATCHES_PER_CONFLICT <= count
     }
 }
 
