@@ -10,7 +10,7 @@ use crate::capture::file::{Merge, Merged};
 use crate::capture::layers::tcp_timestamp;
 use crate::capture::{Layers, PacketReader, Period, Segment, Time};
 
-/// The maximum number of extents: two for each connection in each file. With its flow, one takes about 500 bytes at most.
+/// The maximum number of extents: two for each connection in each file. With its flow, one takes about 400 bytes.
 const MAX_EXTENTS: usize = 200_000;
 /// The maximum number of gaps in all extents. The data of further ones is not taken from another file.
 const MAX_GAPS: usize = 200_000;
@@ -52,8 +52,8 @@ impl Survey {
         }
     }
 
-    /// Reads a file. Small files are to come first, since each is searched for the samples of those before it. Damage is
-    /// left to the main reading, which reports it.
+    /// Reads a file. Small files are to come first, since each is searched for the samples of those before it.
+    /// Damage is left to the main reading, which reports it.
     pub fn read(&mut self, file: usize, bytes: impl Read) {
         // Unlike a single reader, a merge hands out secrets piece by piece, so that they do not pile up.
         let mut packets = Merge::new(vec![PacketReader::new(bytes)]);
