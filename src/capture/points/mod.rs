@@ -93,6 +93,6 @@ impl Comparison {
 
     /// The notes that follow the last packet.
     pub fn finish(self) -> Vec<PointsNote> {
-        self.transit.finish(&self.plan).into_iter().map(PointsNote::Path).collect()
+        self.transit.finish(&self.plan).into_iter().map(|path| PointsNote::Path(Box::new(path))).collect()
     }
 }

@@ -24,7 +24,7 @@ pub enum PointsNote {
     /// One of several captures can be read only once, so they were not compared.
     Stream,
     /// The delay and the loss between two capture points.
-    Path(Path),
+    Path(Box<Path>),
 }
 
 /// The offset of the clock of a capture point.
