@@ -37,9 +37,10 @@ pub(in crate::analysis) fn successions(profiles: &Profiles) -> Vec<(GroupKey, Ve
 /// process can have another client id and another address.
 fn lines_of(mut runs: Vec<Run>) -> Vec<Vec<Run>> {
     runs.index_sort_by_key(|run| run.outline.first.number);
+    let last_runs: BTreeMap<ClientKey, usize> = runs.iter().map(|run| run.client).zip(0..).collect();
     let mut lines: Vec<Vec<Run>> = Vec::new();
     for (index, run) in runs.iter().enumerate() {
-        let comes_back = |client: ClientKey| runs[index..].iter().any(|later| later.client == client);
+        let comes_back = |client: ClientKey| last_runs[&client] >= index;
         let candidates = lines.iter_mut().filter_map(|line| {
             let last = *line.last()?;
             let absence = elapsed(last.outline.ended_at, run.outline.started_at())?;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use super::prelude::*;
-use crate::analysis::applications::Application;
+use crate::analysis::applications::{Application, Tie};
 use crate::analysis::events::TransactionAction;
 use crate::analysis::profiles::ClientRole;
 
@@ -311,6 +311,9 @@ fn describe(group: GroupKey, application: &Application, damage: &Damage, report:
                 listed(inputs)
             ))
             .fact("repeated", repeated as i64);
+    }
+    if application.tie == Tie::Lifetime {
+        finding.and("it is a guess that the consumer and the producer are one process, since they start and end together");
     }
     if damage.has_loss {
         finding.and(

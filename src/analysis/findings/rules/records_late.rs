@@ -49,6 +49,8 @@ const HELD: Threshold = Threshold::times(2).percent(30);
 pub(super) struct State {
     sent: Rows<(ClientKey, PartitionKey), Episodes<Sending>>,
     delivered: Rows<(AccountKey, Stage), Episodes<Waiting>>,
+    /// The time since which the responses to a read_committed consumer show records that it may not get yet.
+    unstable_since: Rows<AccountKey, Option<Time>, 0>,
 }
 
 #[derive(Default)]
@@ -101,14 +103,28 @@ struct Waiting {
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { sent: Rows::new(budget), delivered: Rows::new(budget) }
+        State { sent: Rows::new(budget), delivered: Rows::new(budget), unstable_since: Rows::new(budget) }
+    }
+
+    fn read(&mut self, exchange: &Exchange, fetch: &Fetch, row: &Fetched, account: &ReaderAccount) {
+        if !fetch.is_read_committed || row.status != Status::Succeeded {
+            return;
+        }
+        let is_unstable = row.last_stable_offset.is_some() && row.last_stable_offset < row.high_watermark;
+        if !is_unstable {
+            self.unstable_since.remove(account.key);
+        } else if row.delivered > 0 || self.unstable_since.get(account.key).is_none() {
+            self.unstable_since.set(account.key, exchange.last().time);
+        }
     }
 
     fn booked(&mut self, entry: &LedgerEntry, exchange: &Exchange, _: &Ledger) {
         match (entry, &exchange.details) {
             (LedgerEntry::Written(write), _) => self.written(write, exchange),
             (LedgerEntry::Delivered(key, delivery), Details::Fetch(fetch)) if delivery.records > 0 => {
-                let found = stage(delivery, fetch, exchange.latency().unwrap_or_default());
+                let since = self.unstable_since.get(*key).copied().flatten();
+                let unstable_for = elapsed(since, exchange.last().time);
+                let found = stage(delivery, fetch, exchange.latency().unwrap_or_default(), unstable_for);
                 for stage in [Stage::Held, Stage::Transaction, Stage::Consumer, Stage::Prefetch] {
                     if let Some((_, waited)) = found.filter(|(found, _)| *found == stage) {
                         self.delivered.update((*key, stage), |episodes| {
@@ -161,7 +177,12 @@ impl State {
 }
 
 /// The stage at which the records of a response have waited, and for how long.
-fn stage(delivery: &Delivery, fetch: &Fetch, latency: Duration) -> Option<(Stage, Duration)> {
+fn stage(
+    delivery: &Delivery,
+    fetch: &Fetch,
+    latency: Duration,
+    unstable_for: Option<Duration>,
+) -> Option<(Stage, Duration)> {
     if !delivery.reaches_end && QUEUE_BACKOFF.contains(&delivery.pause) {
         return Some((Stage::Prefetch, delivery.pause));
     }
@@ -173,7 +194,9 @@ fn stage(delivery: &Delivery, fetch: &Fetch, latency: Duration) -> Option<(Stage
     if fetch.min_bytes > 1 && latency >= LATE && Duration::from_millis(fetch.max_wait_ms.into()) >= LATE {
         Some((Stage::Held, waited.min(latency)))
     } else if delivery.is_transactional && fetch.is_read_committed && delivery.pause < LATE {
-        delivery.since_end.map(|_| (Stage::Transaction, waited))
+        // The output of a transaction often has the timestamps of its input, so only packets count here.
+        let seen = delivery.waited.or(unstable_for).filter(|seen| *seen >= LATE)?;
+        delivery.since_end.map(|_| (Stage::Transaction, seen))
     } else {
         (delivery.pause >= LATE && delivery.reaches_end && waited - latency >= LATE)
             .then_some((Stage::Consumer, waited))
