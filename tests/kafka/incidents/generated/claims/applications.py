@@ -2,7 +2,7 @@
 
 from claims.errors import CODES
 from claims.producers import settings, writes
-from claims.table import PRECISION, Claim, never, require, says, seconds
+from claims.table import PRECISION, Claim, never, remark, require, says, seconds
 from plan import INVOICES, ORDERS, PAYMENTS, RECORD_LOCK_MS, Commits, Flaw, Kind
 from recording import Batch
 from truth import CLIENT_FAULTS, CLIENT_STOPS, Span
@@ -80,6 +80,7 @@ def keeps_ending(claim: Claim, clients: str, count: str, time: str) -> None:
     claim.credit(stops)
 
 
+remark("commits-outside-transaction", r"it is a guess that the consumer and the producer are one process, .*")
 never("restart-loop", r"among them is its first .*", "no application fails at a record")
 
 
