@@ -337,7 +337,7 @@ mod tests {
     }
 
     fn end(talk: &mut Talk) {
-        transact(talk, ("EndTxn", 3), &[int("Committed", 1)]);
+        transact(talk, ("EndTxn", 3), &[("Committed", Value::Bool(true))]);
     }
 
     /// An application finishes five records, gets five more, does something, crashes and resumes at an offset.

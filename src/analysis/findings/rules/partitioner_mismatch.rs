@@ -422,13 +422,18 @@ mod tests {
             talk.client_id = topic;
             for key in (0..20).map(|number| format!("customer-{number}").into_bytes()) {
                 let record = Record { key: Some(key.clone()), ..Record::default() };
+                let index = i64::from(hash.of(&key) % 6);
                 let request = [
                     text("TopicData.Name", topic),
-                    int("TopicData.PartitionData.Index", (hash.of(&key) % 6).into()),
+                    int("TopicData.PartitionData.Index", index),
                     (RECORDS, records(1, 1, |batch| batch.records = Records::Values(vec![record.clone()]))),
                 ];
                 let id = talk.send_records(port, &request);
-                talk.confirm(port, id, &[text("Responses.Name", topic)]);
+                talk.confirm(
+                    port,
+                    id,
+                    &[text("Responses.Name", topic), int("Responses.PartitionResponses.Index", index)],
+                );
             }
             talk.client_id = reader;
             talk.heartbeat(0);

@@ -331,7 +331,10 @@ mod tests {
                 talk.produce_to(
                     50001,
                     0,
-                    records(2, 1, |batch| batch.base_timestamp += i64::from(round) * interval - age),
+                    records(2, 1, |batch| {
+                        batch.base_timestamp += i64::from(round) * interval - age;
+                        batch.max_timestamp = batch.base_timestamp;
+                    }),
                 );
             })
         };

@@ -162,7 +162,7 @@ mod tests {
     fn run(talk: &mut Talk, number: u16, work: i64, leaves: bool) {
         let port = 51000 + number;
         let member = text("MemberId", &format!("member-{number}"));
-        talk.ping(port);
+        talk.metadata(port, "10.0.0.2", &[]);
         let joined = [member.clone(), int("GenerationId", i64::from(number) + 1)];
         talk.group(port, ("JoinGroup", 5), &[text("MemberId", "")], &joined);
         let request = [int("ReplicaId", -1), text("Topics.Topic", "orders")];

@@ -28,7 +28,8 @@ fn each_tie_makes_an_application() {
     let streams = pair("a-StreamThread-1-consumer", "a-StreamThread-2-producer", 50200, "invoices");
     assert!(summary(streams).starts_with(&format!("Streams {LINE}")));
     let mut talk = pair("in", "out", 50200, "invoices");
-    talk.group(50200, ("TxnOffsetCommit", 3), &[text("TransactionalId", "out-0")], &[]);
+    let request = [text("Topics.Name", "orders"), text("TransactionalId", "out-0")];
+    talk.group(50200, ("TxnOffsetCommit", 3), &request, &request[..1]);
     assert!(summary(talk).starts_with(&format!("{LINE} in transactions")));
 }
 
