@@ -15,8 +15,7 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "An application writes in transactions, and commits its offsets only with OffsetCommit. It gets \
-             records, commits a transaction with later writes, and gets those records again after a restart \
-             or a rebalance.",
+             records, commits a transaction with later writes, and ends. Its group then gets those records again.",
             "Such an application commits the offsets of records that it got after the last write of its \
              last committed transaction. It then starts again, and leaves the next transaction unfinished.",
         ],
@@ -76,6 +75,7 @@ struct Progress {
 struct Uncommitted {
     client: ClientKey,
     address: IpAddr,
+    connection: u64,
     first: u64,
     last: u64,
     last_offset: i64,
@@ -155,7 +155,7 @@ impl Observer for State {
         }
     }
 
-    fn booked(&mut self, entry: &LedgerEntry, exchange: &Exchange, _: &Ledger) {
+    fn booked(&mut self, entry: &LedgerEntry, exchange: &Exchange, ledger: &Ledger) {
         // Without transactions, this rule costs nothing.
         if self.hosts.is_empty() {
             return;
@@ -165,7 +165,7 @@ impl Observer for State {
             LedgerEntry::Committed(key, commit) if exchange.api == OFFSET_COMMIT => {
                 self.committed(*key, commit, exchange)
             }
-            LedgerEntry::Moved(key, step) if step.from > Some(step.to) => self.returned(*key, step),
+            LedgerEntry::Moved(key, step) if step.from > Some(step.to) => self.returned(*key, step, ledger),
             _ => {}
         }
     }
@@ -186,6 +186,7 @@ impl State {
         let latest = Uncommitted {
             client: exchange.client,
             address: exchange.from.address,
+            connection: exchange.connection,
             first,
             last: response,
             last_offset: delivery.offsets.start,
@@ -207,11 +208,15 @@ impl State {
         }
     }
 
-    fn returned(&mut self, key: AccountKey, step: &Move) {
+    fn returned(&mut self, key: AccountKey, step: &Move, ledger: &Ledger) {
         self.replaying.remove(key);
         let Some(uncommitted) = self.uncommitted.remove(key) else { return };
         let Some(host) = self.hosts.get(uncommitted.address) else { return };
         if step.reason != StartReason::Committed && !step.lacks_commit {
+            return;
+        }
+        // A member that lives on has given up the partition in good order, and dropped what it had fetched ahead.
+        if ledger.has_fetches_on(uncommitted.connection) {
             return;
         }
         // A consumer fetches ahead. If it commits after each transaction, what it has not committed was not in it.
@@ -342,6 +347,14 @@ mod tests {
 
     /// An application finishes five records, gets five more, does something, crashes and resumes at an offset.
     fn crash(resumed: i64, before: impl Fn(&mut Talk)) -> Vec<String> {
+        resume(resumed, |talk| {
+            before(talk);
+            talk.close(50100, true);
+            transact(talk, ("InitProducerId", 4), &[]);
+        })
+    }
+
+    fn resume(resumed: i64, before: impl Fn(&mut Talk)) -> Vec<String> {
         let mut talk = checked();
         transact(&mut talk, ("InitProducerId", 4), &[]);
         talk.look_up(0);
@@ -351,9 +364,12 @@ mod tests {
         talk.commit(5);
         talk.fetch(5, 5, 10, &[]);
         before(&mut talk);
-        transact(&mut talk, ("InitProducerId", 4), &[]);
         talk.look_up(resumed);
-        talk.fetch(resumed, 11 - resumed as usize, 11, &[]);
+        let topic = text("Topics.Topic", "orders");
+        let request = [int("ReplicaId", -1), topic, int("Topics.Partitions.FetchOffset", resumed)];
+        let batch = records(11 - resumed as usize, 1, |batch| batch.base_offset = resumed);
+        let response = [text("Responses.Topic", "orders"), ("Responses.Partitions.Records", batch)];
+        talk.exchange(50101, ("Fetch", 11), 1, &request, &response);
         let own = talk.details().into_iter().filter(|(id, _)| *id == "commits-outside-transaction");
         own.map(|(_, detail)| detail).collect()
     }
@@ -390,6 +406,10 @@ mod tests {
             transact(talk, ("TxnOffsetCommit", 3), &[text("GroupId", "billing")]);
             end(talk);
         });
-        assert!(commits_after.is_empty() && commits_inside.is_empty());
+        let hands_over = resume(5, |talk| {
+            write(talk);
+            end(talk);
+        });
+        assert!(commits_after.is_empty() && commits_inside.is_empty() && hands_over.is_empty());
     }
 }

@@ -117,12 +117,14 @@ fn describe(group: GroupKey, runs: &[Run], report: &mut Report<'_>) {
         finding.involves(application.clients.iter().copied().map(Key::Client));
         finding.involves(application.transactional_ids.iter().copied().map(Key::Transaction));
     }
-    let Some(Obstacle { partition, change }) = obstacle else { return };
+    let Some(Obstacle { partition, change, since }) = obstacle else { return };
     finding
         .and(format!(
             "each time it ends right after its first records from {}, and commits no progress",
             cluster.partition_name(partition)
         ))
+        // The run that met them first can have ended in good order.
+        .may_begin_at(since)
         .involves([Key::Partition(partition)])
         .fact("topic", cluster.topic_name(partition.topic))
         .advise("Look in the application's log for an error with these records.");
@@ -141,6 +143,8 @@ struct Obstacle {
     partition: PartitionKey,
     /// What may be wrong with them.
     change: Option<Change>,
+    /// The time of their first delivery, if they differ from those before.
+    since: Option<Time>,
 }
 
 fn find_obstacle(client: ClientKey, report: &Report<'_>) -> Option<Obstacle> {
@@ -148,8 +152,12 @@ fn find_obstacle(client: ClientKey, report: &Report<'_>) -> Option<Obstacle> {
     let own = report.profiles.read().filter(|(reader, ..)| *reader == client);
     let (_, _, read) = own.max_by_key(|(_, _, read)| read.last.response.number)?;
     Some(match read.last_novelties().next() {
-        Some(novelty) => Obstacle { partition: novelty.partition, change: Some(novelty.change) },
-        None => Obstacle { partition: read.last.partition, change: unproven_codec(read, life) },
+        Some(novelty) => Obstacle {
+            partition: novelty.partition,
+            change: Some(novelty.change),
+            since: novelty.response.time,
+        },
+        None => Obstacle { partition: read.last.partition, change: unproven_codec(read, life), since: None },
     })
 }
 
