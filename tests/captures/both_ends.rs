@@ -99,6 +99,7 @@ fn check(test: &str, files: &[(&str, &Recording)]) -> Ran {
 /// The report without its commands, which name the files.
 fn report(ran: &Ran) -> Value {
     let mut report = ran.json();
+    report.as_object_mut().unwrap().remove("capturePoints");
     for finding in report["findings"].as_array_mut().unwrap() {
         finding["command"].take();
     }
@@ -307,6 +308,27 @@ fn retransmissions_of_segments_that_both_captures_have_were_lost_elsewhere() {
         (&"packet-loss".into(), &0.into())
     );
     assert!(finding["action"].as_str().unwrap().contains("not lost between"));
+}
+
+#[test]
+fn a_capture_that_ends_before_the_losses_does_not_clear_the_network() {
+    let (client, broker, _) = trial("lost_requests");
+    let ran = check("short", &[("client", &client), ("broker", &broker.part(0, 5))]);
+    let finding = &report(&ran)["findings"][0];
+    assert!(finding["detail"].as_str().unwrap().contains("while both were recorded"), "{finding}");
+    assert!(!finding["action"].as_str().unwrap().contains("not lost between"), "{finding}");
+    assert!(ran.json()["capturePoints"][0].as_str().unwrap().contains("its clock is"));
+}
+
+#[test]
+fn hosts_whose_names_differ_in_digits_keep_their_files() {
+    let (client, broker, _) = trial("lost_responses");
+    let parts = [client.part(0, 40), client.part(40, 100), broker.part(70, 100)];
+    let named = |test, names: [&str; 3]| report(&check(test, &Vec::from_iter(names.into_iter().zip(&parts))));
+    assert_eq!(
+        named("digits", ["node1-0", "node1-1", "node2-0"]),
+        named("words", ["cli-0", "cli-1", "brk-0"])
+    );
 }
 
 #[test]

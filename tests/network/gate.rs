@@ -72,6 +72,9 @@ fn a_gate_that_checked_nothing_fails() {
     for ran in [bench.shell(&["-w", "traffic"], "true"), bench.shell(&["--client-id", "klin"], SEND)] {
         assert!(ran.status == 1 && ran.text().starts_with("nothing was checked"), "{ran:?}");
     }
+    let has_hint = |ran: Ran| ran.errors.contains("must take their bootstrap servers");
+    assert!(has_hint(bench.shell(&[], "true")) && !has_hint(bench.shell(&["--client-id", "klin"], SEND)));
+    assert_eq!(bench.shell(&["-w", "traffic", "-o", "./traffic"], SEND).status, 2);
     let check = |options: &[&str]| {
         kdissect(["check", "traffic"]).args(options).current_dir(bench.folder.path()).run()
     };
@@ -106,7 +109,16 @@ fn signals_reach_the_command() {
         // The proxy still serves a command that cleans up.
         let script =
             format!("trap '{SEND}; exit 9' INT TERM HUP; {SEND}; echo ready; while :; do sleep 0.1; done");
-        let mut child = bench.command(&[], &["sh", "-c", &script]).stdout(Stdio::piped()).spawn().unwrap();
+        let mut command = bench.command(&[], &["sh", "-c", &script]);
+        // A shell cannot trap a signal that it inherits as ignored, as under nohup.
+        let restore = || {
+            // SAFETY: it is safe between fork and exec, and takes no pointer.
+            unsafe { libc::signal(libc::SIGHUP, libc::SIG_DFL) };
+            Ok(())
+        };
+        // SAFETY: the closure neither allocates nor takes a lock.
+        unsafe { std::os::unix::process::CommandExt::pre_exec(&mut command, restore) };
+        let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
         let output = lines(child.stdout.take().unwrap());
         assert_eq!(output.recv_timeout(LONG).unwrap(), "ready");
         // SAFETY: it takes no pointer, and the process is our child.

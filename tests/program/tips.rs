@@ -246,7 +246,7 @@ fn a_bad_property_is_given_with_its_line_unless_it_is_secret() {
         ("security.protocol=SASL-SSL", r#"(line 4 has "SASL-SSL")"#),
         ("security.protocol=SASL_PLAINTEXT\r\nsasl.mechanism=SCRAM", r#"(line 5 has "SCRAM")"#),
         ("security.protocol=SSL\nssl.endpoint.identification.algorithm=off", r#"(line 5 has "off")"#),
-        ("bootstrap.servers=a:b:c", r#"(line 4 has "a:b:c")"#),
+        ("bootstrap.servers=kafka:ninety", r#"(line 4 has "kafka:ninety")"#),
         ("bootstrap.servers=ann:hush@a:1", "(line 4)"),
         ("security.protocol=SSL\\\n  hush", "(line 4)"),
         ("security.protocol=SSL ssl.key.password=hush", "(line 4)"),

@@ -26,6 +26,9 @@ use crate::capture::{CaptureNote, Filter, Message, TopicNames};
 use crate::protocol::layout::Catalogue;
 use crate::support::budget::Budget;
 
+/// The number of notes about captures from several hosts that a report repeats. The busiest paths come first.
+const MAX_CAPTURE_POINTS: usize = 100;
+
 /// Collects findings, within the memory budget.
 pub struct Check<'c, L = ()> {
     catalogue: &'c Catalogue,
@@ -53,6 +56,7 @@ struct Checked<'c, L> {
     judge: Box<Judge>,
     listener: L,
     conformance: Conformance<'c>,
+    capture_points: Vec<String>,
 }
 
 /// The views and the rules.
@@ -83,7 +87,8 @@ impl<'c, L: Listener> Check<'c, L> {
         listener: L,
     ) -> Self {
         let judge = Box::new(Judge::new(filter.selects_messages(), budget));
-        let checked = Checked { judge, listener, conformance: Conformance::new(catalogue, budget, wording) };
+        let conformance = Conformance::new(catalogue, budget, wording);
+        let checked = Checked { judge, listener, conformance, capture_points: Vec::new() };
         let sink = EventSink::new(catalogue, Patience::All, budget, checked);
         Check { catalogue, budget: budget.clone(), sink, ignored: Vec::new() }
     }
@@ -106,7 +111,7 @@ impl<'c, L: Listener> Check<'c, L> {
     /// Returns the findings, and what `finish` makes of the listener.
     pub fn finish<T>(mut self, finish: impl FnOnce(L, &Cluster, &Ledger) -> T) -> (Findings, T) {
         self.sink.finish();
-        let Checked { judge, mut listener, conformance } = self.sink.receiver;
+        let Checked { judge, mut listener, conformance, capture_points } = self.sink.receiver;
         let Judge {
             is_filtered,
             messages,
@@ -156,6 +161,7 @@ impl<'c, L: Listener> Check<'c, L> {
             } else {
                 Vec::new()
             },
+            capture_points,
             files: conformance.files,
             incomplete: self.budget.incomplete(),
             start: cluster.start().or(cluster.times().map(|times| times.start)),
@@ -195,6 +201,12 @@ impl<L: Listener> EventReceiver for Checked<'_, L> {
     fn shows(&mut self, note: &CaptureNote, _: bool) -> bool {
         self.conformance.note(note, self.judge.is_filtered);
         self.judge.not_judged.note(note);
+        // A report is passed on without the notes.
+        if let CaptureNote::Points(note) = note
+            && self.capture_points.len() < MAX_CAPTURE_POINTS
+        {
+            self.capture_points.push(note.to_string());
+        }
         // These are findings, or normal at the end of a connection.
         let is_judged = matches!(
             note,

@@ -12,23 +12,41 @@ const MAX_PAUSE: Duration = SECOND;
 /// Packets are not written exactly in the order of time.
 const MAX_OVERLAP: Duration = Duration::from_millis(10);
 
+/// The number of files after one, by their first packets, among which its continuation is sought.
+const MAX_CANDIDATES: usize = 256;
+
 /// Groups the files by their capture point. `linked` has the pairs with common segments, the lower index first. The
 /// points are in the order in which their files were given, and the files of each in the order of time.
 pub(super) fn points(files: &[SurveyedFile], linked: &BTreeSet<[usize; 2]>) -> Vec<Vec<usize>> {
     let mut order: Vec<usize> = (0..files.len()).collect();
     order.sort_by_key(|file| files[*file].times.map(|times| times.start));
-    let mut points: Vec<Vec<usize>> = Vec::new();
-    for file in order {
-        let is_linked = |other: &usize| linked.contains(&[file.min(*other), file.max(*other)]);
-        let candidates = points.iter_mut().filter_map(|point| {
-            let likeness = likeness(&files[*point.last()?], &files[file])?;
-            (!point.iter().any(is_linked)).then_some((likeness, point))
-        });
-        match candidates.max_by_key(|(likeness, _)| *likeness) {
-            Some((_, point)) => point.push(file),
-            None => points.push(vec![file]),
+    let mut pairs = Vec::new();
+    for (place, &previous) in order.iter().enumerate() {
+        let later = order[place + 1..].iter().take(MAX_CANDIDATES);
+        pairs.extend(
+            later.filter_map(|&next| Some((likeness(&files[previous], &files[next])?, previous, next))),
+        );
+    }
+    // The clocks are not corrected yet, so a file of another host can come just before. The best pairs go first.
+    pairs.sort_by_key(|(likeness, ..)| std::cmp::Reverse(*likeness));
+    let mut points: Vec<Vec<usize>> = (0..files.len()).map(|file| vec![file]).collect();
+    let mut point_of_file: Vec<usize> = (0..files.len()).collect();
+    for (_, previous, next) in pairs {
+        let (first, second) = (point_of_file[previous], point_of_file[next]);
+        let are_ends = first != second
+            && points[first].last() == Some(&previous)
+            && points[second].first() == Some(&next);
+        let joins_both = |[one, other]: &[usize; 2]| {
+            let linked_points = [point_of_file[*one], point_of_file[*other]];
+            linked_points == [first, second] || linked_points == [second, first]
+        };
+        if are_ends && !linked.iter().any(joins_both) {
+            let moved = std::mem::take(&mut points[second]);
+            moved.iter().for_each(|file| point_of_file[*file] = first);
+            points[first].extend(moved);
         }
     }
+    points.retain(|point| !point.is_empty());
     points.sort_by_key(|point| point.iter().min().copied());
     points
 }

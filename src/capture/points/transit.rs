@@ -50,6 +50,8 @@ pub struct Crossing {
     pub lost_bytes: u64,
     /// The times of the first and the last lost segment.
     pub loss_times: Option<Period>,
+    /// The times of the first and the last of all those segments.
+    pub times: Option<Period>,
     /// The delays of the segments that arrived.
     pub(super) delays: Delays,
     /// The times from the first transmission of data to its arrival.
@@ -269,6 +271,7 @@ impl Crossing {
             self.delays.add(arrival.start - sent.time);
             Some(arrival.end)
         };
+        Period::extend(&mut self.times, Some(sent.time));
         self.segments += 1;
         self.bytes += (sent.end - sent.start).unsigned_abs();
         if let Some(time) = delivered

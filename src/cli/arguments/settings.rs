@@ -108,7 +108,15 @@ fn url_refused(option: &str) -> Error {
 fn registry_refused(address: &str) -> Error {
     // Anything else can be a password or a token, or mean something to a shell.
     let is_plain = address.chars().all(|letter| letter.is_ascii_alphanumeric() || ":/.-_".contains(letter));
-    let base = if is_plain { address.trim_end_matches('/').trim_end_matches("/schemas") } else { "URL" };
+    let resource = ["/subjects", "/schemas"].iter().filter_map(|path| {
+        // The name of the host can begin with the same word.
+        address.match_indices(path).map(|(start, _)| start).find(|start| !address[..*start].ends_with('/'))
+    });
+    let base = if is_plain {
+        address[..resource.min().unwrap_or(address.len())].trim_end_matches('/')
+    } else {
+        "URL"
+    };
     Error(format!(
         "--schema-registry takes a file or a directory, and does not read URLs; save the schemas with \
          `curl '{base}/schemas?deleted=true' > schemas.json`, and use --schema-registry schemas.json"

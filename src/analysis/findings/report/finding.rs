@@ -23,6 +23,8 @@ pub struct Findings {
     pub summary: Vec<String>,
     /// Whether counts are lower bounds, since messages were missed, truncated or not decrypted.
     pub is_lower_bound: bool,
+    /// For captures from several hosts: the offsets of their clocks, and the delay and the loss between them.
+    pub(crate) capture_points: Vec<String>,
     pub(crate) incomplete: Vec<Incomplete>,
     /// The number of files of a log directory that were checked.
     pub(crate) files: u64,
@@ -42,6 +44,12 @@ impl Findings {
     /// Whether no message and no file was checked, so that a lack of findings says nothing.
     pub fn is_of_nothing(&self) -> bool {
         self.messages == 0 && self.files == 0
+    }
+
+    /// Whether the input had any packet or message, selected or not.
+    #[doc(hidden)]
+    pub fn has_traffic(&self) -> bool {
+        self.start.is_some()
     }
 
     /// Whether the memory budget sufficed. If not, findings can be missing.

@@ -147,11 +147,16 @@ fn describe(finding: &mut Finding, route: Route, side: &'static str, crossing: O
     ));
     let Some(crossing) = crossing else { return };
     let [from, to] = hosts(route, side);
+    // One capture can have ended before the retransmissions, and then says nothing about them.
+    let is_covered = crossing.times.zip(finding.evidence.times).is_some_and(|(compared, retransmitted)| {
+        compared.start <= retransmitted.start && retransmitted.end <= compared.end
+    });
+    let when = if is_covered { "" } else { ", while both were recorded" };
     finding
-        .and(format!("between the two captures, from {from} to {to}: {crossing}"))
+        .and(format!("between the two captures, from {from} to {to}{when}: {crossing}"))
         .fact("segmentsBetweenCaptures", crossing.segments as i64)
         .fact("lostBetweenCaptures", crossing.lost as i64);
-    if crossing.lost == 0 {
+    if crossing.lost == 0 && is_covered {
         finding.advise(
             "This data was not lost between the two capture points. Look for drops in the hosts themselves, such as \
              by a firewall or a full queue, on any part of the way beyond the captures, and for lost acknowledgments.",

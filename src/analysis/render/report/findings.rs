@@ -46,6 +46,7 @@ pub fn section(report: &Report<'_>) -> Markup {
                 }
             }
         }
+        @for note in &findings.capture_points { p.when { "Captures: " (Escaped(note)) "." } }
         @for part in &findings.not_judged { p.when { "Not judged: " (part) "." } }
     }
 }

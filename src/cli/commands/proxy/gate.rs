@@ -56,6 +56,11 @@ pub fn run(
     capture: CaptureArgs,
 ) -> Result<Outcome, Error> {
     check::refuse_delta(&capture)?;
+    if let Some((recording, report)) = args.save_capture.as_ref().zip(args.gate.output.as_ref())
+        && std::path::absolute(recording).ok() == std::path::absolute(report).ok()
+    {
+        return Err(Error(format!("{}: -w and -o need different files", escape::file_name(report))));
+    }
     let copy = record(args.save_capture.as_deref(), &proxy)?;
     proxy.start().map_err(|error| Error(format!("cannot start a thread: {error}")))?;
     let status = tested_command::run(program, arguments, &servers(&proxy))?;
@@ -109,7 +114,8 @@ fn judge(args: &ProxyArgs, mut copy: File, mut capture: CaptureArgs) -> Result<O
         capture,
     };
     let (findings, outcome) = check::judge(Inputs::Captures(Box::new(source)), &check)?;
-    if findings.is_of_nothing() {
+    // Otherwise a note or a finding has the reason.
+    if findings.is_of_nothing() && !findings.has_traffic() {
         say(
             "hint: the clients of the command must take their bootstrap servers from KAFKA_BOOTSTRAP_SERVERS",
         );

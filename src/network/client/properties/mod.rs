@@ -172,6 +172,7 @@ fn is_public(entry: &Entry) -> bool {
     let lowercase = value.to_lowercase();
     PUBLIC.contains(&key.as_str())
         && !is_continued
+        && value.split(',').all(|address| address.matches(':').count() <= 1)
         && value.len() <= MAX_QUOTED
         && value.chars().all(is_plain)
         && !["password", "secret", "jaas"].iter().any(|word| lowercase.contains(word))
