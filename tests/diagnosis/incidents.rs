@@ -43,6 +43,12 @@ fn the_sample_has_each_finding_that_names_a_cause() {
 }
 
 #[test]
+fn the_packets_of_a_real_producer_show_its_linger() {
+    let first = &super::checked::report(&path("silent/long_linger.java"))["findings"][0];
+    assert_eq!(first["action"], "Reduce linger.ms.");
+}
+
+#[test]
 fn a_sample_of_healthy_workloads_has_no_warning() {
     for name in ["healthy/idle.aiokafka", "healthy/rolling_restart.kafkajs", "healthy/transactions.java"] {
         judge(name, |findings, _| is_healthy(findings));

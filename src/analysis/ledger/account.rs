@@ -85,6 +85,8 @@ pub struct ReaderAccount {
     pub is_mixed: bool,
     /// Whether Kafka Streams restores a state store with it. It reads as much as it needs, and as often.
     pub is_restoring: bool,
+    /// A hash of the id of its first client, without the parts that tell instances apart.
+    pub(super) family: u64,
     /// `None` if the capture has only its commits.
     pub start: Option<Move>,
     /// The offset that it reads next.
@@ -191,6 +193,7 @@ impl ReaderAccount {
             is_selected: false,
             is_mixed: false,
             is_restoring: false,
+            family: 0,
             start: None,
             position: None,
             last: Stamp::default(),

@@ -17,9 +17,13 @@ impl Ledger {
             let resumes = start.to == position || (own_start < start.to && start.to < position);
             let is_stored =
                 matches!(start.reason, StartReason::Chosen | StartReason::Committed | StartReason::Unknown);
-            let is_other_group =
-                group.zip(self.reader_of(other).group()).is_some_and(|(own, other)| own != other);
-            start.request.number > account.last.number && resumes && is_stored && !is_other_group
+            // Someone who looks at the place where a consumer has stopped does not take over from it.
+            let is_related = match (group, self.reader_of(other).group()) {
+                (Some(own), Some(other)) => own == other,
+                (Some(_), None) => false,
+                (None, _) => account.family == other.family,
+            };
+            start.request.number > account.last.number && resumes && is_stored && is_related
         })
     }
 

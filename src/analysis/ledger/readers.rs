@@ -3,9 +3,12 @@
 //! A Fetch request does not name its group. It belongs to the group whose offset its client has just looked up, or
 //! whose offset it goes on to commit. A new connection continues the account that its client has left.
 
+use std::hash::BuildHasher;
+
 use super::{AccountKey, Ledger, Reader, ReaderAccount, table};
 use crate::analysis::cluster::{ClientKey, Cluster, GroupKey, MemberKey, PartitionKey};
 use crate::analysis::events::{CutRecords, Details, Exchange, Listed, Status};
+use crate::analysis::names::{short, stem};
 use crate::analysis::settings::streams::is_restore_consumer;
 use crate::capture::{Endpoint, Time};
 use crate::support::budget::{Budget, Table};
@@ -202,6 +205,8 @@ impl Ledger {
         let key = AccountKey(self.accounts.len().try_into().ok()?);
         let mut account = ReaderAccount::new(key, reader, partition, client);
         account.is_restoring = is_restore_consumer(cluster.client(client));
+        let id = cluster.client(client).id.as_deref().unwrap_or_default();
+        account.family = foldhash::quality::FixedState::default().hash_one(stem(&short(id)));
         let is_added = self.accounts.insert((reader, partition), account);
         self.logs.at_mut(log).accounts.extend(is_added.then_some(key));
         is_added.then_some(key)

@@ -167,6 +167,11 @@ pub(in crate::analysis) struct Life {
     pub fetched_until: Option<Time>,
     /// The time of the first response with records for it.
     pub first_records: Option<Time>,
+    pub last_records: Option<Time>,
+    /// The time of the last commit that a transaction made for it, which can be that of another client.
+    pub committed_in_transaction: Option<Time>,
+    /// Whether it has an instance id, and so does not leave its group when it is closed (KIP-345).
+    pub is_static: bool,
     /// The time of the last commit that moved an offset forward.
     pub advanced: Option<Time>,
     abandoned: Option<Abandoned>,
@@ -272,8 +277,9 @@ impl Life {
             Details::Fetch(fetch) => {
                 self.fetched.add(exchange, records);
                 self.is_replica |= fetch.replica.is_some();
-                if records > 0 && self.first_records.is_none() {
-                    self.first_records = exchange.last().time;
+                if records > 0 {
+                    self.last_records = exchange.last().time;
+                    self.first_records = self.first_records.or(self.last_records);
                 }
                 let wait = if exchange.outcome == Outcome::Pending { Duration::MAX } else { Duration::ZERO };
                 self.fetched_until = self.fetched_until.max(exchange.last().time.map(|time| time + wait));
@@ -329,6 +335,7 @@ impl Life {
 
     fn member(&mut self, exchange: &Exchange, member: &Membership) {
         self.group = exchange.group().or(self.group);
+        self.is_static |= member.member.instance_id.is_some();
         self.has_asked_to_join |= member.action == MemberAction::Joins;
         // A request without a response can be completed after the one with which the member left.
         if member.action == MemberAction::Leaves || exchange.response.is_some() || !self.has_left {

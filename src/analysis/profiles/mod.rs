@@ -208,6 +208,9 @@ impl Profiles {
 
     fn completed(&mut self, exchange: &Exchange, frame: &[u8], cluster: &Cluster) {
         let records = self.records(exchange);
+        if exchange.transactional_id.is_some() && matches!(exchange.details, Details::Commit(_)) {
+            self.credit_member(exchange, cluster);
+        }
         let Some(profile) = self.clients.get_mut(&exchange.client) else {
             return self.consider(exchange, records);
         };
@@ -243,6 +246,19 @@ impl Profiles {
                     &mut self.account,
                 );
             }
+        }
+    }
+
+    /// Notes a commit in a transaction for the member that it names.
+    fn credit_member(&mut self, exchange: &Exchange, cluster: &Cluster) {
+        let member = cluster.sender().and_then(|sender| sender.presence);
+        let Some(profile) = self.clients.get_mut(&member.map_or(exchange.client, |member| member.client))
+        else {
+            return;
+        };
+        profile.life.committed_in_transaction = exchange.request.time;
+        if let Some(runs) = &mut profile.runs {
+            runs.latest.committed_in_transaction = exchange.request.time;
         }
     }
 

@@ -42,8 +42,10 @@ pub(in crate::analysis) struct RunOutline {
     /// Whether it was a member of a group, or has asked to become one.
     pub is_of_member: bool,
     pub first_records: Option<Time>,
-    /// Whether it has sent a commit, and whether one has moved an offset forward.
-    pub has_committed: bool,
+    pub last_records: Option<Time>,
+    pub last_commit: Option<Time>,
+    pub is_static: bool,
+    /// Whether a commit has moved an offset forward, or was part of a transaction.
     pub has_advanced: bool,
 }
 
@@ -58,8 +60,10 @@ impl RunOutline {
             role: life.role(),
             is_of_member: life.has_joined || life.has_asked_to_join,
             first_records: life.first_records,
-            has_committed: life.committed.requests > 0,
-            has_advanced: life.advanced.is_some(),
+            last_records: life.last_records,
+            last_commit: life.committed.last.max(life.committed_in_transaction),
+            is_static: life.is_static,
+            has_advanced: life.advanced.or(life.committed_in_transaction).is_some(),
         }
     }
 

@@ -29,6 +29,8 @@ pub struct Span {
     /// Whether its rule has said which nodes it concerns. Otherwise, its nodes are the last known replicas of its
     /// partitions, which can be others than at its time.
     pub(super) names_nodes: bool,
+    /// Whether it is only a symptom, although others of its kind can be causes.
+    is_symptom: bool,
     /// The kinds of causes that its own evidence speaks against.
     refuted_causes: &'static [Id],
     /// The kinds of consequences that it can only have if they have begun by a time.
@@ -102,6 +104,12 @@ impl Finding {
         self
     }
 
+    /// States that it is the cause of no other finding.
+    pub(crate) fn explains_nothing(&mut self) -> &mut Finding {
+        self.span.is_symptom = true;
+        self
+    }
+
     /// States that these kinds of consequences cannot begin after its first evidence.
     pub(crate) fn explains_only_earlier(&mut self, ids: &'static [Id]) -> &mut Finding {
         self.span.early_effects = self.evidence.first().map(|first| (ids, first));
@@ -124,7 +132,7 @@ impl Finding {
 /// Whether the severities, the evidence and the times of two findings allow that one is the cause of the
 /// other.
 pub(super) fn can_explain(cause: &Finding, effect: &Finding) -> bool {
-    if cause.severity == Severity::Info && shows_harm(effect) {
+    if cause.span.is_symptom || cause.severity == Severity::Info && shows_harm(effect) {
         return false;
     }
     if let Some((ids, last_start)) = cause.span.early_effects

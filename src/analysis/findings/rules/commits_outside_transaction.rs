@@ -295,8 +295,9 @@ fn describe(group: GroupKey, application: &Application, damage: &Damage, report:
     let cluster = report.cluster;
     let clients = listed(damage.clients.iter().map(|client| cluster.client_name(*client)));
     let outputs = listed(application.writes.iter().map(|topic| cluster.topic_name(*topic)));
-    let detail =
-        format!("{clients} writes to {outputs} in transactions, but commits its offsets outside of them");
+    let detail = format!(
+        "it writes to {outputs} in transactions, but commits its offsets outside of them; its clients are {clients}"
+    );
     let finding = report
         .add(&KIND, group, &damage.evidence, detail)
         .involves(damage.clients.iter().copied().map(Key::Client))

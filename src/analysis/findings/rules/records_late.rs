@@ -214,11 +214,9 @@ impl Sending {
     fn holdup(&self, evidence: &Evidence) -> Option<Holdup> {
         let is_most = |count: u64| 2 * count >= evidence.count;
         if is_most(self.lingered) {
-            return Some(if self.has_young && is_most(self.timed) {
-                Holdup::Linger
-            } else {
-                Holdup::Unknown
-            });
+            // The first batch has none before it.
+            let is_timed = 2 * self.timed >= evidence.count.saturating_sub(1);
+            return Some(if self.has_young && is_timed { Holdup::Linger } else { Holdup::Unknown });
         }
         let growth = self.longest - self.first_age?;
         if !(LATE * 2..evidence.duration() / 10 * 9).contains(&growth) || !is_most(self.queued) {
@@ -300,6 +298,10 @@ fn report_late_delivery(state: &State, report: &mut Report<'_>) {
         };
         let finding =
             report.add_imbalance(&KIND, &found, evidence, detail).fact("delayMs", longest.as_millis());
+        // A consumer that pauses between fetches may just be too slow for its records.
+        if stage != Stage::Held {
+            finding.explains_nothing();
+        }
         match stage {
             Stage::Held => finding
                 .and(format!("the consumer asks it to hold them for {max_wait_ms} ms unless there are {min_bytes} bytes"))
@@ -361,6 +363,35 @@ mod tests {
         assert_eq!(actions("shop", 0), ["Reduce linger.ms."]);
         assert!(actions("shop", 500)[0].starts_with("The capture does not show the cause"));
         assert!(actions("shop-StreamThread-1-producer", 0).is_empty());
+    }
+
+    #[test]
+    fn only_held_fetches_explain_a_lag() {
+        let causes = |min_bytes: i64, pause: i64, latency: i64| {
+            let talk = checked().repeat(6, 0, |talk, round| {
+                let offset = 30 * i64::from(round);
+                let id = talk.send_records(50001, &[(RECORDS, records(30, 1, |_| {}))]);
+                talk.confirm(50001, id, &[int("Responses.PartitionResponses.BaseOffset", offset)]);
+                talk.wait(pause);
+                let request = [
+                    int("ReplicaId", -1),
+                    int("MinBytes", min_bytes),
+                    int("MaxWaitMs", 3000),
+                    text("Topics.Topic", "orders"),
+                    int("Topics.Partitions.FetchOffset", offset),
+                ];
+                let response = [
+                    text("Responses.Topic", "orders"),
+                    int("Responses.Partitions.HighWatermark", offset + 30),
+                    ("Responses.Partitions.Records", records(30, 1, |batch| batch.base_offset = offset)),
+                ];
+                talk.exchange(50100, ("Fetch", 11), latency, &request, &response);
+                talk.commit(offset / 2);
+            });
+            let lag = talk.findings().into_iter().find(|found| found.kind.id == "growing-lag");
+            lag.map(|found| found.cause.is_some())
+        };
+        assert_eq!([causes(9000, 0, 3000), causes(1, 3000, 1)], [Some(true), Some(false)]);
     }
 
     #[test]

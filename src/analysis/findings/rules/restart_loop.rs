@@ -4,6 +4,7 @@ use super::consumer_stopped::{remedy, unproven_codec};
 use super::prelude::*;
 use crate::analysis::applications::{Run, successions};
 use crate::analysis::profiles::{Change, ClientEnd, RunOutline};
+use crate::analysis::settings::streams::StreamsId;
 
 pub(super) static KIND: Kind = Kind {
     id: "restart-loop",
@@ -13,7 +14,8 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A member of a group ends abruptly, and another process replaces it. That one ends abruptly \
              within 5 minutes, and is replaced too. An end is abrupt if the process closes its connections \
-             without leaving the group, or if it has got records and sent no commit.",
+             without leaving the group, or if it has got records and sent no commit. Static members \
+             and Kafka Streams never leave, so they must end with uncommitted records.",
         ],
         severity: "It is always a warning.",
     },
@@ -43,7 +45,7 @@ const REACTION: Duration = Duration::from_secs(2);
 
 pub(super) fn report(report: &mut Report<'_>) {
     for (group, line) in successions(report.profiles) {
-        if let Some(runs) = find_loop(&line)
+        if let Some(runs) = find_loop(&line, report.cluster)
             && runs.iter().all(|run| report.cluster.coverage().is_whole(run.client))
         {
             describe(group, runs, report);
@@ -52,11 +54,11 @@ pub(super) fn report(report: &mut Report<'_>) {
 }
 
 /// The longest stretch of runs that end abruptly, if enough of them were replaced. Its last run need not be.
-fn find_loop(line: &[Run]) -> Option<&[Run]> {
+fn find_loop<'l>(line: &'l [Run], cluster: &Cluster) -> Option<&'l [Run]> {
     let mut longest: &[Run] = &[];
     let mut start = 0;
     for (index, run) in line.iter().enumerate() {
-        if !ends_abruptly(&run.outline) {
+        if !ends_abruptly(run, cluster) {
             start = index + 1;
             continue;
         }
@@ -72,10 +74,23 @@ fn find_loop(line: &[Run]) -> Option<&[Run]> {
     (!longest.is_empty()).then_some(longest)
 }
 
-fn ends_abruptly(run: &RunOutline) -> bool {
-    // An exception often closes the consumer on its way out, which then leaves its group.
-    let has_given_up = run.end == ClientEnd::LeftGroup && run.first_records.is_some() && !run.has_committed;
-    run.ended_at.is_some() && (run.end == ClientEnd::ClosedWithoutLeaving || has_given_up)
+fn ends_abruptly(Run { client, outline }: &Run, cluster: &Cluster) -> bool {
+    if outline.ended_at.is_none() {
+        return false;
+    }
+    match outline.end {
+        // An exception often closes the consumer on its way out, which then leaves its group.
+        ClientEnd::LeftGroup => outline.first_records.is_some() && outline.last_commit.is_none(),
+        // These never leave, but they commit when they are closed.
+        ClientEnd::ClosedWithoutLeaving
+            if outline.is_static || StreamsId::of(cluster.client(*client)).is_some() =>
+        {
+            outline.last_records > outline.last_commit
+                && elapsed(outline.last_commit, outline.ended_at).is_none_or(|time| time > REACTION)
+        }
+        ClientEnd::ClosedWithoutLeaving => true,
+        _ => false,
+    }
 }
 
 fn lifetime(run: &RunOutline) -> Option<Duration> {
@@ -166,12 +181,12 @@ mod tests {
     use crate::analysis::findings::testing::*;
     use crate::analysis::profiles::tests::batch;
 
-    /// A process joins, gets a compressed record, works for a time, and ends.
-    fn run(talk: &mut Talk, number: u16, work: i64, leaves: bool) {
+    /// A process joins, and gets a compressed record.
+    fn start(talk: &mut Talk, number: u16) {
         let port = 51000 + number;
         let member = text("MemberId", &format!("member-{number}"));
         talk.metadata(port, "10.0.0.2", &[]);
-        let joined = [member.clone(), int("GenerationId", i64::from(number) + 1)];
+        let joined = [member, int("GenerationId", i64::from(number) + 1)];
         talk.group(port, ("JoinGroup", 5), &[text("MemberId", "")], &joined);
         let request = [int("ReplicaId", -1), text("Topics.Topic", "orders")];
         let response = [
@@ -180,6 +195,13 @@ mod tests {
             ("Responses.Partitions.Records", batch(0, 2, None, Some(b"{}"))),
         ];
         talk.exchange(port, ("Fetch", 11), 1, &request, &response);
+    }
+
+    /// A process starts, works for a time, and ends.
+    fn run(talk: &mut Talk, number: u16, work: i64, leaves: bool) {
+        let port = 51000 + number;
+        let member = text("MemberId", &format!("member-{number}"));
+        start(talk, number);
         talk.wait(work);
         if leaves {
             let topic = text("Topics.Name", "orders");
@@ -206,6 +228,24 @@ mod tests {
         );
         let action = restarts(3, 8000, false).action("restart-loop");
         assert!(action.starts_with("The capture does not show the cause"), "{action}");
+    }
+
+    #[test]
+    fn streams_ends_in_good_order_if_its_producer_has_committed() {
+        let runs = |commits: bool| {
+            checked().repeat(3, 3000, |talk, number| {
+                talk.client_id = "job-StreamThread-1-consumer";
+                start(talk, number);
+                if commits {
+                    talk.client_id = "job-StreamThread-1-producer";
+                    let member = text("MemberId", &format!("member-{number}"));
+                    let request = [text("Topics.Name", "orders"), text("TransactionalId", "job-1"), member];
+                    talk.group(52000, ("TxnOffsetCommit", 3), &request, &request[..1]);
+                }
+                talk.close(51000 + number, true);
+            })
+        };
+        assert!(is_found(runs(false)) && !is_found(runs(true)));
     }
 
     #[test]

@@ -86,9 +86,9 @@ fn a_finished_restore_is_no_stopped_consumer() {
 
 #[test]
 fn a_handover_leaves_nothing_but_another_reader_does() {
-    let followed_at = |offset: i64| {
+    let followed_by = |client_id: &'static str, offset: i64| {
         summary(stopped("store-2", |talk| {
-            talk.client_id = "store-3";
+            talk.client_id = client_id;
             let request = [
                 int("ReplicaId", -1),
                 text("Topics.Topic", "orders"),
@@ -99,6 +99,8 @@ fn a_handover_leaves_nothing_but_another_reader_does() {
             talk.exchange(50101, ("Fetch", 11), 1, &request, &response);
         }))
     };
+    let followed_at = |offset| followed_by("store-3", offset);
+    assert!(followed_by("kcat", 4).contains("15 offsets left"));
     let handover = followed_at(4);
     assert!(
         handover.contains("store-3 went on where") && !handover.contains("15 offsets left"),

@@ -17,12 +17,16 @@ def credit_writers(claim: Claim, during: Span) -> None:
     claim.credit(claim.truth.events(CLIENT_FAULTS, during, runs=runs))
 
 
-@says("commits-outside-transaction", r"{list} writes to {name} in transactions, but commits its offsets outside of them")
-def commits_outside(claim: Claim, clients: str, topic: str) -> None:
+@says("commits-outside-transaction", r"it writes to {name} in transactions, but commits its offsets outside of them")
+def commits_outside(claim: Claim, topic: str) -> None:
     pipeline = claim.group.pipeline
     require(pipeline and pipeline.is_transactional, "it has no transactions")
     require(claim.group.commits != Commits.IN_TRANSACTION, "it commits inside")
     require(claim.outputs.by_name[INVOICES].truth.is_own(topic), "it writes another topic")
+
+
+@says("commits-outside-transaction", r"its clients are {list}")
+def has_clients(claim: Claim, clients: str) -> None:
     require(all(claim.truth.runs(each, claim.group_id) for each in clients.split(", ")), "that is another client")
 
 
