@@ -18,8 +18,8 @@ pub(super) static KIND: Kind = Kind {
     },
     why: "Consumers with isolation.level=read_committed wait at its first record, until the coordinator \
           aborts it and discards its records.",
-    action: "Commit or abort each transaction, also after errors. If it needs more time, increase \
-             transaction.timeout.ms, which blocks consumers longer after a crash.",
+    action: "Commit or abort each transaction, also after errors. If the producer was still running, \
+             compare the time that it needs with transaction.timeout.ms.",
     reference: "KIP-98 and KIP-664",
     explains: &[],
     harm: Harm::Own,

@@ -51,7 +51,7 @@ class Readers(Tables):
         writes = [each for each in ledger.writes if each.partition == partition and each.call.has_response]
         written = {each.offset or 0 for each in writes if each.is_acknowledged_in_capture}
         acknowledged = {each.offset for each in writes if each.offset is not None}
-        if any(row["written"]["unlisted"] for row in rows):
+        if any(row["written"].get("unlisted") for row in rows):
             # The lowest of too many ranges are only counted.
             written = {offset for offset in written if offset >= min(stated("written"))}
         yield compare_sets("ledger.written", subject, stated("written"), written & stable, acknowledged)
