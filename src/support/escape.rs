@@ -5,6 +5,7 @@
 //! file names, definitions or arguments must be escaped with this module before it is printed. There are
 //! three notations: `\u{202e}` for people, `\u202e` in JSON, and `\xff` for a byte that is not valid UTF-8.
 
+mod shell;
 mod terminal;
 
 use std::borrow::Cow;
@@ -12,6 +13,7 @@ use std::fmt::Write as _;
 use std::io::{self, Write};
 use std::path::Path;
 
+pub use shell::{posix_word, shell_word, windows_word};
 pub use terminal::TerminalFilter;
 
 /// Whether a character is printed without escaping: letters, digits, symbols, emoji, and the ASCII space.
@@ -124,27 +126,6 @@ pub fn quoted(text: &str) -> String {
     }
     out.push('"');
     out
-}
-
-/// Quotes a word of a suggested command for a POSIX shell. `None` if it has characters that cannot be printed.
-///
-/// ```
-/// use kdissect::support::escape::shell_word;
-/// assert_eq!(shell_word("dir/a-1.pcap").unwrap(), "dir/a-1.pcap");
-/// assert_eq!(shell_word("it's $(id)").unwrap(), r"'it'\''s $(id)'");
-/// assert_eq!(shell_word("").unwrap(), "''");
-/// assert_eq!((shell_word("a\nb"), shell_word("\x1b[2J")), (None, None));
-/// ```
-pub fn shell_word(word: &str) -> Option<String> {
-    if !word.chars().all(is_printed) {
-        return None;
-    }
-    let is_plain = |letter: char| letter.is_alphanumeric() || "_-./,:+=@".contains(letter);
-    // zsh expands a word that begins with an equals sign.
-    if !word.is_empty() && !word.starts_with('=') && word.chars().all(is_plain) {
-        return Some(word.to_owned());
-    }
-    Some(format!("'{}'", word.replace('\'', r"'\''")))
 }
 
 /// Converts a file name to text. Only bytes that are not valid UTF-8 are escaped, so that the result can be

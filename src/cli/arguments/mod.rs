@@ -14,4 +14,5 @@ pub mod settings;
 mod short_help;
 pub mod similar_names;
 pub mod usage;
+mod wildcards;
 pub mod word_roles;

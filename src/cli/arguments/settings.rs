@@ -117,9 +117,12 @@ fn registry_refused(address: &str) -> Error {
     } else {
         "URL"
     };
+    let url = escape::shell_word(&format!("{base}/schemas?deleted=true")).unwrap_or_default();
+    // In Windows PowerShell, `curl` is an alias for another command.
+    let curl = if cfg!(windows) { "curl.exe" } else { "curl" };
     Error(format!(
         "--schema-registry takes a file or a directory, and does not read URLs; save the schemas with \
-         `curl '{base}/schemas?deleted=true' > schemas.json`, and use --schema-registry schemas.json"
+         `{curl} {url} > schemas.json`, and use --schema-registry schemas.json"
     ))
 }
 

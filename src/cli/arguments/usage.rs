@@ -9,12 +9,12 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use clap::error::{ContextKind, ContextValue, Error};
-use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser};
+use clap::{ArgMatches, Command, CommandFactory, FromArgMatches, Parser};
 use owo_colors::Stream;
 
 use super::options::Args;
 use super::settings::has_colors;
-use super::{api_versions, guesses, output_names, short_help};
+use super::{api_versions, guesses, output_names, short_help, wildcards};
 use crate::cli::exit::{self, Outcome};
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{forbid_styles, print, say, write_error};
@@ -27,7 +27,7 @@ use kdissect::support::escape;
 /// The exit status, if help or a usage error has been printed.
 pub fn arguments() -> Result<Args, ExitCode> {
     let program = Args::command();
-    let arguments = api_versions::spelled_out(&program, env::args_os().collect());
+    let arguments = api_versions::spelled_out(&program, words(&program));
     let matches = program.try_get_matches_from(&arguments).map_err(|error| end(&error, &arguments))?;
     let mut args = Args::from_arg_matches(&matches).map_err(|error| end(&error, &arguments))?;
     budget::set(&matches);
@@ -48,7 +48,7 @@ pub fn arguments() -> Result<Args, ExitCode> {
 /// Says what to type instead, after a run has failed with this message.
 pub fn advise(message: &str) {
     show_examples();
-    if let Some(advice) = guesses::after_failure(&Vec::from_iter(env::args_os()), message) {
+    if let Some(advice) = guesses::after_failure(&words(&Args::command()), message) {
         say(format!("hint: {advice}"));
     }
 }
@@ -58,6 +58,12 @@ pub fn show_examples() {
     if env::args_os().len() <= 1 {
         write_error(&format!("\n{}\n\nkdissect -h lists the commands.\n", short_help::PROGRAM_EXAMPLES));
     }
+}
+
+/// The words of the command line, with wildcards expanded if the shell has not done that.
+fn words(program: &Command) -> Vec<OsString> {
+    let typed = env::args_os().collect();
+    if cfg!(windows) { wildcards::expanded(program, typed) } else { typed }
 }
 
 /// Replaces the tips of clap, which only knows the options of one command.

@@ -95,6 +95,11 @@ impl Word<'_> {
         matches!(self.role, Role::Value(argument) | Role::Operand(Some(argument)) if argument.get_id() == id)
     }
 
+    /// Whether it is in the place of an input file.
+    pub fn is_for_file(&self) -> bool {
+        self.is_value_of("files") || self.is_value_of("file")
+    }
+
     /// Whether it does not belong to an option.
     pub fn is_operand(&self) -> bool {
         matches!(self.role, Role::Operand(_))

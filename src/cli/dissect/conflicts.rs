@@ -15,7 +15,7 @@ pub(super) fn check_topics(args: &InputArgs, inputs: &[Source], are_parts: bool)
     }
     let has_only_frames = inputs.iter().all(|input| matches!(input, Source::Frames(_) | Source::Stream(_)));
     if has_only_frames && !are_parts {
-        say("note: --topic does not select frames; use --where 'topic == \"NAME\"'");
+        say("note: --topic does not select frames; use --where \"topic == 'NAME'\"");
     }
     if (has_logs(inputs) || are_parts) && args.only_topic().is_none() {
         return Err(Error(

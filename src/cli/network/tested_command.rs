@@ -28,11 +28,11 @@ pub fn run(program: &OsString, arguments: &[OsString], servers: &str) -> Result<
     let status = wait_for(Command::new(program).args(arguments).env(SERVERS, servers)).map_err(|error| {
         let is_line = error.kind() == io::ErrorKind::NotFound && name.contains([' ', '=']);
         if is_line {
-            return Error(
+            let shell = if cfg!(windows) { "cmd /c \"LINE\"" } else { "sh -c 'LINE'" };
+            return Error(format!(
                 "cannot run the command: it runs without a shell, so each argument must be a word of its own; or use \
-                 sh -c 'LINE'"
-                    .to_owned(),
-            );
+                 {shell}"
+            ));
         }
         Error(format!("cannot run {name}: {error}"))
     })?;

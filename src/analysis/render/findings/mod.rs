@@ -45,25 +45,24 @@ impl Origin {
         (!inputs.is_empty()).then(|| [&proof[..], &self.schemas, inputs].concat())
     }
 
-    /// The command for a POSIX shell that shows the evidence of a finding.
+    /// The command that shows the evidence of a finding, quoted for the shells of this platform.
     pub fn command(&self, finding: &Finding) -> Option<String> {
         shell_command(&self.evidence(finding)?)
     }
 
     /// The command to type for the evidence of a finding that is the first cause of its kind and severity.
     fn shortest_command(&self, finding: &Finding, findings: &Findings) -> Option<String> {
-        let direct = self.command(finding)?;
-        let Some(options) = &self.check_options else { return Some(direct) };
+        let direct = shell_command(&self.evidence(finding)?);
+        let Some(options) = &self.check_options else { return direct };
         let id = finding.kind.id;
         let name = match named(findings, id) {
             Some(first) if std::ptr::eq(first, finding) => id.to_owned(),
             _ => format!("{id}:{}", finding.severity.name()),
         };
         let start = ["check".to_owned(), "--show".to_owned(), name];
-        match shell_command(&[&start[..], options, &self.schemas, &self.arguments].concat()) {
-            Some(short) if short.len() < direct.len() => Some(short),
-            _ => Some(direct),
-        }
+        let by_name = shell_command(&[&start[..], options, &self.schemas, &self.arguments].concat());
+        // This one has no names from the input, so it also works if one of those cannot be quoted.
+        [direct, by_name].into_iter().flatten().min_by_key(String::len)
     }
 
     /// The clock of findings whose input began at `start`.

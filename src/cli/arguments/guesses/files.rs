@@ -6,7 +6,6 @@ use std::path::Path;
 
 use clap::{ArgMatches, FromArgMatches};
 
-use super::operands::is_for_file;
 use crate::cli::arguments::api_versions;
 use crate::cli::arguments::filter::FilterArgs;
 use crate::cli::arguments::word_roles::CommandLine;
@@ -53,7 +52,7 @@ impl FileKind {
 
 /// Whether a line can work with its files. `matches` is what clap has made of it.
 pub(super) fn takes_its_files(line: &CommandLine<'_>, matches: &ArgMatches) -> bool {
-    let files = line.words.iter().filter(|word| is_for_file(word));
+    let files = line.words.iter().filter(|word| word.is_for_file());
     let kinds = Vec::from_iter(files.filter_map(|word| FileKind::of(Path::new(&word.text))));
     if !matches!(line.name, "" | "diff") && kinds.iter().any(|kind| *kind != kinds[0]) {
         return false;

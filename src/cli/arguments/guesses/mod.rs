@@ -85,8 +85,9 @@ fn shown(command: &str, words: &[&str]) -> String {
 /// Quotes a word for a shell. A word that would need escapes is left out: secrets in messages are only hidden if
 /// they are spelled as in the arguments.
 fn quoted(word: &str) -> String {
+    let needs_escapes = !cfg!(windows) && word.contains(['\'', '\\']);
     match escape::shell_word(word) {
-        Some(quoted) if !word.contains(['\'', '\\', char::REPLACEMENT_CHARACTER]) => quoted,
+        Some(quoted) if !needs_escapes && !word.contains(char::REPLACEMENT_CHARACTER) => quoted,
         _ => "...".to_owned(),
     }
 }

@@ -146,7 +146,7 @@ impl Guess<'_> {
         if let Some((place, _)) = self.missing_files().next() {
             return self.instead_of_file(place, &catalogue);
         }
-        let word = self.line.words.iter().find(|word| word.is_operand() && !is_for_file(word))?;
+        let word = self.line.words.iter().find(|word| word.is_operand() && !word.is_for_file())?;
         let is_api = word.is_value_of("api") && catalogue.find_api(&word.text).is_some();
         if is_api || !message.starts_with("unknown ") {
             return None;
@@ -158,12 +158,12 @@ impl Guess<'_> {
     }
 
     pub(super) fn missing_files(&self) -> impl Iterator<Item = (usize, &Word<'_>)> {
-        self.line.words.iter().enumerate().filter(|(_, word)| is_for_file(word) && !exists(&word.text))
+        self.line.words.iter().enumerate().filter(|(_, word)| word.is_for_file() && !exists(&word.text))
     }
 
     fn instead_of_file(&self, place: usize, catalogue: &Catalogue) -> Option<String> {
         let text = &self.line.words[place].text;
-        let has_files = self.line.words.iter().any(|word| is_for_file(word) && exists(&word.text));
+        let has_files = self.line.words.iter().any(|word| word.is_for_file() && exists(&word.text));
         if is_url(text) {
             return Some("URLs are not read; download the file first, for example with curl".to_owned());
         }
@@ -198,7 +198,7 @@ impl Guess<'_> {
         let text = Vec::from_iter(self.missing_files().map(|(_, word)| word.text.as_str())).join(" ");
         let is_notation = |letter: char| letter.is_ascii_hexdigit() || " \n\\x:,[]'\"".contains(letter);
         if text.chars().all(is_notation) && self.line.words.iter().any(|word| word.is_value_of("hex")) {
-            return Some("bytes with spaces need quotes: --hex '00 00 00 0e ...'".to_owned());
+            return Some(format!("bytes with spaces need quotes: --hex {}", quoted("00 00 00 0e ...")));
         }
         let is_hex = text.len() >= 8 && text.chars().all(is_notation);
         // The size field of a frame begins with zeros.
@@ -320,14 +320,12 @@ pub(super) fn is_known_by(command: &str, word: &str, catalogue: &Catalogue) -> b
     }
 }
 
-pub(super) fn is_for_file(word: &Word<'_>) -> bool {
-    word.is_value_of("files") || word.is_value_of("file")
-}
-
 /// Whether a word is meant as a file. If that is missing, no command can work, and the next error says so.
 pub(super) fn is_file_name(word: &str) -> bool {
     let extension = Path::new(word).extension().and_then(|extension| extension.to_str());
-    exists(word) || word.contains('/') || extension.is_some_and(|text| text.starts_with(char::is_alphabetic))
+    exists(word)
+        || word.contains(std::path::is_separator)
+        || extension.is_some_and(|text| text.starts_with(char::is_alphabetic))
 }
 
 pub(super) fn exists(file: &str) -> bool {

@@ -102,7 +102,9 @@ impl Guess<'_> {
         }
         let catalogue = Arc::new(Catalogue::embedded());
         let name = name.replace('-', "_");
-        let conditions = [format!("{name} == {value}"), format!("{name} == \"{value}\"")];
+        // The shell gets the other kind of quotes.
+        let quote = if cfg!(windows) { '\'' } else { '"' };
+        let conditions = [format!("{name} == {value}"), format!("{name} == {quote}{value}{quote}")];
         let condition = conditions.iter().find(|text| Query::parse(text, Arc::clone(&catalogue)).is_ok())?;
         let words = self.replaced(place..=place + 1, &["--where", condition]);
         Some(self.with_options(&["--where", &quoted(condition)], &words))

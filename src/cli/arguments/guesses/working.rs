@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::sync::Arc;
 
 use super::files::{has, takes_its_files, values};
-use super::operands::{is_file_name, is_for_file, is_known_by};
+use super::operands::{is_file_name, is_known_by};
 use super::{Guess, quoted, shown, whole};
 use crate::cli::arguments::api_versions::{self, spelled_out};
 use crate::cli::arguments::filter::numbers;
@@ -26,7 +26,7 @@ impl Guess<'_> {
         let line = self.read(command, words);
         let mut completed = Vec::new();
         for word in &line.words {
-            if is_for_file(word) && !is_file_name(&word.text) {
+            if word.is_for_file() && !is_file_name(&word.text) {
                 completed.extend(as_filter(&line, &word.text, &catalogue)?);
             } else if is_valid(&line, word, &catalogue) {
                 completed.push(word.text.clone());
@@ -69,7 +69,7 @@ impl Guess<'_> {
     /// Placeholders for the input and the output, if a line needs them. `None` if it lacks something else.
     fn missing(&self, line: &CommandLine<'_>) -> Option<Vec<&'static str>> {
         let files = |line: &CommandLine<'_>| {
-            line.words.iter().filter(|word| is_for_file(word) && is_file_name(&word.text)).count()
+            line.words.iter().filter(|word| word.is_for_file() && is_file_name(&word.text)).count()
         };
         let mut missing = Vec::new();
         if line.has("files") && files(line) == 0 && !has(line, &INPUTS) {
@@ -134,7 +134,7 @@ fn is_valid(line: &CommandLine<'_>, word: &Word<'_>, catalogue: &Arc<Catalogue>)
     }
     match word.role {
         Role::Unknown => false,
-        Role::Operand(Some(_)) if !is_for_file(word) => is_known_by(line.name, &word.text, catalogue),
+        Role::Operand(Some(_)) if !word.is_for_file() => is_known_by(line.name, &word.text, catalogue),
         _ if word.is_value_of("expression") => Query::parse(&word.text, Arc::clone(catalogue)).is_ok(),
         _ if word.is_value_of("api") => {
             word.text.split(',').all(|api| catalogue.find_api(api_versions::split(api).0).is_some())
