@@ -44,10 +44,11 @@ pub(super) fn check_format(args: &OutputArgs, inputs: &[Source]) -> Result<(), E
     if !has_logs(inputs) {
         return Ok(());
     }
-    let unsupported = || Err(Error("log files can be shown as text, JSON or HTML only".to_owned()));
     match args.format {
-        Form::Svg => unsupported(),
-        Form::Markdown | Form::AsciiDoc if args.view != ViewArg::Annotated => unsupported(),
+        Form::Svg => Err(Error("log files cannot be shown as SVG".to_owned())),
+        Form::Markdown | Form::AsciiDoc if args.view != ViewArg::Annotated => {
+            Err(Error("to show log files as Markdown or AsciiDoc, add --view annotated".to_owned()))
+        }
         Form::Raw if args.at.is_none() && args.repair.is_none() => {
             Err(Error("--format raw: select a field of a log file with --at".to_owned()))
         }
