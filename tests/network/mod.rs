@@ -1,5 +1,6 @@
 //! `kdissect proxy` and `kdissect send`, against scripted brokers and a real one on loopback.
 
+mod extensions;
 #[cfg(unix)]
 mod gate;
 mod one_diagnosis;

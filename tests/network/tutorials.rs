@@ -12,9 +12,9 @@ use crate::common::program::Ran;
 
 const KINDS: [&str; 2] = ["v1", "cn"];
 const VERSIONS: [&str; 2] = ["ssl.enabled.protocols=TLSv1.2", "ssl.enabled.protocols=TLSv1.3"];
-const ANY_NAME: &str = "ssl.endpoint.identification.algorithm=";
+pub const ANY_NAME: &str = "ssl.endpoint.identification.algorithm=";
 
-const ACCEPTED: Option<&str> = None;
+pub const ACCEPTED: Option<&str> = None;
 const UNTRUSTED: Option<&str> = Some("not signed by a trusted CA");
 const WRONG_NAME: Option<&str> = Some("not valid for name");
 const EXPIRED: Option<&str> = Some("expired at 2020-01-02T00:00:00Z");
@@ -33,7 +33,7 @@ fn showing(file: &str) -> String {
 }
 
 #[track_caller]
-fn assert_outcome(ran: &Ran, refusal: Option<&str>, case: &str) {
+pub fn assert_outcome(ran: &Ran, refusal: Option<&str>, case: &str) {
     let is_right = match refusal {
         None => ran.status == 0 && ran.text().contains("MetadataResponse"),
         Some(reason) => ran.status == 2 && ran.errors.contains(reason) && ran.text().is_empty(),
@@ -96,7 +96,7 @@ fn the_issuer_the_date_and_the_name_of_a_real_broker_are_checked() {
 }
 
 #[test]
-fn only_a_ca_without_name_constraints_and_with_a_strong_key_vouches() {
+fn only_a_ca_that_may_certify_the_name_and_has_a_strong_key_vouches() {
     let constraints = Some("name constraints");
     for (shown, trusted, refusal) in [
         ("v1_by_intermediate", "intermediate", ACCEPTED),
@@ -117,6 +117,7 @@ fn only_a_ca_without_name_constraints_and_with_a_strong_key_vouches() {
         ("v1_sha1", "ca", Some("SHA-1")),
         ("cn_sha1", "ca", Some("SHA-1")),
         ("cn_for_clients", "ca", Some("lacks serverAuth")),
+        ("cn_with_email", "ca", ACCEPTED),
         ("cn_for_signing", "ca", ACCEPTED),
         ("cn_for_certificates", "ca", Some("lacks digitalSignature")),
         // The key usage of the intermediate CA lacks keyCertSign.
@@ -129,12 +130,12 @@ fn only_a_ca_without_name_constraints_and_with_a_strong_key_vouches() {
 }
 
 #[test]
-fn a_common_name_counts_only_for_a_host_name_and_without_alternative_names() {
+fn a_common_name_counts_only_for_a_host_name_and_without_a_dns_name() {
     for (shown, host, reason) in [
         ("v1_address", "127.0.0.1", "which an IP address needs"),
         ("cn_address", "127.0.0.1", "which an IP address needs"),
         ("cn_with_other_host", "localhost", "its subject alternative names are \"other.example\""),
-        ("cn_with_email", "localhost", "no host is among its subject alternative names"),
+        ("cn_with_email", "127.0.0.1", "no host is among its subject alternative names"),
     ] {
         let port = tls_broker(&tutorial(shown), false, describe);
         assert_outcome(&send(&format!("{host}:{port}"), &trusting("ca")), Some(reason), shown);

@@ -6,8 +6,10 @@ use std::time::Duration;
 use rustls::CertificateError;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use x509_parser::certificate::X509Certificate;
-use x509_parser::extensions::GeneralName;
-use x509_parser::oid_registry::{OID_X509_EXT_NAME_CONSTRAINTS, OID_X509_EXT_SUBJECT_ALT_NAME};
+use x509_parser::extensions::{GeneralName, ParsedExtension};
+use x509_parser::oid_registry::{
+    OID_X509_EXT_CERT_TYPE, OID_X509_EXT_NAME_CONSTRAINTS, OID_X509_EXT_SUBJECT_ALT_NAME,
+};
 use x509_parser::public_key::PublicKey;
 use x509_parser::time::ASN1Time;
 use x509_parser::x509::X509Version;
@@ -29,6 +31,8 @@ pub(super) struct CertificateFields {
     pub common_name: Option<String>,
     /// The hosts among its subject alternative names, for messages. `None` if it lacks that extension.
     pub alternative_names: Option<Vec<String>>,
+    /// Whether one of its alternative names is, or may be, a DNS name. The common name then does not count.
+    pub has_dns_name: bool,
     not_before: UnixTime,
     not_after: UnixTime,
     /// The content of `subjectPublicKey`.
@@ -41,6 +45,8 @@ pub(super) struct CertificateFields {
     pub has_name_constraints: bool,
     /// Whether its key usage, if it has one, allows any of the ways in which TLS uses a key.
     pub is_for_handshakes: bool,
+    /// Whether its `nsCertType`, if it has one, includes servers.
+    pub has_server_type: bool,
 }
 
 impl CertificateFields {
@@ -73,6 +79,7 @@ impl CertificateFields {
             name: certificate.subject().to_string(),
             common_name: common_name.and_then(|name| name.as_str().ok()).map(str::to_owned),
             alternative_names: has_extension(OID_X509_EXT_SUBJECT_ALT_NAME).then(|| hosts(&certificate)),
+            has_dns_name: has_dns_name(&certificate),
             not_before: unix_time(certificate.validity().not_before),
             not_after: unix_time(certificate.validity().not_after),
             public_key: certificate.public_key().subject_public_key.data.to_vec(),
@@ -80,6 +87,7 @@ impl CertificateFields {
             is_authority,
             has_name_constraints: has_extension(OID_X509_EXT_NAME_CONSTRAINTS),
             is_for_handshakes,
+            has_server_type: has_server_type(&certificate),
         })
     }
 
@@ -109,10 +117,34 @@ impl CertificateFields {
     /// Whether its common name stands for a host. As in Java, it never stands for an IP address.
     pub fn has_common_name(&self, host: &ServerName<'_>) -> bool {
         match (&self.common_name, host) {
-            (Some(name), ServerName::DnsName(host)) => is_name_of(name, host.as_ref()),
+            (Some(name), ServerName::DnsName(host)) if !self.has_dns_name => is_name_of(name, host.as_ref()),
             _ => false,
         }
     }
+
+    /// The common name, if it counts and is a host name with a domain. Java and OpenSSL check such a name against
+    /// name constraints even if the client connects to an IP address.
+    pub fn qualified_common_name(&self) -> Option<&str> {
+        let name = self.common_name.as_deref()?;
+        let is_host = matches!(ServerName::try_from(name), Ok(ServerName::DnsName(_)));
+        (is_host && name.contains('.') && !self.has_dns_name).then_some(name)
+    }
+}
+
+fn has_dns_name(certificate: &X509Certificate<'_>) -> bool {
+    let may_be_dns =
+        |name: &GeneralName<'_>| matches!(name, GeneralName::DNSName(_) | GeneralName::Invalid(..));
+    match certificate.subject_alternative_name() {
+        Ok(Some(extension)) => extension.value.general_names.iter().any(may_be_dns),
+        Ok(None) => false,
+        Err(_) => true,
+    }
+}
+
+fn has_server_type(certificate: &X509Certificate<'_>) -> bool {
+    let mut types =
+        certificate.extensions().iter().filter(|extension| extension.oid == OID_X509_EXT_CERT_TYPE);
+    types.all(|extension| matches!(extension.parsed_extension(), ParsedExtension::NSCertType(uses) if uses.ssl_server()))
 }
 
 fn hosts(certificate: &X509Certificate<'_>) -> Vec<String> {

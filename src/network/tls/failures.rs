@@ -23,13 +23,13 @@ pub(super) enum Refusal {
     )]
     IssuerOfVersion1,
     #[error(
-        "the broker's certificate has its name only in the common name, which does not count if a CA has name \
-         constraints; issue it with a subject alternative name"
+        "the common name of the broker's certificate is for {name}, which the name constraints of a CA do not allow"
     )]
-    ConstrainedCommonName,
+    ConstrainedCommonName { name: String },
     #[error(
-        "the broker's certificate is not valid for name {host}: {names}. An empty \
-         ssl.endpoint.identification.algorithm in the file of -F skips this check"
+        "the broker's certificate is not valid for name {host}: {names}. Connect by a name that it has, or issue it \
+         for this one. An empty ssl.endpoint.identification.algorithm in the file of -F skips this check, which lets \
+         anyone with a certificate from a trusted CA pose as the broker"
     )]
     Name { host: String, names: String },
     #[error(
@@ -47,6 +47,8 @@ pub(super) enum Refusal {
     OtherKey,
     #[error("the broker's certificate is not meant for servers: its key usage lacks digitalSignature")]
     KeyUsage,
+    #[error("the broker's certificate is not meant for servers: its nsCertType lacks server")]
+    CertificateType,
 }
 
 impl Refusal {
@@ -54,26 +56,23 @@ impl Refusal {
     pub fn of_name(host: &ServerName<'_>, fields: &CertificateFields) -> Refusal {
         /// A certificate can have thousands.
         const MAX_SHOWN: usize = 10;
-        let names = match (&fields.alternative_names, &fields.common_name) {
-            (Some(names), _) if names.is_empty() => {
-                "no host is among its subject alternative names".to_owned()
-            }
-            (Some(names), _) => {
+        let is_address = matches!(host, ServerName::IpAddress(_));
+        let mut names = match &fields.alternative_names {
+            Some(names) if names.is_empty() => "no host is among its subject alternative names".to_owned(),
+            Some(names) => {
                 let shown = Vec::from_iter(names.iter().take(MAX_SHOWN).map(|name| escape::quoted(name)));
                 let more = if names.len() > MAX_SHOWN { " and others" } else { "" };
                 format!("its subject alternative names are {}{more}", shown.join(", "))
             }
-            (None, _) if matches!(host, ServerName::IpAddress(_)) => {
-                "it has no subject alternative names, which an IP address needs".to_owned()
-            }
-            (None, Some(name)) => {
-                format!(
-                    "it has no subject alternative names, and its common name is {}",
-                    escape::quoted(name)
-                )
-            }
-            (None, None) => "it has neither subject alternative names nor a common name".to_owned(),
+            None if is_address => "it has no subject alternative names, which an IP address needs".to_owned(),
+            None => "it has no subject alternative names".to_owned(),
         };
+        if !is_address && !fields.has_dns_name {
+            match &fields.common_name {
+                Some(name) => names += &format!(", and its common name is {}", escape::quoted(name)),
+                None => names += ", and it has no common name",
+            }
+        }
         Refusal::Name { host: escape::quoted(&host.to_str()), names }
     }
 

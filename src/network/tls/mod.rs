@@ -3,6 +3,7 @@
 mod certificate;
 mod failures;
 mod identity;
+mod name_constraints;
 pub mod stores;
 mod verifier;
 mod version_1;

@@ -9,11 +9,12 @@ use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
 use rustls::{CertificateError, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
 
-use super::TlsSettings;
 use super::certificate::CertificateFields;
 use super::failures::{Refusal, webpki_error};
 use super::stores::{Store, StoreRole};
 use super::version_1::Version1Certificate;
+use super::{TlsSettings, name_constraints};
+use crate::support::escape;
 
 /// ring cannot verify it. It is offered last all the same, so that a broker with such a key shows its
 /// certificate: `--insecure` then works, and the error otherwise names the cause.
@@ -24,8 +25,7 @@ const P521: SignatureScheme = SignatureScheme::ECDSA_NISTP521_SHA512;
 #[derive(Debug)]
 pub(super) struct Verifier {
     roots: RootCertStore,
-    /// The roots without name constraints. rustls applies those only to alternative names, so no other root
-    /// can vouch for a common name.
+    /// The roots without name constraints. Only these can sign a certificate of version 1, which rustls never sees.
     unconstrained_roots: RootCertStore,
     trusted: Vec<CertificateDer<'static>>,
     intermediates: Vec<Intermediate>,
@@ -108,7 +108,7 @@ impl Verifier {
         let parsed = ParsedCertificate::try_from(certificate)?;
         // rustls does not look at the key usage of an issuer.
         let mut authorities = chain.to_vec();
-        authorities.retain(|issuer| CertificateFields::of(issuer).is_some_and(|fields| fields.is_authority));
+        authorities.retain(is_authority);
         let verify = |roots, chain| {
             verify_server_cert_signed_by_trust_anchor(&parsed, roots, chain, now, self.algorithms.all)
         };
@@ -123,19 +123,21 @@ impl Verifier {
         }
     }
 
-    /// Checks that a certificate of version 3 also has a chain in which no CA has name constraints.
-    fn verify_unconstrained_chain(
+    /// Checks that a certificate of version 3 also has a chain in which each CA may certify a host.
+    fn verify_constraints(
         &self,
         certificate: &CertificateDer<'_>,
         chain: &[CertificateDer<'_>],
+        host: &str,
         now: UnixTime,
     ) -> Result<(), Error> {
-        let mut chain = chain.to_vec();
-        chain.retain(|issuer| {
-            CertificateFields::of(issuer).is_some_and(|fields| !fields.has_name_constraints)
-        });
-        self.verify_chain(certificate, &chain, &self.unconstrained_roots, now)
-            .map_err(|_| Refusal::ConstrainedCommonName.into())
+        let may_certify =
+            |issuer: &&CertificateDer<'_>| is_authority(issuer) && name_constraints::allows(issuer, host);
+        let mut roots = RootCertStore::empty();
+        roots.add_parsable_certificates(self.trusted.iter().filter(may_certify).cloned());
+        let chain = Vec::from_iter(chain.iter().filter(may_certify).cloned());
+        self.verify_chain(certificate, &chain, &roots, now)
+            .map_err(|_| Refusal::ConstrainedCommonName { name: escape::quoted(host) }.into())
     }
 
     /// Replaces the error of a chain if an issuer in it has a weak key, whose signatures ring calls invalid.
@@ -194,21 +196,29 @@ impl ServerCertVerifier for Verifier {
             None => self.verify_chain(certificate, chain, &self.roots, now),
         };
         trust.map_err(|error| self.or_weak_issuer(error, &fields, chain))?;
-        // Java insists on digitalSignature. OpenSSL, and so librdkafka, accepts two more usages.
-        if !fields.is_for_handshakes && !self.trusted.contains(certificate) {
-            return Err(Refusal::KeyUsage.into());
+        if !self.trusted.contains(certificate) {
+            // Java insists on digitalSignature. OpenSSL, and so librdkafka, accepts two more usages.
+            if !fields.is_for_handshakes {
+                return Err(Refusal::KeyUsage.into());
+            }
+            if !fields.has_server_type {
+                return Err(Refusal::CertificateType.into());
+            }
         }
 
-        if self.skips_name {
-            return Ok(ServerCertVerified::assertion());
-        }
-        if fields.alternative_names.is_some() {
-            let parsed = ParsedCertificate::try_from(certificate)?;
-            verify_server_name(&parsed, name).map_err(|_| Refusal::of_name(name, &fields))?;
-        } else if !fields.has_common_name(name) {
+        let host = name.to_str();
+        let constrained_name = if self.skips_name || has_alternative_name(certificate, name) {
+            fields.qualified_common_name()
+        } else if fields.has_common_name(name) {
+            // Not the common name itself, whose wildcard could cover an excluded host.
+            Some(&*host)
+        } else {
             return Err(Refusal::of_name(name, &fields).into());
-        } else if version_1.is_none() {
-            self.verify_unconstrained_chain(certificate, chain, now)?;
+        };
+        if let Some(constrained_name) = constrained_name
+            && version_1.is_none()
+        {
+            self.verify_constraints(certificate, chain, constrained_name, now)?;
         }
         Ok(ServerCertVerified::assertion())
     }
@@ -257,6 +267,14 @@ pub fn accepts_certificate(
     let name = ServerName::try_from(host).map_err(|error| error.to_string())?;
     let now = UnixTime::since_unix_epoch(time);
     Ok(verifier.verify_server_cert(&certificate.into(), &[], &name, &[], now).is_ok())
+}
+
+fn has_alternative_name(certificate: &CertificateDer<'_>, name: &ServerName<'_>) -> bool {
+    ParsedCertificate::try_from(certificate).is_ok_and(|parsed| verify_server_name(&parsed, name).is_ok())
+}
+
+fn is_authority(certificate: &CertificateDer<'_>) -> bool {
+    CertificateFields::of(certificate).is_some_and(|fields| fields.is_authority)
 }
 
 /// Replaces the errors which only mean that no trusted CA has signed a certificate.

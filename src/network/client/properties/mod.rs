@@ -154,7 +154,8 @@ impl Properties {
             let is_set = !value.as_ref().is_ok_and(String::is_empty);
             if key.starts_with(prefix) && is_set && !lists.concat().iter().any(is_it) {
                 let error = format!(
-                    "{} is not supported; to connect without it, remove it from a copy of the file",
+                    "{} is not supported; to connect without it, and without any check or protection that it adds, \
+                     remove it from a copy of the file",
                     escape::line(key)
                 );
                 return Err(self.wrong(&[key], &error));

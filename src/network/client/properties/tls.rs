@@ -56,7 +56,7 @@ const TRUST: Sources = Sources {
     file: "ssl.ca.location",
     store: "truststore",
     password: TRUSTSTORE_PASSWORD,
-    otherwise: "trust the authorities of the system",
+    otherwise: "trust all authorities of the system instead of your own",
 };
 const CERTIFICATE: Sources = Sources {
     inline: ["ssl.certificate.pem", "ssl.keystore.certificate.chain"],
@@ -76,8 +76,8 @@ impl Properties {
         if given.is_none() && !protocol.is_some_and(|protocol| protocol.ends_with("SSL")) {
             // The protocol was probably forgotten, and a password would be sent unencrypted.
             if protocol.is_none() && self.settings.keys().any(|key| key.starts_with("ssl.")) {
-                return Err("the file has settings for TLS, but no security.protocol; set that to PLAINTEXT if the broker \
-                            has no TLS, or else add --tls"
+                return Err("the file has settings for TLS, but no security.protocol; add --tls, or if the broker has no \
+                            TLS, set that to PLAINTEXT, which sends everything unencrypted"
                     .to_owned());
             }
             return Ok(None);
@@ -215,7 +215,10 @@ impl Properties {
         match self.get(key)?.map(str::to_ascii_lowercase).as_deref() {
             None | Some("true" | "t" | "1") => Ok(false),
             Some("false" | "f" | "0") => Ok(true),
-            Some(_) => Err(self.wrong(&[key], &format!("{key} must be true or false"))),
+            Some(_) => Err(self.wrong(
+                &[key],
+                &format!("{key} must be true or false; false lets anyone pose as the broker"),
+            )),
         }
     }
 
@@ -226,7 +229,8 @@ impl Properties {
             None => Ok(self.settings.contains_key(key)),
             Some("none") => Ok(true),
             Some("https") => Ok(false),
-            Some(_) => Err(self.wrong(&[key], &format!("{key} must be https, none or empty"))),
+            Some(_) => Err(self.wrong(&[key], &format!("{key} must be https, none or empty; without https, anyone with a certificate from a trusted CA \
+                     can pose as the broker"))),
         }
     }
 
