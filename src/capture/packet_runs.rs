@@ -1,4 +1,8 @@
 //! The packets that a message has bytes in. Those of other connections can be between them.
+//!
+//! If a file has a segment twice, the first copy counts; if it is fragmented, the last fragment. With TLS, a message has
+//! all packets of its records, and those of any record that ends in one of its packets. With captures from both ends,
+//! only the capture from which the connection is read counts.
 
 use std::ops::Range;
 

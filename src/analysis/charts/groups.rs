@@ -12,7 +12,7 @@ use crate::support::sort::IndexSort;
 
 /// The maximum number of members of a group that are drawn. Further ones are counted.
 const MAX_MEMBERS: usize = 100;
-/// The same for rebalances.
+/// The maximum number of rebalances of a group that are drawn. Further ones are counted.
 const MAX_REBALANCES: usize = 500;
 /// The maximum number of requests that are drawn as the beginning of a rebalance.
 const MAX_EXCHANGES: usize = 50;

@@ -4,7 +4,8 @@ use super::Intervals;
 use crate::capture::Period;
 use crate::support::budget::Account;
 
-/// The maximum number of periods in a set.
+/// The maximum number of periods in a set. Beyond it, the closest gaps merge, so the time between them counts
+/// as not observed. That can hide a finding, but cannot cause one.
 const MAX_GAPS: usize = 4096;
 
 /// Periods in order, without overlap. If there is no room for one more, the closest ones are joined, so the set

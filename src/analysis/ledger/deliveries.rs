@@ -12,7 +12,8 @@ use crate::capture::{Duration, elapsed};
 use crate::protocol::error_codes::OFFSET_OUT_OF_RANGE;
 use crate::support::budget::{Account, Table};
 
-/// The number of open transactions of a partition whose delivered records are counted.
+/// The number of open transactions of a partition whose delivered records are counted. Beyond it, the count
+/// of aborted records that a `read_uncommitted` consumer got is incomplete.
 const UNDECIDED: usize = 1024;
 
 impl Transit {

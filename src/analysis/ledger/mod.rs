@@ -6,6 +6,13 @@
 //!
 //! This is the only model of readers. It sees each exchange before any table does, and writes into a Fetch response
 //! which records were new, so all of them agree.
+//!
+//! - Most clients drop a batch that the broker has cut off. Its complete records count only if the next fetch continues
+//!   right after them, as with kafka-go.
+//! - A response whose request precedes the capture is attributed to the client that sends the next Fetch
+//!   request on the connection. All its batches count, since the fetch offset is unknown.
+//! - After a truncation, the ranges describe the new records at those offsets.
+//!   `records` still includes the lost records that the reader had already received.
 
 mod account;
 mod commits;

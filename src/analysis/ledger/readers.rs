@@ -13,9 +13,11 @@ use crate::analysis::settings::streams::is_restore_consumer;
 use crate::capture::{Endpoint, Time};
 use crate::support::budget::{Budget, Table};
 
-/// The number of accounts of a partition, the newest first, among which a predecessor is sought.
+/// A client that reconnects continues its old account. Only this many of a partition's newest accounts are
+/// searched, which bounds the time. If its account is older, the client gets a second row in the ledger.
 pub(super) const SEARCHED: usize = 32;
-/// The number of consumers of a partition with the same client id and address that are told apart.
+/// The number of consumers of a partition with the same client id and address that are told apart. Further
+/// ones share a row, and the result is incomplete.
 const TWINS: u32 = 256;
 
 pub(super) struct Readers {

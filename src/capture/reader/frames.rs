@@ -1,4 +1,21 @@
 //! Frames outside of captures: from files, pasted text and the callers of the library.
+//!
+//! A frame after an open request is shown as its response, unless it is clearly a request or another response:
+//!
+//! | The frame has | It answers |
+//! |---|---|
+//! | the correlation id of a request, after a size field that is 0, too small, too large or written twice | that request |
+//! | that id in its first four bytes | that request; the missing size field is an error |
+//! | another id | the oldest open request after the last one that was answered; a note names both ids |
+//!
+//! After a wrong size field, the next frame begins where the message really ends. Bytes that the size leaves out are shown
+//! by themselves, with a note.
+//!
+//! A file can lack frames. So a sound response with another id is treated as one without a request if its id is within
+//! 1024 of the open one and not 0, or if its values clearly belong to another API.
+//!
+//! An ApiVersions request in an unknown version is a legal probe and gets only a note. A response to it with
+//! UNSUPPORTED_VERSION is decoded as v0.
 
 mod asked;
 

@@ -11,6 +11,13 @@
 //! | `format` | In which notation and base do the offsets advance by the number of bytes? |
 //! | `table` | Which rows belong to one dump, and is one missing? |
 //! | `section` | In which order are the bytes of words? |
+//!
+//! | In the dump | Result |
+//! |---|---|
+//! | a missing, repeated or damaged row | an error with the line number |
+//! | a first offset above 0 | a note that the start is missing, unless the bytes are whole frames or the offset is an address |
+//! | a row of `od -c` that is too short | filled with spaces, with a note, since editors remove trailing spaces; an error if other rows still end in spaces |
+//! | words, as from plain `hexdump` | the byte order is inferred from the character column or the size field; an error if neither shows it |
 
 mod cells;
 mod format;

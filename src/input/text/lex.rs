@@ -6,6 +6,31 @@
 //!
 //! No step knows the language of the text, and none needs a size field: most pasted bytes have none, or a wrong
 //! one. Complete frames only decide between readings that the text leaves open.
+//!
+//! Where the text is ambiguous, these rules apply:
+//!
+//! - Several constants or dumps are separate messages of one conversation, unless a size field shows that they
+//!   form a single message.
+//! - The elements of a list and the lines of plain hex are joined, unless each begins with a request header.
+//! - Comments are skipped, unless all the bytes are in comments.
+//! - Numbers in brackets or between commas are decimal. They are hex if they contain letters, or are all padded
+//!   to two digits.
+//! - An escape sequence is read in the language that the string resembles, unless another language makes the size
+//!   field correct.
+//! - Among single bytes that are all below `80`, `ffffffc8` is read as `c8`, since Java and C print negative
+//!   bytes that way.
+//! - gdb omits the last byte of an array if it is NUL. kdissect restores that byte, with a note, if the size
+//!   field calls for it and the message is then well-formed.
+//!
+//! If part of the text cannot be turned into bytes, a note gives its line, and the exit status is 1:
+//!
+//! | In the text | Result |
+//! |---|---|
+//! | `...`, `7 more`, or a string without its closing quote | only the bytes before it are decoded |
+//! | a variable, a calculation or a call such as `struct.pack` | only the bytes before it are decoded; code is not evaluated |
+//! | a slice, or a method such as `reverse` | it is not applied to the bytes |
+//! | beside a message, a constant of up to 3 bytes or one without zeros | the constant is left out |
+//! | `�` in a string | the bytes that it replaced are lost |
 
 pub(super) mod base64;
 mod caret;

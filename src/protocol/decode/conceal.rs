@@ -1,5 +1,16 @@
 //! Secrets in frames that were misidentified. For example, a damaged header can make a request with a
 //! password look like a different message.
+//!
+//! Together with `inspect::matching`, this hides:
+//!
+//! - in a truncated or damaged message that can contain a secret, everything from the first byte whose meaning is
+//!   uncertain, even if a wrong size field makes it look like further frames
+//! - other undecoded bytes that look like a password, a token or a key, except in a batch header or in a batch
+//!   with a valid checksum
+//! - in a malformed or doubtful frame, whatever it is shown as, the bytes that are secret in any message from which it
+//!   differs by one replaced, inserted or deleted byte
+//! - in a guessed body, any value that would be a secret in one of the possible
+//!   bodies, or that follows the name of a secret config
 
 use std::ops::Range;
 

@@ -4,6 +4,20 @@
 //! the ISR when that became too small to commit records. Kafka 4.4 has those by default, but only
 //! DescribeTopicPartitions lists them. So a leader from outside of the ISR proves nothing until something
 //! shows that it was not eligible.
+//!
+//! An election counts as unclean if the controller says so,
+//! if an administrator asked for an unclean election and the winner is not known to have been in sync or
+//! eligible, if DescribeTopicPartitions showed an empty ISR and the winner as not eligible, or if all of the
+//! following hold:
+//!
+//! - The new leader was not in the last known ISR, and the capture misses no leader epoch since then.
+//! - It had no chance to join the ISR. Either the partition had no leader in between, or that ISR was seen less
+//!   than 3 s earlier and the new leader is now the only member.
+//! - It was not eligible: DescribeTopicPartitions did not list it as eligible, it missed a write with `acks=all`,
+//!   or the cluster has eligible replicas turned off. ApiVersions or the ISR of a partition without a leader
+//!   shows the latter.
+//!
+//! Metadata with LISTENER_NOT_FOUND is not a time without a leader: the leader only lacks that client's listener.
 
 use super::leaders::{LeaderPeriod, RECENT};
 use crate::analysis::events::{Election, Replicas, Stamp};

@@ -6,6 +6,7 @@ use crate::capture::{Duration, Endpoint, Period, elapsed};
 use crate::support::budget::HeapSize;
 
 /// The number of followers that are kept of a partition. Every broker of a cluster follows its metadata log.
+/// Further ones make the result incomplete.
 const FOLLOWERS: usize = 1024;
 /// The time between a response and the next request that is more than a follower needs.
 const ABSENT: Duration = Duration::from_millis(125);

@@ -1,4 +1,8 @@
 //! The leaders, the replicas and the ISR of a partition over time.
+//!
+//! Periods come from Metadata, DescribeTopicPartitions, AlterPartition and LeaderAndIsr, from errors that name the new
+//! leader, and from fetches that only a leader answers: those of followers and share consumers, and those before
+//! version 11. Responses with an outdated leader epoch are ignored.
 
 use super::elections::{Eligibility, LeaderChange, may_lack_epoch};
 use super::reassignments::Reassignment;

@@ -15,7 +15,8 @@ use crate::analysis::intervals::OffsetRanges;
 use crate::capture::Endpoint;
 use crate::support::budget::Account;
 
-/// The numbers of stints, writers and epochs that are kept. A truncation takes the latest records.
+/// The numbers of stints, writers and epochs that are kept. A truncation takes the latest records. If it
+/// reaches further back, the count of lost records is too low, and the result is incomplete.
 const KEPT: usize = 16;
 /// The memory that is charged for a truncation with its ranges.
 const TRUNCATION_MEMORY: usize = 2 * size_of::<Truncation>() + 256;

@@ -1,4 +1,7 @@
 //! The last reassignment of a partition, from the message that shows it to the one that shows its end.
+//!
+//! A reassignment ends when its new replicas are in the ISR, when a replica is removed, when it is canceled, or
+//! when ListPartitionReassignments no longer lists it.
 
 use foldhash::HashSet;
 

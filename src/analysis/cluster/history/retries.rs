@@ -2,7 +2,8 @@
 
 use crate::analysis::events::{Batch, Producer};
 
-/// The number of idempotent producers whose retries are recognized.
+/// The number of idempotent producers whose retries are recognized. For further ones, an offset that is
+/// acknowledged twice could be a retry or a truncation, so the result is incomplete.
 const PRODUCERS: usize = 1024;
 
 /// Whether a batch was acknowledged before.

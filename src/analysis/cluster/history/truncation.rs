@@ -1,4 +1,17 @@
 //! What a log has lost, and what shows it.
+//!
+//! A record that was acknowledged or committed must stay at its offset. kdissect concludes that the log was
+//! truncated if:
+//!
+//! - OffsetForLeaderEpoch, or `DivergingEpoch` in a Fetch response, says that the epoch ends before that offset.
+//!   Only this gives the exact point of the truncation.
+//! - The same offset is acknowledged again, for another batch.
+//! - The offset is fetched with a higher leader epoch than before.
+//! - The end of the log falls below the offset, after an error or an election.
+//!
+//! Two clusters can have a topic of the same name. So unless Metadata has identified both brokers, conflicting
+//! offsets at two brokers count as a truncation only after an error, an election or the loss of an in-sync
+//! replica.
 
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::events::Stamp;

@@ -7,6 +7,17 @@
 //! | `trees`, `payloads`, `fetched_records`, `frame_pairs` | Find the faults in a message, and word them. |
 //! | `faults` | Counts equal faults, and makes findings of them. |
 //! | `kinds`, `log_repair` | Explain the findings. |
+//!
+//! Payloads are judged as Kafka reads them:
+//!
+//! - A subscription, an assignment or a record of an internal topic that cannot be decoded is reported as
+//!   `malformed-message`, with a hint if there is one. Before SyncGroup v5 this is only a
+//!   warning, since the message does not say that the group consists of consumers. Like Kafka, `check` accepts
+//!   an unknown version of a subscription or an assignment if it begins with the fields that all versions have.
+//! - Kafka ignores extra bytes at the end of such a payload, and so does `check`. The coordinator of a
+//!   classic group also reads a subscription only up to `UserData`, where kafka-go's end. A group with the
+//!   consumer protocol (KIP-848) reads all of it. So a capture reports such a subscription only if the member
+//!   cannot join, or the group cannot be upgraded. In frames it is always reported.
 
 mod captures;
 mod faults;

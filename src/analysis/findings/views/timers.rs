@@ -13,7 +13,7 @@ use crate::support::sort::IndexSort;
 
 /// The shortest timer that is looked for. Connections that end sooner have failed at their start.
 const SHORTEST: Duration = Duration::from_secs(2);
-/// The number of the latest ends that are kept of a route.
+/// The number of the latest ends that are kept of a route. Only these are examined for a timer.
 const ENDS: usize = 16;
 /// The time within which the end of a connection is the answer to a request.
 const REACTION: Duration = Duration::from_millis(250);

@@ -6,6 +6,18 @@
 //!
 //! The best reading is only shown if it is also credible: some layout matches the first bytes of any data, so the
 //! more liberties a reading takes, the more evidence it needs.
+//!
+//! - Small numbers, known error codes and readable names support an interpretation. A valid checksum outweighs
+//!   any layout that merely fits. An error code that is not documented for an API counts against its body.
+//! - An interpretation with a flaw needs more evidence, whether the flaw is in a message, a payload or a batch. A
+//!   truncated body is recognized only if it contains a valid checksum.
+//! - A size that is negative or above 100 MiB is accepted as a size field only if a complete and unmistakable
+//!   message follows it.
+//! - Arrays and structures from the middle of a message are not identified, though batches in them are. They can
+//!   match the body of another message, so a match that consists mostly of names, or of a few numbers, is marked
+//!   as a `weak guess`.
+//! - A payload may be preceded by its length, as an int32, a compact length or a varint.
+//! - If a batch lacks some of the fields before its checksum, they are added, with offset 0.
 
 mod entries;
 mod messages;

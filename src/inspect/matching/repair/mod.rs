@@ -20,6 +20,8 @@
 //! 4. The bytes end before the tagged fields. That they are missing is a second edit, and with it the walk fits.
 //! 5. The search is repeated with an allowance that covers all likely rivals. The best walks are rewritten, and the decoder
 //!    checks the results. If none with other bytes comes within a few bits of the best, the repair is sure.
+//!
+//! No repair turns a transaction marker into data, or a tombstone into an empty value.
 
 mod asked;
 mod beam;

@@ -1,4 +1,17 @@
 //! Chooses among alignments: proves the best ones, and says whether one message is clearly ahead of all others.
+//!
+//! A few edits make almost any bytes fit. So even without a rival, a correction is only a guess if it
+//!
+//! - drops more than 8 zeros, more than 4 other bytes, or other bytes besides another mistake;
+//! - has four or more mistakes, or three of which one is a missing field (a wrong size counts as one);
+//! - leaves a very unlikely value, such as a throttle time of an hour or the same partition twice, more topics than were
+//!   requested, or offsets that go back;
+//! - chooses two lengths freely, or shortens one in a message that ends early;
+//! - drops an error code;
+//! - combines another version with further mistakes, or both adds and drops fields in a conversion;
+//! - edits an ApiVersions response with `UNSUPPORTED_VERSION`, whose sender may not have aimed at v0 at all.
+//!
+//! A mistake that repeats in every element of an array, or in every value with the same encoding, counts as one.
 
 use std::cmp::Reverse;
 
