@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Builds the WebAssembly module and prints its path. The argument is the profile, by default release.
+# Builds the WebAssembly module and prints its path. The argument is the profile, by default release, which
+# optimizes for size. dev keeps the function names for stack traces, and is what the browser tests use.
 set -euo pipefail
 cd "$(dirname "$0")"
 

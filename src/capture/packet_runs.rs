@@ -7,6 +7,7 @@
 use std::ops::Range;
 
 /// The maximum number of runs of a message. With the usual segments of 1,448 bytes, this suffices for 90 MiB.
+/// Beyond it, `frame.number` also matches packets between the later runs.
 const MAX_RUNS: usize = 1 << 16;
 
 /// Numbers of packets, as runs of consecutive ones.

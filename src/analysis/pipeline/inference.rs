@@ -14,7 +14,8 @@ use crate::analysis::events::labels::{Labels, Tie};
 use crate::analysis::events::{Details, Fetch, Fetched, Status, batches};
 use crate::support::budget::{Budget, HeapSize, Table};
 
-/// The number of batches of a topic that are kept.
+/// The number of batches of a topic that are kept. If none of them appears under both the id and the name,
+/// this clue is missed.
 const BATCHES: u8 = 16;
 /// The number of pairs of a consumer's topics beyond which comparing takes long, and offsets agree by chance.
 const MAX_PAIRS: usize = 10_000;

@@ -13,7 +13,7 @@ use crate::support::budget::Account;
 const GONE: Duration = Duration::from_secs(2);
 /// The number of earlier runs that are kept. A finding describes only one.
 const KEPT: usize = 4;
-/// The number of earlier runs whose outline is kept.
+/// The number of earlier runs whose outline is kept. `restart-loop` counts only these.
 const OUTLINED: usize = 16;
 
 /// Only a client that has come back after its end has this.

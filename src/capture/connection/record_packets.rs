@@ -7,6 +7,7 @@ use super::FrameExtent;
 use crate::capture::packet_runs::PacketRuns;
 
 /// The maximum number of runs that wait for the end of their message. The oldest ones are dropped.
+/// `frame.number` then misses the earliest packets of the message.
 const MAX_WAITING: usize = 1 << 16;
 
 /// The packets before the last one of each record of a direction, until its messages are complete.

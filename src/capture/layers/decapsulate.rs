@@ -11,7 +11,7 @@ use super::packet_slice::PacketSlice;
 use super::tcp::TcpSegment;
 use super::{gre, ip, link, mpls, ppp, udp};
 
-/// The maximum number of nested IP headers.
+/// The maximum number of nested IP headers. A deeper packet is skipped with a note.
 pub(super) const MAX_TUNNELS: usize = 8;
 /// The maximum number of nested layers. Each VLAN tag counts.
 const MAX_LAYERS: usize = 64;

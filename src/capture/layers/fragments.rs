@@ -12,7 +12,8 @@ use super::packet_slice::PacketSlice;
 use crate::capture::file::{Notes, Packet};
 use crate::capture::{Duration, Time, elapsed};
 
-/// The maximum number of incomplete datagrams.
+/// The maximum number of incomplete datagrams. Fragments that never complete must not use up the memory; a
+/// note reports what is dropped.
 const MAX_DATAGRAMS: usize = 256;
 /// The maximum memory of all incomplete datagrams, in bytes, and the maximum number of fragments of each.
 const MAX_BYTES: usize = 4 << 20;

@@ -13,7 +13,8 @@ use super::flows::{FlowId, Hosts};
 use super::plan::Plan;
 use crate::capture::{Duration, Period, Segment, Time};
 
-/// A transmission is compared with at least this many before and after it. Four times as many are kept.
+/// A transmission is compared with at least this many before and after it. Four times as many are kept. If
+/// its copy is further away, it counts as neither arrived nor lost.
 const HORIZON: u64 = 64 << 10;
 /// The number of neighbors on each side, by sequence number, that are searched for the same bytes.
 const MAX_NEIGHBORS: usize = 512;

@@ -17,7 +17,8 @@ use crate::protocol::tree::{Limits, Tree};
 use crate::support::budget::Budget;
 use crate::support::escape;
 
-/// The maximum number of ids without a name that are watched.
+/// The maximum number of ids without a name that are watched. With more, `--topic` cannot tell whether it
+/// missed messages, so the result is incomplete.
 const MAX_UNNAMED: usize = 10_000;
 
 impl Reader<'_> {

@@ -25,7 +25,7 @@ use kdissect::render::printer::Form;
 
 /// The maximum size of a file of batches in which a mistake is searched.
 const MAX_BATCHES: usize = 16 << 20;
-/// The same without `--repair`. Such a file is decoded twice.
+/// The maximum size of a file of batches that gets a hint without `--repair`. Such a file is decoded twice.
 pub(super) const MAX_FOR_HINT: usize = 256 << 10;
 /// Fewer zeros after the last batch may be the end of a record that its length leaves out.
 const MIN_PREALLOCATED: usize = 64;

@@ -29,7 +29,8 @@ const SIZE_TOLERANCE: usize = 8;
 const MIN_NUMBERS_LEN: usize = 32;
 /// The number of bytes in which the next request is searched after a response without a size field.
 const MAX_SEARCHED: usize = 1 << 20;
-/// The number of frames of a conversation whose real end is looked for. Each look reads up to 64 KiB.
+/// The number of frames of a conversation whose real end is looked for. Each look reads up to 64 KiB. After
+/// that, size fields are believed.
 pub(super) const MAX_MISSIZED: usize = 100;
 
 impl Conversation {

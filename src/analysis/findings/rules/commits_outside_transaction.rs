@@ -30,7 +30,8 @@ pub(super) static KIND: Kind = Kind {
     proof: Proof::fields("CommittedOffset,FetchOffset,Committed").examples(3),
 };
 
-/// The number of transactional producers, and of consumers, that are followed on each host.
+/// The number of transactional producers, and of consumers, that are followed on each host. With more, the
+/// finding can be missed.
 const PER_HOST: usize = 8;
 
 /// Which clients form an application is known only at the end. So an incident notes all candidates on its host.

@@ -37,7 +37,8 @@ pub(super) static KIND: Kind = Kind {
     proof: Proof::fields("crc,producerId,recordCount,BaseOffset").with("pair").examples(2),
 };
 
-/// The number of batches that can wait for a retry, for each producer and partition. Five are in flight by default.
+/// The number of batches that can wait for a retry, for each producer and partition. Five are in flight by
+/// default. With more, a retry can be missed, so the count of duplicates is a lower bound.
 const WINDOW: usize = 8;
 /// The time after which the same records on a new connection are a retry.
 const RECONNECT: Duration = Duration::from_millis(20);

@@ -6,7 +6,8 @@ use std::collections::VecDeque;
 use super::rows::MISSING;
 use crate::support::budget::{Account, Budget, Share};
 
-/// The number of copies. With one more, the oldest is dropped.
+/// The number of copies. With one more, the oldest is dropped. Its retry is then recognized only if it has
+/// the same bytes.
 const MAX_COUNT: usize = 64;
 
 pub struct BatchCopies<K> {

@@ -17,6 +17,7 @@ use crate::input::made_up::TlsMark;
 use crate::input::text::unwrap::{Line, head};
 
 /// The maximum number of connections to a broker that are told apart, and of requests that wait on each.
+/// Beyond it, the oldest is forgotten; a note says so if that connection continues.
 const MOST: usize = 256;
 
 const FORGOTTEN: &str = "too many connections to a broker are open, so this line and later ones can count for \

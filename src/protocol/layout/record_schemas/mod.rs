@@ -24,7 +24,8 @@ use crate::protocol::schema::source::unreadable;
 use crate::protocol::schema::spelling::dashed_uuid;
 use crate::support::{escape, text_file};
 
-/// The maximum number of topic ids that are kept.
+/// The maximum number of topic ids that are kept. Values of further topics are shown as bytes, and the result
+/// is incomplete.
 const MAX_TOPIC_IDS: usize = 10_000;
 /// The maximum size of a schema file in bytes.
 const MAX_FILE: u64 = 16 << 20;

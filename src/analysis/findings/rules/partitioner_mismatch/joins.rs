@@ -6,7 +6,8 @@ use super::super::prelude::*;
 use super::{CONFLICTS, Conflict, KIND, KeyedProducer, changes, conflicts, evidence_of};
 use crate::analysis::applications::Application;
 
-/// The number of inputs of an application that are compared with each other.
+/// The number of inputs of an application that are compared with each other. A mismatch in further ones is
+/// missed.
 const INPUTS: usize = 16;
 
 /// A join gives partition N of each topic to one task, which never sees the keys of another partition.
