@@ -68,11 +68,15 @@ impl Applications {
             application.tie = application.tie.min(tie);
             application.is_streams |= StreamsId::of(sources.cluster.client(client)).is_some();
             application.clients.insert(client);
-            application.transactional_ids.extend(sources.ties.transactional_id(client));
             by_client.insert(client, reader);
         }
         let mut all = Applications { by_reader, by_client };
         all.add_topics(sources);
+        for (id, transaction) in sources.cluster.transactions() {
+            if let Some(application) = transaction.writer().and_then(|client| all.of_client_mut(client)) {
+                application.transactional_ids.insert(id);
+            }
+        }
         all.by_reader.retain(|_, application| application.is_credible());
         all
     }

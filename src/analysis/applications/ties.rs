@@ -2,7 +2,7 @@
 
 use std::hash::BuildHasher;
 
-use crate::analysis::cluster::{ClientKey, Cluster, GroupKey, TransactionKey};
+use crate::analysis::cluster::{ClientKey, Cluster, GroupKey};
 use crate::analysis::events::{Details, Event, Exchange};
 use crate::analysis::ledger::Ledger;
 use crate::analysis::settings::streams::{StreamsId, StreamsPart, StreamsProcess};
@@ -36,8 +36,6 @@ pub(in crate::analysis) struct Ties {
 struct TiedProducer {
     /// The group in its TxnOffsetCommit requests; `OTHERS` if there are several.
     group: Option<GroupKey>,
-    /// Its latest one. A process that starts again can choose another.
-    transactional_id: Option<TransactionKey>,
     shares_connection: bool,
 }
 
@@ -75,7 +73,6 @@ impl Ties {
             && let Some(producer) = self.producers.get_or_default(&client)
         {
             producer.shares_connection |= shares_connection;
-            producer.transactional_id = exchange.transactional_id.or(producer.transactional_id);
             if let (Details::Commit(_), Some(group)) = (&exchange.details, exchange.group()) {
                 let is_only = producer.group.is_none_or(|known| known == group);
                 producer.group = Some(if is_only { group } else { GroupKey::OTHERS });
@@ -113,10 +110,6 @@ impl Ties {
 
     pub(super) fn shares_connection(&self, client: ClientKey) -> bool {
         self.producers.get(&client).is_some_and(|producer| producer.shares_connection)
-    }
-
-    pub(super) fn transactional_id(&self, client: ClientKey) -> Option<TransactionKey> {
-        self.producers.get(&client)?.transactional_id
     }
 }
 

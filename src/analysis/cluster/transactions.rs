@@ -22,6 +22,7 @@ pub struct Transaction {
     pub first_offsets: Table<PartitionKey, i64>,
     /// The last request that belongs to a transaction.
     pub last_write: Write,
+    has_written: bool,
     /// The last transaction that is known to have been aborted after its timeout.
     timed_out: Option<Stamp>,
     /// Whether the open transaction has an EndTxn request with an unknown result.
@@ -67,6 +68,11 @@ pub(in crate::analysis) struct Ended {
 }
 
 impl Transaction {
+    /// The client that has last written in a transaction, if any has.
+    pub fn writer(&self) -> Option<ClientKey> {
+        self.has_written.then_some(self.last_write.client)
+    }
+
     /// The fate of the open transaction, if there is one.
     pub fn fate(&self, cluster: &Cluster) -> Option<Fate> {
         self.open?;
@@ -134,6 +140,7 @@ impl Cluster {
                 open: None,
                 first_offsets,
                 last_write: Write::default(),
+                has_written: false,
                 timed_out: None,
                 is_ending: false,
                 successor: None,
@@ -250,6 +257,7 @@ impl Cluster {
         let state = self.transactions.get_mut(key.0)?;
         state.is_restarting = false;
         state.last_write = Write { client: exchange.client, time: exchange.last().time };
+        state.has_written = true;
         state.open.get_or_insert(exchange.request);
         Some(state)
     }
