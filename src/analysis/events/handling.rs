@@ -5,6 +5,7 @@ use std::ops::Range;
 use foldhash::HashSet;
 
 use super::{Batch, CutRecords, Fetch, Fetched, Marker, batches};
+use crate::analysis::intervals::OffsetRanges;
 use crate::support::budget::Budget;
 
 #[derive(Clone, Copy, Debug)]
@@ -83,6 +84,25 @@ impl Fetched {
         self.delivered = delivered;
         let field = frame.get(self.place.clone()).unwrap_or_default();
         self.cut = field.get(self.received.bytes as usize..).and_then(CutRecords::of);
+    }
+
+    /// Counts acquired records as repeated if the group has had them, whatever their delivery count says. That is not
+    /// stored at each delivery, so a new leader can begin again with 1.
+    pub(in crate::analysis) fn recount_acquired(
+        &mut self,
+        known: &OffsetRanges,
+        frame: &[u8],
+        budget: &Budget,
+    ) {
+        let as_new = self.acquired.iter().filter(|(_, is_repeated)| !is_repeated);
+        let again: Vec<_> = as_new.flat_map(|(offsets, _)| known.within(offsets.clone())).collect();
+        if again.is_empty() {
+            return;
+        }
+        let delivered = self.handled(frame, false).filter(|(batch, ..)| !batch.is_control);
+        let records: u64 =
+            delivered.map(|(batch, bytes, _)| batch.records_in(bytes, 0, &again, budget)).sum();
+        self.repeated = self.delivered.min(self.repeated + records);
     }
 
     /// Counts the records of a share consumer. Batches are sent whole, even if it has acquired only a part.

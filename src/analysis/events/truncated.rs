@@ -6,6 +6,16 @@ use super::{Details, Exchange, Fetch, Status};
 const REPLICA_AT_END: i16 = 15;
 
 impl Details {
+    /// Removes the records of a response whose end was never sent. Clients read only whole responses.
+    pub(in crate::analysis) fn drop_undelivered_records(&mut self) {
+        let Details::Fetch(fetch) = self else { return };
+        for row in &mut fetch.partitions {
+            row.place = 0..0;
+            row.received.records = 0;
+            row.acquired.clear();
+        }
+    }
+
     /// Removes the rows and lists of a truncated request that could be mistaken for complete ones.
     pub(in crate::analysis) fn drop_truncated_request(&mut self, version: i16) {
         match self {

@@ -66,7 +66,7 @@ impl Ledger {
             let is_answered = row.status != Status::Unknown;
             if fetch.is_share {
                 if is_answered {
-                    self.add_acquired(exchange, row, cluster);
+                    self.add_acquired(exchange, row, frame, cluster);
                 }
                 continue;
             }
@@ -151,7 +151,15 @@ impl Ledger {
         let was_at_end = std::mem::replace(&mut account.at_end, response.time.filter(|_| reaches_end));
         let since_end = elapsed(was_at_end, response.time);
         let offsets = Some(asked..row.next_offset?).filter(|offsets| !offsets.is_empty())?;
-        let waited = self.add_transits(key.index(), offsets.clone(), exchange);
+        let waited = if row.aborted.is_empty() {
+            self.add_transits(key.index(), offsets.clone(), exchange)
+        } else {
+            // Nobody has waited for aborted records.
+            let all = row.handled(frame, fetch.is_read_committed);
+            let delivered = all.filter(|(_, _, handling)| matches!(handling, Handling::Delivered));
+            let ranges = delivered.map(|(batch, ..)| batch.base_offset.max(asked)..batch.end_offset);
+            ranges.filter_map(|range| self.add_transits(key.index(), range, exchange)).max()
+        };
         let account = self.accounts.at_mut(key.index());
         let mut delivery = Delivery { waited, since_end, reaches_end, offsets, ..Delivery::default() };
         account.count(&mut delivery, exchange, fetch, row, frame, &mut self.memory);
@@ -180,8 +188,17 @@ impl Ledger {
     }
 
     /// The broker keeps the position of a share group, and says which records were delivered before.
-    fn add_acquired(&mut self, exchange: &Exchange, row: &Fetched, cluster: &Cluster) -> Option<()> {
-        let index = self.group_account(exchange.group()?, row.partition, exchange.client, cluster)?.index();
+    fn add_acquired(
+        &mut self,
+        exchange: &Exchange,
+        row: &mut Fetched,
+        frame: &[u8],
+        cluster: &Cluster,
+    ) -> Option<()> {
+        let key = self.group_account(exchange.group()?, row.partition, exchange.client, cluster)?;
+        let index = key.index();
+        row.account = Some(key);
+        row.recount_acquired(&self.accounts.at(index).1.passed, frame, self.memory.budget());
         for (offsets, _) in &row.acquired {
             self.add_transits(index, offsets.clone(), exchange);
             self.accounts.at_mut(index).pass(offsets.clone());

@@ -4,7 +4,7 @@
 //! client id and tells a follower from a consumer. If none comes, it is taken for a consumer's.
 
 use super::{Ledger, LedgerEntry, Recount};
-use crate::analysis::cluster::{ClientKey, Cluster};
+use crate::analysis::cluster::{ClientKey, Cluster, GroupKey};
 use crate::analysis::events::{Details, Exchange, Fetched};
 
 pub(super) struct EarlyResponse {
@@ -42,7 +42,13 @@ impl Ledger {
     }
 
     /// Books the response that waits for the client of a connection, if there is one.
-    pub(super) fn book_early_response(&mut self, connection: u64, client: ClientKey, cluster: &Cluster) {
+    pub(super) fn book_early_response(
+        &mut self,
+        connection: u64,
+        client: ClientKey,
+        share_group: Option<GroupKey>,
+        cluster: &Cluster,
+    ) {
         let Some(EarlyResponse { mut exchange, frame }) = self.take_early_response(connection) else {
             return;
         };
@@ -50,6 +56,7 @@ impl Ledger {
             return;
         }
         exchange.client = client;
+        exchange.groups.extend(share_group);
         if let Details::Fetch(fetch) = &mut exchange.details {
             // Only readers with read_committed are told of aborted transactions.
             fetch.is_read_committed = fetch.partitions.iter().any(|row| !row.aborted.is_empty());

@@ -185,8 +185,11 @@ impl Ledger {
         let Details::Fetch(fetch) = &exchange.details else { return };
         if fetch.replica.is_some() {
             self.recount_for_follower(exchange);
-        } else if consumer_fetch(exchange).is_some() && !fetch.is_share {
-            self.add_fetch_request(exchange, fetch, cluster);
+        } else if consumer_fetch(exchange).is_some() {
+            self.book_early_response(exchange.connection, exchange.client, exchange.group(), cluster);
+            if !fetch.is_share {
+                self.add_fetch_request(exchange, fetch, cluster);
+            }
         }
     }
 
@@ -213,7 +216,7 @@ impl Ledger {
 
     pub(super) fn add_closed(&mut self, closed: &Closed<'_>, cluster: &Cluster) {
         let connection = closed.connection.number;
-        self.book_early_response(connection, closed.client.unwrap_or_default(), cluster);
+        self.book_early_response(connection, closed.client.unwrap_or_default(), None, cluster);
         self.close(connection);
     }
 

@@ -97,7 +97,6 @@ impl Lookup {
 impl Ledger {
     pub(super) fn add_fetch_request(&mut self, exchange: &Exchange, fetch: &Fetch, cluster: &Cluster) {
         let connection = exchange.connection;
-        self.book_early_response(connection, exchange.client, cluster);
         let Some(fetcher) = self.readers.fetcher(exchange) else { return };
         fetcher.due =
             exchange.request.time.map(|sent| sent + Duration::from_millis(fetch.max_wait_ms.into()) + SECOND);
@@ -195,7 +194,10 @@ impl Ledger {
                                 .all(|one| coverage.is_complete_since(*one, account.last.time))
                     }
                 };
-            let unasked = if is_observed { StartReason::Chosen } else { StartReason::Unknown };
+            // A consumer that ran before the capture takes its position along to a new leader.
+            let may_continue = account.position.is_none() && !coverage.has_beginning(client);
+            let unasked =
+                if is_observed && !may_continue { StartReason::Chosen } else { StartReason::Unknown };
             let (reason, listed) = lookup.reason(to).unwrap_or((unasked, 0));
             let mut step = Move {
                 skipped: 0,

@@ -100,6 +100,9 @@ impl Events<'_> {
         if !labeled.exchange.last().is_whole {
             labeled.exchange.drop_truncated_response();
         }
+        if message.is_unfinished || message.interrupted_by.is_some() {
+            labeled.exchange.details.drop_undelivered_records();
+        }
         self.locate(&mut labeled);
         labeled.frame = Cow::Borrowed(message.frame.bytes);
         self.backlog.push(Step::Exchange(labeled), emit);
