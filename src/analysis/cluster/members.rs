@@ -10,13 +10,15 @@ use hashbrown::Equivalent;
 
 use super::{ClientKey, Cluster, GroupKey, table};
 use crate::analysis::Protocol;
-use crate::analysis::events::{Details, Exchange, MemberAction, Membership, Stamp};
+use crate::analysis::events::{Closed, Details, Exchange, MemberAction, Membership, Stamp};
 use crate::capture::{Duration, Period, Time, elapsed};
 use crate::protocol::error_codes::{REBALANCE_IN_PROGRESS, UNKNOWN_MEMBER_ID};
 use crate::support::budget::{Budget, HeapSize, Table};
 
 /// Members that vanish without leaving are what a slow rebalance waits for, so they are kept unless there are this many.
 const CROWD: usize = 1024;
+/// The lowest session timeout that brokers accept by default, for members whose own is not in the capture.
+const SHORTEST_TIMEOUT_MS: i32 = 6000;
 /// Twice the longest session that brokers allow by default.
 const VANISHED: Duration = Duration::from_secs(3600);
 
@@ -33,6 +35,10 @@ impl MemberKey {
     /// Whether the capture has no earlier request of the member.
     pub fn begins_with(self, exchange: &Exchange) -> bool {
         self.first_request == exchange.request.number
+    }
+
+    pub fn begins_after(self, message: Stamp) -> bool {
+        self.first_request > message.number
     }
 }
 
@@ -72,6 +78,8 @@ pub struct Presence {
     pub session_timeout_ms: Option<i32>,
     /// Whether it has an instance id, with which it stays a member after it is closed (KIP-345).
     pub is_static: bool,
+    /// The time at which it closed the connection of its last message.
+    pub hung_up: Option<Time>,
 }
 
 struct Member {
@@ -117,6 +125,23 @@ impl Cluster {
     /// The member whose request, response or closed connection is the current event.
     pub fn sender(&self) -> Option<&Sender> {
         self.members.sender.as_ref()
+    }
+
+    /// The client that has read what the current event commits. In a transaction, a producer commits for a member.
+    pub fn consumer_of_commit(&self, exchange: &Exchange) -> ClientKey {
+        match (&exchange.details, self.sender().and_then(|sender| sender.presence)) {
+            (Details::Commit(offsets), Some(member)) if offsets.producer.is_some() => member.client,
+            _ => exchange.client,
+        }
+    }
+
+    /// Whether a member has closed its connection, and has been silent for so long that its session can have ended.
+    pub fn has_lost_member(&self, group: GroupKey, id: &str) -> bool {
+        let member = self.members.with_id(group, id).and_then(|key| self.members.describe(key)?.presence);
+        member.is_some_and(|member| {
+            member.hung_up.is_some()
+                && elapsed(member.seen.time, self.now).is_some_and(|silence| member.outlasts_session(silence))
+        })
     }
 
     /// The members that have neither left nor learned of their removal. Some of them can have been silent for long.
@@ -165,10 +190,16 @@ impl Members {
     }
 
     /// Forgets the member of a connection, unless it can come back on another one.
-    pub fn close(&mut self, connection: u64) {
+    pub fn close(&mut self, closed: &Closed<'_>) {
+        let connection = closed.connection.number;
         let key = self.by_connection.remove(&connection);
         self.sender = key.and_then(|key| self.describe(key));
-        let Some((key, member)) = key.and_then(|key| Some((key, self.all.get(&key)?))) else { return };
+        let Some((key, member)) = key.and_then(|key| Some((key, self.all.get_mut(&key)?))) else { return };
+        if let Some(presence) = &mut member.presence
+            && presence.connection == connection
+        {
+            presence.hung_up = closed.hung_up_at();
+        }
         let can_return = member.id.is_some() && member.standing == Standing::Joined;
         if member.connection == connection
             && !can_return
@@ -197,7 +228,13 @@ impl Members {
         self.sender = None;
         let group = exchange.group().unwrap_or_default();
         let key = match &exchange.details {
-            Details::Membership(facts) => self.find_or_add(exchange, group, &facts.member.id)?,
+            Details::Membership(facts) => {
+                if facts.member.id.is_empty() {
+                    // It is about to lose its presence together with its id.
+                    self.sender = self.on_connection(exchange, group).and_then(|key| self.describe(key));
+                }
+                self.find_or_add(exchange, group, &facts.member.id)?
+            }
             // In a transaction, a producer commits for a member over a connection of its own.
             Details::Commit(offsets) if offsets.producer.is_some() => {
                 self.with_id(group, &offsets.member_id)?
@@ -211,7 +248,7 @@ impl Members {
             Details::Commit(_) | Details::CommittedOffsets(_) => self.on_connection(exchange, group)?,
             _ => return None,
         };
-        self.sender = self.describe(key);
+        self.sender = self.sender.or_else(|| self.describe(key));
         self.all.get_mut(&key)
     }
 
@@ -277,6 +314,11 @@ impl Members {
 }
 
 impl Presence {
+    /// Whether a silence can have ended its session.
+    pub fn outlasts_session(&self, silence: Duration) -> bool {
+        silence > Duration::from_millis(self.session_timeout_ms.unwrap_or(SHORTEST_TIMEOUT_MS).into())
+    }
+
     /// The longest time without a message since its last response, up to a request.
     pub fn longest_silence(&self, request: Option<Time>) -> Option<Period> {
         let latest = self.seen.time.max(self.asked).zip(request).map(|(start, end)| Period { start, end });
@@ -312,6 +354,7 @@ impl Member {
                 .session_timeout_ms
                 .or(before.and_then(|known| known.session_timeout_ms)),
             is_static: facts.member.instance_id.is_some() || before.is_some_and(|known| known.is_static),
+            hung_up: None,
         });
     }
 }

@@ -35,7 +35,7 @@ pub use topics::Topic;
 pub(crate) use transactions::{Fate, Transaction};
 
 use super::coverage::Coverage;
-use super::events::{Details, Exchange, Stamp};
+use super::events::{Closed, Details, Exchange, Stamp};
 use super::names::short;
 use super::terms::ClientRef;
 use super::{Client, Software};
@@ -235,9 +235,9 @@ impl Cluster {
     }
 
     /// Adds the end of a connection.
-    pub(super) fn close(&mut self, connection: u64) {
-        self.end_session(connection);
-        self.members.close(connection);
+    pub(super) fn close(&mut self, closed: &Closed<'_>) {
+        self.end_session(closed.connection.number);
+        self.members.close(closed);
     }
 }
 

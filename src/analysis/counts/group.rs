@@ -24,7 +24,8 @@ pub struct GroupCounts {
     pub protocol: Option<Protocol>,
     /// The highest number of members at the same time.
     pub members: u64,
-    /// The number of members at the end of the capture.
+    /// The number of members at the end of the capture. If the session timeout is unknown, a silent member counts for
+    /// 45 s, or for 6 s if it has closed its connection.
     pub members_at_end: u64,
     /// The rebalances.
     pub rebalances: Rebalances,
@@ -140,7 +141,8 @@ impl Counter for Groups {
             let group = cluster.group(*key)?;
             counts.cluster = cluster.cluster_label(cluster.cluster_of_group(*key));
             counts.members = group.most_members as u64;
-            counts.members_at_end = cluster.live_members(group).count() as u64;
+            let remaining = cluster.live_members(group).filter(|(id, _)| !cluster.has_lost_member(*key, id));
+            counts.members_at_end = remaining.count() as u64;
             Some((cluster.group_name(*key), *key))
         });
         let complete = |Row { key, mut counts }: Row<(&str, GroupKey), GroupCounts>| {

@@ -75,6 +75,16 @@ pub struct Sent {
     pub is_first: bool,
     /// The same for this client. Proxies send the requests of several clients over one connection.
     pub is_first_of_client: bool,
+    /// In that case, the connections that the client is closing. There are none unless segments are added.
+    pub closing: Closing,
+}
+
+/// Connections that a client has ended, but whose [`Closed`] still waits for the broker's side or for late segments.
+#[derive(Clone, Copy, Default, Debug)]
+pub struct Closing {
+    pub count: u64,
+    /// The time of the last FIN or RST.
+    pub last: Option<Time>,
 }
 
 /// A request and what came of it.
@@ -269,6 +279,11 @@ impl Closed<'_> {
     /// The time of the first FIN or RST.
     pub fn time(&self) -> Option<Time> {
         self.connection.ended_at()
+    }
+
+    /// The time of its end, if the client has ended it.
+    pub fn hung_up_at(&self) -> Option<Time> {
+        if self.connection.end?.by == crate::capture::Side::Client { self.time() } else { None }
     }
 
     /// The alert that ended its TLS handshake, or that came instead of the first response.

@@ -1,7 +1,9 @@
 //! What TCP segments show about a connection: retransmissions, full receive windows and late acknowledgments.
 
+use super::Closing;
 use super::retransmissions::{OldSegment, Retransmissions};
 use super::round_trip::{RoundTrip, Stopwatch};
+use crate::analysis::keys::ClientKey;
 use crate::capture::{Duration, Endpoint, EndpointPair, Period, Segment, Time};
 use crate::support::budget::{Budget, HeapSize, Share, Table};
 
@@ -93,7 +95,17 @@ struct Pair {
     senders: [Sender; 2],
     round_trip: Duration,
     established: i64,
+    owner: Option<Owner>,
     rare: Option<Box<Rare>>,
+}
+
+/// The client of a connection.
+#[derive(Clone, Copy)]
+struct Owner {
+    client: ClientKey,
+    /// Its place among the senders.
+    side: u8,
+    has_hung_up: bool,
 }
 
 /// What few connections have.
@@ -112,6 +124,8 @@ impl HeapSize for EndpointPair {
 /// The segments of all open connections.
 pub(in crate::analysis) struct Flows {
     pairs: Table<EndpointPair, Pair>,
+    /// Those on which each client has sent FIN or RST.
+    closing: Table<ClientKey, Closing>,
     rare: crate::support::budget::Account,
 }
 
@@ -125,7 +139,18 @@ impl Flows {
     pub fn new(budget: &Budget) -> Flows {
         let account =
             || budget.account(Share::Tables, "the TCP segments of some connections were not counted");
-        Flows { pairs: Table::new(account()), rare: account() }
+        Flows { pairs: Table::new(account()), closing: Table::new(account()), rare: account() }
+    }
+
+    /// Names the client of a connection. Returns the open connections that this client has ended.
+    pub fn assign(&mut self, [from, broker]: [Endpoint; 2], client: ClientKey) -> Closing {
+        let (key, side) = key(from, broker);
+        if let Some(pair) = self.pairs.get_mut(&key)
+            && pair.owner.is_none_or(|owner| !owner.has_hung_up)
+        {
+            pair.owner = Some(Owner { client, side: side as u8, has_hung_up: false });
+        }
+        self.closing.get(&client).copied().unwrap_or_default()
     }
 
     pub fn add(&mut self, segment: &Segment<'_>) {
@@ -136,7 +161,17 @@ impl Flows {
             true => self.pairs.get_or_insert_with(&key, || (key.clone(), Pair::default())),
             false => self.pairs.get_mut(&key),
         };
-        let Some(Pair { senders, round_trip, established, rare }) = pair else { return };
+        let Some(Pair { senders, round_trip, established, owner, rare }) = pair else { return };
+        if (segment.fin || segment.rst)
+            && let Some(owner) = owner
+            && usize::from(owner.side) == side
+            && !owner.has_hung_up
+            && let Some(closing) = self.closing.get_or_default(&owner.client)
+        {
+            owner.has_hung_up = true;
+            closing.count += 1;
+            closing.last = time;
+        }
         let now = time.map_or(0, |time| time.0);
         if segment.hop == Segment::NEW_POINT {
             for sender in senders.iter_mut() {
@@ -271,7 +306,13 @@ impl Flows {
     pub fn take(&mut self, client: Endpoint, broker: Endpoint) -> ([Flow; 2], Option<Duration>) {
         let (key, first) = key(client, broker);
         let by_acknowledgments = self.round_trip(client, broker).total();
-        let Pair { senders, round_trip, established, rare } = self.pairs.remove(&key).unwrap_or_default();
+        let Pair { senders, round_trip, established, owner, rare } =
+            self.pairs.remove(&key).unwrap_or_default();
+        if let Some(Owner { client, has_hung_up: true, .. }) = owner
+            && let Some(Closing { count: count @ 2.., last }) = self.closing.remove(&client)
+        {
+            self.closing.insert(client, Closing { count: count - 1, last });
+        }
         self.rare.release(rare.as_deref().map_or(0, size_of_val));
         let flow = |side: usize| {
             let Sender { bytes, advanced, syns, is_unacknowledged, .. } = senders[side];

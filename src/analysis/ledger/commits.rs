@@ -7,10 +7,7 @@ use crate::capture::elapsed;
 
 impl Ledger {
     pub(super) fn add_commits(&mut self, exchange: &Exchange, offsets: &Offsets, cluster: &Cluster) {
-        // In a transaction, a producer commits what a member has read.
-        let member =
-            cluster.sender().and_then(|sender| sender.presence).filter(|_| offsets.producer.is_some());
-        let consumer = member.map_or(exchange.client, |member| member.client);
+        let consumer = cluster.consumer_of_commit(exchange);
         for row in &offsets.partitions {
             let Some(key) = self.group_account(row.group, row.partition, consumer, cluster) else {
                 continue;

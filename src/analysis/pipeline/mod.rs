@@ -27,7 +27,7 @@ use crate::capture::walk::Walk;
 use crate::capture::{
     CaptureNote, ClosedConnection, Gap, GapKind, Identity, Message, Period, Segment, Side, Time, TopicNames,
 };
-use crate::protocol::api_keys::{FETCH, METADATA, SASL_AUTHENTICATE, SASL_HANDSHAKE};
+use crate::protocol::api_keys::{FETCH, METADATA, SASL_AUTHENTICATE, SASL_HANDSHAKE, SHARE_FETCH};
 use crate::protocol::layout::{Catalogue, Marks};
 use crate::support::budget::{Account, Budget, Share, Table};
 use backlog::Backlog;
@@ -140,7 +140,9 @@ impl<'c> Events<'c> {
             },
             (Identity::Unmatched(candidates), Api::Identified { key, version }) => {
                 let is_only = || sent.stamp.is_whole && candidates.iter().all(|other| other.api_key == key);
-                if key == FETCH && message.summary.records > 0 || key == METADATA && is_only() {
+                if matches!(key, FETCH | SHARE_FETCH) && message.summary.records > 0
+                    || key == METADATA && is_only()
+                {
                     let labeled =
                         Labeled { stage: Stage::Unmatched, ..Labeled::new(&sent, key, version, placement) };
                     self.response(labeled, sent.stamp, message, names, emit);
@@ -305,6 +307,9 @@ impl<'c> Events<'c> {
                 && message.tree.root_layout().is_some_and(|layout| layout.is_sensitive)
                 && message.tree.holds_secret(0),
         };
+        let is_first_of_client =
+            before.is_none_or(|before| before != client && self.share(number, before, client));
+        let closing = if is_first_of_client { self.flows.assign(ends, client) } else { Default::default() };
         let sent = Sent {
             connection: number,
             client,
@@ -324,8 +329,8 @@ impl<'c> Events<'c> {
             may_be_encrypted: message.may_be_encrypted,
             is_unnamed: sender.is_unnamed(message),
             is_first: before.is_none(),
-            is_first_of_client: before
-                .is_none_or(|before| before != client && self.share(number, before, client)),
+            is_first_of_client,
+            closing,
         };
         self.backlog.push(Step::Sent { sent, is_new_client }, emit);
         (sent, placement)

@@ -179,8 +179,8 @@ impl Ended {
     fn apply(&self, cluster: &mut Cluster, ledger: &mut Ledger, emit: Observer<'_>) {
         let Ended { ref connection, client, is_selected, is_skipped, flows, round_trip, tls, ref greeting } =
             *self;
-        cluster.close(connection.number);
         let closed = Closed { connection, client, is_selected, flows, round_trip, tls, greeting };
+        cluster.close(&closed);
         ledger.add_closed(&closed, cluster);
         let event = if is_skipped { Event::Skipped(&closed) } else { Event::Closed(&closed) };
         emit.event(&event, cluster, ledger);

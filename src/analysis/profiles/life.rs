@@ -138,6 +138,7 @@ pub(in crate::analysis) struct Life {
     pub last: Stamp,
     pub requests: u64,
     pub connections: u64,
+    pub(super) newest_connection: u64,
     ended_connections: u64,
     last_end: Option<(Time, Side)>,
     /// The first topic that it asked for by name, or subscribed to.
@@ -240,10 +241,25 @@ impl Life {
         self.has_worked() && self.records_in_transaction == 0 && self.abandoned().is_none()
     }
 
-    /// Whether it has closed all its connections, and not just the one with which it found the brokers.
-    pub(super) fn may_be_over(&self) -> bool {
-        let has_closed = self.ended_at().is_some() && matches!(self.last_end, Some((_, Side::Client)));
-        has_closed && self.start != Start::Undecided
+    /// Whether it has closed all its connections, and not just the one with which it found the brokers. The end
+    /// of `closing` of them has not been added yet.
+    pub(super) fn may_be_over(&self, closing: u64) -> bool {
+        let is_by_client = closing > 0 || matches!(self.last_end, Some((_, Side::Client)));
+        self.open_connections() <= closing && is_by_client && self.start != Start::Undecided
+    }
+
+    /// Ends the connections that its client is closing. Returns their number.
+    pub(super) fn hang_up(&mut self, time: Option<Time>) -> u64 {
+        let open = self.open_connections();
+        if open > 0 {
+            self.ended_connections = self.connections;
+            self.last_end = time.map(|time| (time, Side::Client));
+        }
+        open
+    }
+
+    fn open_connections(&self) -> u64 {
+        self.connections.saturating_sub(self.ended_connections)
     }
 
     pub(super) fn connected(&mut self, sent: &Sent) {
@@ -252,6 +268,7 @@ impl Life {
             self.is_first_greeting = matches!(sent.api, Api::Known { key: API_VERSIONS | METADATA, .. });
         }
         self.connections += 1;
+        self.newest_connection = self.newest_connection.max(sent.connection);
     }
 
     pub(super) fn closed(&mut self, closed: &Closed<'_>) {

@@ -179,7 +179,7 @@ impl Profiles {
                 if let Some(profile) = closed.client.and_then(|client| self.clients.get_mut(&client)) {
                     profile.life.closed(closed);
                     if let Some(runs) = &mut profile.runs {
-                        runs.latest.closed(closed);
+                        runs.closed(closed);
                     }
                     profile.paces.close(closed.connection.number);
                 }
@@ -216,7 +216,7 @@ impl Profiles {
         };
         profile.life.completed(exchange, records);
         if let Some(runs) = &mut profile.runs {
-            runs.latest.completed(exchange, records);
+            runs.completed(exchange, records);
         }
         let rank = |trip: RoundTrip| trip.total().unwrap_or(Duration::MAX);
         if rank(exchange.round_trip) < rank(profile.round_trip) {
@@ -251,9 +251,7 @@ impl Profiles {
 
     /// Notes a commit in a transaction for the member that it names.
     fn credit_member(&mut self, exchange: &Exchange, cluster: &Cluster) {
-        let member = cluster.sender().and_then(|sender| sender.presence);
-        let Some(profile) = self.clients.get_mut(&member.map_or(exchange.client, |member| member.client))
-        else {
+        let Some(profile) = self.clients.get_mut(&cluster.consumer_of_commit(exchange)) else {
             return;
         };
         profile.life.committed_in_transaction = exchange.request.time;

@@ -5,7 +5,7 @@
 
 use super::Profile;
 use super::life::{ClientEnd, ClientRole, Life, Start};
-use crate::analysis::events::{Sent, Stamp};
+use crate::analysis::events::{Closed, Exchange, Sent, Stamp};
 use crate::capture::{Duration, Time, elapsed};
 use crate::support::budget::Account;
 
@@ -27,6 +27,8 @@ pub(in crate::analysis) struct Runs {
     unfinished: Vec<Life>,
     /// The last runs before these, finished or not.
     earlier: Vec<RunOutline>,
+    /// The number of connections of earlier runs whose last events are still to come.
+    awaited_ends: u64,
 }
 
 /// The start and the end of a run, and how far it got.
@@ -98,20 +100,45 @@ impl Runs {
     pub(super) fn connect(runs: &mut Option<Box<Runs>>, whole: &Life, sent: &Sent, memory: &mut Account) {
         const MEMORY: usize =
             size_of::<Runs>() + KEPT * size_of::<Life>() + OUTLINED * size_of::<RunOutline>();
-        if runs.is_none() && whole.may_be_over() && memory.take(MEMORY) {
+        let closing = sent.closing.count;
+        if runs.is_none() && whole.may_be_over(closing) && memory.take(MEMORY) {
             *runs = Some(Box::new(Runs { latest: whole.clone(), ..Runs::default() }));
         }
         let Some(runs) = runs else { return };
-        if runs.latest.may_be_over() {
+        if runs.latest.may_be_over(closing.saturating_sub(runs.awaited_ends)) {
             if runs.is_new_run() {
                 runs.keep_run_before();
             } else if runs.before.is_some() {
                 // It is only the end of a run.
                 runs.latest.is_partial = true;
             }
+            runs.awaited_ends += runs.latest.hang_up(sent.closing.last);
             runs.before = Some(std::mem::take(&mut runs.latest));
         }
         runs.latest.connected(sent);
+    }
+
+    pub(super) fn completed(&mut self, exchange: &Exchange, records: u64) {
+        if !self.is_of_earlier_run(exchange.connection) {
+            self.latest.completed(exchange, records);
+        } else if let Some(before) = &mut self.before
+            && exchange.request.number >= before.first.number
+        {
+            before.completed(exchange, records);
+        }
+    }
+
+    pub(super) fn closed(&mut self, closed: &Closed<'_>) {
+        if self.is_of_earlier_run(closed.connection.number) {
+            self.awaited_ends -= 1;
+        } else {
+            self.latest.closed(closed);
+        }
+    }
+
+    fn is_of_earlier_run(&self, connection: u64) -> bool {
+        self.awaited_ends > 0
+            && self.before.as_ref().is_some_and(|before| connection <= before.newest_connection)
     }
 
     /// The runs that can have ended before their work did, the latest last.

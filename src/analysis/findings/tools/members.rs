@@ -4,17 +4,10 @@ use crate::analysis::Protocol;
 use crate::analysis::cluster::{Cluster, Presence};
 use crate::analysis::events::Exchange;
 use crate::analysis::findings::views::failures::view_since;
+use crate::analysis::settings::streams::StreamsId;
 use crate::capture::{Duration, Period};
 
-/// The lowest session timeout that brokers accept by default, for members whose own is not in the capture.
-const SHORTEST_TIMEOUT_MS: i32 = 6000;
-
 impl Presence {
-    /// Whether a silence can have ended its session.
-    pub(in crate::analysis) fn outlasts_session(&self, silence: Duration) -> bool {
-        silence > Duration::from_millis(self.session_timeout_ms.unwrap_or(SHORTEST_TIMEOUT_MS).into())
-    }
-
     /// The longest time before a request in which the member certainly sent no heartbeat.
     pub(in crate::analysis) fn silence_before(&self, exchange: &Exchange, cluster: &Cluster) -> Duration {
         let Some(Period { start, end }) = self.longest_silence(exchange.request.time) else {
@@ -23,6 +16,27 @@ impl Presence {
         let view = view_since(self.connection, exchange);
         cluster.coverage().longest_observed(view.requests(), start, end)
     }
+}
+
+/// The advice for a member that has ended without leaving.
+pub fn advice_on_leaving(member: &Presence, cluster: &Cluster) -> &'static str {
+    if member.is_static {
+        "A static member does not leave when it is closed. Start it again with the same group.instance.id, or \
+         remove it with an admin client if it is gone for good."
+    } else if StreamsId::of(cluster.client(member.client)).is_some() {
+        "Close an instance of Kafka Streams with the option to leave its group, if it is gone for good."
+    } else {
+        "Close consumers on exit, so that they leave the group."
+    }
+}
+
+/// The other way to shorten the wait for such a member.
+pub fn advice_on_timeout(member: &Presence) -> String {
+    format!(
+        "A lower value of {} shortens the wait, but also removes members that only pause, so that their records are \
+         processed twice.",
+        session_timeout_config(member.protocol)
+    )
 }
 
 /// The config for the session timeout. Since KIP-848 it belongs to the broker, and clients refuse their own.
