@@ -11,7 +11,8 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "One side retransmits the last data of a connection at least three times, and the other side \
-             never acknowledges it.",
+             never acknowledges it. This does not count on a link that has been losing some of its packets, \
+             while the broker keeps answering, unless it happens to several large messages only.",
         ],
         severity: "It is an error if this happens on two or more connections, only to messages of at least \
                    1200 bytes, while the broker answers other requests. Otherwise it is a warning.",
@@ -34,6 +35,8 @@ pub(super) static KIND: Kind = Kind {
 
 /// With the usual backoff, three take more than a second, which no queue on the way explains.
 const RETRANSMISSIONS: u32 = 3;
+/// The number of losses that a connection has overcome if its link is lossy rather than closed.
+const RECOVERED: u64 = 5;
 /// Packets below this size pass through any common tunnel.
 const LARGE: u32 = 1200;
 /// A message of this size needs a full packet of Ethernet.
@@ -46,6 +49,8 @@ pub(super) struct State {
     last: Rows<(u64, &'static str), Stamp, 0>,
     /// The times at which requests with full packets were sent that arrived.
     passed: Rows<Route, Periods, 256>,
+    /// The times at which a route lost packets, and retransmissions got through.
+    lossy: Rows<Route, Option<Period>, 0>,
     found: EpisodeLog<(Route, &'static str), Lost>,
 }
 
@@ -60,7 +65,12 @@ struct Lost {
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { last: Rows::new(budget), passed: Rows::new(budget), found: EpisodeLog::new(budget) }
+        State {
+            last: Rows::new(budget),
+            passed: Rows::new(budget),
+            lossy: Rows::new(budget),
+            found: EpisodeLog::new(budget),
+        }
     }
 
     fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Cluster) {
@@ -86,6 +96,11 @@ impl Observer for State {
                 .last
                 .remove((number, side.word()))
                 .filter(|last| side == Side::Client || last.time >= flow.last_data);
+            if let Some(times) = flow.lost.times
+                && flow.lost.count >= RECOVERED + u64::from(flow.trailing_retransmissions)
+            {
+                self.lossy.update(route(closed), |known| *known = Some(known.unwrap_or(times).hull(times)));
+            }
             if !closed.connection.is_kafka
                 || flow.is_acknowledged
                 || flow.trailing_retransmissions < RETRANSMISSIONS
@@ -123,6 +138,15 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let is_up = report.availability.at(route.1).zip(evidence.times).is_some_and(|(uptime, lost)| {
             uptime.answers.overlaps(Period::new(lost.start + SECOND, lost.end))
         });
+        // Among many losses, some hit the same segment three times.
+        let lossy = state.lossy.get(route).copied().flatten();
+        let is_chance = is_up
+            && lossy
+                .zip(evidence.first())
+                .is_some_and(|(losses, first)| losses.start < first && first <= losses.end);
+        if is_chance && (large.is_none() || evidence.count == 1) {
+            continue;
+        }
         let finding = report
             .add(&KIND, route, evidence, format!("{noun} are retransmitted and never acknowledged"))
             .may_begin_at(lost.certain)
@@ -191,5 +215,26 @@ mod tests {
         };
         talk(false).assert_cause("black-hole", Error, "bytes or more; the broker answers other requests");
         assert_eq!(talk(true).found(), []);
+    }
+
+    #[test]
+    fn a_lossy_link_is_no_black_hole() {
+        let causes = |losses: u16| {
+            let mut talk = checked().repeat(losses, 10, |talk, _| {
+                let id = talk.send_records(50000, &[]);
+                talk.wait(200);
+                talk.send_again(50000, true, 20);
+                talk.confirm(50000, id, &[]);
+            });
+            talk.send_records(50000, &[]);
+            let talk = talk.repeat(3, 0, |talk, _| {
+                talk.wait(500);
+                talk.produce(50001, 1, 0);
+                talk.send_again(50000, true, 20);
+            });
+            talk.causes()
+        };
+        assert_eq!(causes(12), [("packet-loss", Warning)]);
+        assert_eq!(causes(1), [("black-hole", Warning)]);
     }
 }

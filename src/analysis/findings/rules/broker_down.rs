@@ -12,7 +12,7 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "Attempts to connect to a broker get no answer, or are refused for at least 20 ms. The broker \
              answers at another time of the capture, or disappears from the metadata. Each outage is judged \
-             separately.",
+             separately. A single attempt does not count if the broker answers within a second.",
         ],
         severity: "It is an error if clients lack a leader for 3 s or more, and still try the broker in \
                    vain when the capture ends. It is info if they lack one for less than 3 s, and the \
@@ -110,6 +110,10 @@ fn find_broker<'r>(
 ) -> Option<Down<'r>> {
     let Report { availability, cluster, .. } = *report;
     let attempts = outage.attempts.times?;
+    // One SYN can just get lost.
+    if outage.attempts.count == 1 && elapsed(attempts.start, outage.back).is_some_and(|time| time < SECOND) {
+        return None;
+    }
     let node = cluster
         .node_key_at(endpoint)
         .or_else(|| Some(super::advertised_unreachable::advertised_at(report, endpoint, outage)?.key()));

@@ -21,6 +21,7 @@ pub(super) static KIND: Kind = Kind {
              count: writes with acks=all, commits, transactions, rebalances, and heartbeats while another \
              broker pauses. Three such silences without a prompt response in between are slow-responses \
              instead.",
+            "Such a silence lasts for 1 s, and the requests that it holds up are late by 3 s in total.",
             "A broker sends no response on any connection for 2 s, and never answers two or more requests \
              that were due meanwhile.",
         ],
@@ -70,6 +71,10 @@ pub(super) static KIND: Kind = Kind {
 const SILENT: Duration = Duration::from_secs(2);
 const LONG: Duration = Duration::from_secs(3);
 const ENDLESS: Duration = Duration::from_secs(10);
+/// A shorter silence that is reported, and the total delay that it takes for that. Without it, the late responses would
+/// be reported without their cause.
+const BRIEF: Duration = SECOND;
+const COSTLY: Duration = Duration::from_secs(3);
 /// The time within which a second pause shows that they recur.
 const RECURRING: Duration = Duration::from_secs(60);
 /// The number of silences without a prompt response between them that make a broker slow rather than frozen.
@@ -107,6 +112,8 @@ struct Silence {
     end: Time,
     /// The requests that waited.
     evidence: Evidence,
+    /// The sum of their delays in it.
+    cost: Duration,
     clients: Vec<ClientKey>,
     /// Whether TCP has acknowledged a request only after most of its delay.
     is_unacknowledged: bool,
@@ -140,7 +147,7 @@ impl Observer for State {
         let (Some(delay), Some(times)) = (turn.delay, turn.times) else { return };
         let broker = exchange.broker;
         let operation = (broker, exchange.client, exchange.api);
-        if delay < SILENT {
+        if delay < BRIEF {
             if exchange.api != API_VERSIONS {
                 self.fast.at(broker);
             }
@@ -159,7 +166,7 @@ impl Observer for State {
         if has_other_reason_to_wait(exchange, turn) {
             return;
         }
-        let Some(Period { start, end }) = turn.silence.filter(|silence| silence.duration() >= SILENT) else {
+        let Some(Period { start, end }) = turn.silence.filter(|silence| silence.duration() >= BRIEF) else {
             return;
         };
         let new = || Silence {
@@ -167,6 +174,7 @@ impl Observer for State {
             start,
             end,
             evidence: Evidence::default(),
+            cost: Duration::ZERO,
             clients: Vec::new(),
             is_unacknowledged: false,
             has_only_heartbeats: true,
@@ -174,6 +182,7 @@ impl Observer for State {
         };
         let Some(silence) = self.silences.at_or((broker, end), new) else { return };
         silence.start = silence.start.min(start);
+        silence.cost += end - start;
         silence.evidence.add(exchange.request);
         silence.evidence.extend_to(Some(end));
         note(&mut silence.clients, exchange.client);
@@ -212,6 +221,7 @@ impl State {
             if is_same {
                 known.end = known.end.max(next.end);
                 known.evidence.merge(&next.evidence);
+                known.cost += next.cost;
                 known.clients.append(&mut next.clients);
                 known.is_unacknowledged |= next.is_unacknowledged;
                 known.has_only_heartbeats &= next.has_only_heartbeats;
@@ -227,6 +237,7 @@ impl State {
         let mut all = self.joined_silences();
         let mut run_lengths = foldhash::HashMap::<_, usize>::default();
         all.iter().for_each(|silence| *run_lengths.entry(silence.run).or_default() += 1);
+        all.retain(|silence| silence.end - silence.start >= silence.minimum());
         all.retain(|silence| {
             self.is_pause_of_fast_broker(silence, run_lengths[&silence.run])
                 || silence.leaves_several_unanswered()
@@ -250,6 +261,11 @@ impl State {
 }
 
 impl Silence {
+    /// The length from which on it is reported.
+    fn minimum(&self) -> Duration {
+        if self.cost >= COSTLY && self.run.is_some() { BRIEF } else { SILENT }
+    }
+
     /// Whether several requests waited, and none was answered. One response can just get lost.
     fn leaves_several_unanswered(&self) -> bool {
         self.run.is_none() && self.evidence.count > 1
@@ -320,7 +336,7 @@ fn describe(pause: &Silence, context: &Context<'_>, report: &mut Report<'_>) {
     let Silence { broker, start, end, .. } = *pause;
     let responses = View::from(broker).responses();
     let length = cluster.coverage().longest_observed(responses, start, end);
-    if length < SILENT {
+    if length < pause.minimum() {
         return;
     }
     let node = cluster.node_key_at(broker);
@@ -337,7 +353,7 @@ fn describe(pause: &Silence, context: &Context<'_>, report: &mut Report<'_>) {
         .involves(node.map(Key::Node))
         .involves(pause.clients.iter().copied().map(Key::Client))
         .may_begin_at(uptime.and_then(|uptime| uptime.answers.previous(start)))
-        .may_begin_at(start + SILENT)
+        .may_begin_at(start + pause.minimum())
         .lasts_until(until)
         .episode(back.is_some(), length.as_nanos())
         .known("nodeId", node.map(|node| node.id))
@@ -541,5 +557,19 @@ mod tests {
         };
         assert!(action(3).starts_with("Look at the network"));
         assert!(action(0).starts_with("Look for a pause of the broker"));
+    }
+
+    #[test]
+    fn a_brief_pause_counts_if_it_holds_up_several_requests() {
+        let causes = |waiting: u16| {
+            let mut talk = checked().repeat(3, 100, |talk, _| talk.produce(50000, 1, 0));
+            let ports = 50000..50000 + waiting;
+            let ids: Vec<_> = ports.clone().map(|port| talk.request(port, "ListOffsets", 5, &[])).collect();
+            talk.wait(1400);
+            ports.zip(ids).for_each(|(port, id)| talk.response(port, "ListOffsets", 5, &[], id));
+            talk.causes()
+        };
+        assert_eq!(causes(3), [("broker-frozen", Info)]);
+        assert_eq!(causes(2), []);
     }
 }

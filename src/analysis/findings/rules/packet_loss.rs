@@ -24,7 +24,7 @@ pub(super) static KIND: Kind = Kind {
     why: "The lost data, and everything after it, is delayed by a round trip, or by 200 ms or more.",
     action: "Look for congestion or faulty hardware between client and broker.",
     reference: "RFC 6298",
-    explains: &[(Link::Route, &[Id::SlowResponses])],
+    explains: &[(Link::Route, &[Id::SlowResponses, Id::SlowFollower, Id::SlowConnect, Id::RequestTimeout])],
     harm: Harm::Passing,
     codes: Codes::NONE,
     proof: Proof::tables("connection"),

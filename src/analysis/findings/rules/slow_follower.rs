@@ -1,5 +1,7 @@
 //! A follower holds up acks=all.
 
+use std::net::IpAddr;
+
 use super::prelude::*;
 use crate::analysis::cluster::FetcherKey;
 use crate::analysis::findings::tools::episode_log::{EpisodeLog, note};
@@ -27,7 +29,7 @@ pub(super) static KIND: Kind = Kind {
         (Link::Client, &[Id::ProducerWaits]),
         (Link::Topic, &[Id::KeepsFailing]),
     ],
-    harm: Harm::Own,
+    harm: Harm::Passing,
     codes: Codes::NONE,
     proof: Proof::fields("Acks,LeaderId,ReplicaNodes,IsrNodes,OfflineReplicas")
         .with("pair,previous:Metadata"),
@@ -49,6 +51,7 @@ struct Late {
     /// The part of the write's time that it took.
     time: Duration,
     node: i32,
+    host: IpAddr,
     /// Its `replica.fetch.min.bytes` and `replica.fetch.wait.max.ms`, if the leader held its request.
     held: Option<(i32, i32)>,
 }
@@ -60,6 +63,8 @@ struct Waits {
     slowest: Vec<SlowWrite>,
     clients: Vec<ClientKey>,
     total: Duration,
+    /// The address from which the follower fetches.
+    host: Option<IpAddr>,
 }
 
 #[derive(Clone, Copy)]
@@ -104,6 +109,7 @@ impl Observer for State {
         let Some((partition, late)) = late else { return };
         self.0.update((exchange.broker, late.node), |episodes| {
             let waits = episodes.add(exchange.last(), &WAITS);
+            waits.host = Some(late.host);
             waits.start.get_or_insert(times.start);
             waits.add(SlowWrite { partition, time: times.duration(), held: late.held });
             note(&mut waits.clients, exchange.client);
@@ -119,14 +125,16 @@ fn late_follower(
     cluster: &Cluster,
 ) -> Option<Late> {
     let known = cluster.history(partition).map_or(&[][..], |history| history.followers());
+    // A write can wait at a broker that is no longer the leader, while the followers fetch from its successor.
+    let is_elsewhere = |key: FetcherKey| {
+        cluster.node_at(leader).is_some_and(|own| {
+            own == key.node || cluster.node_at(key.leader).is_some_and(|other| other != own)
+        })
+    };
     // Followers often use another port than producers, and a topic id whose name is not in the capture.
     let may_follow = |key: FetcherKey| {
         let node = cluster.node_of(partition, key.node);
         key.leader.address == leader.address
-            && cluster
-                .node_at(key.leader)
-                .zip(cluster.node_at(leader))
-                .is_none_or(|(own, other)| own == other)
             && cluster.has_replica(node, partition) != Some(false)
             && identified(cluster, key.leader).is_none_or(|known| known == node.cluster)
     };
@@ -138,7 +146,7 @@ fn late_follower(
         Some(period.intersection(Period { start, end }).duration())
     };
     let mut latest = None;
-    for (key, fetcher) in cluster.fetchers().filter(|(key, _)| is_follower(*key)) {
+    for (key, fetcher) in cluster.fetchers().filter(|(key, _)| is_follower(*key) && !is_elsewhere(*key)) {
         if !cluster.coverage().has_all_messages(key.client, start, end) {
             continue;
         }
@@ -149,10 +157,11 @@ fn late_follower(
         let left = fetcher.answered.and_then(|response| response.time);
         let ongoing = left.filter(|since| !fetcher.is_waiting && start - *since < Duration::from_secs(5));
         let absent = overlap(fetcher.absence).max(overlap(ongoing.map(|since| Period::new(since, end))));
+        let host = cluster.client(key.client).address;
         let held = Some((fetcher.min_bytes, fetcher.max_wait_ms));
         latest = latest
-            .max(absent.map(|time| Late { time, node: key.node, held: None }))
-            .max(overlap(fetcher.held).map(|time| Late { time, node: key.node, held }));
+            .max(absent.map(|time| Late { time, node: key.node, host, held: None }))
+            .max(overlap(fetcher.held).map(|time| Late { time, node: key.node, host, held }));
     }
     latest.filter(|late| late.time >= (end - start) / 2)
 }
@@ -188,6 +197,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .involves([Key::Broker(leader), Key::Node(follower)])
             .involves(waits.slowest.iter().map(|write| Key::Partition(write.partition)))
             .involves(waits.clients.iter().copied().map(Key::Client))
+            .involves(waits.host.map(Key::Host))
             .may_begin_at(waits.start)
             .episode((leader, node), waits.total.as_nanos())
             .rate(Info, waits.total < SERIOUS)

@@ -95,6 +95,10 @@ impl Availability {
     pub fn answered(&mut self, sent: &Sent) {
         self.endpoints.update(sent.ends[1], |uptime| {
             uptime.answered(sent.began);
+            // On a slow link, a response takes long, and the broker is not silent meanwhile.
+            if sent.stamp.time != sent.began {
+                uptime.answers.add(sent.stamp.time);
+            }
             uptime.is_plaintext |= !sent.is_encrypted && !sent.may_be_encrypted;
             uptime.may_be_plaintext |= sent.may_be_encrypted;
         });
