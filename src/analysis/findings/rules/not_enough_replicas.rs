@@ -31,6 +31,14 @@ pub(super) fn report(report: &mut Report<'_>) {
     let cluster = report.cluster;
     for failure in report.refused(&KIND) {
         let finding = report.add_failure(&KIND, failure);
+        // Since KIP-890, a leader also uses this code to make a transactional producer try again.
+        if failure.says("verify the partition") {
+            finding.because(
+                "the leader could not check the transaction with its coordinator",
+                "Look at the coordinator of the transaction, not at the replicas of this partition.",
+            );
+            continue;
+        }
         if failure.code == NOT_ENOUGH_REPLICAS_AFTER_APPEND {
             finding.and("the leader has the records, so a retry without idempotence duplicates them");
         }
@@ -136,5 +144,21 @@ mod tests {
             talk.findings().remove(0).action
         };
         assert_eq!([19, 0].map(|last| action(last).contains("min.insync.replicas")), [true, false]);
+    }
+
+    #[test]
+    fn a_failed_check_of_a_transaction_is_not_about_replicas() {
+        let action = |message| {
+            let mut talk = checked();
+            let id = talk.send_records(50000, &[]);
+            talk.confirm(
+                50000,
+                id,
+                &[int(PRODUCE_ERROR, 19), text("Responses.PartitionResponses.ErrorMessage", message)],
+            );
+            talk.action("not-enough-replicas")
+        };
+        assert!(action("Unable to verify the partition").starts_with("Look at the coordinator"));
+        assert!(action("The ISR is too small").starts_with("Bring the replicas"));
     }
 }

@@ -95,6 +95,8 @@ struct Exceeded {
     is_stated: bool,
     /// The time at which it was back in the group after it last left.
     returned: Option<Time>,
+    /// Whether it has ever asked to join after leaving.
+    has_polled_again: bool,
 }
 
 impl Observer for State {
@@ -133,6 +135,9 @@ impl Observer for State {
                     if before.topics.is_some() { Duration::ZERO } else { PAUSE },
                     cluster,
                 );
+            }
+            if let Some(found) = self.found.get_mut((exchange.client, group)) {
+                found.has_polled_again = true;
             }
         } else if member.reason.contains("poll") {
             self.add_stated_timeout(before, exchange.request);
@@ -224,6 +229,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .lasts_until(found.returned.or(end))
             .fact("group", name)
             .known("rebalanceTimeoutMs", found.interval_ms);
+        if !found.has_polled_again {
+            finding.advise(
+                "It has not joined again, so look for a blocked thread. A longer max.poll.interval.ms helps only if \
+                 processing ends at all.",
+            );
+        }
         if library.has("max.poll.records") {
             finding.action.push_str(" A lower max.poll.records shortens the time between two polls.");
         }

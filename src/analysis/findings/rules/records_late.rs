@@ -18,7 +18,7 @@ pub(super) static KIND: Kind = Kind {
             "Records wait for 0.8 s or more until their transaction commits, and only then reach a \
              read_committed consumer. This happens three times over 2 s, and to half of the responses with \
              records.",
-            "Records wait for 0.8 s or more because the consumer is idle between its fetches. This happens \
+            "Records wait for 0.8 s or more because the consumer pauses between its fetches. This happens \
              three times over 2 s, and to half of the responses with records.",
             "A librdkafka consumer pauses for a second between its fetches, although records are waiting. \
              This happens three times over 2 s, and before half of the responses with records.",
@@ -88,7 +88,7 @@ enum Stage {
     Held,
     /// A read_committed consumer waits for the commit.
     Transaction,
-    /// The consumer is idle between its fetches.
+    /// The consumer pauses between its fetches.
     Consumer,
     /// The consumer pauses since its queue is full.
     Prefetch,
@@ -309,6 +309,7 @@ fn report_late_delivery(state: &State, report: &mut Report<'_>) {
                 .fact("maxWaitMs", max_wait_ms)
                 .advise("Reduce fetch.min.bytes or fetch.max.wait.ms."),
             Stage::Transaction => finding
+                .standing()
                 .and("with read_committed, they are delivered when their transaction commits")
                 .advise("If the delay matters, let the producer commit more often."),
             Stage::Prefetch => finding.and("librdkafka does so when its queue is full").advise(
@@ -316,7 +317,7 @@ fn report_late_delivery(state: &State, report: &mut Report<'_>) {
                  queued.min.messages and queued.max.messages.kbytes.",
             ),
             Stage::Consumer => finding
-                .and("the consumer is idle between its fetches, and then gets all that has arrived")
+                .and("the consumer pauses between its fetches, and then gets all that has arrived")
                 .advise("Poll without a sleep or a pause in between, and look at the time that processing takes."),
         };
     }
@@ -416,7 +417,7 @@ mod tests {
             })
         };
         talk(9000, 0, 3000).assert_cause("records-late", Info, "3000 ms unless there are 9000 bytes");
-        talk(1, 3000, 1).assert_cause("records-late", Info, "idle between its fetches");
+        talk(1, 3000, 1).assert_cause("records-late", Info, "pauses between its fetches");
         assert_eq!(talk(9000, 100, 100).found(), []);
     }
 

@@ -25,7 +25,10 @@ pub(super) static KIND: Kind = Kind {
     action: "Commit after processing, also before closing and when partitions are revoked. A crash still repeats the \
              records since the last commit.",
     reference: "Kafka documentation, message delivery semantics",
-    explains: &[(Link::Group, &[Id::NoCommits]), (Link::Partition, &[Id::GrowingLag, Id::RecordsLate])],
+    explains: &[
+        (Link::Group, &[Id::NoCommits, Id::RequestRefused]),
+        (Link::Partition, &[Id::GrowingLag, Id::RecordsLate]),
+    ],
     harm: Harm::Records,
     codes: Codes::NONE,
     proof: Proof::tables("ledger").and_fields("FetchOffset,CommittedOffset,Offset,LogStartOffset"),
@@ -277,6 +280,9 @@ fn report_expired_locks(state: &State, report: &mut Report<'_>) {
             );
             report
                 .add(&KIND, group, &locks.again, detail)
+                // The first lock was taken at least its duration before the first record came again.
+                .may_begin_at(locks.again.first().map(|first| first - timeout).min(locks.held_since))
+                .lasts_until(locks.held_since.map(|since| since + locks.longest))
                 .involves([Key::Client(locks.client)])
                 .fact("repeated", repeated as i64)
                 .fact("lockTimeoutMs", timeout_ms)

@@ -21,7 +21,7 @@ pub(super) static KIND: Kind = Kind {
         severity: "It is an error if the operation does not succeed afterwards. It is a warning if it \
                    succeeds late, if only a different request succeeds, if it is given up after a retriable \
                    code, if the capture does not show its outcome, or if a consumer commits without a member \
-                   id. It is info if it succeeds within 10 s and that does not recur, if it deletes \
+                   id or acknowledges without a lock. It is info if it succeeds within 10 s and that does not recur, if it deletes \
                    something that is already gone, or if it only timed out.",
     },
     why: "The operation fails, and the application gets the error. Refused records are lost unless it \
@@ -57,7 +57,11 @@ fn report_final_errors(report: &mut Report<'_>) {
             ("DeleteTopics", UNKNOWN_TOPIC_OR_PARTITION | UNKNOWN_TOPIC_ID)
                 | ("DeleteGroups", GROUP_ID_NOT_FOUND)
         );
-        add(report, &KIND, failure).rate(Info, is_gone);
+        let finding = add(report, &KIND, failure).rate(Info, is_gone);
+        if failure.code == INVALID_RECORD_STATE {
+            // The lock of the records is gone, so the group gets them again.
+            finding.severity = finding.severity.min(Warning);
+        }
     }
 }
 
@@ -97,6 +101,9 @@ pub(super) fn add<'r>(report: &'r mut Report<'_>, kind: &'static Kind, failure: 
         is_outsider && failure.topic.is_some_and(|topic| report.profiles.reads(failure.client, topic));
     let cluster = report.cluster;
     let finding = report.add_failure(kind, failure).and(request);
+    if failure.code != INVALID_RECORD_STATE {
+        finding.refutes(&[Id::RecordsRepeated]);
+    }
     if failure.code == UNSUPPORTED_COMPRESSION_TYPE
         && let Some(change) = failure.topic.and_then(|topic| cluster.recompression(topic))
     {

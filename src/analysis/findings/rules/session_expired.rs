@@ -14,7 +14,7 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A member sends no heartbeat for longer than its session timeout, and then gets \
-             UNKNOWN_MEMBER_ID. If the capture lacks the timeout, 6 s are assumed.",
+             UNKNOWN_MEMBER_ID or gives up its member id. If the capture lacks the timeout, 6 s are assumed.",
         ],
         severity: "It is always a warning.",
     },
@@ -56,6 +56,20 @@ impl Observer for State {
         State { found: Rows::new(budget), unexplained: Rows::new(budget) }
     }
 
+    /// librdkafka notices the end of its session by itself.
+    fn requested(&mut self, exchange: &Exchange, _: &[u8], cluster: &Cluster) {
+        if let Details::Membership(facts) = &exchange.details
+            && facts.member.id.is_empty()
+            && facts.action != MemberAction::Leaves
+            && exchange.request.is_whole
+            && let Some(&Sender { key, standing: Standing::Joined, presence: Some(mut member), .. }) =
+                cluster.sender()
+        {
+            member.session_timeout_ms = member.session_timeout_ms.or(facts.session_timeout_ms);
+            self.judge_silence(member, key.group, exchange, cluster);
+        }
+    }
+
     fn completed(&mut self, exchange: &Exchange, _: &Turn, cluster: &Cluster) {
         if exchange.status().code() != Some(UNKNOWN_MEMBER_ID) {
             return;
@@ -67,7 +81,15 @@ impl Observer for State {
         }) {
             self.unexplained.at_or((exchange.client, group), || exchange.request.time);
         }
-        let Some(member) = member else { return };
+        if let Some(member) = member {
+            self.judge_silence(member, group, exchange, cluster);
+        }
+    }
+}
+
+impl State {
+    /// Adds a member that has lost its id, if its silence before an exchange explains that.
+    fn judge_silence(&mut self, member: Presence, group: GroupKey, exchange: &Exchange, cluster: &Cluster) {
         let silence = member.silence_before(exchange, cluster);
         let new = || Expired {
             evidence: Evidence::default(),
@@ -162,5 +184,16 @@ mod tests {
         let mut talk = checked().repeat(1, 50_000, |talk, _| talk.group(50000, api, &request, &request));
         talk.group(50000, api, &request, &[int("ErrorCode", 25), text("ErrorMessage", "No such member.")]);
         talk.assert_cause("session-expired", Warning, "the broker says: \"No such member.\"");
+    }
+
+    #[test]
+    fn a_member_that_gives_up_its_id_by_itself() {
+        let found = |silence| {
+            let mut talk = checked().repeat(1, silence, |talk, _| talk.join("member-1", 1));
+            talk.group(50000, ("JoinGroup", 5), &[text("MemberId", "")], &[text("MemberId", "member-2")]);
+            talk.found()
+        };
+        assert_eq!(found(12_000), [("session-expired", 1)]);
+        assert_eq!(found(8000), []);
     }
 }

@@ -101,7 +101,8 @@ fn missed_successes_do_not_join_episodes() {
 #[test]
 fn a_regular_step_must_end() {
     let joins = |is_accepted: bool| {
-        checked().repeat(7, 10_000, |talk, _| {
+        // The pauses are shorter than the session.
+        checked().repeat(8, 9000, |talk, _| {
             talk.group(50000, ("JoinGroup", 5), &[], &[int("ErrorCode", code("MEMBER_ID_REQUIRED"))]);
             if is_accepted {
                 talk.join("member-1", 1);
