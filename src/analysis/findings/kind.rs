@@ -103,6 +103,10 @@ pub enum Harm {
     Records,
     /// It is a fault or a cost of its own, and stays as serious whatever has caused it.
     Own,
+    /// None yet: it could do harm one day. If it was always so, it ranks behind even a mild incident.
+    Risk,
+    /// It is info by itself, but no excuse: it can have serious consequences, and is then as serious as they are.
+    OfConsequences,
     /// It passes with its cause. A warning becomes info if the cause is harmless, such as a quick restart.
     Passing,
     /// It passes with its cause, and a harmless one excuses an error too.

@@ -6,30 +6,20 @@
 mod causes;
 mod folding;
 mod links;
+mod ranking;
 mod span;
 #[cfg(test)]
 mod tests;
 
 use std::cmp::Reverse;
 
-use foldhash::{HashMap, HashSet};
+use foldhash::HashMap;
 pub(super) use links::{Key, Link};
 pub(super) use span::Span;
 
 use super::kind::Harm;
 use super::{Finding, Kind, Severity};
 use crate::support::sort::IndexSort;
-
-/// The place of a cause in the diagnosis. Its fields decide in their order.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Rank {
-    severity: Reverse<Severity>,
-    /// Captures are made because something has changed.
-    was_always_so: bool,
-    spares_records: bool,
-    /// The place of its kind in the list of rules.
-    place: usize,
-}
 
 /// Links consequences to their causes, and sorts the findings. An ignored cause still says how serious its
 /// consequences are, which then stand alone.
@@ -41,7 +31,7 @@ pub(super) fn diagnose(mut findings: Vec<Finding>, ignored: &[String]) -> Vec<Fi
         .index_sort_by_key(|found| (rank(found), Reverse(found.evidence.count), found.subject.to_string()));
     let mut roots = causes::roots(&findings);
     for (index, root) in roots.iter_mut().enumerate() {
-        let is_harmless = findings[*root].severity == Severity::Info;
+        let is_harmless = is_harmless(&findings[*root]);
         // What a harmless cause cannot excuse directly, it cannot excuse through its consequences either.
         let stays_serious = is_harmless && shows_harm(&findings[index]);
         findings[index].rate(Severity::Info, is_harmless && !stays_serious);
@@ -56,43 +46,27 @@ pub(super) fn diagnose(mut findings: Vec<Finding>, ignored: &[String]) -> Vec<Fi
         }
     }
     let kept = folding::fold(&mut findings, &mut roots);
-    // Causes of one kind and severity are shown together, so an incident or harm to records ranks all of them.
-    let mut incidents = HashSet::default();
-    let mut harmful = HashSet::default();
-    for (finding, root) in findings.iter().zip(&roots) {
-        let cause = &findings[*root];
-        if !cause.span.was_always_so {
-            incidents.insert((cause.kind.id, cause.severity));
-        }
-        // Info about records is mostly on purpose, and says less than a finding that a reader could act on.
-        if finding.kind.harm == Harm::Records && finding.severity > Severity::Info && is_shown(finding) {
-            harmful.insert((cause.kind.id, cause.severity));
-        }
-    }
-    let full_rank = |finding: &Finding| {
-        let (severity, place) = rank(finding);
-        let shown_with = (finding.kind.id, finding.severity);
-        Rank {
-            severity,
-            was_always_so: !incidents.contains(&shown_with),
-            spares_records: !harmful.contains(&shown_with),
-            place,
-        }
-    };
-    let ranks: Vec<_> = findings.iter().map(full_rank).collect();
+    let ranks = ranking::ranks(&findings, &roots, &places, is_shown);
     let all = findings.into_iter().enumerate();
     let mut sorted: Vec<_> = all.filter(|(index, found)| kept[*index] == *index && is_shown(found)).collect();
-    sorted
-        .index_sort_by_key(|(index, _)| (ranks[roots[*index]], roots[*index] != *index, ranks[*index].place));
+    sorted.index_sort_by_key(|(index, found)| {
+        let is_consequence = roots[*index] != *index;
+        (ranks[roots[*index]], is_consequence, places[found.kind.id], !is_consequence && found.is_unexplained)
+    });
     let moved: HashMap<usize, usize> = sorted.iter().map(|(index, _)| *index).zip(0..).collect();
     let cause = |index: usize| (roots[index] != index).then(|| moved[&roots[index]]);
     sorted.into_iter().map(|(index, finding)| Finding { cause: cause(index), ..finding }).collect()
 }
 
+/// Whether a finding is a short disturbance, which excuses what passes with it and explains nothing worse.
+fn is_harmless(finding: &Finding) -> bool {
+    finding.severity == Severity::Info && finding.kind.harm != Harm::OfConsequences
+}
+
 /// Whether a finding is serious, whatever its cause.
 fn shows_harm(finding: &Finding) -> bool {
     match finding.kind.harm {
-        Harm::Records | Harm::Own => finding.severity > Severity::Info,
+        Harm::Records | Harm::Own | Harm::Risk | Harm::OfConsequences => finding.severity > Severity::Info,
         Harm::Passing => finding.severity == Severity::Error,
         Harm::PassingEvenAsError => false,
     }

@@ -2,7 +2,7 @@
 
 use std::hash::{BuildHasher, Hash};
 
-use super::{Key, shows_harm};
+use super::{Key, is_harmless, shows_harm};
 use crate::analysis::cluster::Cluster;
 use crate::analysis::coverage::View;
 use crate::analysis::findings::{Finding, Id, Severity};
@@ -29,6 +29,8 @@ pub struct Span {
     /// Whether its rule has said which nodes it concerns. Otherwise, its nodes are the last known replicas of its
     /// partitions, which can be others than at its time.
     pub(super) names_nodes: bool,
+    /// The kind whose place in the list of rules it takes.
+    pub(super) ranks_as: Option<Id>,
     /// Whether it is only a symptom, although others of its kind can be causes.
     is_symptom: bool,
     /// The kinds of causes that its own evidence speaks against.
@@ -104,6 +106,12 @@ impl Finding {
         self
     }
 
+    /// States that it has found a cause that is as fundamental as another kind.
+    pub(crate) fn ranks_as(&mut self, id: Id) -> &mut Finding {
+        self.span.ranks_as = Some(id);
+        self
+    }
+
     /// States that it is the cause of no other finding.
     pub(crate) fn explains_nothing(&mut self) -> &mut Finding {
         self.span.is_symptom = true;
@@ -132,7 +140,7 @@ impl Finding {
 /// Whether the severities, the evidence and the times of two findings allow that one is the cause of the
 /// other.
 pub(super) fn can_explain(cause: &Finding, effect: &Finding) -> bool {
-    if cause.span.is_symptom || cause.severity == Severity::Info && shows_harm(effect) {
+    if cause.span.is_symptom || is_harmless(cause) && shows_harm(effect) {
         return false;
     }
     if let Some((ids, last_start)) = cause.span.early_effects
@@ -162,5 +170,5 @@ pub(super) fn can_explain(cause: &Finding, effect: &Finding) -> bool {
     let before = (start - first).max(Duration::ZERO);
     let after = elapsed(end, last).map_or(Duration::ZERO, |time| time.max(Duration::ZERO));
     let length = elapsed(start, end).unwrap_or_default();
-    begins_meanwhile && (cause.severity > Severity::Info || before + after <= length)
+    begins_meanwhile && (!is_harmless(cause) || before + after <= length)
 }

@@ -18,7 +18,7 @@ pub(super) static KIND: Kind = Kind {
              reorder records. Each write then waits for the replicas.",
     reference: "KIP-679",
     explains: &[],
-    harm: Harm::Own,
+    harm: Harm::Risk,
     codes: Codes::NONE,
     proof: Proof::fields("Acks"),
 };

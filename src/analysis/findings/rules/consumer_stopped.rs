@@ -26,7 +26,7 @@ pub(super) static KIND: Kind = Kind {
     action: "Unless it was stopped on purpose, look in the application's log for an error or a blocked thread at \
              that time.",
     reference: "KIP-334",
-    explains: &[(Link::Client, &[Id::GrowingLag]), (Link::Topic, &[Id::RecordsUnread])],
+    explains: &[(Link::Client, &[Id::GrowingLag, Id::MemberVanished]), (Link::Topic, &[Id::RecordsUnread])],
     harm: Harm::Own,
     codes: Codes::NONE,
     proof: Proof::tables("ledger").and_fields("BaseOffset,HighWatermark,FetchOffset"),

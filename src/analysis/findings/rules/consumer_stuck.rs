@@ -23,7 +23,14 @@ pub(super) static KIND: Kind = Kind {
         (Link::Client, &[Id::RecordsRepeated, Id::RecordsSkipped, Id::NoCommits, Id::RecordsLate]),
         (
             Link::Client,
-            &[Id::GrowingLag, Id::SmallFetches, Id::ConnectionChurn, Id::RebalanceLoop, Id::RestartLoop],
+            &[
+                Id::GrowingLag,
+                Id::SmallFetches,
+                Id::ConnectionChurn,
+                Id::RebalanceLoop,
+                Id::RestartLoop,
+                Id::MemberVanished,
+            ],
         ),
     ],
     harm: Harm::Own,

@@ -233,6 +233,7 @@ rules! {
     BlackHole: black_hole(State),
     Throttled: throttled(State),
     BrokerFrozen: broker_frozen(State),
+    PacketLoss: packet_loss(State),
     ReplicaBehind: replica_behind,
     SlowFollower: slow_follower(State),
     SlowConnect: slow_connect(State),
@@ -271,6 +272,7 @@ rules! {
     UnusualRecords: unusual_records,
     // Stuck for other reasons.
     UnknownTopic: unknown_topic,
+    MemberVanished: member_vanished(State),
     SlowRebalance: slow_rebalance(State),
     IdleMembers: idle_members(State),
     GrowingLag: growing_lag(State),
@@ -290,7 +292,6 @@ rules! {
     TransactionOpen: transaction_open(State),
     TransactionsAborted: transactions_aborted(State),
     ErrorBurst: error_burst(State),
-    PacketLoss: packet_loss(State),
     ZeroWindow: zero_window(State),
     // Risks.
     RackMismatch: rack_mismatch(State),

@@ -17,7 +17,7 @@ pub(super) static KIND: Kind = Kind {
              credentials that were exposed.",
     reference: "Kafka documentation, SASL/PLAIN",
     explains: &[],
-    harm: Harm::Own,
+    harm: Harm::Risk,
     codes: Codes::NONE,
     proof: Proof::fields("Mechanism,Mechanisms,AuthBytes").with("pair,previous:SaslHandshake"),
 };

@@ -1,6 +1,7 @@
 //! Client gives up waiting for responses.
 
 use super::prelude::*;
+use super::slow_responses::{internal_replicas, writes_internal_topic};
 use crate::analysis::findings::tools::episode_log::EpisodeLog;
 
 pub(super) static KIND: Kind = Kind {
@@ -62,6 +63,8 @@ struct Asked {
     max_wait_ms: Option<i32>,
     /// The first partition of a write with acks=all.
     replicated: Option<PartitionKey>,
+    /// The cluster, if it waits for the replicas of an internal topic.
+    internal: Option<ClusterKey>,
     /// Whether it has records without a producer id, which a retry doubles.
     can_double: bool,
 }
@@ -95,6 +98,7 @@ impl Observer for State {
                     asked.can_double =
                         first.and_then(|sent| sent.batch).is_some_and(|batch| batch.producer.is_none());
                 }
+                _ if writes_internal_topic(exchange) => asked.internal = Some(exchange.cluster),
                 _ => {}
             }
             let due = turn.delay.map(|delay| end - delay);
@@ -157,11 +161,13 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let Abandoned { asked, waited, first_end, last_end } = *facts;
         let name = report.catalogue.api_name(api).into_owned();
         let detail = format!("closes the connection to {broker} after {waited} without a response to {name}");
+        let replicas = asked.internal.map(|scope| internal_replicas(report.cluster, scope));
         let finding = report
             .add(&KIND, client, evidence, detail)
             .lacks_cause(KIND.action)
             .involves([Key::Broker(broker)])
             .involves(asked.replicated.map(Key::Partition))
+            .involves(replicas.unwrap_or_default())
             .may_begin_at(first_end)
             .lasts_until(last_end)
             .episode((broker, api), waited.as_nanos())

@@ -29,7 +29,7 @@ pub(super) static KIND: Kind = Kind {
             Link::Group,
             &[Id::RecordsRepeated, Id::NoCommits, Id::CommitsStopped, Id::GrowingLag, Id::RecordsLate],
         ),
-        (Link::Client, &[Id::UnfinishedWork, Id::ConnectionChurn]),
+        (Link::Client, &[Id::MemberVanished, Id::UnfinishedWork, Id::ConnectionChurn]),
         (Link::Transaction, &[Id::TransactionOpen, Id::TransactionsAborted]),
     ],
     harm: Harm::Own,
@@ -106,12 +106,8 @@ fn describe(group: GroupKey, runs: &[Run], report: &mut Report<'_>) {
         evidence.extend_to(run.outline.ended_at);
     }
     let names = std::collections::BTreeSet::from_iter(runs.iter().map(|run| cluster.client_name(run.client)));
-    let longest = runs[1..].iter().filter_map(|run| lifetime(&run.outline)).max().unwrap_or_default();
-    let detail = format!(
-        "{} ended abruptly {} times, at most {longest} after each restart",
-        listed(&names),
-        runs.len()
-    );
+    let detail =
+        format!("{} ended abruptly {} times within {}", listed(&names), runs.len(), evidence.duration());
     let obstacle = if runs.iter().all(|run| ends_at_first_records(&run.outline)) {
         find_obstacle(last.client, report)
     } else {
@@ -253,5 +249,15 @@ mod tests {
         assert!(!is_found(restarts(2, 10, false)));
         assert!(!is_found(restarts(5, 10, true)));
         assert!(!is_found(restarts(3, 400_000, false)));
+    }
+
+    #[test]
+    fn a_run_is_over_before_the_end_of_its_connection_is_final() {
+        let talk = checked().repeat(3, 100, |talk, number| {
+            start(talk, number);
+            talk.wait(4000);
+            talk.reset(51000 + number, true);
+        });
+        talk.assert_cause("restart-loop", Warning, "ended abruptly 3 times");
     }
 }

@@ -18,7 +18,7 @@ pub(super) static KIND: Kind = Kind {
     action: "Use a listener with TLS for administration. Then replace the secrets that were exposed.",
     reference: "Kafka documentation, security.protocol",
     explains: &[],
-    harm: Harm::Own,
+    harm: Harm::Risk,
     codes: Codes::NONE,
     proof: Proof::EXCHANGE,
 };

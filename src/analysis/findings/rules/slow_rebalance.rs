@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::prelude::*;
 use crate::analysis::Protocol;
 use crate::analysis::findings::Finding;
-use crate::analysis::findings::tools::members::session_timeout_config;
+use crate::analysis::findings::tools::members::{advice_on_leaving, advice_on_timeout};
 use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
@@ -96,6 +96,8 @@ struct Wait {
     /// Whether it ended with the rebalance, and not with the capture or the patience of the client.
     is_over: bool,
     is_join: bool,
+    /// The rebalance timeout, if it has lasted as long. That ends it even if no session has expired.
+    timed_out_ms: Option<i32>,
     busy: Option<ClientKey>,
 }
 
@@ -104,7 +106,24 @@ impl Wait {
         let Exchange { client, broker, request, .. } = *exchange;
         let is_join = exchange.api == JOIN_GROUP;
         let is_over = is_join && exchange.response.is_some();
-        Wait { group, client, coordinator: broker, request, start, end, is_over, is_join, busy: None }
+        let timed_out_ms = match &exchange.details {
+            Details::Membership(member) if is_over => member
+                .rebalance_timeout_ms
+                .filter(|timeout| *timeout > 0 && end - start >= Duration::from_millis((*timeout).into())),
+            _ => None,
+        };
+        Wait {
+            group,
+            client,
+            coordinator: broker,
+            request,
+            start,
+            end,
+            is_over,
+            is_join,
+            timed_out_ms,
+            busy: None,
+        }
     }
 
     fn length(&self) -> Duration {
@@ -302,7 +321,7 @@ fn report_expiry(expiry: &Expiry<'_>, report: &mut Report<'_>) {
         ])
         .rate(Info, silence < SLOW)
         .fact("longestMs", silence.as_millis());
-    blame_silence(finding, member, cluster);
+    blame_silence(finding, member, None, cluster);
 }
 
 /// Reports the waits of a group, each with its silent member, and explains the longest.
@@ -332,29 +351,23 @@ fn report_waits(waits: &[(&Wait, Option<&Presence>)], report: &mut Report<'_>) {
             .fact("busyClientId", name);
     } else if let Some(member) = silent {
         finding.may_begin_at(member.seen.time.min(evidence.first()));
-        blame_silence(finding, member, cluster);
+        blame_silence(finding, member, longest.timed_out_ms, cluster);
     }
 }
 
-fn blame_silence(finding: &mut Finding, member: &Presence, cluster: &Cluster) {
+/// `timed_out_ms` is as in [`Wait`].
+fn blame_silence(finding: &mut Finding, member: &Presence, timed_out_ms: Option<i32>, cluster: &Cluster) {
     let name = cluster.client_name(member.client);
-    let config = session_timeout_config(member.protocol);
-    let timeout = member.session_timeout_ms.map_or(String::new(), |timeout| format!(" of {timeout} ms"));
-    let remedy = if member.is_static {
-        "A static member does not leave when it is closed. Start it again with the same group.instance.id, or \
-             remove it with an admin client if it is gone for good."
-    } else {
-        "Close consumers on exit, so that they leave the group."
+    let timeout = match (timed_out_ms, member.session_timeout_ms) {
+        (Some(timeout), _) => format!("rebalance timeout of {timeout} ms"),
+        (None, Some(timeout)) => format!("session timeout of {timeout} ms"),
+        (None, None) => "session timeout".to_owned(),
     };
     finding
         .and(format!(
-            "an earlier member ({name}) fell silent without leaving, and the group waits for its \
-                 session timeout{timeout}"
+            "an earlier member ({name}) fell silent without leaving, and the group waits for its {timeout}"
         ))
-        .advise(format!(
-            "{remedy} Or reduce {config}, which also removes members that only pause, so that their records \
-                 are processed twice."
-        ))
+        .advise(format!("{} {}", advice_on_leaving(member, cluster), advice_on_timeout(member)))
         .fact("silentClientId", name)
         .known("sessionTimeoutMs", member.session_timeout_ms);
 }

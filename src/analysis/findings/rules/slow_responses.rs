@@ -183,10 +183,7 @@ impl Observer for State {
             if delays.total < HICCUP {
                 delays.onset = exchange.last().time;
             }
-            if matches!(
-                exchange.details,
-                Details::Commit(_) | Details::Membership(_) | Details::Transaction(_)
-            ) {
+            if writes_internal_topic(exchange) {
                 delays.internal = Some(exchange.cluster);
             }
             delays.total += delay;
@@ -241,6 +238,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             finding.and("the slowest had not come by the end of the capture");
         }
         if explain_by_network(finding, delays, late) {
+            // It ranks before packet loss too: loss that has not caused it is the overflow of a full link.
+            finding.ranks_as(Id::BrokerFrozen);
             continue;
         }
         // Only the time at the broker can be spent waiting for replicas.
@@ -316,9 +315,14 @@ fn explain_by_network(finding: &mut Finding, delays: &Delays, late: u64) -> bool
     true
 }
 
+/// Whether a coordinator can have to wait for its followers before it answers.
+pub(super) fn writes_internal_topic(exchange: &Exchange) -> bool {
+    matches!(exchange.details, Details::Commit(_) | Details::Membership(_) | Details::Transaction(_))
+}
+
 /// The replicas of the coordinators' topics. Clients do not look them up, but by default there are three, which in a
 /// small cluster are all brokers.
-fn internal_replicas(cluster: &Cluster, scope: ClusterKey) -> Vec<Key> {
+pub(super) fn internal_replicas(cluster: &Cluster, scope: ClusterKey) -> Vec<Key> {
     const REPLICATION_FACTOR: usize = 3;
     let own = cluster.advertised().filter(|known| known.cluster == scope);
     let mut nodes: Vec<_> = own.map(|known| Key::Node(known.key())).collect();

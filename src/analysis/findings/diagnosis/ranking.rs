@@ -1,0 +1,84 @@
+//! The order of the causes in a diagnosis.
+
+use foldhash::HashMap;
+
+use crate::analysis::findings::kind::Harm;
+use crate::analysis::findings::{Finding, Severity};
+
+/// The place of a cause in the diagnosis. Its fields decide in their order.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Rank {
+    urgency: Urgency,
+    /// Captures are made because something has changed.
+    was_always_so: bool,
+    spares_records: bool,
+    /// The places in the list of rules of the kind that it ranks as, and of its own.
+    place: usize,
+    own_place: usize,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Urgency {
+    Error,
+    Warning,
+    /// Info about something that began during the capture, up to the last that is [a mishap](is_mishap).
+    Incident,
+    /// A warning about something that was always so, and has done no harm.
+    Risk,
+    Info,
+}
+
+/// The rank of each finding that is a cause. Causes of one kind and severity are shown together, so they all get the best
+/// that any of them has in each respect.
+pub(super) fn ranks(
+    findings: &[Finding],
+    roots: &[usize],
+    places: &HashMap<&str, usize>,
+    is_shown: impl Fn(&Finding) -> bool,
+) -> Vec<Option<Rank>> {
+    let mut best: HashMap<(&str, Severity), Rank> = HashMap::default();
+    for (finding, root) in findings.iter().zip(roots) {
+        let cause = &findings[*root];
+        // Info about records is mostly on purpose, and says less than a finding that a reader could act on.
+        let harms_records =
+            finding.kind.harm == Harm::Records && finding.severity > Severity::Info && is_shown(finding);
+        let own_place = places[cause.kind.id];
+        let rank = Rank {
+            urgency: urgency(cause),
+            was_always_so: cause.span.was_always_so,
+            spares_records: !harms_records,
+            place: cause.span.ranks_as.map_or(own_place, |id| places[id.kind().id]),
+            own_place,
+        };
+        let known = best.entry((cause.kind.id, cause.severity)).or_insert(rank);
+        known.urgency = known.urgency.min(rank.urgency);
+        known.was_always_so &= rank.was_always_so;
+        known.spares_records &= rank.spares_records;
+        known.place = known.place.min(rank.place);
+    }
+    // Only the risks move. The order of the info stays as it is.
+    let rank_of = |finding: &Finding| best.get(&(finding.kind.id, finding.severity)).copied();
+    let last_mishap =
+        roots.iter().map(|root| &findings[*root]).filter(|cause| is_mishap(cause)).filter_map(rank_of).max();
+    for rank in best.values_mut() {
+        if rank.urgency == Urgency::Info && Some(*rank) <= last_mishap {
+            rank.urgency = Urgency::Incident;
+        }
+    }
+    findings.iter().map(|finding| best.get(&(finding.kind.id, finding.severity)).copied()).collect()
+}
+
+fn urgency(cause: &Finding) -> Urgency {
+    match cause.severity {
+        Severity::Error => Urgency::Error,
+        Severity::Warning if cause.span.was_always_so && cause.kind.harm == Harm::Risk => Urgency::Risk,
+        Severity::Warning => Urgency::Warning,
+        Severity::Info => Urgency::Info,
+    }
+}
+
+/// Whether it began during the capture, and is of a kind that can be serious. Other info is about efficiency or intent.
+fn is_mishap(cause: &Finding) -> bool {
+    !cause.span.was_always_so
+        && (cause.kind.severity > Severity::Info || cause.kind.harm == Harm::OfConsequences)
+}
