@@ -51,7 +51,8 @@ def suspects(claim: Claim) -> list[Staged]:
     if claim.is_setting:
         return []
     events = claim.truth.recording.events
-    return [each for each in events if each in claim.named] or [each for each in events if reaches(each, claim)]
+    known = [each for each in events if each in claim.named + claim.behind]
+    return known or [each for each in events if reaches(each, claim)]
 
 
 def judge_consequence(root: Claim, consequence: Claim) -> Verdict:
@@ -59,8 +60,10 @@ def judge_consequence(root: Claim, consequence: Claim) -> Verdict:
     is_shared = any(event in suspects(consequence) for event in suspects(root))
     is_same_group = root.group_id is not None and root.group_id == consequence.group_id
     is_by_settings = is_same_group and (root.is_setting or not root.named and not consequence.named)
+    # A refused batch leaves a gap in the sequence numbers of its producer.
+    is_by_refusal = Flaw.LARGE_RECORDS in root.flaws and root.client == consequence.client
     reason = None
-    if not is_shared and not is_by_settings:
+    if not is_shared and not is_by_settings and not is_by_refusal:
         reason = (
             f"behind the first is {describe(suspects(root))}, and behind the second {describe(suspects(consequence))}"
         )

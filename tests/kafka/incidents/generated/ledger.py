@@ -93,12 +93,21 @@ class Ledger:
             for batch in part.batches
             for offset, name in enumerate(batch.records, batch.offset)
         ]
+        self._transaction_ends = truth.calls("EndTxn")
         self.commits = [
             Commit(call, part.partition, part.offset or 0, part.error == 0)
             for call in sorted(truth.calls(*COMMITS), key=lambda call: call.until)
             for part in call.exchange.parts
         ]
         self.elections = [each for partition in truth.partitions for each in self._elections(partition)]
+
+    def is_undecided(self, commit: Call) -> bool:
+        """Whether offsets belong to a transaction whose commit is not confirmed in the capture."""
+        if commit.exchange.api != APIS["TxnOffsetCommit"]:
+            return False
+        ends = (call for call in self._transaction_ends if call.run is commit.run)
+        end = next((call for call in ends if call.exchange.asked > commit.exchange.asked), None)
+        return not (end and end.is_success and end.exchange.is_commit)
 
     def outcome(self, record: Stored) -> str | None:
         """Returns "commit" or "abort", or None while its transaction is open. Other records count as committed."""

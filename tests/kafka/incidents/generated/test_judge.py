@@ -28,6 +28,8 @@ AUTOMATIC = 53
 REPEATED = 29
 # The producer has acks=1 and linger.ms=100.
 ONE_ACK = 43
+# invoicing-1 is killed at 10.1 s, in a transaction that begins at offset 25 of partition 0.
+CRASHED = 214
 
 
 @cache
@@ -98,6 +100,19 @@ class Causes(unittest.TestCase):
 
         self.assertEqual(off_by_one(ELIGIBLE), [None])
         self.assertEqual(off_by_one(AUTOMATIC), ["it commits the next offset (auto)"])
+
+    def test_only_the_killed_member_has_vanished(self) -> None:
+        def vanished(client: str, offset: int) -> list[bool]:
+            group, topic = (load(CRASHED).topic.replace("orders", name) for name in ("invoicing", "invoices"))
+            detail = (
+                f"{client} closed its connections without leaving, and that member was not heard again; "
+                f"until that ends, read_committed consumers stop at offset {offset} of {topic}-0"
+            )
+            found = finding(CRASHED, "member-vanished", {"group": group}, detail, 10.1, 10.1)
+            return [reason is None for reason in reasons(judged(CRASHED, found))]
+
+        self.assertEqual(vanished("invoicing-1", 25), [True, True])
+        self.assertEqual(vanished("invoicing-2", 24), [False, False])
 
     def test_what_the_table_does_not_know_is_false(self) -> None:
         unknown = "the table has no justification for this sentence"

@@ -9,7 +9,20 @@ It sees the recording from the first topic that its clause names, or else from t
 `figures` and `advice` have the third and the fourth law.
 """
 
-from claims import applications, brokers, commits, errors, figures, groups, lag, paces, producers, readers, replicas
+from claims import (
+    applications,
+    brokers,
+    commits,
+    crashes,
+    errors,
+    figures,
+    groups,
+    lag,
+    paces,
+    producers,
+    readers,
+    replicas,
+)
 from claims.advice import judge_action
 from claims.table import Claim, judge_finding
 
@@ -18,6 +31,7 @@ __all__ = [
     "applications",
     "brokers",
     "commits",
+    "crashes",
     "errors",
     "figures",
     "groups",

@@ -1,5 +1,6 @@
 """Sentences about pipelines, joins, transactions, share groups, codecs and large records."""
 
+from claims.crashes import require_timeout, unfinished_writes
 from claims.errors import CODES
 from claims.producers import settings, writes
 from claims.table import PRECISION, Claim, never, remark, require, says, seconds
@@ -72,15 +73,13 @@ def write_inputs(claim: Claim, *words: str) -> None:
         require(stated in (None, true), f"{client} uses {true}")
 
 
-@says("restart-loop", r"{list} ended abruptly {n} times, at most {time} after each restart")
+@says("restart-loop", r"{list} ended abruptly {n} times within {time}")
 def keeps_ending(claim: Claim, clients: str, count: str, time: str) -> None:
     runs = [run for each in clients.split(", ") for run in claim.truth.runs(each, claim.group_id)]
     stops = claim.truth.events(CLIENT_STOPS, claim.around, runs=runs)
     require(int(count) <= len(stops), f"it was stopped {len(stops)} times")
-    lives = [claim.truth.life(run) for run in runs]
-    restarted = [life.last - life.first for life in lives if life.first in claim.span and life.last in claim.around]
-    # A process takes a moment to open its first connection.
-    require(seconds(time) <= max(restarted) + PRECISION, f"its longest run took {max(restarted):.2f} s")
+    true = stops[-1].began - stops[0].began
+    require(true <= seconds(time) + 1, f"that took {true:.2f} s")
     claim.credit(stops)
 
 
@@ -104,9 +103,7 @@ def waits_for_commit(claim: Claim) -> None:
 def leaves_transaction(claim: Claim, count: str) -> None:
     left = []
     for run in claim.runs:
-        ends = [call.exchange.asked for call in claim.truth.calls("EndTxn", run=run)]
-        own = [each for ledger in claim.ledgers for each in ledger.writes if each.call.run is run]
-        own = [each for each in own if each.call.has_request and each.call.exchange.asked > max(ends, default=0)]
+        own = [each for ledger in claim.ledgers for each in unfinished_writes(ledger, run) if each.call.has_request]
         if claim.truth.life(run).last <= claim.truth.capture.last:
             left.append(len(own))
     require(int(count) in left, f"its processes left {left}")
@@ -164,9 +161,8 @@ def owns_transaction(claim: Claim, name: str, timeout: str | None) -> None:
     runs = [each.call.run for each in claim.ledger.writes if each.call.run]
     owners = [run for run in runs if run in claim.truth.runs(name) or name.startswith(str(run.group_id))]
     require(owners, "it wrote nothing there")
-    group = claim.truth.group(owners[0].group_id)
-    true = group.pipeline.transaction_timeout_ms if group and group.pipeline else 10_000
-    require(timeout is None or int(timeout) == true, f"its timeout is {true} ms")
+    if timeout:
+        require_timeout(claim, owners[0].group_id, int(timeout))
 
 
 @says("small-transactions", r"{n} transactions per second, with {rate} records per transaction")

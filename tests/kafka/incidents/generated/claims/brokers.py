@@ -189,7 +189,8 @@ def slowest_write(claim: Claim, partition: str) -> None:
     ]
     parts = [part.partition for call in calls for part in call.exchange.parts]
     require(claim.partitions(partition)[0] in parts, "no write to it was late")
-    require(any(each.acks == -1 for each in claim.truth.plan.producers), "no producer has acks=all")
+    producers = [claim.truth.producer(call.connection.client_id) for call in calls if call.exchange.parts]
+    require(any(each and each.acks == -1 for each in producers), "none of its producers has acks=all")
 
 
 @says("slow-responses", r"its followers are {list}")

@@ -5,7 +5,7 @@ import re
 from claims.brokers import known
 from claims.table import ACTIONS, Claim, advises, never, node, remark, require, says
 from plan import Kind
-from truth import CLIENT_STOPS, Call, Span
+from truth import BROKER_FAULTS, CLIENT_STOPS, Call, Span
 
 CODES = {
     "UNKNOWN_SERVER_ERROR": -1,
@@ -86,6 +86,13 @@ def recovers(claim: Claim) -> None:
     exchanges = [call.exchange for call in later if call.has_response and call.until >= claim.span.last]
     is_accepted = any(code not in each.errors or any(part.error == 0 for part in each.parts) for each in exchanges)
     require(is_accepted, "all later requests were refused")
+
+
+@says("not-enough-replicas", r"the leader could not check the transaction with its coordinator")
+def cannot_verify(claim: Claim) -> None:
+    checks = [call for call in claim.truth.calls("AddPartitionsToTxn", during=claim.around) if not call.run]
+    is_away = claim.truth.events(BROKER_FAULTS, claim.span.widened(5, 1))
+    require(is_away or not all(call.is_success for call in checks), "the coordinator confirmed each transaction")
 
 
 @says("wrong-broker", r"first from {broker}")

@@ -100,15 +100,19 @@ def replaces_late(claim: Claim, time: str) -> None:
     require(any(each.last - each.first >= seconds(time) - 1 for each in quiet), "no member was silent that long")
 
 
-@says("slow-rebalance", r"an earlier member \({name}\) fell silent without leaving, and the group waits for .*")
-def waits_for_silent(claim: Claim, client: str) -> None:
+@says(
+    "slow-rebalance", r"an earlier member \({name}\) fell silent without leaving, and the group waits for its (\w+) .*"
+)
+def waits_for_silent(claim: Claim, client: str, timer: str) -> None:
     runs = claim.truth.runs(client, claim.group_id)
     timeout = claim.group.session_timeout_ms / 1000
     quiet = [run for run in runs if any(each.last - each.first >= timeout - 1 for each in silences(claim, run))]
     require(quiet, "it kept sending heartbeats")
     is_open = claim.span.last >= claim.truth.capture.last - 1
-    has_expired = any(each.time in claim.span.widened(0, 2) for each in claim.truth.expiries(claim.group_id))
-    require(has_expired or is_open, "no session expired then")
+    removals = claim.truth.expiries(claim.group_id)
+    if timer == "rebalance":
+        removals = claim.truth.decisions(claim.group_id, "who haven't joined")
+    require(any(each.time in claim.span.widened(0, 2) for each in removals) or is_open, f"no {timer} expired then")
     claim.credit(claim.truth.events(CLIENT_FAULTS, claim.span.widened(timeout, 0), runs=quiet))
 
 

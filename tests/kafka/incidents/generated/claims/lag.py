@@ -1,5 +1,7 @@
 """Sentences about consumers that fall behind."""
 
+import itertools
+
 from claims.commits import position
 from claims.groups import busy_time
 from claims.table import PRECISION, Claim, advises, never, require, says, seconds
@@ -10,6 +12,8 @@ from truth import CLIENT_FAULTS
 ESTIMATE, FEW_RECORDS = 0.35, 6
 # An application that spends this share of its time on processing is what limits its consumer.
 BUSY = 0.6
+# A time between a response and the next Fetch request that delays records.
+PAUSE = 0.75
 
 
 def is_near(stated: float, true: float, slack: float) -> bool:
@@ -73,11 +77,20 @@ def reads_other_topics(claim: Claim, client: str) -> None:
 
 
 @advises("growing-lag", r"Make processing faster")
-@says("records-late", r"the consumer is idle between its fetches, and then gets all that has arrived")
 def processes_slowly(claim: Claim) -> None:
     share = max(busy_time(run, claim.span) for run in claim.runs) / max(claim.span.last - claim.span.first, PRECISION)
     stalls = claim.truth.events([Kind.STALL_CLIENT, Kind.PAUSE_CLIENT], claim.span, runs=claim.runs)
     require(share >= BUSY or stalls, f"processing took {share:.0%} of the busiest member's time")
+
+
+@says("records-late", r"the consumer pauses between its fetches, and then gets all that has arrived")
+def pauses(claim: Claim) -> None:
+    calls = claim.truth.calls("Fetch", group=claim.group_id)
+    count = 0
+    for connection in {id(call.connection) for call in calls}:
+        own = [call for call in calls if id(call.connection) == connection]
+        count += sum(then.exchange.asked - before.until >= PAUSE for before, then in itertools.pairwise(own))
+    require(claim.count <= count, f"it paused only {count} times")
 
 
 @advises("growing-lag", r"The consumer has stalled")

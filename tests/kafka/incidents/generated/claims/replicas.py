@@ -173,6 +173,7 @@ remark("not-enough-replicas", r"the leader has the records, so a retry without i
 
 @says("slow-follower", r"acks=all writes to {name} wait up to {time} for {broker} to fetch from {broker}")
 def waits_for_follower(claim: Claim, partition: str, time: str, follower: str, leader: str) -> None:
+    require(node(follower) != node(leader), "no broker fetches from itself")
     calls = claim.truth.calls("Produce", broker=node(leader), during=claim.around)
     require(any(call.wait >= seconds(time) - PRECISION for call in calls), "no write waited that long")
     states = claim.truth.states(claim.partitions(partition)[0], claim.span.widened(seconds(time), 0))

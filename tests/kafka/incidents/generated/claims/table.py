@@ -75,6 +75,8 @@ class Claim:
         self.around = self.span.widened(1, 1)
         # The checks note what the finding is due to: events, or a setting, which no event can have led to.
         self.named: list[Staged] = []
+        # The events behind a symptom, if a check knows them.
+        self.behind: list[Staged] = []
         self.flaws: list[Flaw] = []
         self.is_setting = False
         self.focus("")

@@ -8,6 +8,7 @@ from verdict import Verdict
 
 # Brokers learn of the controller's decisions at once, unless they are paused. Responses can be slow, too.
 STALE_SECONDS = 12
+LISTINGS = ("Metadata", "DescribeTopicPartitions")
 
 
 class Leaders(Tables):
@@ -22,6 +23,10 @@ class Leaders(Tables):
             yield Verdict("leaders.leader", f"{subject}: leader {leader} in epoch {epoch}", reason)
             if not states:
                 continue
+            # An error or a fetch can show a new leader first. Its row then has the lists of a later response.
+            if not any(abs(call.until - time) < 1e-5 for call in self.truth.calls(*LISTINGS)):
+                later = self.truth.states(row["partition"], Span(time, self.truth.capture.last))
+                states += [each for each in later if each.epoch == states[-1].epoch]
             for key, field in {"isInSync": "isr", "isBeingAdded": "adding", "isBeingRemoved": "removing"}.items():
                 stated = {each["nodeId"] for each in row["replicas"] if each[key]}
                 true = [set(getattr(each, field)) for each in states]

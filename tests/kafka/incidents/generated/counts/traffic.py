@@ -108,6 +108,8 @@ class Traffic(Tables):
             # The retry of an idempotent producer is acknowledged with the offset that the record already has.
             accepted = [each for each in sent if each.is_acknowledged_in_capture]
             acknowledged = len({(each.partition, each.offset, each.name) for each in accepted})
+            if (producer := self.truth.producer(client)) and not producer.is_idempotent:
+                acknowledged = len(accepted)
             unanswered = sum(not each.call.has_response for each in sent)
             for row in self.rows("flows"):
                 if row["producer"] == client:

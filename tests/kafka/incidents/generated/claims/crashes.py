@@ -1,0 +1,96 @@
+"""Sentences about processes that end without leaving their group, and about the transactions that they leave open."""
+
+from claims.table import Claim, require, says, seconds
+from ledger import Ledger, Write
+from recording import Run
+from truth import CLIENT_FAULTS, CLIENT_STOPS, LEAVES, Span
+
+# The default transaction.timeout.ms of Streams.
+STREAMS_TIMEOUT_MS = 10_000
+
+
+def ended_runs(claim: Claim) -> list[Run]:
+    return [run for run in claim.runs if claim.truth.life(run).last in claim.around]
+
+
+def unfinished_writes(ledger: Ledger, run: Run) -> list[Write]:
+    """The writes of a process since it last asked to end a transaction."""
+    last_end = max((call.exchange.asked for call in ledger.truth.calls("EndTxn", run=run)), default=run.started)
+    return [each for each in ledger.writes if each.call.run is run and each.call.exchange.asked > last_end]
+
+
+def require_timeout(claim: Claim, group_id: str | None, timeout_ms: float) -> None:
+    group = claim.truth.group(group_id)
+    true = group.pipeline.transaction_timeout_ms if group and group.pipeline else STREAMS_TIMEOUT_MS
+    require(timeout_ms == true, f"its timeout is {true} ms")
+
+
+@says("member-vanished", r"{name} closed its connections without leaving, and that member was not heard again")
+def vanishes(claim: Claim, client: str) -> None:
+    runs = [run for run in ended_runs(claim) if run in claim.truth.runs(client)]
+    require(claim.count <= len(runs), f"{len(runs)} of its processes ended then")
+    leaves = claim.truth.decisions(claim.group_id, "explicit `LeaveGroup`", *LEAVES)
+    has_left = any(each.time in claim.span.widened(0.5, 0) for each in leaves)
+    require(any(run.killed for run in runs) or not has_left, "it left the group")
+    claim.blame(claim.truth.events(CLIENT_STOPS, claim.around, runs=runs), "no process was stopped")
+
+
+@says("member-vanished", r"the group can wait for it until its session timeout(?: of {n} ms)?")
+def keeps_partitions(claim: Claim, timeout: str | None) -> None:
+    require(not claim.group.share, "a share group waits for no member")
+    true = claim.group.session_timeout_ms
+    require(timeout is None or int(timeout) == true, f"it is {true} ms")
+
+
+@says("member-vanished", r"it left a transaction of {name} open(?:, with a timeout of {n} ms)?")
+def abandons_transaction(claim: Claim, name: str, timeout: str | None) -> None:
+    require(name.startswith(str(claim.group_id)), "that is the id of another application")
+    for run in ended_runs(claim):
+        steps = claim.truth.calls("Produce", "AddPartitionsToTxn", "AddOffsetsToTxn", "TxnOffsetCommit", run=run)
+        ends = claim.truth.calls("EndTxn", run=run)
+        if steps and (not ends or ends[-1].exchange.asked < steps[-1].exchange.asked):
+            break
+    else:
+        require(False, "it had ended its last transaction")
+    if timeout:
+        require_timeout(claim, claim.group_id, int(timeout))
+
+
+@says("member-vanished", r"until that ends, read_committed consumers stop at offset {list}(?: and \d+ more)?")
+def blocks_readers(claim: Claim, places: str) -> None:
+    for place in places.split(", "):
+        offset, name = place.split(" of ")
+        claim.focus(name)
+        firsts = []
+        for run in ended_runs(claim):
+            own = [each for each in unfinished_writes(claim.ledger, run) if [each.partition] == claim.partitions(name)]
+            firsts += [each.offset for each in own if each.offset is not None][:1]
+        require(int(offset) in firsts, f"its transaction begins at {firsts} in {name}")
+
+
+@says("member-vanished", r"its successor has another transactional id")
+def changes_id(claim: Claim) -> None:
+    require(claim.group.pipeline and not claim.group.pipeline.keeps_transactional_id, "it keeps its id")
+
+
+@says("transaction-open", r"the coordinator aborted a transaction after its timeout of {time}")
+def times_out(claim: Claim, time: str) -> None:
+    name = claim.finding["subject"]["transactionalId"]
+    group_id = next((each for each in claim.truth.group_ids() if name.startswith(each)), None)
+    require_timeout(claim, group_id, seconds(time) * 1000)
+    logged = claim.truth.decisions(group_id, f"{name} due to timeout")
+    require(logged, "the coordinator logged no such abort")
+    during = Span(claim.span.first, claim.span.first + seconds(time))
+    # It is a symptom, so it names no event.
+    claim.behind = claim.truth.events(CLIENT_FAULTS, during, runs=claim.truth.runs(group=group_id))
+
+
+@says("transaction-open", r"transaction without a commit or an abort in the last {time} of the capture")
+def stays_open(claim: Claim, time: str) -> None:
+    name = claim.finding["subject"]["transactionalId"]
+    since = claim.truth.capture.last - seconds(time)
+    runs = [run for run in claim.truth.recording.runs if name.startswith(str(run.group_id)) and run.started < since]
+    later = Span(since + 0.5, claim.truth.capture.last)
+    idle = [run for run in runs if not claim.truth.calls("EndTxn", run=run, during=later)]
+    require(idle, "its producer ended a transaction since")
+    claim.behind = claim.truth.events(CLIENT_FAULTS, later.widened(0.5, 0), runs=idle)
