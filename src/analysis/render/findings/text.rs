@@ -59,7 +59,8 @@ pub fn write(
     if findings.list.is_empty() && findings.is_of_nothing() {
         writeln!(text.out, "nothing was checked: 0 messages")?;
     } else if findings.list.is_empty() {
-        writeln!(text.out, "no findings in {}", checked(findings))?;
+        let doubt = if findings.is_complete() { "" } else { ", but the check is incomplete" };
+        writeln!(text.out, "no findings in {}{doubt}", checked(findings))?;
     } else if !findings.not_judged.is_empty() {
         text.out.push(b'\n');
     }
@@ -81,6 +82,9 @@ pub fn write_summary(
 ) -> io::Result<()> {
     const MAX_LINES: usize = 14;
     let mut text = Text::new(width);
+    if !findings.is_complete() && !findings.summary.is_empty() {
+        text.paragraph("a limit was reached, so this can leave out much of the capture", "  ");
+    }
     for line in &findings.summary {
         text.paragraph(&escape::line(line.trim_start()), if line.starts_with(' ') { "    " } else { "  " });
     }
