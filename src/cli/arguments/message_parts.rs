@@ -123,7 +123,7 @@ fn unknown(name: &str, catalogue: &Catalogue) -> Error {
     let names = payload_names().iter().map(|known| known.name.as_str());
     let definitions = Payload::definitions(catalogue).map(|definition| definition.name.as_str());
     let hint = did_you_mean(name, names.chain(definitions));
-    Error(format!("--payload: unknown payload {quoted}{hint} (see --payload list)"))
+    Error(format!("--payload: unknown payload {quoted}{hint} (see `kdissect --payload list`)"))
 }
 
 /// Lists the names of payloads.
