@@ -4,6 +4,7 @@
 //! the same. It is known by its member id on any connection. When it has lost that id and joins again, it is known by
 //! its connection. So a consumer that is started again is another member.
 
+use std::hash::BuildHasher;
 use std::sync::Arc;
 
 use hashbrown::Equivalent;
@@ -35,10 +36,6 @@ impl MemberKey {
     /// Whether the capture has no earlier request of the member.
     pub fn begins_with(self, exchange: &Exchange) -> bool {
         self.first_request == exchange.request.number
-    }
-
-    pub fn begins_after(self, message: Stamp) -> bool {
-        self.first_request > message.number
     }
 }
 
@@ -76,8 +73,8 @@ pub struct Presence {
     pub silence: Option<Period>,
     /// Only members of the classic protocol state it.
     pub session_timeout_ms: Option<i32>,
-    /// Whether it has an instance id, with which it stays a member after it is closed (KIP-345).
-    pub is_static: bool,
+    /// A hash of its instance id.
+    pub instance: Option<u64>,
     /// The time at which it closed the connection of its last message.
     pub hung_up: Option<Time>,
 }
@@ -314,6 +311,11 @@ impl Members {
 }
 
 impl Presence {
+    /// Whether it stays a member after it is closed (KIP-345).
+    pub fn is_static(&self) -> bool {
+        self.instance.is_some()
+    }
+
     /// Whether a silence can have ended its session.
     pub fn outlasts_session(&self, silence: Duration) -> bool {
         silence > Duration::from_millis(self.session_timeout_ms.unwrap_or(SHORTEST_TIMEOUT_MS).into())
@@ -343,6 +345,8 @@ impl Member {
         {
             return;
         }
+        let instance =
+            facts.member.instance_id.as_ref().map(|id| foldhash::quality::FixedState::default().hash_one(id));
         self.presence = Some(Presence {
             client: exchange.client,
             connection: exchange.connection,
@@ -353,7 +357,7 @@ impl Member {
             session_timeout_ms: facts
                 .session_timeout_ms
                 .or(before.and_then(|known| known.session_timeout_ms)),
-            is_static: facts.member.instance_id.is_some() || before.is_some_and(|known| known.is_static),
+            instance: instance.or(before.and_then(|known| known.instance)),
             hung_up: None,
         });
     }

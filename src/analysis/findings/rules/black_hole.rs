@@ -11,8 +11,8 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "One side retransmits the last data of a connection at least three times, and the other side \
-             never acknowledges it. This does not count on a link that has been losing some of its packets, \
-             while the broker keeps answering, unless it happens to several large messages only.",
+             never acknowledges it. If the link has been losing packets and the broker keeps answering, it \
+             takes seven retransmissions in all.",
         ],
         severity: "It is an error if this happens on two or more connections, only to messages of at least \
                    1200 bytes, while the broker answers other requests. Otherwise it is a warning.",
@@ -37,6 +37,8 @@ pub(super) static KIND: Kind = Kind {
 const RETRANSMISSIONS: u32 = 3;
 /// The number of losses that a connection has overcome if its link is lossy rather than closed.
 const RECOVERED: u64 = 5;
+/// The number of retransmissions that such a link can lose by chance.
+const BY_CHANCE: u32 = 6;
 /// Packets below this size pass through any common tunnel.
 const LARGE: u32 = 1200;
 /// A message of this size needs a full packet of Ethernet.
@@ -61,6 +63,8 @@ struct Lost {
     /// The last retransmission of the first connection, and the end of the last connection.
     certain: Option<Time>,
     end: Option<Time>,
+    /// Those of all connections.
+    retransmissions: u32,
 }
 
 impl Observer for State {
@@ -120,6 +124,7 @@ impl Observer for State {
                 evidence.extend_to(last);
                 let size = message.map_or(0, |message| message.size);
                 lost.smallest = Some(lost.smallest.unwrap_or(size).min(size));
+                lost.retransmissions = lost.retransmissions.saturating_add(flow.trailing_retransmissions);
                 lost.certain = lost.certain.or(last);
                 lost.end = lost.end.max(closed.time());
             });
@@ -144,7 +149,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             && lossy
                 .zip(evidence.first())
                 .is_some_and(|(losses, first)| losses.start < first && first <= losses.end);
-        if is_chance && (large.is_none() || evidence.count == 1) {
+        if is_chance && lost.retransmissions <= BY_CHANCE {
             continue;
         }
         let finding = report
@@ -219,7 +224,7 @@ mod tests {
 
     #[test]
     fn a_lossy_link_is_no_black_hole() {
-        let causes = |losses: u16| {
+        let causes = |losses: u16, in_vain: u16| {
             let mut talk = checked().repeat(losses, 10, |talk, _| {
                 let id = talk.send_records(50000, &[]);
                 talk.wait(200);
@@ -227,14 +232,15 @@ mod tests {
                 talk.confirm(50000, id, &[]);
             });
             talk.send_records(50000, &[]);
-            let talk = talk.repeat(3, 0, |talk, _| {
+            let talk = talk.repeat(in_vain, 0, |talk, _| {
                 talk.wait(500);
                 talk.produce(50001, 1, 0);
                 talk.send_again(50000, true, 20);
             });
             talk.causes()
         };
-        assert_eq!(causes(12), [("packet-loss", Warning)]);
-        assert_eq!(causes(1), [("black-hole", Warning)]);
+        assert_eq!(causes(12, 3), [("packet-loss", Warning)]);
+        assert_eq!(causes(1, 3), [("black-hole", Warning)]);
+        assert_eq!(causes(12, 7)[0], ("black-hole", Warning));
     }
 }

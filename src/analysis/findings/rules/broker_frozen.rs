@@ -236,10 +236,12 @@ impl State {
     fn find_freezes(&self, cluster: &Cluster) -> Vec<Silence> {
         let mut all = self.joined_silences();
         let mut run_lengths = foldhash::HashMap::<_, usize>::default();
-        all.iter().for_each(|silence| *run_lengths.entry(silence.run).or_default() += 1);
+        // Brief silences around a long one do not make it usual.
+        let run_of = |silence: &Silence| (silence.run, silence.end - silence.start >= SILENT);
+        all.iter().for_each(|silence| *run_lengths.entry(run_of(silence)).or_default() += 1);
         all.retain(|silence| silence.end - silence.start >= silence.minimum());
         all.retain(|silence| {
-            self.is_pause_of_fast_broker(silence, run_lengths[&silence.run])
+            self.is_pause_of_fast_broker(silence, run_lengths[&run_of(silence)])
                 || silence.leaves_several_unanswered()
         });
         remove_waits_for_followers(&mut all, cluster);

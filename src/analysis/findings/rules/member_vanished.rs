@@ -1,13 +1,17 @@
 //! Member ends without leaving its group.
 
+mod transactions;
+
 use std::collections::{BTreeMap, BTreeSet};
+
+use transactions::{Abandoned, Transactions};
 
 use super::prelude::*;
 use crate::analysis::Protocol;
-use crate::analysis::cluster::Fate;
-use crate::analysis::findings::Finding;
 use crate::analysis::findings::tools::members::{advice_on_leaving, advice_on_timeout};
+use crate::analysis::profiles::ClientRole;
 use crate::analysis::settings::streams::StreamsId;
+use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "member-vanished",
@@ -17,8 +21,8 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A member closes its connection to the coordinator together with another one, does not leave its \
              group, and is not heard again in the remaining 3 s or more of the capture. Other members go on, \
-             records wait for the group, or its producer ends with it in an open transaction. A static member \
-             does not count if another one starts after it.",
+             records wait for the group, or its producer ends with it in an open transaction. It does not \
+             count if it had missed heartbeats before, or if its instance id returns.",
         ],
         severity: "It is as serious as its consequences, and info without any.",
     },
@@ -34,7 +38,7 @@ pub(super) static KIND: Kind = Kind {
     ],
     harm: Harm::OfConsequences,
     codes: Codes::NONE,
-    proof: Proof::tables("profile").and_fields("MemberId,SessionTimeoutMs"),
+    proof: Proof::tables("connection").and_fields("MemberId,SessionTimeoutMs"),
 };
 
 /// The operating system closes all connections of a process within this time.
@@ -43,6 +47,8 @@ const TOGETHER: Duration = Duration::from_millis(250);
 const GONE: Duration = Duration::from_secs(3);
 /// A member whose heartbeat has waited this long can have given up on its coordinator.
 const IMPATIENCE: Duration = Duration::from_secs(1);
+/// Above the default interval of heartbeats in all protocols. Clients also use a third of their session timeout.
+const HEARTBEATS: Duration = Duration::from_millis(5500);
 /// The number of moments that are kept for each client. Several processes can share a client id.
 const MOMENTS: usize = 16;
 
@@ -50,11 +56,7 @@ pub(super) struct State {
     /// The clients that are members of a group.
     members: Rows<ClientKey, (), 0>,
     hang_ups: Rows<ClientKey, Vec<HangUp>, { MOMENTS * size_of::<HangUp>() }>,
-    /// The transactional id that writes on each open connection.
-    writers: Rows<u64, TransactionKey, 0>,
-    abandoned: Rows<TransactionKey, Abandoned, 256>,
-    /// The last time at which each client began to use a transactional id.
-    initialized: Rows<ClientKey, Option<Time>, 0>,
+    transactions: Transactions,
 }
 
 /// A moment at which a client closed connections.
@@ -63,23 +65,12 @@ struct HangUp {
     has_several: bool,
 }
 
-/// A transaction that was open when its producer closed a connection, and whose id was not used again.
-struct Abandoned {
-    id: TransactionKey,
-    producer: ClientKey,
-    first: Stamp,
-    closed: Time,
-    first_offsets: Vec<(PartitionKey, i64)>,
-}
-
 impl Observer for State {
     fn new(budget: &Budget) -> State {
         State {
             members: Rows::new(budget),
             hang_ups: Rows::new(budget),
-            writers: Rows::new(budget),
-            abandoned: Rows::new(budget),
-            initialized: Rows::new(budget),
+            transactions: Transactions::new(budget),
         }
     }
 
@@ -87,36 +78,16 @@ impl Observer for State {
         self.members.at(exchange.client);
     }
 
-    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
-        let Some(id) = exchange.transactional_id else { return };
-        if self.abandoned.get(id).is_some_and(|known| exchange.request.time > Some(known.closed)) {
-            self.abandoned.remove(id);
-        }
-        match exchange.api {
-            PRODUCE => self.writers.set(exchange.connection, id),
-            INIT_PRODUCER_ID => self.initialized.set(exchange.client, exchange.request.time),
-            _ => {}
-        }
+    fn completed(&mut self, exchange: &Exchange, _: &Turn, cluster: &Cluster) {
+        self.transactions.completed(exchange, cluster);
     }
 
     fn closed(&mut self, closed: &Closed<'_>, cluster: &Cluster) {
-        let written = self.writers.remove(closed.connection.number);
-        let (Some(client), Some(time)) = (closed.client, closed.hung_up_at()) else { return };
-        if self.members.get(client).is_some() {
-            self.hang_ups.update(client, |moments| add_hang_up(moments, time));
-        }
-        if let Some(id) = written
-            && let Some(transaction) = cluster.transaction(id)
-            && let Some(first) = transaction.open
-            && first.time <= Some(time)
-            && transaction.fate(cluster) == Some(Fate::Open)
+        self.transactions.closed(closed, cluster);
+        if let Some((client, time)) = closed.client.zip(closed.hung_up_at())
+            && self.members.get(client).is_some()
         {
-            let first_offsets: Vec<_> =
-                transaction.first_offsets.iter().map(|(key, offset)| (*key, *offset)).collect();
-            if self.abandoned.get(id).is_some() || self.abandoned.charge(size_of_val(&*first_offsets)) {
-                self.abandoned
-                    .set(id, Abandoned { id, producer: client, first, closed: time, first_offsets });
-            }
+            self.hang_ups.update(client, |moments| add_hang_up(moments, time));
         }
     }
 }
@@ -139,7 +110,7 @@ fn are_together(one: Time, other: Time) -> bool {
 
 /// A member whose process has ended.
 struct Vanished<'s> {
-    group: GroupKey,
+    key: MemberKey,
     member: &'s Presence,
     time: Time,
     transactions: Vec<&'s Abandoned>,
@@ -161,39 +132,55 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         with_records_left.filter_map(|account| ledger.reader_of(account).group()).collect();
     for vanished in all {
         // A response to its last Fetch request can still follow its end.
-        let goes_on = last_messages.get(&Some(vanished.group)) > Some(&Some(vanished.time + SECOND));
-        if goes_on || awaited.contains(&vanished.group) || !vanished.transactions.is_empty() {
+        let goes_on = last_messages.get(&Some(vanished.key.group)) > Some(&Some(vanished.time + SECOND));
+        if goes_on || awaited.contains(&vanished.key.group) || !vanished.transactions.is_empty() {
             describe(&vanished, state, report);
         }
     }
 }
 
+/// The members whose process has ended, by group and time.
 fn find_vanished<'s>(state: &'s State, report: &Report<'s>) -> Vec<Vanished<'s>> {
     let cluster = report.cluster;
-    let mut newest_static = BTreeMap::new();
-    for (key, _) in cluster.present_members().filter(|(_, member)| member.is_static) {
-        let newest = newest_static.entry(key.group).or_insert(key);
+    let mut newest_of_instance = BTreeMap::new();
+    for (key, member) in cluster.present_members() {
+        let newest = newest_of_instance.entry((key.group, member.instance)).or_insert(key);
         *newest = key.max(*newest);
-    }
-    let mut abandoned: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for (_, one) in state.abandoned.iter() {
-        if let Some(group) = report.applications.of_client(one.producer).and_then(|own| own.reader.group()) {
-            abandoned.entry((group, cluster.client(one.producer).address)).or_default().push(one);
-        }
     }
     let mut all = Vec::new();
     for (key, member) in cluster.present_members() {
         let Some(time) = member.hung_up else { continue };
-        let is_replaced = member.is_static && newest_static[&key.group].begins_after(member.seen);
-        if is_replaced || !has_ended(member, time, state, cluster) {
-            continue;
+        let is_replaced = member.is_static() && newest_of_instance[&(key.group, member.instance)] != key;
+        if member.seen.is_selected && !is_replaced && has_ended(member, time, state, cluster) {
+            all.push(Vanished { key, member, time, transactions: Vec::new() });
         }
-        let on_its_host = abandoned.get(&(key.group, cluster.client(member.client).address));
-        let transactions =
-            on_its_host.into_iter().flatten().copied().filter(|one| are_together(one.closed, time));
-        all.push(Vanished { group: key.group, member, time, transactions: transactions.collect() });
+    }
+    all.index_sort_by_key(|one| (one.key.group, one.time));
+    for transaction in state.transactions.abandoned() {
+        if let Some(owner) = find_owner(transaction, &all, report) {
+            all[owner].transactions.push(transaction);
+        }
     }
     all
+}
+
+/// The index of the member whose process had a transaction, unless it can be any of several.
+fn find_owner(transaction: &Abandoned, all: &[Vanished<'_>], report: &Report<'_>) -> Option<usize> {
+    let group = report.applications.of_client(transaction.producer)?.reader.group()?;
+    let host = |client| report.cluster.client(client).address;
+    let is_consumer =
+        report.profiles.of(transaction.producer)?.life.role() == ClientRole::ProducerAndConsumer;
+    let start = all.partition_point(|one| (one.key.group, one.time) < (group, transaction.closed - TOGETHER));
+    let end = all.partition_point(|one| (one.key.group, one.time) <= (group, transaction.closed + TOGETHER));
+    let mut candidates = (start..end).filter(|index| match transaction.member {
+        Some(key) => all[*index].key == key,
+        None if is_consumer => all[*index].member.client == transaction.producer,
+        None => host(all[*index].member.client) == host(transaction.producer),
+    });
+    match (candidates.next(), candidates.next()) {
+        (Some(only), None) => Some(only),
+        _ => None,
+    }
 }
 
 /// Whether the process of a member ended when it closed its connection. A living one can close just that connection,
@@ -202,14 +189,19 @@ fn has_ended(member: &Presence, closed: Time, state: &State, cluster: &Cluster) 
     let mut moments = state.hang_ups.get(member.client).into_iter().flatten();
     let was_waiting = member.seen.time <= member.asked || member.seen.time > Some(closed);
     let has_given_up = was_waiting && elapsed(member.asked, closed) >= Some(IMPATIENCE);
+    // If it had missed heartbeats before, its end is not where the trouble began.
+    let interval =
+        member.session_timeout_ms.map_or(Duration::ZERO, |timeout| Duration::from_millis(timeout.into()) / 3);
+    let had_hung = elapsed(member.seen.time, closed) > Some(interval.max(HEARTBEATS));
     moments.any(|moment| moment.has_several && are_together(moment.time, closed))
         && !has_given_up
+        && !had_hung
         && elapsed(closed, cluster.last_packet()) >= Some(GONE)
         && cluster.coverage().has_all_messages(member.client, member.seen.time, None)
 }
 
 fn describe(vanished: &Vanished<'_>, state: &State, report: &mut Report<'_>) {
-    let Vanished { group, member, time, ref transactions } = *vanished;
+    let Vanished { key, member, time, ref transactions } = *vanished;
     let cluster = report.cluster;
     let name = cluster.client_name(member.client);
     let mut evidence = Evidence::default();
@@ -218,7 +210,7 @@ fn describe(vanished: &Vanished<'_>, state: &State, report: &mut Report<'_>) {
     let detail =
         format!("{name} closed its connections without leaving, and that member was not heard again");
     let finding = report
-        .add(&KIND, group, &evidence, detail)
+        .add(&KIND, key.group, &evidence, detail)
         .may_begin_at(member.seen.time)
         .lasts_until(time + SECOND)
         .involves([Key::Client(member.client)])
@@ -236,12 +228,11 @@ fn describe(vanished: &Vanished<'_>, state: &State, report: &mut Report<'_>) {
         ));
     }
     for transaction in transactions {
-        add_transaction(finding, transaction, cluster);
+        transaction.add_to(finding, cluster);
     }
     // Streams chooses its transactional ids itself.
     let has_new_id = transactions.iter().any(|one| {
-        state.initialized.get(one.producer) > Some(&Some(time))
-            && StreamsId::of(cluster.client(one.producer)).is_none()
+        state.transactions.has_changed_id(one) && StreamsId::of(cluster.client(one.producer)).is_none()
     });
     if has_new_id {
         finding.and("its successor has another transactional id").action.push_str(
@@ -250,28 +241,6 @@ fn describe(vanished: &Vanished<'_>, state: &State, report: &mut Report<'_>) {
         );
     }
     finding.known("transactionalId", transactions.first().map(|one| cluster.transactional_id(one.id)));
-}
-
-fn add_transaction(finding: &mut Finding, transaction: &Abandoned, cluster: &Cluster) {
-    let Abandoned { id, producer, first, ref first_offsets, .. } = *transaction;
-    let timeout_ms = cluster.transaction(id).and_then(|known| known.timeout_ms);
-    let timeout = timeout_ms.map_or(String::new(), |timeout| format!(", with a timeout of {timeout} ms"));
-    finding.evidence.cite(first.number);
-    finding
-        .and(format!("it left a transaction of {} open{timeout}", short(cluster.transactional_id(id))))
-        .may_begin_at(first.time)
-        .involves([Key::Transaction(id), Key::Client(producer)])
-        .involves(
-            first_offsets
-                .iter()
-                .map(|(partition, _)| Key::Partition(cluster.canonical_partition(*partition))),
-        );
-    let places = first_offsets
-        .iter()
-        .map(|(partition, offset)| format!("{offset} of {}", cluster.partition_name(*partition)));
-    if !first_offsets.is_empty() {
-        finding.and(format!("until that ends, read_committed consumers stop at offset {}", listed(places)));
-    }
 }
 
 #[cfg(test)]
@@ -321,11 +290,13 @@ mod tests {
     #[test]
     fn only_a_new_transactional_id_gets_advice() {
         let is_advised = |id| {
-            let mut talk = ended(working(), ALL);
+            let mut talk = working();
+            initialize(&mut talk, 50900, "sibling");
+            talk = ended(talk, ALL);
             initialize(&mut talk, 51200, id);
             talk.action("member-vanished").contains("transactional.id")
         };
-        assert!(is_advised("pricer-2") && !is_advised("pricer-1"));
+        assert!(is_advised("pricer-2") && !is_advised("pricer-1") && !is_advised("sibling"));
     }
 
     #[test]
@@ -360,5 +331,26 @@ mod tests {
         talk = ended(talk, ALL);
         talk.send_records(50300, &[int("Acks", 0)]);
         assert_eq!(talk.causes(), [("member-vanished", Info), ("acks-zero", Warning)]);
+    }
+
+    #[test]
+    fn a_kill_does_not_explain_the_hang_before_it() {
+        let beating = working().repeat(7, 3000, |talk, _| talk.heartbeat(0));
+        assert_eq!(ended(beating, ALL).causes(), [("transaction-open", Warning), ("member-vanished", Info)]);
+        let mut silent = working();
+        silent.wait(21_000);
+        assert!(!is_found(ended(silent, ALL)));
+    }
+
+    #[test]
+    fn members_that_end_together_keep_their_own_transactions() {
+        let mut talk = working();
+        talk.client_id = "neighbor";
+        talk.group(50400, ("Heartbeat", 3), &[text("MemberId", "member-3")], &[]);
+        talk.ping(50401);
+        let details = ended(talk, &[ALL, &[50400, 50401]].concat()).details();
+        let has_transaction =
+            |name| details.iter().find(|(_, text)| text.starts_with(name)).unwrap().1.contains("pricer-1");
+        assert!(has_transaction("pricer") && !has_transaction("neighbor"));
     }
 }

@@ -231,8 +231,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .known("rebalanceTimeoutMs", found.interval_ms);
         if !found.has_polled_again {
             finding.advise(
-                "It has not joined again, so look for a blocked thread. A longer max.poll.interval.ms helps only if \
-                 processing ends at all.",
+                "It does not join again within the capture. If it never does, look for a blocked thread. If its \
+                 processing only takes long, compare that time with max.poll.interval.ms, and poll more often.",
             );
         }
         if library.has("max.poll.records") {

@@ -318,7 +318,7 @@ fn report_late_delivery(state: &State, report: &mut Report<'_>) {
             ),
             Stage::Consumer => finding
                 .and("the consumer pauses between its fetches, and then gets all that has arrived")
-                .advise("Poll without a sleep or a pause in between, and look at the time that processing takes."),
+                .advise("Look at what the application does between two polls: processing, a sleep, or a wait for a commit or a write."),
         };
     }
 }

@@ -73,6 +73,8 @@ struct Asked {
 struct Abandoned {
     asked: Asked,
     waited: Duration,
+    /// Whether a connection had a retransmission while it waited.
+    has_loss: bool,
     /// The ends of the first and of the last connection.
     first_end: Option<Time>,
     last_end: Option<Time>,
@@ -121,11 +123,16 @@ impl Observer for State {
         if !is_by_client || closed.time() > Some(end) || waited < SHORTEST {
             return;
         }
+        let has_loss = closed
+            .flows
+            .iter()
+            .any(|flow| flow.retransmissions.times.is_some_and(|times| Some(times.end) > request.time));
         let add = |episodes: &mut Episodes<Abandoned>, threshold| {
             let found = episodes.add(request, threshold);
             *found = Abandoned {
                 asked,
                 waited,
+                has_loss: found.has_loss || has_loss,
                 first_end: found.first_end.or(closed.time()),
                 last_end: closed.time(),
             };
@@ -158,7 +165,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for ((client, broker, api), Episode { evidence, facts, .. }) in
         state.overdue.iter().chain(state.equal.iter())
     {
-        let Abandoned { asked, waited, first_end, last_end } = *facts;
+        let Abandoned { asked, waited, has_loss, first_end, last_end } = *facts;
         let name = report.catalogue.api_name(api).into_owned();
         let detail = format!("closes the connection to {broker} after {waited} without a response to {name}");
         let replicas = asked.internal.map(|scope| internal_replicas(report.cluster, scope));
@@ -174,10 +181,14 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .fact("api", name)
             .fact("waitedMs", waited.as_millis())
             .known("maxWaitMs", asked.max_wait_ms);
+        if !has_loss {
+            finding.refutes(&[Id::PacketLoss]);
+        }
         if let Some(wait) =
             asked.max_wait_ms.filter(|wait| waited < Duration::from_millis(i64::from(*wait)) + OVERDUE)
         {
             finding
+                .refutes(&[Id::PacketLoss])
                 .and(format!("the request lets the broker wait {wait} ms"))
                 .advise("Set request.timeout.ms well above fetch.max.wait.ms.");
         } else if asked.can_double {

@@ -34,6 +34,9 @@ pub(super) static KIND: Kind = Kind {
     proof: Proof::fields("SessionTimeoutMs,MemberId").with("pair,previous:Heartbeat,previous:JoinGroup"),
 };
 
+/// A member that wakes up can still fetch its former partitions, until it has joined again.
+const REJOINING: Duration = Duration::from_secs(3);
+
 pub(super) struct State {
     found: Rows<(ClientKey, GroupKey), Expired, 512>,
     /// The first request of a removed member whose last heartbeat the capture can lack.
@@ -117,12 +120,20 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             report.cluster.group_name(group)
         );
         let unexplained = state.unexplained.get((client, group)).copied().flatten();
-        let action = advice(report.library(client), member.protocol);
+        let mut action = advice(report.library(client), member.protocol);
+        if member.is_static() && report.library(client).has("max.poll.interval.ms") {
+            action.insert_str(
+                0,
+                "A static member stops its heartbeats when it exceeds max.poll.interval.ms, so check its log for that \
+                 first. ",
+            );
+        }
         let finding = report
             .add(&KIND, client, evidence, detail)
             .advise(action)
             .may_begin_at(member.seen.time)
             .may_begin_at(unexplained.min(member.seen.time))
+            .lasts_until(evidence.last().map(|last| last + REJOINING))
             .involves([Key::Group(group), Key::Broker(*coordinator)])
             .fact("silenceMs", silence.as_millis());
         if let Some(timeout) = member.session_timeout_ms {

@@ -212,6 +212,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         }
         if let Some((min_bytes, max_wait_ms)) = slowest.held {
             finding
+                .refutes(&[Id::PacketLoss])
                 .and(format!("its requests let the leader wait up to {max_wait_ms} ms for {min_bytes} bytes"))
                 .advise("Set replica.fetch.min.bytes of the follower back to 1, or lower its replica.fetch.wait.max.ms.");
         }

@@ -78,7 +78,7 @@ impl Generation {
         // The others learn of it with their next heartbeat, which comes within a third of the timeout.
         let expected = timeout..=timeout + timeout / 3 + PRECISION;
         // A static member returns with another id, so its old one is never heard again.
-        !member.is_static
+        !member.is_static()
             // A group that was empty in between has waited for nobody.
             && elapsed(member.seen.time, self.since).is_none_or(|absence| absence < timeout) && elapsed(member.seen.time, self.response.time).is_some_and(|silence| expected.contains(&silence))
             && cluster.coverage().has_all_messages(member.client, member.seen.time, self.response.time)
@@ -342,6 +342,7 @@ fn report_waits(waits: &[(&Wait, Option<&Presence>)], report: &mut Report<'_>) {
             waits.iter().flat_map(|(wait, _)| [Key::Client(wait.client), Key::Broker(wait.coordinator)]),
         )
         .fact("longestMs", longest.length().as_millis());
+    finding.refutes(&[Id::MemberVanished]);
     if let Some(name) = longest.busy.map(|client| cluster.client_name(client)) {
         finding
             .and(format!("{name} sends heartbeats meanwhile, but does not join"))
@@ -368,6 +369,7 @@ fn blame_silence(finding: &mut Finding, member: &Presence, timed_out_ms: Option<
             "an earlier member ({name}) fell silent without leaving, and the group waits for its {timeout}"
         ))
         .advise(format!("{} {}", advice_on_leaving(member, cluster), advice_on_timeout(member)))
+        .refutes(if member.hung_up.is_some() { &[] } else { &[Id::MemberVanished] })
         .fact("silentClientId", name)
         .known("sessionTimeoutMs", member.session_timeout_ms);
 }

@@ -20,7 +20,7 @@ impl Presence {
 
 /// The advice for a member that has ended without leaving.
 pub fn advice_on_leaving(member: &Presence, cluster: &Cluster) -> &'static str {
-    if member.is_static {
+    if member.is_static() {
         "A static member does not leave when it is closed. Start it again with the same group.instance.id, or \
          remove it with an admin client if it is gone for good."
     } else if StreamsId::of(cluster.client(member.client)).is_some() {
@@ -33,8 +33,7 @@ pub fn advice_on_leaving(member: &Presence, cluster: &Cluster) -> &'static str {
 /// The other way to shorten the wait for such a member.
 pub fn advice_on_timeout(member: &Presence) -> String {
     format!(
-        "A lower value of {} shortens the wait, but also removes members that only pause, so that their records are \
-         processed twice.",
+        "Or reduce {}, which also removes members that only pause, so that their records are processed twice.",
         session_timeout_config(member.protocol)
     )
 }
