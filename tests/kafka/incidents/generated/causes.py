@@ -61,7 +61,8 @@ def judge_consequence(root: Claim, consequence: Claim) -> Verdict:
     is_same_group = root.group_id is not None and root.group_id == consequence.group_id
     is_by_settings = is_same_group and (root.is_setting or not root.named and not consequence.named)
     # A refused batch leaves a gap in the sequence numbers of its producer.
-    is_by_refusal = Flaw.LARGE_RECORDS in root.flaws and root.client == consequence.client
+    is_gap = consequence.id == "invalid-sequence"
+    is_by_refusal = is_gap and Flaw.LARGE_RECORDS in root.flaws and root.client == consequence.client
     reason = None
     if not is_shared and not is_by_settings and not is_by_refusal:
         reason = (

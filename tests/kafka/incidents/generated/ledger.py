@@ -101,13 +101,13 @@ class Ledger:
         ]
         self.elections = [each for partition in truth.partitions for each in self._elections(partition)]
 
-    def is_undecided(self, commit: Call) -> bool:
-        """Whether offsets belong to a transaction whose commit is not confirmed in the capture."""
+    def takes_effect(self, commit: Call) -> bool | None:
+        """Offsets in a transaction do so when it commits. None if the capture does not confirm its end."""
         if commit.exchange.api != APIS["TxnOffsetCommit"]:
-            return False
+            return True
         ends = (call for call in self._transaction_ends if call.run is commit.run)
         end = next((call for call in ends if call.exchange.asked > commit.exchange.asked), None)
-        return not (end and end.is_success and end.exchange.is_commit)
+        return end.exchange.is_commit if end and end.is_success else None
 
     def outcome(self, record: Stored) -> str | None:
         """Returns "commit" or "abort", or None while its transaction is open. Other records count as committed."""

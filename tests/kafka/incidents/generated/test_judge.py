@@ -106,7 +106,7 @@ class Causes(unittest.TestCase):
             group, topic = (load(CRASHED).topic.replace("orders", name) for name in ("invoicing", "invoices"))
             detail = (
                 f"{client} closed its connections without leaving, and that member was not heard again; "
-                f"until that ends, read_committed consumers stop at offset {offset} of {topic}-0"
+                f"until that ends, read_committed consumers get no further than offset {offset} of {topic}-0"
             )
             found = finding(CRASHED, "member-vanished", {"group": group}, detail, 10.1, 10.1)
             return [reason is None for reason in reasons(judged(CRASHED, found))]

@@ -79,7 +79,7 @@ def keeps_ending(claim: Claim, clients: str, count: str, time: str) -> None:
     stops = claim.truth.events(CLIENT_STOPS, claim.around, runs=runs)
     require(int(count) <= len(stops), f"it was stopped {len(stops)} times")
     true = stops[-1].began - stops[0].began
-    require(true <= seconds(time) + 1, f"that took {true:.2f} s")
+    require(abs(true - seconds(time)) <= 1, f"that took {true:.2f} s")
     claim.credit(stops)
 
 

@@ -56,7 +56,9 @@ def abandons_transaction(claim: Claim, name: str, timeout: str | None) -> None:
         require_timeout(claim, claim.group_id, int(timeout))
 
 
-@says("member-vanished", r"until that ends, read_committed consumers stop at offset {list}(?: and \d+ more)?")
+@says(
+    "member-vanished", r"until that ends, read_committed consumers get no further than offset {list}(?: and \d+ more)?"
+)
 def blocks_readers(claim: Claim, places: str) -> None:
     for place in places.split(", "):
         offset, name = place.split(" of ")

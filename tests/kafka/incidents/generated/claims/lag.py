@@ -6,7 +6,7 @@ from claims.commits import position
 from claims.groups import busy_time
 from claims.table import PRECISION, Claim, advises, never, require, says, seconds
 from plan import Kind
-from truth import CLIENT_FAULTS
+from truth import CLIENT_FAULTS, Span
 
 # A rate or a lag is an estimate from samples. It may be off by this share, and by a batch or two.
 ESTIMATE, FEW_RECORDS = 0.35, 6
@@ -85,7 +85,7 @@ def processes_slowly(claim: Claim) -> None:
 
 @says("records-late", r"the consumer pauses between its fetches, and then gets all that has arrived")
 def pauses(claim: Claim) -> None:
-    calls = claim.truth.calls("Fetch", group=claim.group_id)
+    calls = claim.truth.calls("Fetch", group=claim.group_id, during=Span(claim.truth.capture.first, claim.around.last))
     count = 0
     for connection in {id(call.connection) for call in calls}:
         own = [call for call in calls if id(call.connection) == connection]

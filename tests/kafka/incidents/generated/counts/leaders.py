@@ -24,9 +24,11 @@ class Leaders(Tables):
             if not states:
                 continue
             # An error or a fetch can show a new leader first. Its row then has the lists of a later response.
-            if not any(abs(call.until - time) < 1e-5 for call in self.truth.calls(*LISTINGS)):
-                later = self.truth.states(row["partition"], Span(time, self.truth.capture.last))
-                states += [each for each in later if each.epoch == states[-1].epoch]
+            listed = [call.until for call in self.truth.calls(*LISTINGS) if call.has_response]
+            if not any(abs(each - time) < 1e-5 for each in listed):
+                later = [each for each in listed if each > time]
+                shown = [one for each in later for one in self.truth.states(row["partition"], Span(each, each))]
+                states += [each for each in shown if each.epoch == states[-1].epoch]
             for key, field in {"isInSync": "isr", "isBeingAdded": "adding", "isBeingRemoved": "removing"}.items():
                 stated = {each["nodeId"] for each in row["replicas"] if each[key]}
                 true = [set(getattr(each, field)) for each in states]

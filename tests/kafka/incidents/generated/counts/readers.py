@@ -72,8 +72,9 @@ class Readers(Tables):
         needed = repeated & stable if again.low == again.high else set()
         yield compare_sets("ledger.repeated", subject, stated("repeated"), needed, repeated | hidden)
         commits = [each for each in ledger.commits_of(group, partition) if each.call.has_request]
+        commits = [each for each in commits if ledger.takes_effect(each.call) is not False]
         accepted = [each.call for each in commits if each.is_accepted and each.call.has_response]
-        true = Bounds(sum(not call.is_abandoned and not ledger.is_undecided(call) for call in accepted), len(commits))
+        true = Bounds(sum(not call.is_abandoned and bool(ledger.takes_effect(call)) for call in accepted), len(commits))
         yield compare("ledger.commits", subject, total(rows, "commits"), true)
         for row in rows:
             yield from self.places(group, row)
@@ -141,10 +142,11 @@ class Readers(Tables):
     def committed(self, source: str, group: str, partition: int, stated: int) -> Verdict:
         """The last commit that was accepted in the capture, or what the coordinator said it was since."""
         commits = [each for each in self.ledger.commits_of(group, partition) if each.call.has_request]
+        commits = [each for each in commits if self.ledger.takes_effect(each.call) is not False]
         accepted = [each for each in commits if each.is_accepted and each.call.has_response]
         # A slow link can change the order of the responses.
         last = accepted[-1:] + sorted(accepted, key=lambda each: each.call.exchange.asked)[-1:]
-        last += [each for each in accepted if not self.ledger.is_undecided(each.call)][-1:]
+        last += [each for each in accepted if self.ledger.takes_effect(each.call)][-1:]
         since = min((each.call.exchange.asked for each in last), default=self.truth.capture.first)
         lookups = self.truth.calls("OffsetFetch", group=group, during=Span(since, self.truth.capture.last))
         true = {each.offset for each in last}
@@ -179,10 +181,8 @@ class Readers(Tables):
 
     def attempts(self, group: str, *apis: str) -> Bounds:
         """The docs leave open whether requests count that were refused or not answered."""
-        calls = self.truth.calls(*apis, group=group)
-        certain = [
-            call for call in calls if call.has_request and call.is_success and not self.ledger.is_undecided(call)
-        ]
+        calls = [call for call in self.truth.calls(*apis, group=group) if self.ledger.takes_effect(call) is not False]
+        certain = [call for call in calls if call.has_request and call.is_success and self.ledger.takes_effect(call)]
         return Bounds(len(certain), self.requests(calls).high)
 
     def rebalances(self, group: str) -> Bounds:
