@@ -32,6 +32,24 @@ fn the_pages_of_the_module_say_how_to_get_it_if_it_is_missing() {
 }
 
 #[test]
+fn the_licenses_in_a_module_become_a_file_of_the_site() {
+    let site = |module: &[u8]| Site::new(common::catalogue()).with_module(module.to_vec());
+    // A section of data that begins like the licenses, and a custom section with another name.
+    let code: &[u8] = b"\0asm\x01\0\0\0\x0b\x09\x08licenses\0\x05\x04name";
+    let licenses = "MIT\n".repeat(30);
+    let module = [code, b"\0\x81\x01\x08licenses", licenses.as_bytes()].concat();
+    let with = site(&module);
+    assert!(with.pages().contains(&Page::Licenses));
+    assert_eq!(text(&with, Page::Licenses), licenses);
+    assert!(text(&with, Page::Index).contains("<a href=\"licenses.txt\">"));
+    assert_eq!(text(&with, Page::Module), text(&site(code), Page::Module));
+    for without in [site(code), site(&module[..module.len() - 1])] {
+        assert!(!without.pages().contains(&Page::Licenses));
+        assert!(!text(&without, Page::Index).contains("licenses.txt"));
+    }
+}
+
+#[test]
 fn every_kind_of_input_becomes_a_page() {
     let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("samples");
     for (name, expected) in [

@@ -52,6 +52,9 @@ pub fn page(site: &Site<'_>) -> io::Result<String> {
             "The " a href="glossary.html" { "glossary" } " explains the terms."
         }
         (apis(site))
+        @if site.licenses.is_some() {
+            p.prose { "The playground contains open source software under these " a href=(site.path(Page::Licenses)) { "licenses" } "." }
+        }
     };
     let about = "Every request and response of the Kafka protocol in every version, byte by byte";
     Ok(Frame { title: "kdissect", about, root: "" }.around(&html))

@@ -12,6 +12,7 @@ mod glossary;
 mod grammar;
 mod index;
 mod kips;
+mod licenses;
 mod links;
 pub mod playground;
 mod search;
@@ -50,6 +51,8 @@ pub struct Site<'c> {
     links: Links,
     /// The library as a WebAssembly module, if the site has the page that uses it.
     module: Option<Vec<u8>>,
+    /// The licenses of the code in the module, if it came with them.
+    licenses: Option<String>,
 }
 
 /// An API with pages.
@@ -119,6 +122,8 @@ pub enum Page {
     PlaygroundScript,
     /// The script with the WebAssembly module.
     Module,
+    /// The licenses of the code in the module.
+    Licenses,
 }
 
 impl<'c> Site<'c> {
@@ -140,12 +145,13 @@ impl<'c> Site<'c> {
             })
             .collect();
         let links = Links::new(&apis);
-        Site { catalogue, apis, structures: Structure::all(catalogue), links, module: None }
+        Site { catalogue, apis, structures: Structure::all(catalogue), links, module: None, licenses: None }
     }
 
     /// Adds the playground and a page that dissects bytes in the browser, with the library as a WebAssembly module.
-    pub fn with_module(self, module: Vec<u8>) -> Site<'c> {
-        Site { module: Some(module), ..self }
+    pub fn with_module(self, mut module: Vec<u8>) -> Site<'c> {
+        let licenses = licenses::take(&mut module);
+        Site { module: Some(module), licenses, ..self }
     }
 
     /// Returns all files.
@@ -165,6 +171,9 @@ impl<'c> Site<'c> {
         pages.extend([Page::Playground, Page::Dissector]);
         if self.module.is_some() {
             pages.extend([Page::DissectorScript, Page::PlaygroundScript, Page::Module]);
+        }
+        if self.licenses.is_some() {
+            pages.push(Page::Licenses);
         }
         for (api, entry) in self.apis.iter().enumerate() {
             pages.push(Page::Api(api));
@@ -200,6 +209,7 @@ impl<'c> Site<'c> {
             Page::Playground => playground::FILE.to_owned(),
             Page::PlaygroundScript => "playground.js".to_owned(),
             Page::Module => "module.js".to_owned(),
+            Page::Licenses => licenses::FILE.to_owned(),
         }
     }
 
@@ -228,6 +238,7 @@ impl<'c> Site<'c> {
             Page::Playground => playground::page(self),
             Page::PlaygroundScript => super::playground::script(),
             Page::Module => dissector::module(self.module.as_deref().unwrap_or_default()),
+            Page::Licenses => self.licenses.clone().unwrap_or_default(),
         };
         out.write_all(text.as_bytes())
     }
