@@ -8,9 +8,11 @@
 //! | write the result | `output` for files, `terminal` for standard output and standard error |
 //! | end | `exit` has the exit statuses |
 //!
-//! `explore` is the full-screen view, and `network` has what `proxy` and `send` share. `budget` and `signals` apply
-//! to the whole process.
+//! `explore` is the full-screen view, and `network` has what `proxy` and `send` share. `allocator`, `budget` and
+//! `signals` apply to the whole process.
 
+#[cfg(target_env = "musl")]
+mod allocator;
 mod arguments;
 mod budget;
 mod commands;
@@ -40,6 +42,8 @@ pub fn main() -> ExitCode {
         Ok(args) => args,
         Err(status) => return status,
     };
+    #[cfg(target_env = "musl")]
+    allocator::configure(budget::get());
     let result = match &args.command {
         None if args.part.payload.as_deref() == Some("list") => message_parts::list(&args),
         None => dissect::run(&args),

@@ -3,7 +3,7 @@
 //! Nothing is reserved in advance. The budget is divided into fixed shares, so that what one thread may keep does
 //! not depend on how far another has come.
 
-pub(crate) mod system;
+pub mod system;
 mod table;
 
 use std::fmt;

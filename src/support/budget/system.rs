@@ -4,7 +4,7 @@ use std::fs::read_to_string;
 use std::path::Path;
 
 /// The limit of the address space (`ulimit -v`), in bytes.
-pub(crate) fn address_space() -> Option<u64> {
+pub fn address_space() -> Option<u64> {
     number_after(&read_to_string("/proc/self/limits").ok()?, "Max address space")
 }
 
