@@ -24,4 +24,11 @@ else
     echo "no Rust for WebAssembly; run: rustup target add $target" >&2
     exit 2
 fi
-echo "$PWD/target/$target/${profile/dev/debug}/kdissect_web.wasm"
+module=$PWD/target/$target/${profile/dev/debug}/kdissect_web.wasm
+if [ "$profile" = release ]; then
+    # Whoever publishes the module must publish its licenses, so it carries them to `kdissect site`.
+    licensed=$PWD/target/kdissect.wasm
+    (cd .. && "${PYTHON:-python3}" .ci/packaging/licenses.py --module "$module") >"$licensed"
+    module=$licensed
+fi
+echo "$module"

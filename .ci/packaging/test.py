@@ -8,7 +8,6 @@ On Linux, it needs dpkg, rpm, and root or user namespaces.
 import argparse
 import hashlib
 import os
-import re
 import shlex
 import shutil
 import subprocess
@@ -18,12 +17,12 @@ import time
 import venv
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-import live
 import workload
+from usage import require, run_examples, use_proxy
 from workload import REPOSITORY, SAMPLES, Command
 
 PACKAGES = REPOSITORY / "target/packages"
@@ -32,11 +31,6 @@ INSTALLERS = REPOSITORY / "target/packaging/installers/bin"
 SYSTEM_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
 INSTALL_SECONDS = 10
 AS_ROOT: Command = [] if os.geteuid() == 0 else ["unshare", "--map-root-user"]
-
-
-def require(condition: object, problem: str) -> None:
-    if not condition:
-        sys.exit(f"failed: {problem}")
 
 
 def run(command: Command, place: Path, **variables: str) -> None:
@@ -108,52 +102,18 @@ def find(directory: Path, pattern: str) -> Path:
     return found[0]
 
 
-@dataclass
-class Example:
-    command: str
-    status: int = 0
-    lines: list[str] = field(default_factory=list)
-
-
-def readme_examples() -> list[Example]:
-    """The indented commands, and those in console blocks with their output."""
-    readme = (REPOSITORY / "README.md").read_text().replace("cargo run --", "kdissect")
-    examples = [Example(command) for command in re.findall(r"^    (kdissect .*)", readme, re.MULTILINE)]
-    for block in re.findall(r"^```console\n(.*?)^```", readme, re.MULTILINE | re.DOTALL):
-        for line in block.splitlines():
-            if line.startswith("$ "):
-                examples.append(Example(line[2:]))
-            elif line.startswith("? "):
-                examples[-1].status = int(line[2:])
-            elif line not in ("", "..."):
-                examples[-1].lines.append(line)
-    require(any(example.lines for example in examples), "the README has no example with its output")
-    return examples
-
-
 def use(program: Path) -> None:
-    """Runs the examples with nothing but the program in the path. One of them writes the site."""
+    """Runs the examples with nothing but the program in the path."""
     with tempfile.TemporaryDirectory() as folder:
-        Path(folder, "samples").symlink_to(SAMPLES)
-        for example in readme_examples():
-            environment = {"PATH": str(program.parent)}
-            ran = subprocess.run(
-                example.command, shell=True, cwd=folder, env=environment, capture_output=True, text=True
-            )
-            printed = (ran.stdout + ran.stderr).splitlines()
-            require(ran.returncode == example.status, f"{example.command}: status {ran.returncode}\n{ran.stderr}")
-            for line in example.lines:
-                require(line in printed, f"{example.command} does not print: {line}")
+        run_examples([program.name], Path(folder), {"PATH": str(program.parent)})
         playground = find(Path(folder), "*/playground.html")
         require('src="module.js"' in playground.read_text(), "the playground does not load its module")
         # That is the beginning of WebAssembly, in base64.
         require('"AGFzbQEAAAA' in playground.with_name("module.js").read_text(), "the site has no module")
+        licenses = find(playground.parent, "licenses.txt").read_text()
+        for name in ("\nkdissect ", "\nnom ", "\nzstd-sys ", "\nthe Rust standard library"):
+            require(name in licenses, f"the site lacks the license of{name}")
     use_proxy([program])
-
-
-def use_proxy(program: Command) -> None:
-    view = live.through_proxy(program, 3, [])
-    require(view.count("Fetch v12") == 6, f"the proxy does not show three fetches with their responses:\n{view}")
 
 
 def check_installation(installation: Installation, place: Path) -> Path:
@@ -167,6 +127,8 @@ def check_installation(installation: Installation, place: Path) -> Path:
     licenses = find(place, installation.licenses).read_text()
     for name in ("\nnom ", "\nring ", "\nzstd-sys ", "\nthe Rust standard library"):
         require(name in licenses, f"{installation.name} lacks the license of{name}")
+    if sys.platform == "linux":
+        require("\nmusl " in licenses, f"{installation.name} lacks the license of musl")
     require("\ntrycmd " not in licenses, f"{installation.name} has the licenses of tests")
     for pattern in installation.others:
         find(place, pattern)
@@ -183,8 +145,6 @@ def check_root_without_libraries(program: Path, root: Path) -> None:
     shutil.copy(program, root / "kdissect")
     shutil.copy(SAMPLES / "end_txn_request_v4.bin", root)
     (root / "etc/hosts").write_text("127.0.0.1 localhost\n")
-    # A program that obeyed this would look for a library.
-    (root / "etc/nsswitch.conf").write_text("hosts: myhostname\n")
     inside: Command = [*AS_ROOT, shutil.which("chroot", path=SYSTEM_PATH) or "chroot", root, "/kdissect"]
     tree = subprocess.run([*inside, "end_txn_request_v4.bin"], stdout=subprocess.PIPE, text=True, check=True).stdout
     require("EndTxnRequest" in tree, f"in a root without libraries, it prints:\n{tree}")

@@ -15,6 +15,14 @@ jobs:
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@v4
+      - name: Compare the tag with the version
+        if: github.ref_type == 'tag'
+        run: |
+          version=$(cargo metadata --no-deps --format-version 1 | jq -r '.packages[0].version')
+          if [ "$GITHUB_REF_NAME" != "v$version" ]; then
+            echo "::error::the tag is $GITHUB_REF_NAME, but Cargo.toml has the version $version"
+            exit 1
+          fi
       - run: rustup target add wasm32-unknown-unknown
       - run: cp "$(web/build.sh)" kdissect.wasm
       - uses: actions/upload-artifact@v4
@@ -31,8 +39,8 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { os: ubuntu-latest, target: x86_64-unknown-linux-gnu }
-          - { os: ubuntu-24.04-arm, target: aarch64-unknown-linux-gnu }
+          - { os: ubuntu-latest, target: x86_64-unknown-linux-musl }
+          - { os: ubuntu-24.04-arm, target: aarch64-unknown-linux-musl }
           - { os: macos-latest, target: aarch64-apple-darwin }
           - { os: macos-15-intel, target: x86_64-apple-darwin }
           - { os: windows-latest, target: x86_64-pc-windows-msvc }
@@ -49,12 +57,12 @@ jobs:
         with:
           go-version: stable
           cache: false
-      - name: Prepare the test of .deb and .rpm files
+      - name: Install the tools for Linux
         if: runner.os == 'Linux'
         run: |
           sudo apt-get update
-          sudo apt-get install -y rpm
-          # The test installs them in a user namespace.
+          sudo apt-get install -y musl-tools rpm
+          # The test installs the .deb and .rpm files in a user namespace.
           sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - uses: actions/download-artifact@v4
         with:
