@@ -294,7 +294,7 @@ impl Framer {
                 let is_size = |size: u32| self.is_size(size);
                 if self.whole.is_none() && !size_field(&self.buffer.bytes).is_none_or(is_size) {
                     self.report_partial_header(receiver);
-                } else if self.is_complete(receiver) {
+                } else if !self.lacks_only_zeros(receiver) && self.is_complete(receiver) {
                     // The size field is too large, and the other side has waited for the rest in vain.
                     self.end_here(receiver);
                 } else {

@@ -16,6 +16,8 @@ use crate::protocol::decode::Frame;
 pub(super) const HEAD: usize = 8;
 /// The maximum number of bytes by which a size is taken to be miscounted. If more are lacking, they were not sent.
 const MAX_MISCOUNT: u64 = 64;
+/// The maximum length of a frame that is copied to fill it with zeros. Longer ones are not searched for mistakes.
+const MAX_FILLED_LEN: usize = 16 << 10;
 /// The smallest maximum segment size (RFC 9293). A shorter packet ends where its sender has stopped writing.
 const MIN_FULL_PACKET: usize = 536;
 
@@ -100,6 +102,20 @@ impl Framer {
             return true;
         }
         self.lacks_little() && self.has_all_bytes() && receiver.has_mistake(self.buffered())
+    }
+
+    /// Whether zeros up to its size would make the frame a well-formed message, so that it is plainly cut off.
+    ///
+    /// A broker writes the empty tagged fields after the records of a Fetch response separately, so captures often
+    /// end before them. The search for a mistake would take long, and find none (`MAKE=--mixed benches/captures.sh`).
+    pub(super) fn lacks_only_zeros<R: FrameReceiver>(&self, receiver: &R) -> bool {
+        let Some(whole) = self.whole else { return false };
+        if !self.lacks_little() || !self.has_all_bytes() || self.buffer.bytes.len() > MAX_FILLED_LEN {
+            return false;
+        }
+        let mut filled = self.buffer.bytes.clone();
+        filled.resize(whole as usize, 0);
+        receiver.is_whole_message(Frame { bytes: &filled, sized: true })
     }
 
     #[inline]
