@@ -60,6 +60,7 @@ pub fn of(entry: &str, random: &mut Rng) -> Vec<Vec<u8>> {
             [samples(&["hex", "json", "txt"]), texts.into(), frames.into_iter().map(hex).collect()].concat()
         }
         "logs" => logs(),
+        "modules" => vec![b"\0asm\x01\0\0\0\x0b\x01\0\0\x0c\x08licensesMIT\0\x05\x04name".to_vec()],
         "playground" => {
             let texts = [
                 "request&length=18&bytes=AAAADgBBAAAAAAAAAAAAAgEA",

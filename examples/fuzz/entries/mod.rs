@@ -50,6 +50,7 @@ pub const ENTRIES: &[(&str, FuzzedFunction)] = &[
     ("logs", logs::check),
     #[cfg(feature = "network")]
     ("logins", network::check_login),
+    ("modules", playground::check_module),
     ("parts", parts::check),
     ("playground", playground::check),
     #[cfg(feature = "network")]

@@ -3,6 +3,7 @@
 
 use kdissect::learn::playground::{Draft, Edit, frames, link};
 use kdissect::learn::render::playground::answer;
+use kdissect::learn::render::site::licenses;
 use serde_json::json;
 
 pub fn check(input: &[u8]) {
@@ -12,6 +13,15 @@ pub fn check(input: &[u8]) {
     let mut random = fastrand::Rng::with_seed(seed);
     for opened in linked.into_iter().chain(frames(input, "").unwrap_or_default()).take(2) {
         edit(&opened.draft, &mut random);
+    }
+}
+
+/// Takes the input as a WebAssembly module, which must stay as it is unless it has licenses.
+pub fn check_module(input: &[u8]) {
+    let mut module = input.to_vec();
+    match licenses::take(&mut module) {
+        Some(_) => assert!(module.len() < input.len() && module.starts_with(b"\0asm")),
+        None => assert_eq!(module, input),
     }
 }
 

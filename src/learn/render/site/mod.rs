@@ -12,7 +12,7 @@ mod glossary;
 mod grammar;
 mod index;
 mod kips;
-mod licenses;
+pub mod licenses;
 mod links;
 pub mod playground;
 mod search;
