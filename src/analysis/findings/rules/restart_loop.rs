@@ -34,7 +34,7 @@ pub(super) static KIND: Kind = Kind {
     ],
     harm: Harm::Own,
     codes: Codes::NONE,
-    proof: Proof::tables("connection,profile").and_fields("MemberId,FetchOffset"),
+    proof: Proof::tables("connection,ledger").and_fields("MemberId,FetchOffset"),
 };
 
 /// A deployment replaces each process once, so one more abrupt end makes a loop.
