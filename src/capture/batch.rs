@@ -475,6 +475,7 @@ impl Replay {
             may_be_encrypted: message.may_be_encrypted,
             client_id: message.heading.client_id(frame).or(client_id),
             latency: details.latency,
+            was_malformed: None,
             tree,
             summary,
         };

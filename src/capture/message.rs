@@ -123,6 +123,9 @@ pub struct Message<'m> {
     /// The topics, groups, records and first error.
     #[doc(hidden)]
     pub summary: &'m Summary,
+    /// Whether it was malformed when it was [detached](super::DetachedMessage) from its tree, if it was detached.
+    #[doc(hidden)]
+    pub was_malformed: Option<bool>,
 }
 
 impl Message<'_> {
@@ -174,6 +177,9 @@ impl Message<'_> {
     /// Whether the message is malformed. If parts of it were not sent, or had not arrived when the capture ended, only
     /// a fault before them counts. Always `false` if parts were not kept.
     pub fn is_malformed(&self) -> bool {
+        if let Some(was_malformed) = self.was_malformed {
+            return was_malformed;
+        }
         if self.lacks_size() {
             return true;
         }

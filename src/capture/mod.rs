@@ -18,6 +18,7 @@ pub mod batch;
 mod brokers;
 mod closed;
 mod connection;
+mod detached;
 mod dropped;
 mod endpoint_pair;
 mod exchange;
@@ -56,6 +57,7 @@ pub(crate) mod walk;
 
 pub use closed::ClosedConnection;
 pub use connection::Side;
+pub use detached::DetachedMessage;
 pub(crate) use endpoint_pair::EndpointPair;
 use exchange::Exchange;
 pub use exchange::{Identity, PendingRequest};

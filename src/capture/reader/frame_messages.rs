@@ -122,6 +122,7 @@ impl FrameMessages {
             is_unsolicited: false,
             is_encrypted: false,
             may_be_encrypted: false,
+            was_malformed: None,
             client_id: self.client_id.as_deref(),
             latency: None,
             tree,

@@ -149,6 +149,7 @@ impl SessionState<'_> {
             is_unsolicited: message.is_unpaired_response() && conn.has_all_requests(),
             is_encrypted: conn.encryption.is_used || conn.opening.tls_mark == Some(TlsMark::Used),
             may_be_encrypted: conn.opening.tls_mark == Some(TlsMark::Possible),
+            was_malformed: None,
             client_id,
             latency: Latency::between(question.and_then(|question| question.end), extent.first, extent.last),
             tree: &mut self.current.tree,

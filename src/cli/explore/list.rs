@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use super::entry::{Form, IndexedMessage, Messages};
+use super::entry::{EntryDecoder, Form, IndexedMessage};
 use super::index::{Index, Shared};
 use kdissect::capture::Filter;
 use kdissect::capture::Message;
@@ -10,7 +10,6 @@ use kdissect::capture::reader::Sieve;
 use kdissect::input::log::LogFile;
 use kdissect::inspect::query::Search;
 use kdissect::protocol::layout::Catalogue;
-use kdissect::protocol::tree::Tree;
 use kdissect::render::Theme;
 use kdissect::render::capture::clock::{Clock, TimeForm, duration};
 use kdissect::render::capture::heading::{arrow, client_name, heading_line, packet_text};
@@ -26,7 +25,7 @@ const FIELDS_STEP: usize = 1;
 pub struct List {
     shared: Shared,
     catalogue: &'static Catalogue,
-    messages: Messages,
+    decoder: EntryDecoder,
     /// The format of times.
     pub time: TimeForm,
     filter: Sieve,
@@ -64,13 +63,13 @@ pub struct Row {
 impl List {
     /// Creates the list of the messages in an index.
     pub fn new(shared: Shared, catalogue: &'static Catalogue, time: TimeForm) -> List {
-        let messages = Messages::new(catalogue);
+        let decoder = EntryDecoder::new(catalogue);
         let (filter, first) = (Sieve::new(Filter::default()), usize::MAX);
         let (fields, matching, filtered, selected, wanted) = (None, None, 0, 0, None);
         List {
             shared,
             catalogue,
-            messages,
+            decoder,
             time,
             filter,
             fields,
@@ -140,11 +139,11 @@ impl List {
             let until = index.len().min(self.filtered + step);
             for at in self.filtered..until {
                 if matching.len() < self.first
-                    && wants(&mut self.filter, &mut self.messages, &mut index, at)
+                    && wants(&mut self.filter, &mut self.decoder, &mut index, at)
                     && self
                         .fields
                         .as_mut()
-                        .is_none_or(|fields| wants(fields, &mut self.messages, &mut index, at))
+                        .is_none_or(|fields| wants(fields, &mut self.decoder, &mut index, at))
                 {
                     matching.push(at as u32);
                 }
@@ -207,32 +206,33 @@ impl List {
             Err(error) => return Row { details: error.to_string(), is_bad: true, ..Row::default() },
         };
         let (catalogue, mut details) = (self.catalogue, Vec::new());
-        let mut cells = self.messages.with(&entry, at as u64 + 1, None, |message| {
-            write_details(&mut details, message, catalogue, &Theme::plain());
+        let mut cells = entry.with_message(|message| {
+            write_details(&mut details, &message, catalogue, &Theme::plain());
             [
                 message.number.to_string(),
                 clock.text(message.first.time),
                 message.connection.to_string(),
                 arrow(message.direction).to_owned(),
-                api_and_version(message, catalogue),
+                api_and_version(&message, catalogue),
                 message.heading.correlation_id.map_or_else(|| "-".to_owned(), |id| id.to_string()),
                 message.size.to_string(),
                 message.latency.map_or_else(String::new, |latency| duration(latency.last)),
-                escape::line(&client_name(message)).into_owned(),
+                escape::line(&client_name(&message)).into_owned(),
             ]
         });
         let mut details = String::from_utf8_lossy(&details).into_owned();
         if let Form::Part { texts: [name, content], .. } = entry.form {
             // A part of a log file has no header, and is neither request nor response.
             (cells[3], cells[4], cells[5]) = (String::new(), name, String::new());
-            details = if entry.is_malformed { format!("{content}, malformed") } else { content };
+            details = if entry.message.is_malformed { format!("{content}, malformed") } else { content };
         }
         Row {
             cells,
-            error: entry.summary.error.as_ref().and_then(|error| error.name.clone()),
+            error: entry.message.summary.error.as_ref().and_then(|error| error.name.clone()),
             details,
-            is_bad: entry.is_malformed || entry.summary.has_failure(entry.heading.api_key),
-            is_request: entry.direction == kdissect::protocol::schema::Direction::Request,
+            is_bad: entry.message.is_malformed
+                || entry.message.summary.has_failure(entry.message.heading.api_key),
+            is_request: entry.message.direction == kdissect::protocol::schema::Direction::Request,
         }
     }
 
@@ -240,25 +240,17 @@ impl List {
     pub fn packet(&mut self, at: usize) -> Option<String> {
         let mut index = self.shared.lock();
         let entry = index.entry(at).ok()?;
-        self.messages.with(&entry, at as u64 + 1, None, |message| {
-            packet_text(&Message { files: &index.captures, tree: &mut Tree::new(), ..*message })
-        })
+        entry.with_message(|message| packet_text(&Message { files: &index.captures, ..message }))
     }
 
     /// The heading of a captured message, or the name of a log file; empty for others.
     pub fn heading(&mut self, at: usize) -> String {
         let mut index = self.shared.lock();
         let mut clock = Clock::new(TimeForm::Absolute);
-        let other = index.other(at).map(|other| other as u64 + 1);
         match index.entry(at) {
-            Ok(entry) if entry.connection > 0 => {
-                let catalogue = self.catalogue;
-                self.messages.with(&entry, at as u64 + 1, other, |message| {
-                    // A heading asks the tree nothing.
-                    let named = Message { files: &index.captures, tree: &mut Tree::new(), ..*message };
-                    heading_line(&named, catalogue, &mut clock)
-                })
-            }
+            Ok(entry) if entry.message.connection > 0 => entry.with_message(|message| {
+                heading_line(&Message { files: &index.captures, ..message }, self.catalogue, &mut clock)
+            }),
             Ok(IndexedMessage { form: Form::Part { file, .. }, .. }) => {
                 let log = index.files.get(file).and_then(|file| file.log.as_ref());
                 log.map_or_else(String::new, file_heading)
@@ -281,16 +273,14 @@ fn file_heading(file: &LogFile) -> String {
 }
 
 /// Whether the message at `at` matches a filter.
-fn wants(sieve: &mut Sieve, messages: &mut Messages, index: &mut Index, at: usize) -> bool {
+fn wants(sieve: &mut Sieve, decoder: &mut EntryDecoder, index: &mut Index, at: usize) -> bool {
     let Ok(entry) = index.entry(at) else { return false };
     let other = index.other(at).filter(|other| *other < at && sieve.filter().needs_requests());
     let request = other.and_then(|other| index.entry(other).ok());
-    let request = request.map(|request| request.summary);
-    let number = at as u64 + 1;
+    let request = request.map(|request| request.message.summary);
     if sieve.filter().needs_fields() {
         let Ok(bytes) = index.bytes(entry.place) else { return false };
-        return messages
-            .with_fields(&entry, &bytes, number, |message| sieve.wants(message, request.as_ref()));
+        return decoder.with_fields(&entry, &bytes, |message| sieve.wants(&message, request.as_ref()));
     }
-    messages.with(&entry, number, None, |message| sieve.wants(message, request.as_ref()))
+    entry.with_message(|message| sieve.wants(&message, request.as_ref()))
 }

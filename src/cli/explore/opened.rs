@@ -119,8 +119,8 @@ impl Opener {
 
     /// Finds the colors and the mistake of a message that is about to be shown. A search opens many others.
     pub fn prepare(&mut self, opened: &mut Opened) {
-        opened.colors = color_runs(&opened.tree, opened.entry.direction, true);
-        opened.colors.extend(unpacked_color_runs(&opened.tree, opened.entry.direction));
+        opened.colors = color_runs(&opened.tree, opened.entry.message.direction, true);
+        opened.colors.extend(unpacked_color_runs(&opened.tree, opened.entry.message.direction));
         opened.diagnosis = match opened.entry.form {
             Form::Frame { .. } => self.diagnose_frame(opened),
             Form::Part { start, .. } => self.diagnose_batch(opened, start),
@@ -130,7 +130,8 @@ impl Opener {
     fn diagnose_frame(&self, opened: &Opened) -> Option<Diagnosis> {
         let entry = &opened.entry;
         // A frame with missing bytes may have had no mistake.
-        let is_whole = entry.lost == [0; 2] || entry.is_malformed && entry.interrupted_by.is_some();
+        let is_whole = entry.message.missing + entry.message.not_kept == 0
+            || entry.message.is_malformed && entry.message.interrupted_by.is_some();
         if !is_whole || entry.asked.is_none() && !is_flawed(&opened.tree) {
             return None;
         }
@@ -274,6 +275,7 @@ impl Opened {
         let malformed = self.tree.diagnostics.iter().find(|found| found.severity() == Severity::Malformed);
         let codes = self
             .entry
+            .message
             .summary
             .error
             .iter()

@@ -2,15 +2,10 @@
 //! after them, so that the order stays the same.
 
 use std::collections::{BTreeSet, VecDeque};
-use std::ops::Range;
 
 use super::outcome::{Outcome, Outcomes};
-use crate::capture::tcp::PacketRef;
-use crate::capture::{
-    Duration, Endpoint, Identity, Latency, Message, RequestInfo, Side, Summary, Time, TopicNames, elapsed,
-};
-use crate::protocol::decode::{Frame, Heading, Interpretation};
-use crate::protocol::schema::Direction;
+use crate::capture::{DetachedMessage, Duration, Identity, Message, RequestInfo, Time, TopicNames, elapsed};
+use crate::protocol::decode::{Frame, Interpretation};
 use crate::protocol::tree::{Limits, Tree};
 
 /// The maximum wait for a response, in the time of the capture. Clients give up after 30 seconds by default.
@@ -45,26 +40,8 @@ pub(super) struct WaitingMessage {
     memory: usize,
     bytes: Vec<u8>,
     is_sized: bool,
-    number: u64,
-    connection: u64,
-    from: Endpoint,
-    to: Endpoint,
-    direction: Direction,
-    first: PacketRef,
-    last: PacketRef,
-    other_packets: Vec<Range<u64>>,
-    size: u64,
-    missing: u64,
-    not_kept: u64,
-    interrupted_by: Option<Side>,
-    is_unfinished: bool,
-    heading: Heading,
     identity: Identity<RequestInfo>,
-    response_to: Option<u64>,
-    is_encrypted: bool,
-    client_id: Option<String>,
-    latency: Option<Latency>,
-    summary: Summary,
+    message: DetachedMessage,
 }
 
 /// How a message was decoded, so that it can be decoded again.
@@ -124,26 +101,8 @@ impl Waiting {
             memory,
             bytes: message.frame.bytes.to_vec(),
             is_sized: message.frame.sized,
-            number: message.number,
-            connection: message.connection,
-            from: message.from,
-            to: message.to,
-            direction: message.direction,
-            first: message.first,
-            last: message.last,
-            other_packets: message.other_packets.to_vec(),
-            size: message.size,
-            missing: message.missing,
-            not_kept: message.not_kept,
-            interrupted_by: message.interrupted_by,
-            is_unfinished: message.is_unfinished,
-            heading: message.heading.clone(),
             identity: message.identity.clone(),
-            response_to: message.response_to,
-            is_encrypted: message.is_encrypted,
-            client_id: message.client_id.map(str::to_owned),
-            latency: message.latency,
-            summary: message.summary.clone(),
+            message: DetachedMessage::of(message),
         });
     }
 
@@ -155,7 +114,7 @@ impl Waiting {
     /// Ends the wait of a request.
     pub fn decide(&mut self, connection: u64, number: u64, outcomes: Outcomes) {
         self.unanswered.remove(&Request { connection, number });
-        if let Ok(index) = self.messages.binary_search_by_key(&number, |message| message.number) {
+        if let Ok(index) = self.messages.binary_search_by_key(&number, |waiting| waiting.message.number) {
             self.messages[index].outcomes = Some(outcomes);
         }
     }
@@ -171,7 +130,7 @@ impl Waiting {
     /// Removes the first message if its outcomes are known, or it has waited too long.
     pub fn pop_ready(&mut self, now: Option<Time>) -> Option<WaitingMessage> {
         let first = self.messages.front()?;
-        let is_ready = first.outcomes.is_some() || elapsed(first.last.time, now) > Some(MAX_WAIT);
+        let is_ready = first.outcomes.is_some() || elapsed(first.message.last.time, now) > Some(MAX_WAIT);
         if is_ready { self.pop() } else { None }
     }
 
@@ -180,7 +139,8 @@ impl Waiting {
         let first = self.messages.pop_front()?;
         self.memory -= first.memory;
         if first.outcomes.is_none() {
-            self.unanswered.remove(&Request { connection: first.connection, number: first.number });
+            self.unanswered
+                .remove(&Request { connection: first.message.connection, number: first.message.number });
         }
         Some(first)
     }
@@ -191,36 +151,8 @@ impl WaitingMessage {
         Frame { bytes: &self.bytes, sized: self.is_sized }
     }
 
-    /// The message with a tree, as far as rows and filters look at it.
+    /// The message with a tree.
     pub fn with_tree<'m>(&'m self, tree: &'m mut Tree) -> Message<'m> {
-        Message {
-            number: self.number,
-            connection: self.connection,
-            from: self.from,
-            to: self.to,
-            proxied_client: None,
-            direction: self.direction,
-            first: self.first,
-            last: self.last,
-            other_packets: &self.other_packets,
-            files: &[],
-            frame: self.frame(),
-            input: &self.bytes,
-            size: self.size,
-            missing: self.missing,
-            not_kept: self.not_kept,
-            interrupted_by: self.interrupted_by,
-            is_unfinished: self.is_unfinished,
-            heading: &self.heading,
-            identity: &self.identity,
-            response_to: self.response_to,
-            is_unsolicited: false,
-            is_encrypted: self.is_encrypted,
-            may_be_encrypted: false,
-            client_id: self.client_id.as_deref(),
-            latency: self.latency,
-            tree,
-            summary: &self.summary,
-        }
+        self.message.attach(&self.identity, self.frame(), tree)
     }
 }

@@ -42,13 +42,8 @@ impl Reader<'_> {
     ) -> Result<(), Error> {
         let Reader { shared, frame_indexes, .. } = self;
         let read = self.frames.read(frames, |message, _, found, offset| {
-            let mut entry = IndexedMessage::of_frame(
-                message.frame,
-                found.following,
-                message.heading,
-                message.tree,
-                message.summary,
-            );
+            let mut entry = IndexedMessage::of_message(message, found.following);
+            entry.message.connection = 0;
             entry.place = BytesPlace { file, at: offset, len: message.frame.bytes.len() };
             entry.asked = found.asked.clone().map(Box::new);
             entry.identified = identified(message.heading, &found.reason);
@@ -109,9 +104,9 @@ mod tests {
             let other = index.other(at).unwrap();
             assert_eq!(index.other(other), Some(at));
             let (entry, other) = (index.entry(at).unwrap(), index.entry(other).unwrap());
-            assert_eq!(entry.heading.api_key, other.heading.api_key);
-            assert_ne!(entry.direction, other.direction);
-            assert_eq!(index.bytes(entry.place).unwrap().len() as u64, entry.size);
+            assert_eq!(entry.message.heading.api_key, other.message.heading.api_key);
+            assert_ne!(entry.message.direction, other.message.direction);
+            assert_eq!(index.bytes(entry.place).unwrap().len() as u64, entry.message.size);
         }
         Ok(())
     }

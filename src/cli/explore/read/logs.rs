@@ -8,7 +8,7 @@ use super::super::index::InputFile;
 use super::{Reader, failed};
 use crate::cli::exit::Error;
 use crate::cli::inputs::sources::{LogBytes, LogInput};
-use kdissect::capture::{Summary, Time};
+use kdissect::capture::{DetachedMessage, Summary, Time};
 use kdissect::input::log::{EntryFacts, LogFile, LogFileKind, Part, PartKind};
 use kdissect::protocol::compression::Codec;
 use kdissect::protocol::schema::Topic;
@@ -64,7 +64,7 @@ impl Reader<'_> {
             let mut entry = parts.entry(part, before, texts, !self.tree.is_sound());
             if let Some(facts) = facts {
                 let time = facts.first_timestamp.or(facts.max_timestamp);
-                entry.packets[0].time = time.and_then(|time| time.checked_mul(1_000_000)).map(Time);
+                entry.message.first.time = time.and_then(|time| time.checked_mul(1_000_000)).map(Time);
             }
             self.part(&name, entry, segment.bytes())?;
         }
@@ -123,8 +123,8 @@ impl Parts {
     ) -> IndexedMessage {
         let Part { kind, start, len } = part;
         let form = Form::Part { file: self.file, start, before, texts };
-        let mut entry = IndexedMessage::new(form, &HEADING, self.summary.clone(), len);
-        entry.is_malformed = is_malformed;
+        let message = DetachedMessage::without_connection(HEADING, self.summary.clone(), len);
+        let mut entry = IndexedMessage::of_part(DetachedMessage { is_malformed, ..message }, form);
         if !self.is_copied {
             let shown = if kind == PartKind::Tree { len } else { len.min(MOST_UNDECODED) };
             entry.place = BytesPlace { file: Some(self.file), at: start, len: shown as usize };
