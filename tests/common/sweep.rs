@@ -1,10 +1,15 @@
 //! Sweeps that take long without optimization. `cargo test` tries a sample of their cases, and
-//! `cargo test -- --ignored` all the others.
+//! `cargo test -- --ignored` all the others. Sweeps with too many cases even for that are [thinned](thinning).
 
 use std::cell::{Cell, RefCell};
 
-/// The sample has one in this many cases.
-const ONE_IN: u32 = 16;
+/// The sample has one in this many cases, unless the sweep says otherwise.
+pub const ONE_IN: u32 = 16;
+
+/// Returns `one_in`, the factor by which a sweep reduces its cases, or 1 with `KDISSECT_EXHAUSTIVE=1`.
+pub fn thinning(one_in: u32) -> u32 {
+    if std::env::var("KDISSECT_EXHAUSTIVE").is_ok_and(|value| value == "1") { 1 } else { one_in }
+}
 
 /// Which of the cases of a sweep are tried.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -17,14 +22,16 @@ pub enum Portion {
 /// The first case is always in the sample, so that no seed leaves that empty.
 pub struct Sweep {
     portion: Portion,
+    one_in: u32,
     random: RefCell<fastrand::Rng>,
     is_first: Cell<bool>,
 }
 
 impl Sweep {
-    pub fn new(portion: Portion) -> Sweep {
+    pub fn new(portion: Portion, one_in: u32) -> Sweep {
         Sweep {
             portion,
+            one_in,
             random: RefCell::new(fastrand::Rng::with_seed(super::seed())),
             is_first: Cell::new(true),
         }
@@ -37,12 +44,21 @@ impl Sweep {
         let mut chosen = Vec::new();
         for case in cases {
             let is_first = self.is_first.replace(false);
-            let portion = if random.u32(..ONE_IN) == 0 || is_first { Portion::Sample } else { Portion::Rest };
+            let portion =
+                if random.u32(..self.one_in) == 0 || is_first { Portion::Sample } else { Portion::Rest };
             if portion == self.portion {
                 chosen.push(case);
             }
         }
         chosen
+    }
+
+    /// Like [`Sweep::of`], for cases that are first [thinned](thinning) to one in `one_in`. The seed decides which.
+    pub fn thinned<T>(&self, one_in: u32, cases: impl IntoIterator<Item = T>) -> Vec<T> {
+        let mut cases = Vec::from_iter(cases);
+        self.random.borrow_mut().shuffle(&mut cases);
+        cases.truncate(cases.len().div_ceil(thinning(one_in) as usize));
+        self.of(cases)
     }
 
     /// Returns a generator for random cases. Each portion has its own, or else one would repeat the cases of
@@ -61,21 +77,24 @@ impl Sweep {
     }
 }
 
-/// Makes the two tests of a function that takes a [`Sweep`].
+/// Makes the two tests of a function that takes a [`Sweep`]. `one_in` sets the share of the cases in the sample.
 macro_rules! sweep_tests {
     ($name:ident) => {
+        $crate::common::sweep::sweep_tests!($name, one_in = $crate::common::sweep::ONE_IN);
+    };
+    ($name:ident, one_in = $one_in:expr) => {
         mod $name {
             use $crate::common::sweep::{Portion, Sweep};
 
             #[test]
             fn in_a_sample() {
-                super::$name(&Sweep::new(Portion::Sample));
+                super::$name(&Sweep::new(Portion::Sample, $one_in));
             }
 
             #[test]
             #[ignore = "slow"]
             fn in_the_other_cases() {
-                super::$name(&Sweep::new(Portion::Rest));
+                super::$name(&Sweep::new(Portion::Rest, $one_in));
             }
         }
     };
@@ -85,7 +104,7 @@ pub(crate) use sweep_tests;
 #[test]
 fn each_case_is_in_exactly_one_portion() {
     let [sample, rest] = [Portion::Sample, Portion::Rest].map(|portion| {
-        let sweep = Sweep::new(portion);
+        let sweep = Sweep::new(portion, ONE_IN);
         [sweep.of(0..300), sweep.of(300..800)].concat()
     });
     assert!((25..75).contains(&sample.len()), "{}", sample.len());
@@ -93,4 +112,12 @@ fn each_case_is_in_exactly_one_portion() {
     let mut all = [sample, rest].concat();
     all.sort_unstable();
     assert_eq!(all, Vec::from_iter(0..800));
+}
+
+#[test]
+fn both_portions_are_thinned_alike() {
+    let portions = [Portion::Sample, Portion::Rest].map(|portion| Sweep::new(portion, 4).thinned(10, 0..800));
+    let count = 800 / thinning(10) as usize;
+    assert_eq!(portions.concat().len(), count);
+    assert_eq!(std::collections::BTreeSet::from_iter(portions.concat()).len(), count);
 }

@@ -15,6 +15,7 @@ mod plant;
 mod views;
 
 use captured::Sent;
+use common::program::{Run, kdissect};
 use common::sweep::{Sweep, sweep_tests};
 use kdissect::input::conversation::{Conversation, Wanted};
 use kdissect::input::json_frame::frames_from_json;
@@ -27,14 +28,14 @@ use messages::{Leaks, Planted, cuts, framing, oldest_and_newest, planted};
 use needles::Needles;
 use plant::Planter;
 
-#[test]
-fn grep_finds_no_secret_of_whole_or_truncated_messages() {
+fn grep_finds_no_secret_of_whole_or_truncated_messages(sweep: &Sweep) {
     let mut decoder = Decoder::new(common::catalogue());
     let mut tree = Tree::new();
     for planted in oldest_and_newest(planted(&mut decoder, true)) {
         let starts =
             Vec::from_iter(planted.secrets.iter().map(|secret| Search::of_text(&secret[..6]).unwrap()));
-        for length in cuts(&mut decoder, &planted).into_iter().step_by(7).chain([planted.frame.len()]) {
+        for length in sweep.thinned(7, cuts(&mut decoder, &planted)).into_iter().chain([planted.frame.len()])
+        {
             let frame = Frame { bytes: &planted.frame[..length], sized: true };
             Conversation::new(planted.wanted()[1]).decode(&mut decoder, frame, &mut tree);
             let finds = |search: &Search| {
@@ -50,6 +51,7 @@ fn grep_finds_no_secret_of_whole_or_truncated_messages() {
         }
     }
 }
+sweep_tests!(grep_finds_no_secret_of_whole_or_truncated_messages);
 
 #[test]
 fn whole_messages_hide_their_secrets_and_nothing_else() {
@@ -162,8 +164,9 @@ fn records_hide_their_secrets_in_log_files(sweep: &Sweep) {
                 look(topic, &bytes[..length], &format!("{length} bytes"));
             }
             // The header of the batch, after its offset and length.
-            for at in (8..61).step_by(if topic.is_some() { 1 } else { 3 }) {
-                for other in sweep.of([bytes[at] ^ 1, bytes[at] ^ 0x80, bytes[at].wrapping_add(3)]) {
+            for at in 8..61 {
+                let others = [bytes[at] ^ 1, bytes[at] ^ 0x80, bytes[at].wrapping_add(3)];
+                for other in sweep.thinned(if topic.is_some() { 1 } else { 3 }, others) {
                     let mut bytes = bytes.clone();
                     bytes[at] = other;
                     look(topic, &bytes, &format!("byte {at} {other:#04x}"));
@@ -190,7 +193,7 @@ fn records_hide_their_secrets_in_log_files(sweep: &Sweep) {
         // Truncated compressed data still contains the characters.
         for codec in 2..5 {
             let bytes = planted.batch(codec);
-            for length in sweep.of((1..bytes.len()).step_by(5)) {
+            for length in sweep.thinned(5, 1..bytes.len()) {
                 look(Some(planted.topic), &bytes[..length], &format!("codec {codec}, {length} bytes"));
             }
         }
@@ -224,7 +227,7 @@ fn records_hide_their_secrets_in_messages(sweep: &Sweep) {
                     Direction::Request => Wanted::Requests,
                     Direction::Response => Wanted::Responses(Some((key, version))),
                 };
-                let cuts = sweep.of((1..frame.len()).step_by(if codec == 0 { 2 } else { 23 }));
+                let cuts = sweep.thinned(if codec == 0 { 2 } else { 23 }, 1..frame.len());
                 for length in cuts.into_iter().chain([frame.len()]) {
                     let output = views::all(catalogue, &mut decoder, wanted, &frame[..length]);
                     leaks.look(&needles, &output, || {
@@ -265,7 +268,7 @@ fn captures_hide_secrets_whatever_is_missing(sweep: &Sweep) {
         let needles = planted.needles();
         let by_client = planted.before.is_empty();
         for opening in [true, false] {
-            for kept in sweep.of((0..planted.frame.len()).step_by(19).chain([usize::MAX])) {
+            for kept in [sweep.thinned(19, 1..planted.frame.len()), sweep.of([0, usize::MAX])].concat() {
                 let capture = captured::capture(
                     &[
                         Sent { by_client: true, bytes: &planted.before, kept: usize::MAX },
@@ -418,7 +421,7 @@ fn envelopes_hide_secrets_however_deep(sweep: &Sweep) {
                     assert!(output.contains(shown.as_str()), "{}: {shown} is hidden\n{output}", planted.name);
                 }
             }
-            for length in sweep.of((1..frame.len()).step_by(if depth == 1 { 3 } else { 41 })) {
+            for length in sweep.thinned(if depth == 1 { 3 } else { 41 }, 1..frame.len()) {
                 let output = views::all(catalogue, &mut decoder, Wanted::Any, &frame[..length]);
                 leaks.look(&needles, &output, || {
                     format!("{} in {depth} envelopes, {length} bytes", planted.name)
@@ -473,11 +476,21 @@ fn errors_of_the_encoder_quote_no_secrets() {
 }
 
 #[test]
-#[ignore = "needs ../shared"]
-fn the_program_hides_what_the_corpus_has() {
-    let folder = common::shared("corpus/hostile");
-    for name in ["sasl_cut_by_one.bin", "sasl_length_short.bin", "sasl_v0_joined_after_handshake.pcap"] {
-        let needles = Needles::new([&b"S3cr3t"[..]]);
+fn the_program_hides_the_password_of_a_damaged_authentication() {
+    let password = plant::secret(820);
+    let needles = Needles::new([password.as_bytes()]);
+    let sized = |bytes: &[u8]| [&(bytes.len() as u32).to_be_bytes(), bytes].concat();
+    let token = sized(format!("\0dana\0{password}").as_bytes());
+    let header = b"\0\x24\0\0\0\0\0\x03\0\x02me";
+    let request = sized(&[header, &token[..]].concat());
+    let metadata = sized(b"\0\x03\0\x01\0\0\0\x04\0\x02me\xff\xff\xff\xff");
+    let sent = |by_client, bytes| Sent { by_client, bytes, kept: usize::MAX };
+    let without_handshake = [sent(true, &token), sent(false, &[0; 4]), sent(true, &metadata)];
+    for (name, input) in [
+        ("truncated", request[..request.len() - 1].to_vec()),
+        ("length ends before the password", sized(&[header, &[0, 0, 0, 5][..], &token[4..]].concat())),
+        ("captured without SaslHandshake", captured::capture(&without_handshake, true)),
+    ] {
         let views: [&[&str]; 6] = [
             &[],
             &["--format", "json"],
@@ -487,8 +500,8 @@ fn the_program_hides_what_the_corpus_has() {
             &["--show-secrets"],
         ];
         for arguments in views {
-            let output = common::program::kdissect(arguments).arg(folder.join(name)).output().unwrap();
-            let found = needles.find(&[output.stdout, output.stderr].concat());
+            let ran = kdissect(arguments).arg("-").run_with(&input);
+            let found = needles.find(&[ran.bytes, ran.errors.into_bytes()].concat());
             assert_eq!(found.is_some(), arguments == ["--show-secrets"], "{name} {arguments:?}: {found:?}");
         }
     }

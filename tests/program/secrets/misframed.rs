@@ -108,17 +108,14 @@ fn look_for_leaks(
     look("captured", &out.0);
 }
 
-/// Tries a sample of the faults. `KDISSECT_ONE_FAULT_IN=1` tries all of them, which takes minutes.
 fn faults_of_each_message(sweep: &Sweep) {
-    let one_in: u32 = std::env::var("KDISSECT_ONE_FAULT_IN").map_or(12, |number| number.parse().unwrap());
     let catalogue = Catalogue::embedded();
     let (mut decoder, mut leaks) = (Decoder::new(&catalogue), Leaks::default());
-    let mut random = fastrand::Rng::with_seed(5);
     for planted in oldest_and_newest(planted(&mut decoder, false)) {
         let needles = planted.needles();
         // Long messages get no more attempts than short ones.
-        let one_in = 1 + (one_in - 1) * (1 + planted.frame.len() as u32 / 100);
-        for (fault, bytes) in sweep.of(faults(&planted).into_iter().filter(|_| random.u32(..one_in) == 0)) {
+        let one_in = 12 + 11 * (planted.frame.len() as u32 / 100);
+        for (fault, bytes) in sweep.thinned(one_in, faults(&planted)) {
             look_for_leaks(&mut decoder, &planted, &needles, (&fault, &bytes), &mut leaks);
         }
     }
@@ -171,8 +168,7 @@ fn diagnoses(decoder: &mut Decoder<'_>, mut input: &[u8], show_secrets: bool) ->
 fn diagnoses_hide_secrets(sweep: &Sweep) {
     let catalogue = Catalogue::embedded();
     let (mut decoder, mut leaks) = (Decoder::new(&catalogue), Leaks::default());
-    let mut random = fastrand::Rng::with_seed(5);
-    for planted in sweep.of(oldest_and_newest(planted(&mut decoder, false))) {
+    for planted in oldest_and_newest(planted(&mut decoder, false)) {
         let (needles, faults) = (planted.needles(), faults(&planted));
         let secret = planted.secrets.last().map_or(&[][..], String::as_bytes);
         let start = (0..planted.frame.len()).find(|at| planted.frame[*at..].starts_with(secret)).unwrap_or(0);
@@ -182,7 +178,9 @@ fn diagnoses_hide_secrets(sweep: &Sweep) {
             frame[at] ^= 2;
             (format!("byte {at}"), frame)
         });
-        for (fault, bytes) in random.choose_multiple(faults, 4).into_iter().chain(near) {
+        // A diagnosis takes long, so each message gets about four of its faults.
+        let one_in = faults.len() as u32 / 4;
+        for (fault, bytes) in [sweep.thinned(one_in, faults), sweep.of(near)].concat() {
             let out = diagnoses(&mut decoder, &[&planted.before[..], &bytes].concat(), false);
             leaks.look(&needles, &out, || format!("{}, {fault}", planted.name));
         }

@@ -21,7 +21,7 @@ use super::messages::{Leaks, Planted, oldest_and_newest, planted};
 use super::needles::Needles;
 use crate::common::misses::assert_known_for_default_seed;
 use crate::common::program::{Run, kdissect};
-use crate::common::sweep::{Sweep, sweep_tests};
+use crate::common::sweep::{Sweep, sweep_tests, thinning};
 use crate::common::{self, catalogue};
 
 const SASL_AUTHENTICATE: i16 = 36;
@@ -106,9 +106,9 @@ fn marks(planted: &Planted, tree: &Tree, secret: &str) -> Vec<Range<usize>> {
 }
 
 /// Calls `look` with a sample of the edited messages, alone and after their requests, and with the secrets that must
-/// stay hidden. With `KDISSECT_ONE_FAULT_IN=1`, the sample has all edits.
+/// stay hidden.
 fn each_edit(sweep: &Sweep, one_in: u32, mut look: impl FnMut(&str, &[u8], &Needles)) {
-    let one_in = std::env::var("KDISSECT_ONE_FAULT_IN").map_or(one_in, |number| number.parse().unwrap());
+    let one_in = thinning(one_in);
     let (mut decoder, mut tree, mut other) = (Decoder::new(catalogue()), Tree::new(), Tree::new());
     let mut random = fastrand::Rng::with_seed(common::seed());
     for planted in messages(&mut decoder) {
