@@ -4,9 +4,119 @@
 //!
 //! Rules about error codes, leaders, followers and failing connections need no state: they judge the histories in the
 //! [`Report`].
-//!
-//! The list at the end of this file declares the modules. `cargo fmt` does not look into macros, so it needs their
-//! names: `cargo fmt -- src/analysis/findings/rules/*.rs`.
+
+mod aborted_records;
+mod acks_one;
+mod acks_zero;
+mod advertised_differently;
+mod advertised_loopback;
+mod advertised_unreachable;
+mod advertised_unused;
+mod authentication_failed;
+mod behind_fetch;
+mod black_hole;
+mod broker_down;
+mod broker_frozen;
+mod broker_unreachable;
+mod commit_mismatch;
+mod commits_outside_transaction;
+mod commits_stopped;
+mod connection_churn;
+mod connection_timer;
+mod consumer_stopped;
+mod consumer_stuck;
+mod controller_listener;
+mod delayed_ack;
+mod duplicate_writes;
+mod empty_fetches;
+mod error_burst;
+mod fetch_limited;
+mod fetch_size;
+mod future_timestamps;
+mod growing_lag;
+mod hot_partition;
+mod idle_connection_dropped;
+mod idle_members;
+mod instance_fenced;
+mod invalid_sequence;
+mod invalid_timestamp;
+mod keeps_failing;
+mod keys_spread;
+mod late_heartbeats;
+mod leaders_not_preferred;
+mod log_truncated;
+mod many_commits;
+mod member_vanished;
+mod metadata_storm;
+mod no_brokers;
+mod no_commits;
+mod no_common_assignor;
+mod no_coordinator;
+mod no_keys;
+mod no_leader;
+mod no_response;
+mod no_timestamps;
+mod not_authorized;
+mod not_enough_replicas;
+mod offset_out_of_range;
+mod other_protocol;
+mod packet_loss;
+mod partition_paused;
+mod partitioner_mismatch;
+mod password_unencrypted;
+mod poll_interval_exceeded;
+mod producer_fenced;
+mod producer_waits;
+mod proxy_header_refused;
+mod rack_mismatch;
+mod rebalance_loop;
+mod reconnect_loop;
+mod records_deleted;
+mod records_late;
+mod records_repeated;
+mod records_skipped;
+mod records_too_large;
+mod records_unread;
+mod removed_version;
+mod replica_behind;
+mod request_refused;
+mod request_timeout;
+mod restart_loop;
+mod retry_duplicates;
+mod retry_reordered;
+mod sasl_expected;
+mod secrets_unencrypted;
+mod separate_groups;
+mod session_expired;
+mod shared_address;
+mod slow_connect;
+mod slow_follower;
+mod slow_rebalance;
+mod slow_responses;
+mod small_batches;
+mod small_fetches;
+mod small_transactions;
+mod stable_offset_stuck;
+mod throttled;
+mod tls_expected;
+mod tls_handshake_failed;
+mod tls_refused;
+mod topic_dropped;
+mod topic_recreated;
+mod transaction_open;
+mod transactions_aborted;
+mod tunnel_refused;
+mod two_clusters;
+mod unclean_election;
+mod uncompressed;
+mod unfinished_work;
+mod unknown_topic;
+mod unsubscribed_assignment;
+mod unsupported_version;
+mod unusual_records;
+mod wrong_broker;
+mod wrong_topic;
+mod zero_window;
 
 /// What most rules use.
 mod prelude {
@@ -115,12 +225,10 @@ fn route(closed: &Closed<'_>) -> Route {
     (closed.connection.client.address, closed.connection.broker)
 }
 
-/// Declares the modules of the rules, and defines [`Id`], and [`Rules`] with a field for each state. Calls are static,
-/// so a rule costs nothing for the events that it does not observe.
+/// Defines [`Id`], and [`Rules`] with a field for each state. Calls are static, so a rule costs nothing for the
+/// events that it does not observe.
 macro_rules! rules {
     (conformance { $($fault:ident: $kind:ident,)* } $($id:ident: $rule:ident $(($state:ident))?,)*) => {
-        $(mod $rule;)*
-
         /// A kind of finding, as rules name each other.
         #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
         #[expect(clippy::enum_variant_names, reason = "the variants are the ids of findings, such as wrong-correlation-id")]
