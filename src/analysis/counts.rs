@@ -14,6 +14,8 @@ mod profile;
 mod records;
 #[cfg(test)]
 mod tests;
+mod topic;
+mod traffic;
 mod transaction;
 
 pub use api::{ApiCounts, ErrorCount};
@@ -24,10 +26,12 @@ pub use failure::FailedConnection;
 pub use group::{CommittedOffset, GroupCounts};
 pub use history::{FollowerCounts, LeaderCounts, Replica};
 pub use ledger::{FlowCounts, LedgerCounts, Reading, RecordFlow};
-pub use partition::{Partition, PartitionCounts, TopicCounts};
+pub use partition::{Partition, PartitionCounts};
 pub use producer::ProducerCounts;
 pub use profile::{ClientProfile, KeySpread};
 pub use records::{Codecs, RecordCounts};
+pub use topic::TopicCounts;
+use traffic::TrafficCounter;
 pub use transaction::TransactionCounts;
 
 use super::cluster::Cluster;
@@ -74,8 +78,9 @@ impl Tables {
                 TableKind::Client => Box::new(client::Clients::new(budget)),
                 TableKind::Profile => Box::new(profile::ProfileRows::new(budget)),
                 TableKind::Broker => Box::new(broker::BrokerRows::new(budget)),
-                TableKind::Topic | TableKind::Partition => {
-                    Box::new(partition::Partitions::new(*kind == TableKind::Topic, filter, budget))
+                TableKind::Topic => Box::new(TrafficCounter::<topic::TopicRow>::new(filter, budget)),
+                TableKind::Partition => {
+                    Box::new(TrafficCounter::<partition::PartitionRow>::new(filter, budget))
                 }
                 TableKind::Ledger | TableKind::Flow => {
                     Box::new(ledger::Books::new(*kind == TableKind::Flow, filter))

@@ -1,15 +1,11 @@
-//! The counts of topics and partitions: who produces and fetches their records.
+//! The table of partitions.
 
-use super::{Counter, RecordCounts};
+use super::RecordCounts;
+use super::traffic::{Traffic, TrafficRow};
 use crate::analysis::cluster::{Cluster, Lag, PartitionKey, TopicKey};
-use crate::analysis::events::{Details, Event, Exchange, Fetch, Outcome, Produce, Status};
-use crate::analysis::ledger::{Ledger, Recount};
+use crate::analysis::events::{Exchange, Fetch, Fetched, Produce, Produced};
 use crate::analysis::rows::{Counts, Rows};
-use crate::analysis::users::UserSets;
-use crate::analysis::{Row, Table, is_selected};
-use crate::capture::Filter;
-use crate::protocol::api_keys::SHARE_ACKNOWLEDGE;
-use crate::support::budget::Budget;
+use crate::analysis::{Row, Table};
 
 /// A partition of a topic.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
@@ -24,22 +20,6 @@ impl Partition {
     pub(super) fn of(key: PartitionKey, cluster: &Cluster) -> Partition {
         Partition { topic: cluster.topic_name(key.topic).to_owned(), index: key.index.into() }
     }
-}
-
-/// The counts of a topic.
-#[derive(Default, Debug)]
-#[non_exhaustive]
-pub struct TopicCounts {
-    /// The cluster, if the capture has several: its id, or else the address of a broker.
-    pub cluster: Option<String>,
-    /// Whether the topic id was tied to the name by inference.
-    pub is_name_inferred: bool,
-    /// What producers send.
-    pub produced: RecordCounts,
-    /// What consumers and followers fetch.
-    pub fetched: RecordCounts,
-    /// The number of responses that are malformed or have an error code for the topic.
-    pub errors: u64,
 }
 
 /// The counts of a partition.
@@ -61,10 +41,6 @@ pub struct PartitionCounts {
     pub lag: Option<Lag>,
     /// The values of `acks`: bit 0 for -1 (all), bit 1 for 0, bit 2 for 1.
     acks: u8,
-    position: Option<i64>,
-    /// The last requests that were counted, and counted as errors. One can name many partitions of a topic.
-    last: [u64; 2],
-    is_topic: bool,
 }
 
 impl PartitionCounts {
@@ -72,214 +48,95 @@ impl PartitionCounts {
     pub fn acks(&self) -> impl Iterator<Item = i64> {
         (-1..=1).filter(|acks| self.acks & 1 << (acks + 1) != 0)
     }
+}
 
-    /// Returns 1 the first time that it is called for a request.
-    fn new_request(&mut self, exchange: &Exchange) -> u64 {
-        u64::from(std::mem::replace(&mut self.last[0], exchange.request.number) != exchange.request.number)
-    }
+/// The counts of a partition while the capture is read.
+#[derive(Default)]
+pub(super) struct PartitionRow {
+    traffic: Traffic,
+    acks: u8,
+    /// The end of what a consumer has fetched last.
+    position: Option<i64>,
+    high_watermark: Option<i64>,
+    lag: Option<Lag>,
+}
 
-    fn add_status(&mut self, status: Status, exchange: &Exchange) {
-        let has_failed = status.code().is_some()
-            || exchange.outcome == Outcome::Malformed
-            || exchange.errors.first().is_some_and(|error| error.topic.is_none());
-        if has_failed && exchange.last().is_selected && self.last[1] != exchange.request.number {
-            self.last[1] = exchange.request.number;
-            self.errors += 1;
-        }
+impl PartitionRow {
+    fn into_counts(self) -> PartitionCounts {
+        let PartitionRow { traffic, acks, high_watermark, lag, .. } = self;
+        let Traffic { cluster, is_name_inferred, produced, fetched, errors, .. } = traffic;
+        PartitionCounts { cluster, is_name_inferred, produced, fetched, errors, high_watermark, lag, acks }
     }
 }
 
-impl Counts for PartitionCounts {
-    fn merge(&mut self, other: &PartitionCounts) {
-        self.errors += other.errors;
-        self.produced.merge(&other.produced);
-        self.fetched.merge(&other.fetched);
+impl Counts for PartitionRow {
+    fn merge(&mut self, other: &PartitionRow) {
+        self.traffic.merge(&other.traffic);
         self.acks |= other.acks;
         self.position = self.position.or(other.position);
         self.high_watermark = self.high_watermark.or(other.high_watermark);
     }
 
     fn rank(&self) -> [u64; 2] {
-        let PartitionCounts { produced, fetched, .. } = self;
-        let requests = produced.requests + fetched.requests;
-        match self.is_topic {
-            true => [requests, produced.transferred + fetched.transferred],
-            false => [produced.bytes + fetched.bytes, requests],
-        }
+        let Traffic { produced, fetched, .. } = &self.traffic;
+        [produced.bytes + fetched.bytes, produced.requests + fetched.requests]
     }
 }
 
-/// Counts the records of each partition, or of each topic as if it had a single one.
-pub(super) struct Partitions {
-    is_by_topic: bool,
-    wanted: Vec<String>,
-    rows: Rows<PartitionKey, PartitionCounts>,
-    producers: UserSets<PartitionKey>,
-    consumers: UserSets<PartitionKey>,
-}
+impl TrafficRow for PartitionRow {
+    type Key = PartitionKey;
 
-impl Partitions {
-    pub fn new(is_by_topic: bool, filter: &Filter, budget: &Budget) -> Partitions {
-        let (producers, consumers) = (UserSets::new(budget), UserSets::new(budget));
-        Partitions {
-            is_by_topic,
-            wanted: filter.topics.clone(),
-            rows: Rows::new(budget),
-            producers,
-            consumers,
+    fn key(partition: PartitionKey) -> PartitionKey {
+        partition
+    }
+
+    fn canonical(key: PartitionKey, cluster: &Cluster) -> PartitionKey {
+        cluster.canonical_partition(key)
+    }
+
+    fn named_by(fetch: &Fetch) -> impl Iterator<Item = PartitionKey> {
+        fetch.partitions.iter().map(|row| row.partition)
+    }
+
+    fn traffic(&mut self) -> &mut Traffic {
+        &mut self.traffic
+    }
+
+    fn add_sent(&mut self, produce: &Produce, row: &Produced, frame: &[u8]) {
+        self.traffic.produced.add(&row.sent, frame.get(row.place.clone()));
+        if let Some(acks @ -1..=1) = produce.acks {
+            self.acks |= 1 << (acks + 1);
         }
     }
 
-    fn key(&self, partition: PartitionKey, cluster: &Cluster) -> Option<PartitionKey> {
-        let index = if self.is_by_topic { 0 } else { partition.index };
-        let is_wanted =
-            self.wanted.is_empty() || is_selected(&self.wanted, cluster.topic_name(partition.topic));
-        is_wanted.then_some(PartitionKey { index, ..partition })
+    fn add_received(&mut self, row: &Fetched, frame: &[u8]) {
+        self.high_watermark = row.high_watermark.or(self.high_watermark);
+        self.traffic.fetched.add(&row.received, frame.get(row.place.clone()));
     }
 
-    fn add_sent(&mut self, exchange: &Exchange, produce: &Produce, frame: &[u8], cluster: &Cluster) {
-        for row in &produce.partitions {
-            let Some(key) = self.key(row.partition, cluster) else { continue };
-            let counts = self.rows.counts(&key);
-            counts.produced.requests += counts.new_request(exchange);
-            counts.produced.add(&row.sent, frame.get(row.place.clone()).filter(|_| !self.is_by_topic));
-            if let Some(acks @ -1..=1) = produce.acks {
-                counts.acks |= 1 << (acks + 1);
-            }
-            self.producers.add(&mut counts.produced.clients, key, exchange.client, true);
+    fn see_consumer(&mut self, exchange: &Exchange, fetch: &Fetch, row: &Fetched) {
+        // A request without a response is reported late, and later ones know better.
+        if !fetch.is_share && (exchange.response.is_some() || self.position.is_none()) {
+            self.position = row.offset.max(row.next_offset).or(self.position);
         }
     }
 
-    fn add_produced(&mut self, exchange: &Exchange, produce: &Produce, cluster: &Cluster) {
-        for row in &produce.partitions {
-            let Some(key) = self.key(row.partition, cluster) else { continue };
-            let counts = self.rows.counts(&key);
-            counts.add_status(row.status, exchange);
-            match row.status {
-                Status::Refused(_) => counts.produced.refused += row.sent.records,
-                Status::Unknown if exchange.lacks_outcome() => {
-                    counts.produced.unconfirmed += row.sent.records
-                }
-                _ if exchange.request.is_selected => counts.produced.records += row.sent.records,
-                _ => {}
+    fn table(rows: &mut Rows<PartitionKey, Self>, top: usize, cluster: &Cluster) -> Table {
+        let mut rows = rows.take(top, |key, row| {
+            row.traffic.label(key.topic, cluster);
+            row.lag = row.position.and_then(|offset| cluster.lag_at(*key, offset));
+            let was_fetched = row.high_watermark.is_some() || row.lag.is_some();
+            if was_fetched {
+                row.high_watermark = cluster.high_watermark(*key).map(|known| known.value);
             }
-        }
-    }
-
-    fn add_asked(&mut self, exchange: &Exchange, fetch: &Fetch, cluster: &Cluster) {
-        let forgotten = if self.is_by_topic { &fetch.forgotten[..] } else { &[] };
-        for partition in fetch.partitions.iter().map(|row| &row.partition).chain(forgotten) {
-            let Some(key) = self.key(*partition, cluster) else { continue };
-            let counts = self.rows.counts(&key);
-            counts.fetched.requests += counts.new_request(exchange);
-            self.consumers.add(&mut counts.fetched.clients, key, exchange.client, true);
-        }
-    }
-
-    fn add_fetched(&mut self, exchange: &Exchange, fetch: &Fetch, frame: &[u8], cluster: &Cluster) {
-        let has_request = exchange.response != Some(exchange.request);
-        for row in &fetch.partitions {
-            let Some(key) = self.key(row.partition, cluster) else { continue };
-            let counts = self.rows.counts(&key);
-            counts.add_status(row.status, exchange);
-            if !(row.is_requested && exchange.request.is_selected) {
-                self.consumers.add(&mut counts.fetched.clients, key, exchange.client, has_request);
-            }
-
-            if !exchange.last().is_selected {
-                continue;
-            }
-            if row.status.code().is_some() {
-                // The request can show that the reader has used a part of the response before.
-                if row.account.is_some() {
-                    counts.fetched.add_deliveries(row);
-                }
-                continue;
-            }
-            counts.high_watermark = row.high_watermark.or(counts.high_watermark);
-            counts.fetched.add(&row.received, frame.get(row.place.clone()).filter(|_| !self.is_by_topic));
-            if fetch.replica.is_some() {
-                counts.fetched.replicated += row.delivered;
-                continue;
-            }
-            // Only a request tells a follower from a consumer. The ledger recounts these if a later one does.
-            if !has_request {
-                counts.fetched.unconfirmed += row.delivered;
-                continue;
-            }
-            counts.fetched.add_deliveries(row);
-            // A request without a response is reported late, and later ones know better.
-            if !fetch.is_share && (exchange.response.is_some() || counts.position.is_none()) {
-                counts.position = row.offset.max(row.next_offset).or(counts.position);
-            }
-        }
-    }
-}
-
-impl Counter for Partitions {
-    fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
-        match *event {
-            Event::Requested(exchange, frame) if exchange.is_selected() => match &exchange.details {
-                Details::Produce(produce) => self.add_sent(exchange, produce, frame, cluster),
-                Details::Fetch(fetch) if exchange.api != SHARE_ACKNOWLEDGE => {
-                    self.add_asked(exchange, fetch, cluster)
-                }
-                _ => {}
-            },
-            Event::Completed(exchange, frame) | Event::Unmatched(exchange, frame)
-                if exchange.is_selected() =>
-            {
-                match &exchange.details {
-                    Details::Produce(produce) => self.add_produced(exchange, produce, cluster),
-                    Details::Fetch(fetch) => self.add_fetched(exchange, fetch, frame, cluster),
-                    _ => {}
-                }
-            }
-            _ => {}
-        }
-    }
-
-    fn recount(&mut self, recount: &Recount, cluster: &Cluster) {
-        let Some(key) = self.key(recount.partition, cluster) else { return };
-        let fetched = &mut self.rows.counts(&key).fetched;
-        fetched.unconfirmed = fetched.unconfirmed.saturating_sub(recount.confirmed + recount.replicated);
-        fetched.replicated += recount.replicated;
-        fetched.records += recount.confirmed;
-        // A filter can have left out some of the responses.
-        let repeated = recount.repeated.min(fetched.records);
-        fetched.records -= repeated;
-        fetched.repeated += repeated;
-    }
-
-    fn finish(&mut self, top: usize, cluster: &Cluster, _: &Ledger) -> Table {
-        let rename = |key: &PartitionKey| cluster.canonical_partition(*key);
-        self.rows.rename(rename);
-        self.producers.count(&mut self.rows, |counts| &mut counts.produced.clients, rename, cluster);
-        self.consumers.count(&mut self.rows, |counts| &mut counts.fetched.clients, rename, cluster);
-        let mut rows = self.rows.take(top, |key, counts| {
-            counts.cluster = cluster.cluster_label(cluster.cluster_of_topic(key.topic));
-            counts.is_name_inferred = cluster.topic(key.topic).is_some_and(|topic| topic.is_inferred);
-            counts.is_topic = self.is_by_topic;
-            counts.lag = counts.position.and_then(|offset| cluster.lag_at(*key, offset));
-            let was_fetched = counts.high_watermark.is_some() || counts.lag.is_some();
-            counts.high_watermark =
-                cluster.high_watermark(*key).filter(|_| was_fetched).map(|known| known.value);
             (key.topic != TopicKey::OTHERS).then(|| Partition::of(*key, cluster))
         });
         if let Some(Row { key: None, counts }) = rows.last_mut() {
             counts.high_watermark = None;
         }
-        if !self.is_by_topic {
-            return Table::Partitions(rows);
-        }
-        let topics = rows.into_iter().map(|Row { key, counts }| {
-            let PartitionCounts { cluster, is_name_inferred, produced, fetched, errors, .. } = counts;
-            Row {
-                key: key.map(|partition| partition.topic),
-                counts: TopicCounts { cluster, is_name_inferred, produced, fetched, errors },
-            }
-        });
-        Table::Topics(topics.collect())
+        Table::Partitions(
+            rows.into_iter().map(|row| Row { key: row.key, counts: row.counts.into_counts() }).collect(),
+        )
     }
 }
 
