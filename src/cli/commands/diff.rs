@@ -1,6 +1,6 @@
 //! `kdissect diff`: compares two frames.
 
-use std::io::{self, BufWriter, Read as _, Write as _};
+use std::io::{self, BufWriter, Write as _};
 use std::path::PathBuf;
 
 use crate::cli::arguments::options::{
@@ -10,16 +10,14 @@ use crate::cli::arguments::settings;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::capture_reader::{read, reader_with, tell};
+use crate::cli::inputs::dumps::{Dumps, NamedDump, read_dumps};
 use crate::cli::inputs::key_log::key_log;
-use crate::cli::inputs::sources::{Input, Source, captures, make_segment, sources, titled_inputs};
+use crate::cli::inputs::sources::{captures, make_segment};
 use crate::cli::terminal::streams::{Output, say, write_error, written};
-use kdissect::capture::file::is_capture;
 use kdissect::capture::reader::{Frames, NO_SIZE, Stated};
 use kdissect::capture::{self, Identity, TopicNames};
 use kdissect::input::conversation::Reason;
-use kdissect::input::frame_stream::FrameStream;
 use kdissect::input::same_api::of_same_api;
-use kdissect::input::titles::Title;
 use kdissect::inspect::diff::{Comparison, NotComparable, Side, compare};
 use kdissect::protocol::decode::{Decoder, Frame, Heading, Interpretation};
 use kdissect::protocol::layout::Catalogue;
@@ -187,16 +185,13 @@ fn of_frames(args: &DiffArgs, decoder: &mut Decoder<'_>) -> Result<[Message; 2],
     if args.files.iter().filter(|file| file.as_os_str() == "-").count() == 2 {
         return Err(Error("standard input can only be used for one of the two inputs".to_owned()));
     }
-    let (mut inputs, titles) = match given {
-        1 => dumps(args)?,
-        2 => titled_inputs(&args.files, &args.input)?,
-        _ => return Err(miscounted()),
-    };
+    if !(1..=2).contains(&given) {
+        return Err(miscounted());
+    }
+    let mut inputs = sides(read_dumps(&args.files, &args.input)?, args.frame);
     if args.input.input == InputArg::Auto && !args.part.is_some() {
         for input in &mut inputs {
-            if let Ok(bytes) = &mut input.bytes {
-                make_segment(&input.name, bytes, true);
-            }
+            make_segment(&input.name, &mut input.bytes, true);
         }
     }
     let stated = args.part.stated(&args.input, catalogue)?;
@@ -208,12 +203,9 @@ fn of_frames(args: &DiffArgs, decoder: &mut Decoder<'_>) -> Result<[Message; 2],
     }
     let FrameNumbers { a: first, b: second } = args.frame;
     match &inputs[..] {
-        [a, b] => Ok([
-            message(decoder, a, &titles[0], stated, first)?,
-            message(decoder, b, &titles[1], stated_b, second)?,
-        ]),
+        [a, b] => Ok([message(decoder, a, stated, first)?, message(decoder, b, stated_b, second)?]),
         [both] => {
-            let a = message(decoder, both, &titles[0], stated, first)?;
+            let a = message(decoder, both, stated, first)?;
             if first == second && (first, a.frames) != (1, 2) {
                 return Err(match a.frames {
                     ..=2 => miscounted(),
@@ -222,7 +214,7 @@ fn of_frames(args: &DiffArgs, decoder: &mut Decoder<'_>) -> Result<[Message; 2],
                     }
                 });
             }
-            let b = message(decoder, both, &titles[0], stated_b, if first == second { 2 } else { second })?;
+            let b = message(decoder, both, stated_b, if first == second { 2 } else { second })?;
             Ok([a, b].map(|one| Message {
                 name: format!("{}, frame {}", one.name, one.number),
                 frames: 1,
@@ -233,50 +225,12 @@ fn of_frames(args: &DiffArgs, decoder: &mut Decoder<'_>) -> Result<[Message; 2],
     }
 }
 
-/// The two dumps in the only input, or else the input as a whole, with the titles of each.
-fn dumps(args: &DiffArgs) -> Result<(Vec<Input>, Vec<Vec<Title>>), Error> {
-    let (hex, base64) = (args.input.hex.clone(), args.input.base64.clone());
-    // Dumps are not joined by their size fields, which may be what is wrong.
-    let apart = InputArgs { hex, base64, no_size: true, input: InputArg::Frames, ..InputArgs::default() };
-    let (mut dumps, mut titles) = (Vec::new(), Vec::new());
-    for source in sources(&args.files, &InputArgs { reads_titles: true, ..apart })? {
-        titles.push(if let Source::Stream(input) = &source { input.titles.clone() } else { Vec::new() });
-        dumps.push(match source {
-            Source::Frames(input) => input,
-            Source::Stream(mut input) => {
-                input
-                    .rest
-                    .read_to_end(&mut input.begun)
-                    .map_err(|error| Error(format!("{}: {error}", input.name)))?;
-                Input { name: input.name, bytes: Ok(input.begun) }
-            }
-            Source::Capture(input) => return Err(needs_numbers(&input.name)),
-            _ => return Err(Error("log files cannot be compared".to_owned())),
-        });
-    }
-    if dumps.len() > 2 || dumps.len() == 2 && args.frame.a != args.frame.b {
-        let bytes = dumps.iter().map(bytes_of).collect::<Result<Vec<_>, _>>()?.concat();
-        // The name of a dump ends in its line or its label.
-        if let Some((name, _)) = dumps[0].name.rsplit_once(", ") {
-            dumps[0].name = name.to_owned();
-        }
-        dumps.truncate(1);
-        dumps[0].bytes = Ok(bytes);
-        titles = vec![titles.concat()];
-    }
-    Ok((dumps, titles))
-}
-
-fn needs_numbers(name: &str) -> Error {
-    Error(format!("{name}: is a packet capture; select two of its messages with --message N,M"))
-}
-
-fn bytes_of(Input { name, bytes }: &Input) -> Result<&[u8], Error> {
-    match bytes {
-        Ok(bytes) if bytes.is_empty() => Err(Error(format!("{name}: empty input"))),
-        Ok(bytes) if is_capture(bytes) => Err(needs_numbers(name)),
-        Ok(bytes) => Ok(bytes),
-        Err(error) => Err(Error(format!("{name}: {error}"))),
+/// The bytes of a and b, or those that contain both. Two dumps in the only input are a and b, unless `--frame`
+/// selects two of its frames.
+fn sides(mut inputs: Vec<Dumps>, frame: FrameNumbers) -> Vec<NamedDump> {
+    match &inputs[..] {
+        [only] if only.parts.len() == 2 && frame.a == frame.b => inputs.remove(0).parts,
+        _ => inputs.into_iter().map(Dumps::joined).collect(),
     }
 }
 
@@ -361,15 +315,12 @@ struct Message {
 /// Decodes a frame of an input and those before it, which may include the request of a response.
 fn message(
     decoder: &mut Decoder<'_>,
-    input: &Input,
-    titles: &[Title],
+    input: &NamedDump,
     stated: Stated,
     number: usize,
 ) -> Result<Message, Error> {
-    let name = &input.name;
     let mut conversation = Frames::of(stated).within(budget::get()).with_parts();
-    let stream = FrameStream::new(bytes_of(input)?.to_vec(), io::empty());
-    let mut stream = stream.with_budget(budget::get()).with_titles(titles.to_vec());
+    let (name, mut stream) = input.clone().into_frames().open(budget::get());
     let mut tree = Tree::new();
     let mut frames = 0;
     let mut message = None;

@@ -202,12 +202,10 @@ fn request<'c>(args: &SendArgs, file: Option<&Path>, catalogue: &'c Catalogue) -
             Input { bytes: Ok(encode(catalogue, &name, &bytes)?), name }
         }
         Some((name, bytes)) => Input::of_file(name, bytes),
-        None if args.hex.is_none() && args.base64.is_none() => {
-            return Err(Error("expected a request: a FILE, --hex, --base64 or --api".to_owned()));
-        }
         None => {
             let (hex, base64) = (Vec::from_iter(args.hex.clone()), Vec::from_iter(args.base64.clone()));
-            sources::titled_inputs(&[], &InputArgs { hex, base64, ..InputArgs::default() })?.0.remove(0)
+            sources::first_argument(&InputArgs { hex, base64, ..InputArgs::default() })
+                .ok_or_else(|| Error("expected a request: a FILE, --hex, --base64 or --api".to_owned()))?
         }
     };
     let bytes = bytes.map_err(|error| Error(format!("{name}: {error}")))?;

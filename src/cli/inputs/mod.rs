@@ -4,6 +4,7 @@
 //! the rows of tables.
 
 pub mod capture_reader;
+pub mod dumps;
 pub mod filtered_captures;
 pub mod key_log;
 pub mod matching_messages;

@@ -102,6 +102,7 @@ fn or_idle_thread(name: &str, decoded: Result<Decoded, TextError>) -> Result<Dec
     }
 }
 
+#[cfg(feature = "network")]
 impl Input {
     /// Joins all bytes of a text to one input.
     pub fn of_text(name: String, decoded: Result<Decoded, TextError>) -> Input {

@@ -69,17 +69,30 @@ pub enum LogBytes {
 /// # Errors
 /// If there is none, or one cannot be read.
 pub fn sources(files: &[PathBuf], args: &InputArgs) -> Result<Vec<Source>, Error> {
-    let mut sources = Vec::new();
+    Ok(sources_by_origin(files, args)?.into_iter().flat_map(|origin| origin.sources).collect())
+}
+
+/// A file, a directory or an argument, with the inputs in it.
+pub(super) struct InputOrigin {
+    /// The name for messages.
+    pub name: String,
+    pub sources: Vec<Source>,
+}
+
+/// Like [`sources`], but keeps the inputs of each file and argument together.
+pub(super) fn sources_by_origin(files: &[PathBuf], args: &InputArgs) -> Result<Vec<InputOrigin>, Error> {
+    let of_path = |path: &Path| source(path, args).map(|sources| InputOrigin { name: name(path), sources });
+    let mut origins = Vec::new();
     for path in files {
-        sources.extend(source(path, args)?);
+        origins.push(of_path(path)?);
     }
     for (name, decoded) in texts(args) {
-        sources.extend(text_sources(name, decoded, Path::new(""), args));
+        origins.push(InputOrigin { sources: text_sources(name.clone(), decoded, Path::new(""), args), name });
     }
-    if sources.is_empty() {
-        sources.extend(source(standard_input()?, args)?);
+    if origins.iter().all(|origin| origin.sources.is_empty()) {
+        origins.push(of_path(standard_input()?)?);
     }
-    Ok(sources)
+    Ok(origins)
 }
 
 /// Opens captures in the specified order.
@@ -163,21 +176,10 @@ fn recognized(path: &Path, size: Option<u64>, bytes: Box<dyn Read + Send>) -> Ca
     }
 }
 
-/// All inputs as frames, in this order: files as specified, `--hex`, `--base64`. Also returns for each the titles
-/// of its frames, if it is annotated text.
-///
-/// # Errors
-/// If there is none, or one cannot be read.
-pub fn titled_inputs(files: &[PathBuf], args: &InputArgs) -> Result<(Vec<Input>, Vec<Vec<Title>>), Error> {
-    let mut inputs = Vec::new();
-    for path in files {
-        inputs.push(file(path)?);
-    }
-    inputs.extend(texts(args).into_iter().map(|(name, decoded)| (Input::of_text(name, decoded), Vec::new())));
-    if inputs.is_empty() {
-        inputs.push(file(standard_input()?)?);
-    }
-    Ok(inputs.into_iter().unzip())
+/// The bytes of the first `--hex` or `--base64` argument, if there is one.
+#[cfg(feature = "network")]
+pub fn first_argument(args: &InputArgs) -> Option<Input> {
+    texts(args).into_iter().next().map(|(name, decoded)| Input::of_text(name, decoded))
 }
 
 /// The content of `--hex` and `--base64` arguments, with names for messages.
@@ -199,14 +201,7 @@ fn standard_input() -> Result<&'static Path, Error> {
     Ok(Path::new("-"))
 }
 
-fn file(path: &Path) -> Result<(Input, Vec<Title>), Error> {
-    let (name, bytes) = read(path)?;
-    let titles = if text::is_text(&bytes) { titles(&bytes) } else { Vec::new() };
-    let input = Input::of_file(name, bytes);
-    let titles = divide_titles(titles, &[input.bytes.as_deref().ok()]).remove(0);
-    Ok((input, titles))
-}
-
+#[cfg(feature = "network")]
 impl Input {
     /// The bytes that the content of a file is, or stands for as text.
     pub fn of_file(name: String, content: Vec<u8>) -> Input {
