@@ -67,6 +67,10 @@ pub fn merge(ours: &Message, theirs: &Message) -> Result<Message, String> {
         common_structs: Vec::new(),
         ..theirs.clone()
     };
+    // Kafka's map starts at version 0, so the one with the highest version covers all the others.
+    if merged.header_versions.is_empty() || !top_is_theirs {
+        merged.header_versions.clone_from(&ours.header_versions);
+    }
     merged.fields = sources.fields(ours, &ours.fields, &theirs, &theirs.fields)?;
     merged.common_structs = sources.common_structs(ours, &theirs)?;
     drop_unused_structs(&mut merged);
@@ -333,6 +337,18 @@ mod tests {
         let merged = merge(&unstable, &stable).unwrap();
         assert_eq!(versions(&merged), [("Id".to_owned(), "0+".to_owned())]);
         assert!(!merged.latest_version_unstable);
+    }
+
+    #[test]
+    fn header_versions_are_kept_and_written() {
+        let field = r#"{ "name": "Id", "type": "int32", "versions": "0+" }"#;
+        let old = message("0-4", "", field);
+        let new = message("2-5", r#""headerVersions": { "0-3": "1", "4": "2", "5+": "3" },"#, field);
+        for merged in [merge(&old, &new), merge(&new, &old)] {
+            let written = read_message("again", &crate::write::definition_text(&merged.unwrap())).unwrap();
+            assert_eq!([0, 4, 5].map(|version| written.declared_header(version)), [1, 2, 3].map(Some));
+        }
+        assert!(!crate::write::definition_text(&old).contains("headerVersions"));
     }
 
     #[test]

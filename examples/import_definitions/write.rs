@@ -26,6 +26,13 @@ pub fn definition_text(message: &Message) -> String {
         line("deprecatedVersions", versions(message.deprecated_versions));
     }
     line("flexibleVersions", versions(message.flexible_versions));
+    if !message.header_versions.is_empty() {
+        let entries = message
+            .header_versions
+            .iter()
+            .map(|entry| format!("{}: \"{}\"", versions(entry.versions), entry.header));
+        line("headerVersions", format!("{{ {} }}", Vec::from_iter(entries).join(", ")));
+    }
     if message.latest_version_unstable {
         line("latestVersionUnstable", "true".to_owned());
     }

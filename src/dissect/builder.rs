@@ -35,6 +35,12 @@ impl Definitions {
         DefinitionsBuilder { catalogue: Catalogue::embedded(), registry: None, given: Vec::new() }
     }
 
+    /// A warning for each unknown key in the definition files, up to 100. Such keys are ignored, since a later
+    /// release of Kafka may have added them.
+    pub fn warnings(&self) -> Vec<String> {
+        self.catalogue.unknown_keys().iter().map(|key| format!("{key} is ignored")).collect()
+    }
+
     /// The reasons why keys or values have not been decoded so far, such as a schema id that the registry lacks.
     pub fn schema_notes(&self) -> Vec<String> {
         let Some(schemas) = self.catalogue.record_schemas() else { return Vec::new() };

@@ -8,7 +8,7 @@ use serde_json::{Map, Value as Json};
 
 use super::json_unique::Unique;
 use super::json_value::{
-    JsonError, RAW_TAGGED, base64, only_keys, raw_tagged, respelled, struct_from_json, text,
+    JsonError, RAW_TAGGED, base64, merged, only_keys, raw_tagged, respelled, struct_from_json, text,
 };
 use crate::protocol::decode::Decoder;
 use crate::protocol::encode::frame::{HeaderValues, header_struct};
@@ -156,7 +156,12 @@ pub fn frame_from_json(decoder: &mut Decoder<'_>, json: &Json) -> Result<Vec<u8>
         };
     }
     let members = &*respelled(members, KEYS.into_iter());
-    only_keys(members, &KEYS, "")?;
+    let mut keys = KEYS.to_vec();
+    if let Some(header) = (Message { members }).header_layout(decoder) {
+        keys.extend(tagged_names(header));
+    }
+    let members = &*respelled(members, keys.iter().copied());
+    only_keys(members, &keys, "")?;
     let message = Message { members };
     let notes = message.get("notes").and_then(Json::as_array);
     if notes.is_some_and(|notes| notes.iter().any(|note| note == OMITTED_RECORDS)) {
@@ -177,6 +182,12 @@ pub fn frame_from_json(decoder: &mut Decoder<'_>, json: &Json) -> Result<Vec<u8>
     };
     content.bytes.extend(message.bytes("trailing")?.unwrap_or_default());
     message.sized(content)
+}
+
+/// The keys of the tagged fields that a header defines. They are members of the message, like `clientId`.
+fn tagged_names(header: &Layout) -> impl Iterator<Item = &str> {
+    let fields = header.tagged_of(&header.bodies[0]).iter();
+    fields.map(|tagged| header.fields[usize::from(tagged.step.field)].json_name())
 }
 
 /// The content after the size field.
@@ -238,6 +249,14 @@ impl Message<'_> {
         self.get(key).map(read).transpose()
     }
 
+    /// The layout of the header, if the members name a known message.
+    fn header_layout<'c>(&self, decoder: &Decoder<'c>) -> Option<&'c Layout> {
+        let direction = self.direction().ok()?;
+        let api_key = self.api_key(decoder).ok()?;
+        let version = self.int16("apiVersion").ok()??;
+        Some(decoder.catalogue().message_layout(direction, api_key, version)?.0)
+    }
+
     fn header(&self, layout: &Layout) -> Result<HeaderValues, JsonError> {
         self.check_header_version(layout)?;
         let has = |name: &str| {
@@ -270,7 +289,10 @@ impl Message<'_> {
             let reason = format!("{} v{} has no tagged fields", layout.name, layout.version);
             return Err(JsonError::new(RAW_TAGGED, reason));
         }
-        Ok(HeaderValues { correlation_id, client_id, tagged })
+        let named =
+            tagged_names(layout).filter_map(|name| Some((name.to_owned(), self.members.get(name)?.clone())));
+        let (named, _) = struct_from_json(layout, &Json::Object(named.collect()), "header")?;
+        Ok(HeaderValues { correlation_id, client_id, tagged: merged(named.tagged, tagged) })
     }
 
     fn check_header_version(&self, layout: &Layout) -> Result<(), JsonError> {

@@ -313,7 +313,10 @@ fn names<'l>(layout: &'l Layout, body: &Body) -> impl Iterator<Item = &'l str> +
 
 /// Merges tagged fields with and without a known name. Unnamed fields keep their order; each named field
 /// precedes the first unnamed one with a greater tag.
-fn merged(named: Vec<(u32, TaggedValue)>, raw: Vec<(u32, TaggedValue)>) -> Vec<(u32, TaggedValue)> {
+pub(super) fn merged(
+    named: Vec<(u32, TaggedValue)>,
+    raw: Vec<(u32, TaggedValue)>,
+) -> Vec<(u32, TaggedValue)> {
     let mut merged = Vec::with_capacity(named.len() + raw.len());
     let mut named = named.into_iter().peekable();
     for field in raw {

@@ -34,7 +34,7 @@ static RECORD_SCHEMAS: OnceLock<&RecordSchemas> = OnceLock::new();
 ///
 /// The catalogue is leaked: it is needed until the process exits.
 pub fn catalogue(schemas: &SchemaArgs) -> Result<&'static Catalogue, Error> {
-    Ok(Box::leak(Box::new(definitions(schemas)?.build())).catalogue())
+    Ok(finish(definitions(schemas)?))
 }
 
 /// The same as [`catalogue`], with schemas for the keys and values of records.
@@ -61,7 +61,7 @@ pub fn catalogue_with_records(
     for (topic, file, message) in records.value_schema.iter().map(|text| given_schema(text)) {
         builder = builder.value_schema(topic, file, message).map_err(about("--value-schema"))?;
     }
-    let catalogue = Box::leak(Box::new(builder.build())).catalogue();
+    let catalogue = finish(builder);
     if let Some(schemas) = catalogue.record_schemas() {
         RECORD_SCHEMAS.get_or_init(|| schemas);
     }
@@ -135,6 +135,15 @@ fn definitions(schemas: &SchemaArgs) -> Result<DefinitionsBuilder, Error> {
         .iter()
         .try_fold(Definitions::builder(), DefinitionsBuilder::files)
         .map_err(about("--schemas"))
+}
+
+/// Builds the catalogue, and reports what was ignored in the user's definitions.
+fn finish(builder: DefinitionsBuilder) -> &'static Catalogue {
+    let definitions = Box::leak(Box::new(builder.build()));
+    for warning in definitions.warnings() {
+        say(format!("--schemas: warning: {warning}"));
+    }
+    definitions.catalogue()
 }
 
 fn about(option: &str) -> impl Fn(kdissect::Error) -> Error {

@@ -68,10 +68,14 @@ impl Explainer<'_> {
         };
         let direction = self.heading.direction;
         let body = self.catalogue.body_layout(direction, key, version)?;
-        let header = Rules::get().header_version(direction, key, version, body.flexible);
+        let header = self.catalogue.header_version(direction, key, version, body.flexible);
+        let implied = Rules::get().header_version(direction, key, version, body.flexible);
         let (name, word, number) = (self.catalogue.api_name(key), direction.word(), header.version);
         Some(match header.reason {
             Some(reason) => format!("{name} v{version} has {word} header v{number}: {reason}"),
+            None if header != implied => {
+                format!("the definition of {name} v{version} declares {word} header v{number}")
+            }
             None if body.flexible => format!(
                 "{name} v{version} is a flexible version, so it has {word} header v{number}, which ends in \
                  tagged fields (KIP-482)"

@@ -188,7 +188,7 @@ impl<'c> Decoder<'c> {
 
     fn message_layout(&self, (direction, api_key, version): Identity) -> Option<MessageLayout<'c>> {
         let body = self.catalogue.body_layout(direction, api_key, version)?;
-        let header_version = Rules::get().header_version(direction, api_key, version, body.flexible);
+        let header_version = self.catalogue.header_version(direction, api_key, version, body.flexible);
         let header = self.catalogue.header_layout(direction, header_version.version)?;
         let steps = header.steps_of(&header.bodies[0]);
         let client_id = steps.iter().position(|step| step.op == Op::String);

@@ -9,7 +9,7 @@ use super::record_schemas::RecordSchemas;
 use super::record_types::RecordTypes;
 use super::responses::{self, Responses};
 use crate::protocol::schema::source::DefinitionFile;
-use crate::protocol::schema::{Bindings, Definition, Definitions, Direction, Rules, SchemaError};
+use crate::protocol::schema::{Bindings, Definition, Definitions, Direction, SchemaError};
 
 /// A layout; `None` if the definition does not have the version.
 type Compiled = OnceLock<Option<Arc<Layout>>>;
@@ -106,11 +106,7 @@ impl Catalogue {
     /// Returns the layout of a version of the request or response header, or `None` if there is no such
     /// version.
     pub fn header_layout(&self, direction: Direction, version: i16) -> Option<&Arc<Layout>> {
-        let name = match direction {
-            Direction::Request => "RequestHeader",
-            Direction::Response => "ResponseHeader",
-        };
-        self.layout(name, version)
+        self.layout(direction.header_name(), version)
     }
 
     /// Returns the header and body layouts of a request or response, or `None` if there is no such message.
@@ -121,7 +117,7 @@ impl Catalogue {
         version: i16,
     ) -> Option<(&Arc<Layout>, &Arc<Layout>)> {
         let body = self.body_layout(direction, api_key, version)?;
-        let header = Rules::get().header_version(direction, api_key, version, body.flexible).version;
+        let header = self.header_version(direction, api_key, version, body.flexible).version;
         Some((self.header_layout(direction, header)?, body))
     }
 

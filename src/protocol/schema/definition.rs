@@ -74,6 +74,9 @@ pub struct Message {
     pub deprecated_versions: Versions,
     /// The versions with compact lengths and tagged fields (KIP-482).
     pub flexible_versions: Versions,
+    /// The headers of a request or response (`headerVersions`), in the order of the versions. Definitions up to
+    /// Kafka 4.4 have none.
+    pub header_versions: Vec<DeclaredHeader>,
     /// Whether the highest version may still change.
     pub latest_version_unstable: bool,
     /// The fields, in wire order.
@@ -82,7 +85,21 @@ pub struct Message {
     pub common_structs: Vec<CommonStruct>,
 }
 
+/// An entry of `headerVersions`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct DeclaredHeader {
+    /// The versions of the message.
+    pub versions: Versions,
+    /// The version of their header.
+    pub header: i16,
+}
+
 impl Message {
+    /// Returns the version of the header that the definition declares for a version, if it declares one.
+    pub fn declared_header(&self, version: i16) -> Option<i16> {
+        self.header_versions.iter().find(|entry| entry.versions.contains(version)).map(|entry| entry.header)
+    }
+
     /// Returns the fields of a field's structure, wherever it is defined.
     pub fn struct_fields<'m>(&'m self, field: &'m FieldDefinition) -> Option<&'m [FieldDefinition]> {
         if !field.fields.is_empty() {

@@ -7,8 +7,8 @@ use std::sync::OnceLock;
 use serde::{Deserialize, Serialize};
 
 use super::definition::{Message, MessageKind};
-use super::read::{SchemaError, read_counted, read_message};
-use super::rules::Rules;
+use super::read::{ParsedDefinition, SchemaError, add_unknown_key, read_leniently, read_message};
+use super::rules::{HeaderVersion, Rules};
 use super::source::DefinitionFile;
 use super::spelling::bare;
 use super::versions::Versions;
@@ -38,6 +38,23 @@ pub enum Direction {
 }
 
 impl Direction {
+    /// The direction of a kind of message, if it is a request or a response.
+    fn of(kind: MessageKind) -> Option<Direction> {
+        match kind {
+            MessageKind::Request => Some(Direction::Request),
+            MessageKind::Response => Some(Direction::Response),
+            _ => None,
+        }
+    }
+
+    /// The name of the definition of the header.
+    pub(crate) fn header_name(self) -> &'static str {
+        match self {
+            Direction::Request => "RequestHeader",
+            Direction::Response => "ResponseHeader",
+        }
+    }
+
     /// The opposite direction.
     pub fn other(self) -> Direction {
         match self {
@@ -110,12 +127,19 @@ pub struct Definitions {
     apis: BTreeMap<i16, Api>,
     /// The indices by name, overlays last.
     names: HashMap<String, Vec<usize>>,
+    /// The keys of overlays that were ignored.
+    unknown_keys: Vec<SchemaError>,
 }
 
 impl Definitions {
     /// An empty set of definitions.
     pub(crate) fn none() -> Definitions {
-        Definitions { definitions: Vec::new(), apis: BTreeMap::new(), names: HashMap::new() }
+        Definitions {
+            definitions: Vec::new(),
+            apis: BTreeMap::new(),
+            names: HashMap::new(),
+            unknown_keys: Vec::new(),
+        }
     }
 
     /// The embedded definitions. None is parsed yet.
@@ -146,17 +170,23 @@ impl Definitions {
         let mut messages = Vec::with_capacity(files.len());
         let mut all_fields = 0;
         for (file, text) in files {
-            let (message, fields) = read_counted(file, text)?;
-            all_fields += fields;
+            let parsed = read_leniently(file, text)?;
+            all_fields += parsed.fields;
             if all_fields > MAX_FIELDS {
                 let reason = format!(
                     "the definitions up to this one have more than {MAX_FIELDS} fields in all versions"
                 );
                 return Err(SchemaError { file: file.clone(), place: String::new(), reason });
             }
-            messages.push((message, text));
+            messages.push(parsed);
         }
-        for (message, text) in messages {
+        for (parsed, (file, _)) in messages.iter().zip(files) {
+            self.check_headers(file, &parsed.message, &messages)?;
+        }
+        for (ParsedDefinition { message, unknown_keys, .. }, (_, text)) in messages.into_iter().zip(files) {
+            for key in unknown_keys {
+                add_unknown_key(&mut self.unknown_keys, key);
+            }
             self.add(Definition {
                 name: message.name.clone(),
                 kind: message.kind,
@@ -171,16 +201,37 @@ impl Definitions {
         Ok(())
     }
 
+    /// Checks that each header that a message declares is defined already, or in its own overlay.
+    fn check_headers(
+        &self,
+        file: &str,
+        message: &Message,
+        overlay: &[ParsedDefinition],
+    ) -> Result<(), SchemaError> {
+        let Some(name) = Direction::of(message.kind).map(Direction::header_name) else { return Ok(()) };
+        for header in message.valid_versions.iter().filter_map(|version| message.declared_header(version)) {
+            let defines_header = |other: &ParsedDefinition| {
+                other.message.name == name && other.message.valid_versions.contains(header)
+            };
+            if self.named(name, header).is_none() && !overlay.iter().any(defines_header) {
+                let reason =
+                    format!("\"headerVersions\" needs {name} v{header}; add a {name}.json with that version");
+                return Err(SchemaError { file: file.to_owned(), place: String::new(), reason });
+            }
+        }
+        Ok(())
+    }
+
+    /// The keys of overlays that were ignored, each at its first place.
+    pub(crate) fn unknown_keys(&self) -> &[SchemaError] {
+        &self.unknown_keys
+    }
+
     fn add(&mut self, mut definition: Definition) {
         let index = self.definitions.len();
         definition.place = index;
         self.names.entry(definition.name.clone()).or_default().push(index);
-        let direction = match definition.kind {
-            MessageKind::Request => Some(Direction::Request),
-            MessageKind::Response => Some(Direction::Response),
-            _ => None,
-        };
-        if let (Some(direction), Some(key)) = (direction, definition.api_key) {
+        if let (Some(direction), Some(key)) = (Direction::of(definition.kind), definition.api_key) {
             let suffix = if direction == Direction::Request { "Request" } else { "Response" };
             let name = definition.name.strip_suffix(suffix).unwrap_or(&definition.name);
             let api = self.apis.entry(key).or_insert_with(|| Api {
@@ -249,6 +300,25 @@ impl Definitions {
             Direction::Response => &api.responses,
         };
         self.first_with(candidates, version)
+    }
+
+    /// Returns the version of the header of a request or response: the one that its definition declares, or else
+    /// the one of [`Rules::header_version`].
+    pub(crate) fn header_version(
+        &self,
+        direction: Direction,
+        api_key: i16,
+        version: i16,
+        flexible: bool,
+    ) -> HeaderVersion {
+        let implied = Rules::get().header_version(direction, api_key, version, flexible);
+        let definition = self.api(api_key).and_then(|api| self.message(api, direction, version));
+        match definition.and_then(|definition| definition.message().declared_header(version)) {
+            Some(declared) if declared != implied.version => {
+                HeaderVersion { version: declared, reason: None }
+            }
+            _ => implied,
+        }
     }
 
     /// Returns the definition called `name` that has `version`.

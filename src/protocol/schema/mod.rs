@@ -25,7 +25,9 @@ pub(crate) mod topic;
 
 pub use bindings::Role;
 pub(crate) use bindings::{Bindings, Format, Secrecy, Slot};
-pub use definition::{CommonStruct, FieldDefault, FieldDefinition, FieldType, Message, MessageKind};
+pub use definition::{
+    CommonStruct, DeclaredHeader, FieldDefault, FieldDefinition, FieldType, Message, MessageKind,
+};
 pub use definitions::{Api, Definition, Definitions, Direction};
 pub use error_codes::ErrorCode;
 pub(crate) use exchanges::{Effect, Exchange};

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use super::definitions::{Api, Definition, Definitions, Direction};
 use super::history::History;
-use super::rules::{HeaderVersion, Rules};
+use super::rules::HeaderVersion;
 use super::versions::Versions;
 
 /// An overview of an API. This is also the JSON format of `kdissect apis --format json`, with field names in
@@ -75,8 +75,9 @@ impl Overview {
             let request = catalogue.message(api, Direction::Request, version);
             Some((version, request.or_else(|| catalogue.message(api, Direction::Response, version))?))
         });
-        let versions: Vec<VersionOverview> =
-            known.map(|(version, definition)| version_overview(api, version, definition)).collect();
+        let versions: Vec<VersionOverview> = known
+            .map(|(version, definition)| version_overview(catalogue, api, version, definition))
+            .collect();
         let newest = catalogue.message(api, Direction::Request, api.versions.high());
         Some(Overview {
             key: api.key,
@@ -99,11 +100,16 @@ impl Overview {
     }
 }
 
-fn version_overview(api: &Api, version: i16, definition: &Definition) -> VersionOverview {
+fn version_overview(
+    catalogue: &Definitions,
+    api: &Api,
+    version: i16,
+    definition: &Definition,
+) -> VersionOverview {
     let history = History::get().of_key(api.key);
     let past = history.and_then(|history| history.version(version));
     let flexible = definition.flexible_versions.contains(version);
-    let header = |direction| Rules::get().header_version(direction, api.key, version, flexible);
+    let header = |direction| catalogue.header_version(direction, api.key, version, flexible);
     let (request, response) = (header(Direction::Request), header(Direction::Response));
     let message = definition.message();
     VersionOverview {

@@ -1,11 +1,12 @@
-//! Parses a definition file. Parsing is strict: anything unknown is an error that names the file and the
-//! field.
+//! Parses a definition file. Each error names the file and the field.
 
 use serde_json::{Map, Value};
 use thiserror::Error;
 
 use super::default;
-use super::definition::{CommonStruct, FieldDefault, FieldDefinition, FieldType, Message, MessageKind};
+use super::definition::{
+    CommonStruct, DeclaredHeader, FieldDefault, FieldDefinition, FieldType, Message, MessageKind,
+};
 use super::versions::Versions;
 use crate::support::escape;
 use crate::support::text_file;
@@ -17,6 +18,8 @@ const MAX_NESTING: usize = 32;
 const MAX_FIELDS: usize = 2048;
 /// The maximum number of versions of a message. Kafka's own have up to 19.
 const MAX_VERSIONS: usize = 128;
+/// The maximum number of different unknown keys that are reported.
+const MAX_UNKNOWN_KEYS: usize = 100;
 /// The maximum number of characters of a value in an error message.
 const SHOWN: usize = 60;
 
@@ -35,28 +38,48 @@ pub struct SchemaError {
 /// Parses the definition in `text`. `file` is the file name for error messages.
 ///
 /// # Errors
-/// Returns an error if the text is not valid JSON, or not valid in Kafka's notation.
+/// Returns an error if the text is not valid JSON, is not valid in Kafka's notation, or has an unknown key.
 pub fn read_message(file: &str, text: &str) -> Result<Message, SchemaError> {
-    read_counted(file, text).map(|(message, _)| message)
+    let parsed = read_leniently(file, text)?;
+    match parsed.unknown_keys.into_iter().next() {
+        Some(error) => Err(error),
+        None => Ok(parsed.message),
+    }
 }
 
-/// Parses a definition like [`read_message`]. Also returns the total number of fields in all versions, which
-/// determines the cost of compiling it.
-pub(super) fn read_counted(file: &str, text: &str) -> Result<(Message, usize), SchemaError> {
+/// A definition that may have keys of a later release.
+pub(super) struct ParsedDefinition {
+    pub message: Message,
+    /// The total number of fields in all versions, which determines the cost of compiling it.
+    pub fields: usize,
+    /// The first [`MAX_UNKNOWN_KEYS`] keys that were ignored, each at its first place.
+    pub unknown_keys: Vec<SchemaError>,
+}
+
+/// Adds an unknown key to a list, unless the list has that key already or is full. A new key of Kafka's is in
+/// hundreds of files.
+pub(super) fn add_unknown_key(list: &mut Vec<SchemaError>, key: SchemaError) {
+    if list.len() < MAX_UNKNOWN_KEYS && list.iter().all(|listed| listed.reason != key.reason) {
+        list.push(key);
+    }
+}
+
+/// Parses a definition like [`read_message`], but accepts unknown keys.
+pub(super) fn read_leniently(file: &str, text: &str) -> Result<ParsedDefinition, SchemaError> {
     let fail = |reason: String| SchemaError { file: file.to_owned(), place: String::new(), reason };
     let value: Value =
         serde_json::from_str(&text_file::json(text)).map_err(|error| fail(format!("not JSON: {error}")))?;
     let Value::Object(object) = value else {
         return Err(fail("expected a JSON object with a message definition".to_owned()));
     };
-    let mut reader = Reader { file, path: Vec::new(), fields: 0 };
+    let mut reader = Reader { file, path: Vec::new(), fields: 0, unknown_keys: Vec::new() };
     let message = reader.message(object)?;
     reader.check_structs(&message, &message.fields)?;
     for common in &message.common_structs {
         reader.check_structs(&message, &common.fields)?;
     }
     let fields = reader.fields * message.valid_versions.iter().len();
-    Ok((message, fields))
+    Ok(ParsedDefinition { message, fields, unknown_keys: reader.unknown_keys })
 }
 
 /// Parses one file, and keeps track of the current field for error messages.
@@ -65,6 +88,7 @@ struct Reader<'f> {
     path: Vec<String>,
     /// The number of fields that have been checked.
     fields: usize,
+    unknown_keys: Vec<SchemaError>,
 }
 
 /// The keys of a JSON object. Known keys are removed one by one, so that any remaining ones can be reported.
@@ -89,11 +113,12 @@ impl Reader<'_> {
             valid_versions: self.valid_versions(&mut keys)?,
             deprecated_versions: self.versions(&mut keys, "deprecatedVersions")?.unwrap_or(Versions::NONE),
             flexible_versions: self.versions(&mut keys, "flexibleVersions")?.unwrap_or(Versions::NONE),
+            header_versions: self.header_versions(&mut keys)?,
             latest_version_unstable: self.flag(&mut keys, "latestVersionUnstable")?,
             fields: self.fields(keys.0.remove("fields"))?,
             common_structs: self.common_structs(keys.0.remove("commonStructs"))?,
         };
-        self.nothing_left(&keys)?;
+        self.note_unknown(&keys);
         Ok(message)
     }
 
@@ -104,7 +129,7 @@ impl Reader<'_> {
                 versions: reader.required_versions(&mut keys, "versions")?,
                 fields: reader.fields(keys.0.remove("fields"))?,
             };
-            reader.nothing_left(&keys)?;
+            reader.note_unknown(&keys);
             Ok(common)
         })
     }
@@ -143,7 +168,7 @@ impl Reader<'_> {
             fields: self.fields(keys.0.remove("fields"))?,
             field_type,
         };
-        self.nothing_left(&keys)?;
+        self.note_unknown(&keys);
         self.check_field(&field)?;
         Ok(field)
     }
@@ -291,6 +316,29 @@ impl Reader<'_> {
         Err(self.error(format!("\"validVersions\" has {number} versions; the maximum is {MAX_VERSIONS}")))
     }
 
+    /// A map such as `{"0-1": "1", "2+": "2"}`.
+    fn header_versions(&self, keys: &mut Keys) -> Result<Vec<DeclaredHeader>, SchemaError> {
+        let Some(value) = keys.0.remove("headerVersions") else { return Ok(Vec::new()) };
+        let wrong = || {
+            let found = escape::line(&cut(&value)).into_owned();
+            self.error(format!("\"headerVersions\" should map ranges to header versions, not {found}"))
+        };
+        let mut entries = Vec::new();
+        for (range, header) in value.as_object().ok_or_else(wrong)? {
+            let versions =
+                Versions::parse(range).filter(|versions| !versions.is_empty()).ok_or_else(wrong)?;
+            entries.push(DeclaredHeader { versions, header: integer(header).ok_or_else(wrong)? });
+        }
+        entries.sort_by_key(|entry| entry.versions.low());
+        for pair in entries.windows(2) {
+            let version = pair[1].versions.low();
+            if pair[0].versions.contains(version) {
+                return Err(self.error(format!("\"headerVersions\" has version {version} twice")));
+            }
+        }
+        Ok(entries)
+    }
+
     /// A boolean with or without quotes, since Kafka's files contain both.
     fn flag(&self, keys: &mut Keys, key: &str) -> Result<bool, SchemaError> {
         match keys.0.remove(key) {
@@ -304,24 +352,27 @@ impl Reader<'_> {
 
     fn small_number<N: TryFrom<i64>>(&self, keys: &mut Keys, key: &str) -> Result<Option<N>, SchemaError> {
         let Some(value) = keys.0.remove(key) else { return Ok(None) };
-        // Some of Kafka's files have quoted tags.
-        let number = match &value {
-            Value::String(text) => text.parse().ok(),
-            value => value.as_i64(),
-        };
-        let number = number.and_then(|number| N::try_from(number).ok());
-        match number {
+        match integer(&value) {
             Some(number) => Ok(Some(number)),
             None => Err(self.error(format!("\"{key}\" should be a small integer, not {}", cut(value)))),
         }
     }
 
-    fn nothing_left(&self, keys: &Keys) -> Result<(), SchemaError> {
-        match keys.0.keys().next() {
-            None => Ok(()),
-            Some(key) => Err(self.error(format!("unknown key {}", quoted(key)))),
+    fn note_unknown(&mut self, keys: &Keys) {
+        for key in keys.0.keys() {
+            let error = self.error(format!("unknown key {}", quoted(key)));
+            add_unknown_key(&mut self.unknown_keys, error);
         }
     }
+}
+
+/// An integer with or without quotes, since Kafka's files contain both.
+fn integer<N: TryFrom<i64>>(value: &Value) -> Option<N> {
+    let number = match value {
+        Value::String(text) => text.parse().ok(),
+        value => value.as_i64(),
+    };
+    N::try_from(number?).ok()
 }
 
 /// Converts a value for an error message, truncating it if it is long.

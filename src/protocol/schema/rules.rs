@@ -121,7 +121,7 @@ impl Rules {
         })
     }
 
-    /// Returns the version of the header of a request or response.
+    /// Returns the version of the header of a request or response whose definition does not declare it.
     ///
     /// Requests have header v1, or v2 if they are flexible. Responses have header v0, or v1 if they are
     /// flexible (KIP-482). `rules.json` lists the exceptions.

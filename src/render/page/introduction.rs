@@ -9,7 +9,7 @@ use crate::protocol::schema::{Api, Direction, Meanings, Rules};
 pub fn introduction(catalogue: &Catalogue, api: &Api, request: &Sample<'_>, response: &Sample<'_>) -> String {
     let mut sentences = making(&request.layout, &response.layout);
     sentences.extend(flexibility(&request.layout, &response.layout));
-    sentences.extend([request, response].into_iter().filter_map(|sample| header(api, sample)));
+    sentences.extend([request, response].into_iter().filter_map(|sample| header(catalogue, api, sample)));
     sentences.extend(downgrade(api, response));
     sentences.extend(unanswered(api, &request.layout));
     sentences.extend(standing(catalogue, api, request.layout.version));
@@ -170,15 +170,18 @@ fn encoding(who: &str, flexible: bool, has: Contents) -> String {
 }
 
 /// Explains a header version that does not follow from the flexibility of the body.
-fn header(api: &Api, sample: &Sample<'_>) -> Option<String> {
+fn header(catalogue: &Catalogue, api: &Api, sample: &Sample<'_>) -> Option<String> {
     let Layout { version, flexible, .. } = *sample.layout;
     let direction = sample.heading.direction;
-    let found = Rules::get().header_version(direction, api.key, version, flexible);
+    let found = catalogue.header_version(direction, api.key, version, flexible);
     let usual = match direction {
         Direction::Request => 1 + i16::from(flexible),
         Direction::Response => i16::from(flexible),
     };
-    let reason = found.reason.filter(|_| found.version != usual)?;
+    if found.version == usual {
+        return None;
+    }
+    let reason = found.reason.unwrap_or("its definition declares that in headerVersions");
     let word = direction.word();
     Some(format!("The {word} has header v{}, not v{usual}: {reason}.", found.version))
 }

@@ -11,7 +11,7 @@ use crate::protocol::decode::fields::{FieldDecoder, Route};
 use crate::protocol::decode::receiver::{Probe, Receiver};
 use crate::protocol::decode::records;
 use crate::protocol::layout::{Flags, Kind, Layout, LayoutId, NodeType, builtin};
-use crate::protocol::schema::{Direction, Format, Rules, Slot, Versions};
+use crate::protocol::schema::{Direction, Format, Slot, Versions};
 use crate::protocol::tree::DiagnosticKind;
 
 /// A layout and its id in the tree.
@@ -88,9 +88,7 @@ fn message<'b, R: Receiver>(
     cursor: &mut Cursor<'b, R>,
 ) -> Option<Reading<'b>> {
     let catalogue = cursor.scope.catalogue?;
-    let body = catalogue.body_layout(direction, key, version)?;
-    let header_version = Rules::get().header_version(direction, key, version, body.flexible).version;
-    let header = catalogue.header_layout(direction, header_version)?;
+    let (header, body) = catalogue.message_layout(direction, key, version)?;
     let tree = cursor.receiver.tree()?;
     let header = (header, tree.add_layout(header)?);
     Some(Reading::Message { header, body: (body, tree.add_layout(body)?) })
