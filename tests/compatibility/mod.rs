@@ -10,6 +10,7 @@ macro_rules! fields {
 mod interface;
 mod library;
 mod library_0be84552;
+mod library_401eedb6;
 mod library_4b15caf;
 mod library_694cc3b7;
 mod library_b49c3fcb;
