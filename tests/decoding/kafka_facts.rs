@@ -1,8 +1,7 @@
 //! Compares our definitions with Kafka's own: all properties of every field in every version.
 //!
-//! The reference is the definitions in the jars of Kafka 4.4.0, which Maven downloads if necessary, those of
-//! 4.0 to 4.3 if Maven already has them, and, for APIs removed in 4.0, those of 3.9 in
-//! `../shared/reference/kafka-3.9`.
+//! The reference is the definitions in the jars of Kafka 3.9 to 4.4, which Maven downloads if necessary. Only
+//! 3.9 has the versions that 4.0 removed.
 
 use std::collections::BTreeMap;
 use std::env;
@@ -10,7 +9,6 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::common::shared;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::source::definition_files;
 use kdissect::protocol::schema::{
@@ -29,13 +27,14 @@ const JARS: [&str; 7] = [
 ];
 
 /// Formats that Kafka implements without a definition, so that there is nothing to compare with.
-const WITHOUT_DEFINITION: [&str; 7] = [
+const WITHOUT_DEFINITION: [&str; 8] = [
     "ConnectProtocolAssignment",
     "ConnectProtocolMetadata",
     "CooperativeStickyUserData",
     "OffsetIndexEntry",
     "StickyAssignorUserData",
     "StreamsAssignmentInfo",
+    "StreamsCommitMetadata",
     "TimeIndexEntry",
 ];
 
@@ -43,7 +42,7 @@ const WITHOUT_DEFINITION: [&str; 7] = [
 const ELSEWHERE: &str = "ProducerSnapshot";
 
 /// The releases whose jars are compared, the newest first.
-const RELEASES: [&str; 5] = ["4.4.0", "4.3.0", "4.2.0", "4.1.0", "4.0.0"];
+const RELEASES: [&str; 6] = ["4.4.0", "4.3.0", "4.2.0", "4.1.0", "4.0.0", "3.9.0"];
 
 /// The identity of a definition across releases. Names of APIs change (ListClientMetricsResources became
 /// ListConfigResources), their keys do not.
@@ -76,45 +75,51 @@ fn ours() -> Definitions {
     definitions(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src/protocol/schema/messages"))
 }
 
-/// Returns the path of a Kafka jar in Maven's repository.
-fn jar(name: &str, release: &str) -> Option<PathBuf> {
-    let repository = PathBuf::from(env::var_os("HOME")?).join(".m2/repository/org/apache/kafka");
-    Some(repository.join(name).join(release).join(format!("{name}-{release}.jar")))
-}
-
-/// Downloads a missing jar with Maven.
-fn get(name: &str, release: &str) {
-    let artifact = format!("-Dartifact=org.apache.kafka:{name}:{release}");
-    let arguments = ["-q", "-B", "dependency:get", &artifact, "-Dtransitive=false"];
-    match Command::new("mvn").args(arguments).status() {
-        Ok(status) if status.success() => {}
-        Ok(status) => println!("mvn could not get {name} {release}: {status}"),
-        Err(error) => println!("mvn: {error}"),
+/// Returns the paths of Kafka's jars in Maven's repository, and downloads them if any is missing.
+fn jars(names: &[&str], release: &str) -> Vec<PathBuf> {
+    let repository = PathBuf::from(env::var_os("HOME").unwrap()).join(".m2/repository/org/apache/kafka");
+    let path = |name: &&str| repository.join(name).join(release).join(format!("{name}-{release}.jar"));
+    let jars = Vec::from_iter(names.iter().map(path));
+    if !jars.iter().all(|jar| jar.is_file()) {
+        download(names, release);
     }
+    jars
 }
 
-/// Returns the definitions in the jars of a release, or `None` with a message if one of them is missing.
-fn from_jars(release: &'static str) -> Option<Release> {
-    let mut all = Definitions::new();
-    for name in JARS {
-        let jar = jar(name, release)?;
-        if !jar.is_file() && release == RELEASES[0] {
-            get(name, release);
-        }
-        if !jar.is_file() {
-            let reason = format!("Kafka {release}: no {name}-{release}.jar in Maven's repository");
-            // Only the newest release is downloaded. Others are compared if they are available.
-            assert!(release != RELEASES[0], "{reason}");
-            println!("not compared: {reason}");
-            return None;
-        }
-        all.append(&mut definitions(&jar));
+/// Maven takes seconds to start, so it gets a project with all the jars.
+fn download(names: &[&str], release: &str) {
+    let dependencies = String::from_iter(names.iter().map(|name| {
+        format!(
+            "<dependency>
+               <groupId>org.apache.kafka</groupId><artifactId>{name}</artifactId><version>{release}</version>
+               <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+             </dependency>"
+        )
+    }));
+    let project = format!(
+        "<project>
+           <modelVersion>4.0.0</modelVersion>
+           <groupId>kdissect</groupId><artifactId>definitions</artifactId><version>1</version>
+           <dependencies>{dependencies}</dependencies>
+         </project>"
+    );
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("pom.xml"), project).unwrap();
+    let status = Command::new("mvn").args(["-q", "-B", "dependency:resolve"]).current_dir(&folder).status();
+    assert!(status.expect("this test needs Maven").success(), "mvn could not get the jars of {release}");
+}
+
+/// Returns the definitions in the jars of a release.
+fn from_jars(release: &'static str) -> Release {
+    let mut names = JARS.to_vec();
+    if release.starts_with("3.") {
+        // The share coordinator came with 4.0.
+        names.retain(|name| *name != "kafka-share-coordinator");
     }
-    Some(Release { name: release, definitions: all })
-}
-
-fn reference() -> Release {
-    Release { name: "3.9", definitions: definitions(&shared("reference/kafka-3.9")) }
+    Release {
+        name: release,
+        definitions: jars(&names, release).iter().flat_map(|jar| definitions(jar)).collect(),
+    }
 }
 
 /// Whether a release's definition has an older notation whose versions cannot be compared.
@@ -257,13 +262,9 @@ fn differences(title: &str, ours: &[String], theirs: &[String]) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "needs Maven and ../shared"]
+#[ignore = "needs Maven"]
 fn every_fact_is_that_of_kafka() {
-    let all: Vec<Option<Release>> =
-        RELEASES.iter().map(|release| from_jars(release)).chain([Some(reference())]).collect();
-    let complete = all.iter().all(Option::is_some);
-    // A property of an older release may have changed in a release that is not available.
-    let releases: Vec<Release> = all.into_iter().map_while(|release| release).collect();
+    let releases = RELEASES.map(from_jars);
     let ours = ours();
     let mut wrong = Vec::new();
     let mut compared: BTreeMap<&str, usize> = BTreeMap::new();
@@ -273,7 +274,7 @@ fn every_fact_is_that_of_kafka() {
         }
         for version in message.valid_versions.iter() {
             let Some((release, theirs)) = decisive(&releases, identity, message, version) else {
-                if complete && message.name != ELSEWHERE {
+                if message.name != ELSEWHERE {
                     wrong.push(format!("{} v{version}: no release has it", message.name));
                 }
                 continue;
@@ -305,11 +306,7 @@ fn every_fact_is_that_of_kafka() {
 #[test]
 #[ignore = "needs Maven"]
 fn the_state_of_producers_is_that_of_kafka() {
-    let name = "kafka-storage";
-    let jar = jar(name, RELEASES[0]).unwrap();
-    if !jar.is_file() {
-        get(name, RELEASES[0]);
-    }
+    let jar = jars(&["kafka-storage"], RELEASES[0]).remove(0);
     let identity = ("", 0, "ProducerSnapshot".to_owned());
     let (ours, theirs) = (ours(), definitions(&jar));
     let (ours, theirs) = (&ours[&identity], &theirs[&identity]);
@@ -321,7 +318,7 @@ fn the_state_of_producers_is_that_of_kafka() {
 #[test]
 #[ignore = "needs Maven"]
 fn names_and_listeners_are_those_of_the_newest_release() {
-    let newest = from_jars(RELEASES[0]).unwrap();
+    let newest = from_jars(RELEASES[0]);
     let ours = ours();
     for (identity, theirs) in &newest.definitions {
         let message = &ours[identity];
