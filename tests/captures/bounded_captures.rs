@@ -9,9 +9,9 @@ use crate::common;
 
 use std::io::{self, Write};
 
-use common::capture_files::{Block, Captured, Compression, Interface, Order, Section, compress, pcapng};
+use common::capture_files::{Compression, compress};
+use common::hostile;
 use common::limited::{LIST, Ran, TREES, from_file, piped};
-use common::packets::{Layer, TcpSegment, wrap};
 
 /// Runs the program with a budget of the same size as its address space.
 fn run(args: &str, limits: (u32, u32), write: impl FnOnce(&mut dyn Write) -> io::Result<()> + Send) -> Ran {
@@ -489,25 +489,7 @@ fn a_long_stream_of_frames_is_listed() {
 /// The difference of times can exceed the range of an `i64` in nanoseconds.
 #[test]
 fn times_that_are_centuries_apart() {
-    let question = TcpSegment::v4(&request(18, 0, 1, "client", b""));
-    let answer = TcpSegment {
-        source: question.destination,
-        destination: question.source,
-        ..TcpSegment::v4(&sized(&[0, 0, 0, 1, 0, 0, 0, 0, 0, 0]))
-    };
-    // The timestamps of the second interface start in 1684.
-    let century = 3_155_760_000i64;
-    let interfaces = [i64::from(u32::MAX) * 2, -century * 28 / 10 - 200_000_000].map(|offset| Interface {
-        if_tsresol: Some(9),
-        if_tsoffset: Some(offset),
-        ..Interface::new(101)
-    });
-    let packet = |interface: usize, segment: &TcpSegment| {
-        let time = interfaces[interface].if_tsoffset.unwrap() * 1_000_000_000 + 7;
-        Block::Enhanced(interface as u32, Captured::whole(time, wrap(segment, &[Layer::Ip])))
-    };
-    let blocks = vec![packet(0, &question), packet(1, &answer)];
-    let file = pcapng(&[Section { order: Order::Little, interfaces: interfaces.to_vec(), blocks }]);
+    let file = hostile::centuries_apart();
     for form in ["absolute", "relative", "delta"] {
         let args = format!("list --time {form} -");
         let ran = run(&args, (LIST, 10), |out: &mut dyn Write| out.write_all(&file));
@@ -518,21 +500,22 @@ fn times_that_are_centuries_apart() {
     assert_eq!(json.out.matches("\"latencyNanoseconds\":null").count(), 2, "{}", json.out);
 }
 
-/// Malformed captures of the corpus, with the expected results.
 #[test]
-#[ignore = "needs ../shared"]
-fn malformed_corpus_captures() {
-    let folder = common::shared("corpus/hostile");
+fn malformed_captures() {
     let expected = [
-        ("bomb_in_capture.pcap", 0, 1, ""),
-        ("ends_in_packet_header.pcap", 1, 1, "after packet 1: the file ends within a packet header or block"),
-        ("lying_block_length.pcapng", 1, 2, "invalid total length 2147483644 of block 4; skipped 52 bytes"),
-        ("time_A.pcapng", 0, 2, ""),
+        (hostile::capture(&[hostile::compressed_zeros(32 << 20)]), 0, 1, ""),
+        (
+            hostile::ends_in_packet_header(),
+            1,
+            1,
+            "after packet 1: the file ends within a packet header or block",
+        ),
+        (hostile::wrong_block_length(), 1, 2, "invalid total length 2147483644 of block 4; skipped 52 bytes"),
+        (hostile::centuries_apart(), 0, 2, ""),
     ];
-    for (name, status, messages, note) in expected {
-        let file = std::fs::read(folder.join(name)).unwrap();
+    for (file, status, messages, note) in expected {
         let ran = list(10, |out: &mut dyn Write| out.write_all(&file));
-        assert_eq!((ran.status, ran.messages()), (Some(status), messages), "{name}: {}", ran.out);
-        assert!(note.is_empty() || ran.has_note(note), "{name}: {}", ran.out);
+        assert_eq!((ran.status, ran.messages()), (Some(status), messages), "{}", ran.out);
+        assert!(note.is_empty() || ran.has_note(note), "{}", ran.out);
     }
 }

@@ -7,6 +7,7 @@ pub mod capture_files;
 pub mod commands;
 pub mod conversation;
 pub mod cut_captures;
+pub mod hostile;
 pub mod limited;
 pub mod messages;
 pub mod misses;

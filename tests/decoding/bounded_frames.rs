@@ -9,9 +9,10 @@ use crate::common;
 use std::fs;
 use std::io::{self, Write};
 
-use common::batches;
 use common::limited::{LIST, TREES, piped};
 use common::program::{Run, kdissect};
+use common::sweep::{Sweep, sweep_tests};
+use common::{batches, hostile};
 use kdissect::protocol::encode::frame::{HeaderValues, assemble};
 use kdissect::protocol::encode::record_values::{Batch, Record, RecordsEntry};
 use kdissect::protocol::encode::records::encode;
@@ -37,25 +38,40 @@ fn produce(codec: i16, records: Vec<Record>) -> Vec<u8> {
     assemble(header, layout, &HeaderValues::new(1, "me"), &body).unwrap()
 }
 
-#[test]
-#[ignore = "needs ../shared"]
-fn hostile_inputs() {
-    let entries = fs::read_dir(common::shared("corpus/hostile")).unwrap();
-    let mut count = 0;
-    for path in entries.map(|entry| entry.unwrap().path()) {
-        let bytes = fs::read(&path).unwrap();
-        let is_capture = path.extension().is_some_and(|extension| extension != "bin" && extension != "md");
-        // The default view has the tree.
-        let views = ["-", "--view bytes -", "--format json -", "--max-elements 1 -"];
-        let lists = is_capture.then_some("list -");
-        for view in views.into_iter().chain(lists) {
-            let most = if view == "list -" { LIST } else { TREES };
-            let ran = piped(&format!("{view} > /dev/null"), (most, SECONDS), |input| input.write_all(&bytes));
-            assert!(matches!(ran.status, Some(0 | 1)), "{} {view}: {}", path.display(), ran.errors);
-            count += 1;
-        }
+fn small_hostile_inputs(sweep: &Sweep) {
+    let recording = fs::read(common::samples().join("captures/java_errors.pcap")).unwrap();
+    for (name, bytes) in sweep.of([
+        ("wrong block length", hostile::wrong_block_length()),
+        ("truncated packet header", hostile::ends_in_packet_header()),
+        ("truncated packet", recording[..recording.len() / 2].to_vec()),
+        ("centuries", hostile::centuries_apart()),
+        ("zeros", hostile::compressed_zeros(1 << 8)),
+    ]) {
+        assert_bounded(name, &bytes);
     }
-    assert!(count > 40, "{count}");
+}
+sweep_tests!(small_hostile_inputs);
+
+#[test]
+#[ignore = "slow"]
+fn large_hostile_inputs() {
+    assert_bounded("64 KiB of zeros", &hostile::compressed_zeros(64 << 10));
+    assert_bounded("8 MiB of zeros", &hostile::compressed_zeros(8 << 20));
+    assert_bounded("captured zeros", &hostile::capture(&[hostile::compressed_zeros(32 << 20)]));
+    assert_bounded("null names", &hostile::null_names(40_000));
+}
+
+fn assert_bounded(name: &str, bytes: &[u8]) {
+    // The default view has the tree.
+    let mut views = vec!["-", "--view bytes -", "--format json -", "--max-elements 1 -"];
+    if kdissect::capture::file::is_capture(bytes) {
+        views.push("list -");
+    }
+    for view in views {
+        let most = if view == "list -" { LIST } else { TREES };
+        let ran = piped(&format!("{view} > /dev/null"), (most, SECONDS), |input| input.write_all(bytes));
+        assert!(matches!(ran.status, Some(0 | 1)), "{name} {view}: {}", ran.errors);
+    }
 }
 
 /// A few kilobytes are decompressed to more nodes than the maximum in memory.

@@ -319,20 +319,21 @@ fn arguments(sweep: &Sweep) {
 sweep_tests!(arguments);
 
 #[cfg(unix)]
-#[test]
-fn bytes_that_are_not_utf8() {
+fn bytes_that_are_not_utf8(sweep: &Sweep) {
     use std::os::unix::ffi::OsStringExt;
-    let folder = folder("bytes");
+    let folder = folder(&sweep.own_name("bytes"));
     let name = OsString::from_vec(b"evil\xff\x1b[5m\x9b\xc2\x9b.bin".to_vec());
     send_bytes(&folder, std::slice::from_ref(&name), true);
     send_bytes(&folder, &["apis".into(), name.clone()], false);
     fs::write(folder.join(&name), &frames(&messages())[0]).unwrap();
-    for view in VIEWS {
+    for view in sweep.of(VIEWS) {
         let mut arguments: Vec<OsString> = view.iter().map(OsString::from).collect();
         arguments.extend([name.clone(), name.clone()]);
         send_bytes(&folder, &arguments, true);
     }
 }
+#[cfg(unix)]
+sweep_tests!(bytes_that_are_not_utf8);
 
 #[test]
 fn json_to_encode() {
@@ -425,10 +426,10 @@ fn definitions() {
 }
 
 #[test]
-#[ignore = "needs ../shared"]
 fn hostile_client_id() {
-    let corpus = crate::common::shared("corpus/hostile");
+    let folder = folder("client_id");
+    fs::write(folder.join("client_id.bin"), crate::common::hostile::request(18, 0, HARMFUL, b"")).unwrap();
     for view in VIEWS {
-        send(&corpus, &[view, &["client_id.bin"]].concat(), false);
+        send(&folder, &[view, &["client_id.bin"]].concat(), false);
     }
 }
