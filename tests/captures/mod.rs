@@ -15,6 +15,7 @@ mod joined_midway;
 mod large_messages;
 mod packet_numbers;
 mod recorded_captures;
+mod search_steps;
 mod tls_captures;
 mod tls_secrets;
 mod topic_ids;
