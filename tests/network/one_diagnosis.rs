@@ -131,7 +131,7 @@ impl Case {
 fn misses_of(cases: &[Case]) -> Vec<String> {
     let misses = Vec::from_iter(cases.iter().flat_map(Case::misses));
     common::report(format_args!("{} of {} cases get different diagnoses", misses.len(), cases.len()));
-    // A sample is too small for a share.
+    // The miss lists are exact. This floor is for other seeds and files; a sample is too small for a share.
     assert!(misses.len() * 100 <= cases.len().max(20) * 15);
     misses
 }
@@ -168,16 +168,15 @@ fn a_sample_of_generated_mistakes_gets_one_diagnosis() {
 #[test]
 #[ignore = "slow"]
 fn generated_mistakes_get_one_diagnosis() {
-    // The live ways wait for further bytes, so on a busy machine the exact misses can differ.
-    misses_of(&generated(96));
+    common::misses::assert_known_for_default_seed("one_diagnosis/generated", &misses_of(&generated(96)));
 }
 
 /// `KDISSECT_MISTAKES` names another file with the same members.
 #[test]
 #[ignore = "needs ../shared"]
 fn the_mistakes_of_the_corpus_get_one_diagnosis() {
-    let path =
-        env::var_os("KDISSECT_MISTAKES").map_or_else(|| common::shared("corpus/mistakes.jsonl"), Into::into);
+    let other = env::var_os("KDISSECT_MISTAKES");
+    let path = other.as_ref().map_or_else(|| common::shared("corpus/mistakes.jsonl"), Into::into);
     let case = |line: &str| {
         let known: Value = serde_json::from_str(line).unwrap();
         let bytes = |member: &str| {
@@ -188,5 +187,8 @@ fn the_mistakes_of_the_corpus_get_one_diagnosis() {
         let turns = ["request", "response"].map(bytes).into_iter().filter(|turn| !turn.is_empty()).collect();
         Case { name: known["id"].as_str().unwrap().to_owned(), turns }
     };
-    misses_of(&Vec::from_iter(fs::read_to_string(path).unwrap().lines().map(case)));
+    let misses = misses_of(&Vec::from_iter(fs::read_to_string(path).unwrap().lines().map(case)));
+    if other.is_none() {
+        common::misses::assert_known("one_diagnosis/corpus", &misses);
+    }
 }
