@@ -174,7 +174,7 @@ fn a_shifted_copy_changes_no_finding(sweep: &Sweep) {
     }
     assert!(changed.is_empty(), "{changed:#?}");
 }
-sweep_tests!(a_shifted_copy_changes_no_finding);
+sweep_tests!(a_shifted_copy_changes_no_finding, one_in = 64);
 
 #[test]
 fn the_offset_the_losses_and_the_delays_of_a_real_link_are_found() {

@@ -4,12 +4,13 @@ use std::collections::HashMap;
 use std::fs;
 use std::io::Cursor;
 use std::path::PathBuf;
+use std::sync::OnceLock;
 
 use kdissect::capture::SessionSink;
 use kdissect::capture::{Identity, Message, PacketReader, Session, Settings, Sink, TopicNames};
-use kdissect::protocol::layout::Catalogue;
 
 /// A response from a capture, with the API key and version of its request.
+#[derive(Clone)]
 pub struct Response {
     /// The capture.
     pub file: String,
@@ -62,8 +63,18 @@ impl Sink for Collected {
 
 impl SessionSink for Collected {}
 
+type RequestsAndResponses = (Vec<Vec<u8>>, Vec<Response>);
+
 /// Returns requests and responses from the sample captures, and optionally from those of the corpus.
-pub fn real_messages(catalogue: &Catalogue, corpus: bool) -> (Vec<Vec<u8>>, Vec<Response>) {
+pub fn real_messages(corpus: bool) -> RequestsAndResponses {
+    // Dozens of tests need them.
+    static OF_SAMPLES: OnceLock<RequestsAndResponses> = OnceLock::new();
+    static WITH_CORPUS: OnceLock<RequestsAndResponses> = OnceLock::new();
+    let messages = if corpus { &WITH_CORPUS } else { &OF_SAMPLES };
+    messages.get_or_init(|| collect(corpus)).clone()
+}
+
+fn collect(corpus: bool) -> RequestsAndResponses {
     let mut folders: Vec<PathBuf> = corpus.then(|| super::shared("corpus/captures")).into_iter().collect();
     folders.push(super::samples().join("captures"));
     let (mut requests, mut found) = (Vec::new(), Vec::new());
@@ -71,7 +82,7 @@ pub fn real_messages(catalogue: &Catalogue, corpus: bool) -> (Vec<Vec<u8>>, Vec<
         for path in [super::files(&folder, "pcap"), super::files(&folder, "pcapng")].concat() {
             let file = path.file_name().unwrap().to_string_lossy().into_owned();
             let mut collected = Collected { file, ..Collected::default() };
-            let mut session = Session::new(catalogue, Settings::default());
+            let mut session = Session::new(super::catalogue(), Settings::default());
             let mut reader = PacketReader::new(Cursor::new(fs::read(path).unwrap()));
             while let Some(packet) = reader.next_packet() {
                 session.packet(&packet.unwrap(), &mut collected);

@@ -7,17 +7,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// Checks that the missed cases, in any order, are exactly those in `tests/misses/{list}.txt`.
 #[track_caller]
 pub fn assert_known(list: &str, missed: &[String]) {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/misses/{list}.txt"));
+    let path = path_of(list);
     let found = listing(missed);
     if std::env::var("TRYCMD").is_ok_and(|mode| mode == "overwrite") {
         overwrite(&path, &found);
     }
-    let known = if path.exists() { fs::read_to_string(&path).unwrap() } else { String::new() };
+    let known = read(&path);
     let changes = changes(&known, &found);
     assert!(
         changes.is_empty(),
@@ -34,6 +34,40 @@ pub fn assert_known_for_default_seed(list: &str, missed: &[String]) {
     if super::seed() == super::DEFAULT_SEED {
         assert_known(list, missed);
     }
+}
+
+/// Checks that the misses of a sample are in the list of all cases. Only the test of all cases rewrites that list.
+#[track_caller]
+pub fn assert_listed(list: &str, missed: &[String]) {
+    let path = path_of(list);
+    let new = unlisted(&read(&path), missed);
+    assert!(new.is_empty(), "new misses that {} lacks: {new:#?}", path.display());
+}
+
+fn path_of(list: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/misses/{list}.txt"))
+}
+
+fn read(path: &Path) -> String {
+    if path.exists() { fs::read_to_string(path).unwrap() } else { String::new() }
+}
+
+/// Returns the cases that are missed more often than a listing says.
+fn unlisted<'m>(known: &str, missed: &'m [String]) -> Vec<&'m str> {
+    let mut allowed = BTreeMap::<&str, usize>::new();
+    for line in known.lines() {
+        let counted = line.strip_suffix(" times)").and_then(|line| line.rsplit_once(" ("));
+        let (case, count) = counted.unwrap_or((line, "1"));
+        allowed.insert(case, count.parse().unwrap());
+    }
+    let mut new = Vec::new();
+    for case in missed {
+        match allowed.get_mut(case.as_str()) {
+            Some(left) if *left > 0 => *left -= 1,
+            _ => new.push(case.as_str()),
+        }
+    }
+    new
 }
 
 /// Returns a sorted line for each case. Cases with the same name share one, which counts them.
@@ -79,4 +113,11 @@ fn one_miss_cannot_replace_another() {
     );
     assert_eq!(compare(&["Produce", "Produce"]), ["no longer missed: Fetch"]);
     assert_eq!(compare(&["Produce", "Fetch"]), ["new miss: Produce", "no longer missed: Produce (2 times)"]);
+}
+
+#[test]
+fn a_sample_may_lack_a_miss_but_not_add_one() {
+    let missed = ["Produce", "Produce", "Produce", "Metadata"].map(String::from);
+    assert!(unlisted("Fetch\nProduce (2 times)\n", &missed[..2]).is_empty());
+    assert_eq!(unlisted("Fetch\nProduce (2 times)\n", &missed), ["Produce", "Metadata"]);
 }

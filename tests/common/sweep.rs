@@ -3,6 +3,8 @@
 
 use std::cell::{Cell, RefCell};
 
+use super::misses;
+
 /// The sample has one in this many cases, unless the sweep says otherwise.
 pub const ONE_IN: u32 = 16;
 
@@ -16,6 +18,8 @@ pub fn thinning(one_in: u32) -> u32 {
 pub enum Portion {
     Sample,
     Rest,
+    /// Both of the others, for a sweep that judges its cases together.
+    Whole,
 }
 
 /// Assigns each case to a portion. It does so at random, since nested loops would resonate with a fixed step.
@@ -37,20 +41,32 @@ impl Sweep {
         }
     }
 
+    pub fn whole() -> Sweep {
+        Sweep::new(Portion::Whole, 1)
+    }
+
+    /// Whether it has all cases. A sample is too small for a floor.
+    pub fn is_whole(&self) -> bool {
+        self.portion == Portion::Whole
+    }
+
+    /// Assigns the next case, and returns whether it belongs to this portion.
+    pub fn takes_next(&self) -> bool {
+        let is_first = self.is_first.replace(false);
+        let is_in_sample = self.random.borrow_mut().u32(..self.one_in) == 0 || is_first;
+        match self.portion {
+            Portion::Sample => is_in_sample,
+            Portion::Rest => !is_in_sample,
+            Portion::Whole => true,
+        }
+    }
+
     /// Returns the cases that belong to this portion. Both portions must make the same calls, so loops over the
     /// results must not be nested.
     pub fn of<T>(&self, cases: impl IntoIterator<Item = T>) -> Vec<T> {
-        let mut random = self.random.borrow_mut();
-        let mut chosen = Vec::new();
-        for case in cases {
-            let is_first = self.is_first.replace(false);
-            let portion =
-                if random.u32(..self.one_in) == 0 || is_first { Portion::Sample } else { Portion::Rest };
-            if portion == self.portion {
-                chosen.push(case);
-            }
-        }
-        chosen
+        let mut cases = Vec::from_iter(cases);
+        cases.retain(|_| self.takes_next());
+        cases
     }
 
     /// Like [`Sweep::of`], for cases that are first [thinned](thinning) to one in `one_in`. The seed decides which.
@@ -65,8 +81,26 @@ impl Sweep {
     /// the other.
     pub fn generator(&self) -> fastrand::Rng {
         match self.portion {
-            Portion::Sample => fastrand::Rng::with_seed(super::seed()),
+            Portion::Sample | Portion::Whole => fastrand::Rng::with_seed(super::seed()),
             Portion::Rest => fastrand::Rng::with_seed(!super::seed()),
+        }
+    }
+
+    /// Checks the misses against the list of the whole sweep. A sample must have none that the list lacks.
+    #[track_caller]
+    pub fn assert_known(&self, list: &str, missed: &[String]) {
+        if self.is_whole() {
+            misses::assert_known(list, missed);
+        } else {
+            misses::assert_listed(list, missed);
+        }
+    }
+
+    /// Like [`Sweep::assert_known`], for cases that depend on the seed.
+    #[track_caller]
+    pub fn assert_known_for_default_seed(&self, list: &str, missed: &[String]) {
+        if super::seed() == super::DEFAULT_SEED {
+            self.assert_known(list, missed);
         }
     }
 
@@ -100,6 +134,27 @@ macro_rules! sweep_tests {
     };
 }
 pub(crate) use sweep_tests;
+
+/// Like [`sweep_tests`], for a function with a floor or a miss list. These need all cases in one test.
+macro_rules! scored_sweep_tests {
+    ($name:ident, one_in = $one_in:expr) => {
+        mod $name {
+            use $crate::common::sweep::{Portion, Sweep};
+
+            #[test]
+            fn in_a_sample() {
+                super::$name(&Sweep::new(Portion::Sample, $one_in));
+            }
+
+            #[test]
+            #[ignore = "slow"]
+            fn in_all_cases() {
+                super::$name(&Sweep::whole());
+            }
+        }
+    };
+}
+pub(crate) use scored_sweep_tests;
 
 #[test]
 fn each_case_is_in_exactly_one_portion() {

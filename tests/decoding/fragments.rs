@@ -154,7 +154,7 @@ fn no_part_is_shown_as_something_else_without_a_warning_and_checksums_are_found(
     }
     assert!(wrong.is_empty() && checksums > 50, "{checksums} {wrong:#?}");
 }
-sweep_tests!(no_part_is_shown_as_something_else_without_a_warning_and_checksums_are_found);
+sweep_tests!(no_part_is_shown_as_something_else_without_a_warning_and_checksums_are_found, one_in = 48);
 
 #[test]
 fn most_bodies_and_payloads_are_identified() {
@@ -184,9 +184,11 @@ fn most_bodies_and_payloads_are_identified() {
     assert!(count > 40 && missed.len() * 20 <= count, "{count} {missed:#?}");
 }
 
-#[test]
-fn frames_and_random_bytes_are_no_parts() {
+fn frames_and_random_bytes_are_no_parts(sweep: &Sweep) {
     each_frame(|frame, message, _| {
+        if !sweep.takes_next() {
+            return;
+        }
         let shown = show(frame.bytes);
         assert!(
             shown.reason != Reason::Part && shown.ranking.parts().is_empty(),
@@ -197,9 +199,13 @@ fn frames_and_random_bytes_are_no_parts() {
     let mut random = fastrand::Rng::with_seed(common::seed());
     for len in 1..100 {
         let bytes = Vec::from_iter(std::iter::repeat_with(|| random.u8(..)).take(len));
+        if !sweep.takes_next() {
+            continue;
+        }
         assert!(show(&bytes).reason != Reason::Part && segment(&bytes).is_none(), "{bytes:?}");
     }
 }
+sweep_tests!(frames_and_random_bytes_are_no_parts, one_in = 8);
 
 #[test]
 fn a_padded_request_is_no_response_with_one_name() {

@@ -20,7 +20,7 @@ use kdissect::protocol::tree::Tree;
 /// code.
 fn lone_responses_are_what_their_requests_say(corpus: bool) {
     let catalogue = Catalogue::embedded();
-    let all = real_messages(&catalogue, corpus).1;
+    let all = real_messages(corpus).1;
     let (mut first, mut named) = (0, 0);
     let mut missed = Vec::new();
     for response in &all {
@@ -54,7 +54,7 @@ fn no_response_is_taken_for_a_request(corpus: bool) {
     let mut tree = Tree::new();
     let mut wrong = 0;
     let mut rng = fastrand::Rng::with_seed(common::seed());
-    for mut response in real_messages(&catalogue, corpus).1 {
+    for mut response in real_messages(corpus).1 {
         for id in rng.choose_multiple(CORRELATION_IDS, 2) {
             // With this id, an empty ListTransactions response has the bytes of a valid ApiVersions request.
             if (response.api_key, id) == (66, 0x0012_0003) {
@@ -80,7 +80,7 @@ fn responses_with_the_wrong_header_belong_to_their_requests(corpus: bool) {
     let dissector = kdissect::Dissector::default();
     let (mut decoder, mut tree) = (Decoder::new(&catalogue), Tree::new());
     let (mut all, mut wrong) = (0, Vec::new());
-    for response in real_messages(&catalogue, corpus).1 {
+    for response in real_messages(corpus).1 {
         let (key, version) = (response.api_key, response.version);
         // The smallest Produce request has acks=0, so it has no response.
         if key == 0 {
@@ -140,7 +140,7 @@ fn requests_are_requests_whatever_their_client_id(corpus: bool) {
     let mut tree = Tree::new();
     let mut all = 0;
     let mut wrong = Vec::new();
-    for (index, request) in real_messages(&catalogue, corpus).0.into_iter().enumerate() {
+    for (index, request) in real_messages(corpus).0.into_iter().enumerate() {
         let length = i16::from_be_bytes([request[12], request[13]]).max(0) as usize;
         // Two for each request, as testing all of them would take long.
         for client_id in CLIENT_IDS.iter().skip(2 * (index % 3)).take(2) {
@@ -172,7 +172,7 @@ fn requests_without_the_tagged_fields_of_their_header_are_requests(corpus: bool)
     let catalogue = Catalogue::embedded();
     let (mut decoder, mut tree) = (Decoder::new(&catalogue), Tree::new());
     let (mut all, mut wrong) = (0, Vec::new());
-    for request in real_messages(&catalogue, corpus).0 {
+    for request in real_messages(corpus).0 {
         let [key, version] = [4, 6].map(|at| i16::from_be_bytes([request[at], request[at + 1]]));
         let length = i16::from_be_bytes([request[12], request[13]]);
         let header =
@@ -203,7 +203,7 @@ fn requests_with_a_wrong_length_of_the_client_id_are_requests(corpus: bool) {
     let catalogue = Catalogue::embedded();
     let (mut decoder, mut tree) = (Decoder::new(&catalogue), Tree::new());
     let (mut all, mut wrong) = (0, Vec::new());
-    for (index, request) in real_messages(&catalogue, corpus).0.into_iter().enumerate() {
+    for (index, request) in real_messages(corpus).0.into_iter().enumerate() {
         let [key, version] = [4, 6].map(|at| i16::from_be_bytes([request[at], request[at + 1]]));
         let length = i16::from_be_bytes([request[12], request[13]]);
         // Other data often begins like a Produce request.
@@ -233,7 +233,7 @@ test_with_and_without_corpus!(requests_with_a_wrong_length_of_the_client_id_are_
 /// The search leaves out layouts and weighs several versions at once, which must not change its result.
 fn the_search_finds_the_best_of_all_responses(sweep: &Sweep) {
     let catalogue = common::catalogue();
-    let (requests, responses) = real_messages(catalogue, false);
+    let (requests, responses) = real_messages(false);
     let messages = common::all_messages(catalogue);
     let messages = || messages.iter().filter(|message| message.0 == Direction::Response);
     let samples = messages().map(|&(direction, key, version)| {

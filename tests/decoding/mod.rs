@@ -1,6 +1,7 @@
 //! From bytes to trees: frames, records and log files.
 
 /// Makes two tests of a function whose argument says whether to use the corpus in addition to the samples.
+/// With `one_in`, the function also takes a sweep, and `cargo test` tries only a part of the cases.
 macro_rules! test_with_and_without_corpus {
     ($name:ident) => {
         mod $name {
@@ -13,6 +14,22 @@ macro_rules! test_with_and_without_corpus {
             #[ignore = "needs ../shared"]
             fn in_the_corpus() {
                 super::$name(true);
+            }
+        }
+    };
+    ($name:ident, one_in = $one_in:expr) => {
+        mod $name {
+            use $crate::common::sweep::{Sweep, scored_sweep_tests};
+
+            fn without_the_corpus(sweep: &Sweep) {
+                super::$name(sweep, false);
+            }
+            scored_sweep_tests!(without_the_corpus, one_in = $one_in);
+
+            #[test]
+            #[ignore = "needs ../shared"]
+            fn in_the_corpus() {
+                super::$name(&Sweep::whole(), true);
             }
         }
     };

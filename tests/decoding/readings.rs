@@ -15,6 +15,7 @@ use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
 
 use crate::common::misses::assert_known_for_default_seed;
+use crate::common::sweep::{Sweep, scored_sweep_tests, sweep_tests};
 use crate::common::{self, catalogue};
 
 /// Shorter responses are a few small numbers, which many APIs and much other data have.
@@ -114,7 +115,7 @@ fn take(bytes: &[u8]) -> Taken {
 
 /// One frame of each message and version in the samples, and the batches in these.
 fn real() -> Vec<Real> {
-    let (requests, responses) = common::messages::real_messages(catalogue(), false);
+    let (requests, responses) = common::messages::real_messages(false);
     let (mut decoder, mut tree) = (Decoder::new(catalogue()), Tree::new());
     let mut frames = Vec::from_iter(requests.into_iter().map(|bytes| (bytes, None)));
     frames.extend(responses.into_iter().map(|found| (found.bytes, Some((found.api_key, found.version)))));
@@ -189,19 +190,7 @@ struct Tally {
 const DAMAGES: [Damage; 5] =
     [Damage::None, Damage::Cut, Damage::ExtraBytes, Damage::WrongChecksum, Damage::WrongHeader];
 
-#[test]
-fn a_cut_or_a_wrong_checksum_lowers_a_reading_but_does_not_remove_it() {
-    assert_readings_survive(&[Damage::Cut, Damage::WrongChecksum]);
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_flaw_lowers_a_reading_but_does_not_remove_it() {
-    assert_readings_survive(&DAMAGES);
-}
-
-/// The inputs with a kind of damage are the same whichever other kinds are `tried`.
-fn assert_readings_survive(tried: &[Damage]) {
+fn a_flaw_lowers_a_reading_but_does_not_remove_it(sweep: &Sweep) {
     let mut random = fastrand::Rng::with_seed(common::seed());
     let mut tallies = BTreeMap::<_, Tally>::new();
     // With a flaw, a message can be a valid one of another API.
@@ -216,7 +205,7 @@ fn assert_readings_survive(tried: &[Damage]) {
         for damage in DAMAGES {
             for has_size in [true, false] {
                 let Some(bytes) = damaged(&real, damage, has_size, &mut random) else { continue };
-                if !tried.contains(&damage) {
+                if !sweep.takes_next() {
                     continue;
                 }
                 let taken = take(&bytes);
@@ -237,9 +226,12 @@ fn assert_readings_survive(tried: &[Damage]) {
             }
         }
     }
-    for damage in tried {
+    for damage in DAMAGES {
         let list = format!("readings/{}", damage.name());
-        assert_known_for_default_seed(&list, &missed.remove(damage).unwrap_or_default());
+        sweep.assert_known_for_default_seed(&list, &missed.remove(&damage).unwrap_or_default());
+    }
+    if !sweep.is_whole() {
+        return;
     }
     let mut misses = Vec::new();
     for ((kind, has_size, damage), Tally { all, right, wrong }) in tallies {
@@ -260,6 +252,7 @@ fn assert_readings_survive(tried: &[Damage]) {
     }
     assert!(misses.is_empty() && misled <= 5, "{misses:#?}, {misled} without any warning");
 }
+scored_sweep_tests!(a_flaw_lowers_a_reading_but_does_not_remove_it, one_in = 32);
 
 /// Data of other kinds, in pieces of the length of pasted text.
 fn foreign(random: &mut fastrand::Rng) -> Vec<Vec<u8>> {
@@ -298,13 +291,15 @@ fn other_data_is_not_taken_for_a_message() {
     assert!(guessed.len() * 50 <= all.len(), "{guessed:#?} of {}", all.len());
 }
 
-#[test]
-fn a_size_field_that_no_frame_has_is_shown_only_before_an_unmistakable_message() {
+fn a_size_field_that_no_frame_has_is_shown_only_before_an_unmistakable_message(sweep: &Sweep) {
     let is_absurd =
         |taken: &Taken| !taken.is_unknown && taken.size.is_some_and(|size| !(-1..100 << 20).contains(&size));
     let mut random = fastrand::Rng::with_seed(common::seed());
     for real in real().iter().step_by(3) {
         let size = (random.u32(..) | 0x6000_0000).to_be_bytes();
+        if !sweep.takes_next() {
+            continue;
+        }
         let half = take(&[&size[..], &real.content[..real.content.len() / 2]].concat());
         // The header of a request that can carry a secret keeps it hidden.
         let is_sensitive = half.has_secret && matches!(real.truth, Truth::Request(_));
@@ -316,6 +311,7 @@ fn a_size_field_that_no_frame_has_is_shown_only_before_an_unmistakable_message()
         assert!(taken.named.contains(&Truth::Response(3)) && taken.has_size, "{size:?}: {taken:?}");
     }
 }
+sweep_tests!(a_size_field_that_no_frame_has_is_shown_only_before_an_unmistakable_message);
 
 /// Puts a size field before the content of a frame.
 fn sized(content: &[u8]) -> Vec<u8> {

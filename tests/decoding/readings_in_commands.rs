@@ -4,6 +4,7 @@ use std::fs;
 
 use crate::common;
 use crate::common::program::{Ran, Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
 
 fn sample(name: &str) -> Vec<u8> {
     fs::read(common::samples().join(name)).unwrap()
@@ -17,18 +18,17 @@ fn hex(bytes: &[u8]) -> Vec<u8> {
     kdissect::protocol::codec::hex::digits(bytes).into_bytes()
 }
 
-#[test]
-fn check_list_and_diff_take_what_the_main_command_takes() {
+fn check_list_and_diff_take_what_the_main_command_takes(sweep: &Sweep) {
     let frame = sample("metadata_request_v12.bin");
     let body = &frame[15 + usize::from(frame[13])..];
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("a.txt");
-    for (options, bytes, note) in [
+    for (options, bytes, note) in sweep.of([
         ("", &frame[4..], Some("missing size field")),
         ("--no-size", &frame[4..], None),
         ("--body --api Metadata --api-version 12", body, None),
         ("", body, Some("not a frame; shown as the request body of Metadata")),
-    ] {
+    ]) {
         fs::write(&path, hex(bytes)).unwrap();
         let longer = hex(&[bytes, b"\x07"].concat());
         let diff = || {
@@ -52,9 +52,9 @@ fn check_list_and_diff_take_what_the_main_command_takes() {
         assert!(list.status == 1 && list.text().contains("Metadata v1"), "{options}: {list:?}");
     }
 }
+sweep_tests!(check_list_and_diff_take_what_the_main_command_takes);
 
-#[test]
-fn a_damaged_batch_is_a_batch_for_every_command() {
+fn a_damaged_batch_is_a_batch_for_every_command(sweep: &Sweep) {
     let segment = sample("orders-0/00000000000000000000.log");
     let mut batch =
         segment[..12 + u32::from_be_bytes(*segment[8..].first_chunk().unwrap()) as usize].to_vec();
@@ -63,7 +63,7 @@ fn a_damaged_batch_is_a_batch_for_every_command() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("a.txt");
     fs::write(&path, hex(&segment[..batch.len()])).unwrap();
-    for start in [0, 8, 12] {
+    for start in sweep.of([0, 8, 12]) {
         let text = hex(&batch[start..]);
         let diff = kdissect(["diff"]).arg(&path).arg("-").run_with(&text);
         assert!(diff.text().contains("recordCount"), "{start}: {diff:?}");
@@ -76,6 +76,7 @@ fn a_damaged_batch_is_a_batch_for_every_command() {
         }
     }
 }
+sweep_tests!(a_damaged_batch_is_a_batch_for_every_command);
 
 #[test]
 fn compressed_data_is_named_and_not_guessed_to_be_a_message() {

@@ -12,6 +12,7 @@ use serde::Deserialize;
 use serde_json::Value as Json;
 
 use crate::common::program::{Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
 
 const MANIFEST: &str = include_str!("../kafka/incidents/manifest.json");
 const CAPTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kafka/incidents/captures");
@@ -21,15 +22,15 @@ pub fn sample() -> BTreeMap<String, String> {
     serde_json::from_str(include_str!("../kafka/incidents/sample.json")).unwrap()
 }
 
-#[test]
-fn names_the_cause_of_one_incident_for_each_finding() {
+fn names_the_cause_of_one_incident_for_each_finding(sweep: &Sweep) {
     let labels = labels();
-    for (id, name) in sample() {
+    for (id, name) in sweep.of(sample()) {
         let first = &super::checked::report(&path(&name))["findings"][0];
         assert_eq!(first["id"], id, "{name}");
         assert_eq!(states(first, &labels[&name].facts_of_the_whole()), Ok(()), "{name}");
     }
 }
+sweep_tests!(names_the_cause_of_one_incident_for_each_finding, one_in = 6);
 
 #[test]
 #[ignore = "slow"]

@@ -94,14 +94,13 @@ fn the_commands_of_recorded_incidents_are_short_and_have_the_facts() {
     assert!(wrong.is_empty() && seen.len() > 40, "{} ids\n{}", seen.len(), wrong.join("\n"));
 }
 
-#[test]
-fn the_line_to_type_is_short_and_shows_the_same_as_the_command() {
+fn the_line_to_type_is_short_and_shows_the_same_as_the_command(sweep: &Sweep) {
     let capture = "samples/captures/java_errors.pcap";
-    for options in [
+    for options in sweep.of([
         &[][..],
         &["--client-id", "order-service", "--time", "absolute"],
         &["--ignore", "acks-zero", "--errors"],
-    ] {
+    ]) {
         let check = |format| kdissect(["check", "--format", format, capture]).args(options).run();
         let (text, report) = (check("text").ok(), check("json").json());
         let causes =
@@ -121,6 +120,7 @@ fn the_line_to_type_is_short_and_shows_the_same_as_the_command() {
         assert_eq!(kdissect(["check", "--show", absent, capture]).run().status, 2, "{absent}");
     }
 }
+sweep_tests!(the_line_to_type_is_short_and_shows_the_same_as_the_command);
 
 fn stuck(arguments: &[&str]) -> String {
     kdissect(arguments).arg(samples().join("walkthroughs/stuck.pcap.zst")).run().ok()

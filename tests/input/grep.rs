@@ -15,6 +15,7 @@ use kdissect::protocol::tree::{Limits, Tree};
 
 use crate::common::batches::{batch, produce_body};
 use crate::common::program::{Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::{self, catalogue};
 
 const CODECS: &str = "samples/captures/java_codecs.pcap";
@@ -216,14 +217,17 @@ fn marks(arguments: &[&str], input: &[u8]) -> Vec<String> {
     marked.map(|rest| rest.split('\x1b').next().unwrap().to_owned()).collect()
 }
 
-#[test]
-fn a_match_is_marked_even_where_a_value_is_cut() {
+fn a_match_is_marked_even_where_a_value_is_cut(sweep: &Sweep) {
     let long = format!("{}Needle{}", "x".repeat(200), "y".repeat(200)).into_bytes();
     for value in [b"a Needle".to_vec(), long, b"\0\xffNeedle\x1b[31m".to_vec()] {
         let request = request(vec![record(0, [b"key".to_vec(), value, Vec::new(), Vec::new()])], 1);
-        for view in
-            [&[][..], &["--view", "annotated"], &["--fields", "value"], &["list"], &["list", "--records"]]
-        {
+        for view in sweep.of([
+            &[][..],
+            &["--view", "annotated"],
+            &["--fields", "value"],
+            &["list"],
+            &["list", "--records"],
+        ]) {
             assert_eq!(marks(&[view, &["--grep", "needle"]].concat(), &request), ["Needle"], "{view:?}");
             assert!(marks(&[view, &["--where", "!(text contains 'thread')"]].concat(), &request).is_empty());
             let piped = |filter: &[&str]| kdissect(view).args(filter).arg("-").run_with(&request).ok();
@@ -237,3 +241,4 @@ fn a_match_is_marked_even_where_a_value_is_cut() {
     let segment = fs::read("samples/orders-0/00000000000000000000.log").unwrap();
     assert_eq!(marks(&["--grep", "customer-9"], &segment), ["customer-9"]);
 }
+sweep_tests!(a_match_is_marked_even_where_a_value_is_cut, one_in = 8);

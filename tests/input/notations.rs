@@ -5,7 +5,7 @@
 
 mod code;
 use crate::common;
-use crate::common::sweep::{Sweep, sweep_tests};
+use crate::common::sweep::{Sweep, scored_sweep_tests, sweep_tests};
 mod debuggers;
 mod dumps;
 mod pasted;
@@ -76,8 +76,7 @@ fn real_frames() -> Vec<Vec<u8>> {
 }
 
 /// The same bytes give the same tree, so the bytes are compared.
-#[test]
-fn the_notation_does_not_change_the_bytes() {
+fn the_notation_does_not_change_the_bytes(sweep: &Sweep) {
     const ROUNDS: usize = 24;
     let frames = real_frames();
     let mut writer = pasted::Writer { random: fastrand::Rng::with_seed(common::seed()) };
@@ -87,6 +86,9 @@ fn the_notation_does_not_change_the_bytes() {
             let frame = &frames[writer.random.usize(..frames.len())];
             let bytes = writer.extent(frame, round);
             let text = writer.paste(notation, &bytes);
+            if !sweep.takes_next() {
+                continue;
+            }
             if read(&text).as_ref() == Ok(&bytes) {
                 continue;
             }
@@ -96,11 +98,15 @@ fn the_notation_does_not_change_the_bytes() {
             missed.push(format!("{}, round {round}", notation.0));
         }
     }
+    sweep.assert_known_for_default_seed("notations/pasted_texts", &missed);
+    if !sweep.is_whole() {
+        return;
+    }
     let total = pasted::ALL.len() * ROUNDS;
     common::report(format!("{} of {total} pasted texts give their bytes", total - missed.len()));
-    common::misses::assert_known_for_default_seed("notations/pasted_texts", &missed);
     assert!(missed.len() * 50 <= total, "{missed:#?} of {total}");
 }
+scored_sweep_tests!(the_notation_does_not_change_the_bytes, one_in = 8);
 
 #[test]
 fn two_frames_in_one_text() {

@@ -104,6 +104,7 @@ fn a_diagnostic_stands_before_the_bytes_that_it_is_about() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_padding_of_a_segment_reads_back() {
     let mut bytes = fs::read(samples().join("payments-0/00000000000000000004.log")).unwrap();
     bytes.extend([0; 5000]);

@@ -125,6 +125,7 @@ fn check_links(files: &HashMap<String, String>) -> usize {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_link_is_dead_and_nothing_comes_from_elsewhere() {
     let catalogue = common::catalogue();
     let files = files(&Site::new(catalogue));

@@ -156,7 +156,7 @@ fn bugs_in_fields_are_repaired(messages: usize, list: &str) {
 
 #[test]
 fn a_sample_of_groups_of_bugs_is_repaired() {
-    bugs_in_fields_are_repaired(12, "repairs/groups_sample");
+    bugs_in_fields_are_repaired(2 * MAX_BUGS, "repairs/groups_sample");
 }
 
 #[test]

@@ -3,45 +3,60 @@
 use fastrand::Rng;
 use kdissect::inspect::matching::repair::{Suspect, is_flawed};
 use kdissect::protocol::codec::hex::digits;
-use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::decode::{Decoder, Frame, Heading};
 use kdissect::protocol::tree::Tree;
 use kdissect::render::message::repair::{Diagnosis, Hints};
 
 use super::bugs::{BUGS, Information, KnownBug};
 use super::sender::Plan;
 use crate::common;
+use crate::common::sweep::{Sweep, scored_sweep_tests};
 
-/// Returns the diagnosis of a frame, or `None` if it has no flaw.
-pub fn diagnosis(plan: &Plan, bytes: &[u8]) -> Option<Diagnosis> {
+fn decode(plan: &Plan, bytes: &[u8]) -> (Heading, Tree) {
     let mut decoder = Decoder::new(common::catalogue());
     decoder.limits.rules = true;
     let mut tree = Tree::new();
     let heading = common::decode(&mut decoder, plan.message(), bytes, &mut tree);
+    (heading, tree)
+}
+
+fn has_flaw(plan: &Plan, bytes: &[u8]) -> bool {
+    is_flawed(&decode(plan, bytes).1)
+}
+
+/// Returns the diagnosis of a frame, or `None` if it has no flaw.
+pub fn diagnosis(plan: &Plan, bytes: &[u8]) -> Option<Diagnosis> {
+    let (heading, tree) = decode(plan, bytes);
     let suspect = Suspect::certain(Frame { bytes, sized: true }, &heading, &tree);
     let found = Hints::default().diagnose(common::catalogue(), &suspect);
     assert_eq!(found.is_some(), is_flawed(&tree));
     found
 }
 
-/// Returns a message in which a bug shows, with its frame and diagnosis.
-fn faulty(rng: &mut Rng, known: &KnownBug) -> (Plan, Vec<u8>, Diagnosis) {
+/// Returns a message in which a bug shows, with its frame.
+fn faulty(rng: &mut Rng, known: &KnownBug) -> (Plan, Vec<u8>) {
     for _ in 0..200 {
         let plan = Plan::random(rng, known.stage);
         let frame = plan.frame(Some(known.bug));
-        if let Some(found) = diagnosis(&plan, &frame) {
-            return (plan, frame, found);
+        if has_flaw(&plan, &frame) {
+            return (plan, frame);
         }
     }
     panic!("{:?} is never noticed", known.bug);
 }
 
-fn bugs_are_named_and_repaired(of_each_bug: usize, list: &str) {
+fn bugs_are_named_and_repaired(sweep: &Sweep) {
+    const OF_EACH_BUG: usize = 20;
     let mut rng = Rng::with_seed(common::seed());
     let mut misses = Vec::new();
     let [mut named, mut hints, mut false_hints, mut lossless, mut exact, mut other_bytes] = [0; 6];
     for known in BUGS {
-        for _ in 0..of_each_bug {
-            let (plan, frame, found) = faulty(&mut rng, known);
+        for _ in 0..OF_EACH_BUG {
+            let (plan, frame) = faulty(&mut rng, known);
+            if !sweep.takes_next() {
+                continue;
+            }
+            let found = diagnosis(&plan, &frame).unwrap();
             let hint = found.hint.clone().unwrap_or_default();
             let has_hint = found.hint.is_some();
             let is_named = known.phrases.iter().all(|phrase| hint.contains(phrase));
@@ -75,7 +90,11 @@ fn bugs_are_named_and_repaired(of_each_bug: usize, list: &str) {
             }
         }
     }
-    let all = BUGS.len() * of_each_bug;
+    sweep.assert_known_for_default_seed("repairs/bugs_inside", &misses);
+    if !sweep.is_whole() {
+        return;
+    }
+    let all = BUGS.len() * OF_EACH_BUG;
     common::report(format_args!(
         "{} bugs in {all} messages: {named} named, {false_hints} of {hints} hints false, {exact} of {lossless} \
          repaired exactly",
@@ -83,19 +102,8 @@ fn bugs_are_named_and_repaired(of_each_bug: usize, list: &str) {
     ));
     assert!(named * 100 >= all * 85 && false_hints * 100 <= hints * 2 && exact * 100 >= lossless * 85);
     assert!(other_bytes * 200 <= lossless, "{other_bytes} are repaired with other bytes");
-    common::misses::assert_known_for_default_seed(list, &misses);
 }
-
-#[test]
-fn a_sample_of_bugs_is_named_and_repaired() {
-    bugs_are_named_and_repaired(2, "repairs/bugs_inside_sample");
-}
-
-#[test]
-#[ignore = "slow"]
-fn all_bugs_are_named_and_repaired() {
-    bugs_are_named_and_repaired(20, "repairs/bugs_inside");
-}
+scored_sweep_tests!(bugs_are_named_and_repaired, one_in = 80);
 
 #[test]
 fn a_mistake_is_found_in_records_that_are_longer_than_their_frame() {
@@ -114,8 +122,7 @@ fn a_sound_sender_has_no_flaw() {
     }
 }
 
-#[test]
-fn damage_is_not_sealed_with_a_new_checksum() {
+fn damage_is_not_sealed_with_a_new_checksum(sweep: &Sweep) {
     let mut rng = Rng::with_seed(common::seed());
     let [mut damaged, mut restored] = [0; 2];
     while damaged < 100 {
@@ -124,8 +131,14 @@ fn damage_is_not_sealed_with_a_new_checksum() {
         let mut frame = sound.clone();
         // These bytes belong to the records of the last batch.
         frame[sound.len() - rng.usize(4..11)] ^= rng.u8(1..);
-        let Some(found) = diagnosis(&plan, &frame) else { continue };
+        if !has_flaw(&plan, &frame) {
+            continue;
+        }
         damaged += 1;
+        if !sweep.takes_next() {
+            continue;
+        }
+        let found = diagnosis(&plan, &frame).unwrap();
         if let Ok(repair) = found.repair {
             assert_eq!(digits(&repair.repaired.bytes), digits(&sound), "{:?}", found.hint);
             restored += 1;
@@ -134,3 +147,4 @@ fn damage_is_not_sealed_with_a_new_checksum() {
     // Only a damaged length can be told from the other bytes.
     assert!(restored < 50, "{restored}");
 }
+scored_sweep_tests!(damage_is_not_sealed_with_a_new_checksum, one_in = 32);

@@ -19,10 +19,10 @@ use crate::common;
 use std::collections::BTreeMap;
 
 use common::messages::real_messages;
-use common::misses::{assert_known, assert_known_for_default_seed};
+use common::sweep::{Sweep, sweep_tests};
 use kdissect::inspect::matching::repair::{Explanation, Message, Repairer, Suspect, WrongSize};
 use kdissect::protocol::codec::hex::digits;
-use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::decode::{Decoder, Frame, Heading};
 use kdissect::protocol::encode::sample::smallest;
 use kdissect::protocol::layout::{Catalogue, Flags, Kind};
 use kdissect::protocol::schema::Direction;
@@ -31,8 +31,8 @@ use kdissect::render::message::repair::Hints;
 use mistakes::{SLIPS, Verdict, judge, mistake, places, spliced};
 
 /// Returns the messages of real clients and brokers.
-fn real(catalogue: &Catalogue, corpus: bool) -> Vec<(Message, Vec<u8>)> {
-    let (requests, responses) = real_messages(catalogue, corpus);
+fn real(corpus: bool) -> Vec<(Message, Vec<u8>)> {
+    let (requests, responses) = real_messages(corpus);
     let key = |request: &[u8], at: usize| i16::from_be_bytes([request[at], request[at + 1]]);
     let requests =
         requests.into_iter().map(|bytes| ((Direction::Request, key(&bytes, 4), key(&bytes, 6)), bytes));
@@ -44,7 +44,7 @@ fn real(catalogue: &Catalogue, corpus: bool) -> Vec<(Message, Vec<u8>)> {
 
 /// Returns real messages, and the smallest one of each API and version.
 fn messages(catalogue: &Catalogue, corpus: bool, decoder: &mut Decoder<'_>) -> Vec<(Message, Vec<u8>)> {
-    let mut all = real(catalogue, corpus);
+    let mut all = real(corpus);
     for message in common::all_messages(catalogue) {
         let layout = common::layouts(decoder, message).1;
         all.push((message, common::make_frame(decoder, message, &smallest(layout), 7, "a-client")));
@@ -59,6 +59,22 @@ enum Form {
     WithoutSize,
 }
 
+impl Form {
+    fn frame(self, bytes: &[u8]) -> Frame<'_> {
+        match self {
+            Form::Whole => Frame::split(bytes).0,
+            Form::WithoutSize => Frame::unsized_bytes(&bytes[4..]),
+        }
+    }
+}
+
+fn decode(decoder: &mut Decoder<'_>, message: Message, frame: Frame<'_>, tree: &mut Tree) -> Heading {
+    match message.0 {
+        Direction::Request => decoder.request(frame, tree),
+        Direction::Response => decoder.response(frame, message.1, message.2, tree),
+    }
+}
+
 /// Decodes a frame into `tree`, and returns its hint.
 fn hint(
     decoder: &mut Decoder<'_>,
@@ -67,42 +83,44 @@ fn hint(
     form: Form,
     tree: &mut Tree,
 ) -> Option<String> {
-    let (input, frame) = match form {
-        Form::Whole => (bytes, Frame::split(bytes).0),
-        Form::WithoutSize => (&bytes[4..], Frame::unsized_bytes(&bytes[4..])),
-    };
-    let heading = match message.0 {
-        Direction::Request => decoder.request(frame, tree),
-        Direction::Response => decoder.response(frame, message.1, message.2, tree),
-    };
+    let frame = form.frame(bytes);
+    let input = if frame.sized { bytes } else { frame.bytes };
+    let heading = decode(decoder, message, frame, tree);
     Hints::default().of(decoder.catalogue(), &Suspect { input, ..Suspect::certain(frame, &heading, tree) })
 }
 
-fn generated_mistakes_are_named(corpus: bool) {
+fn generated_mistakes_are_named(sweep: &Sweep, corpus: bool) {
     let mut rng = fastrand::Rng::with_seed(common::seed());
     let catalogue = common::catalogue();
     let mut decoder = Decoder::new(catalogue);
     let mut tree = Tree::new();
-    let frames = real(catalogue, corpus);
+    let frames = real(corpus);
     let of_each_kind = if corpus { 100 } else { 20 };
     let mut counts = BTreeMap::new();
     let mut misses = Vec::new();
     for slip in SLIPS {
         let mut verdicts = Vec::new();
-        while verdicts.len() < of_each_kind {
+        let mut malformed = 0;
+        while malformed < of_each_kind {
             let (message, frame) = &frames[rng.usize(..frames.len())];
             common::decode(&mut decoder, *message, frame, &mut tree);
             let Some(mistake) = mistake(&mut rng, slip, &tree, frame) else { continue };
             let (form, shift) = if rng.u8(..4) == 0 { (Form::WithoutSize, -4) } else { (Form::Whole, 0) };
-            let hint = hint(&mut decoder, *message, &spliced(frame, &mistake.splices), form, &mut tree);
+            let bytes = spliced(frame, &mistake.splices);
+            decode(&mut decoder, *message, form.frame(&bytes), &mut tree);
             // Some mistakes leave a valid message.
             if tree.is_sound() {
                 continue;
             }
+            malformed += 1;
+            if !sweep.takes_next() {
+                continue;
+            }
+            let hint = hint(&mut decoder, *message, &bytes, form, &mut tree);
             let verdict = judge(hint.as_deref(), &mistake, shift);
             if verdict == Verdict::Wrong {
                 println!("{slip:?} in {} of {message:?}, {form:?}: {hint:?}", mistake.field);
-                println!("  {}", digits(&spliced(frame, &mistake.splices)));
+                println!("  {}", digits(&bytes));
             }
             if verdict != Verdict::Named {
                 misses.push(format!("{slip:?} in {} of {message:?}, {form:?}: {verdict:?}", mistake.field));
@@ -115,34 +133,39 @@ fn generated_mistakes_are_named(corpus: bool) {
     let sum = |index: usize| counts.values().map(|counts| counts[index]).sum::<usize>();
     let all = of_each_kind * SLIPS.len();
     println!("[named, another place, no place]: {counts:?}; in all {} and {} of {all}", sum(0), sum(1));
-    assert!(sum(0) * 100 >= all * 85 && sum(1) * 100 <= all * 3);
-    assert!(counts.values().all(|counts| counts[0] * 2 > of_each_kind));
-    assert_known_for_default_seed(&list_name("repairs/mistakes_in_fields", corpus), &misses);
+    if sweep.is_whole() {
+        assert!(sum(0) * 100 >= all * 85 && sum(1) * 100 <= all * 3);
+        assert!(counts.values().all(|counts| counts[0] * 2 > of_each_kind));
+    }
+    sweep.assert_known_for_default_seed(&list_name("repairs/mistakes_in_fields", corpus), &misses);
 }
-test_with_and_without_corpus!(generated_mistakes_are_named);
+test_with_and_without_corpus!(generated_mistakes_are_named, one_in = 16);
 
-#[test]
-fn a_frame_that_is_cut_off_has_no_mistake() {
+fn a_frame_that_is_cut_off_has_no_mistake(sweep: &Sweep) {
     let mut rng = fastrand::Rng::with_seed(common::seed());
     let mut decoder = Decoder::new(common::catalogue());
-    let mut frames = real(common::catalogue(), false);
+    let mut frames = real(false);
     frames.retain(|(_, frame)| frame.len() < 200);
     rng.shuffle(&mut frames);
     for (message, frame) in &frames[..100] {
         let cut = &frame[..rng.usize(8..frame.len())];
+        if !sweep.takes_next() {
+            continue;
+        }
         let hint = hint(&mut decoder, *message, cut, Form::Whole, &mut Tree::new());
         assert_eq!(places(hint.as_deref().unwrap_or_default()), [0; 0], "{message:?} {cut:02x?}: {hint:?}");
     }
 }
+sweep_tests!(a_frame_that_is_cut_off_has_no_mistake, one_in = 8);
 
-fn wrong_sizes_are_named(corpus: bool) {
+fn wrong_sizes_are_named(sweep: &Sweep, corpus: bool) {
     let catalogue = Catalogue::embedded();
     let mut decoder = Decoder::new(&catalogue);
     let (mut named, mut all) = (0, 0);
     let mut misses = Vec::new();
     for (message, frame) in messages(&catalogue, corpus, &mut decoder) {
         let size = frame.len() as i32 - 4;
-        for says in [size + 4, size + 1, size - 1, size * 2 + 7, 0, -1, size.swap_bytes()] {
+        for says in sweep.of([size + 4, size + 1, size - 1, size * 2 + 7, 0, -1, size.swap_bytes()]) {
             let bytes = [&says.to_be_bytes(), &frame[4..]].concat();
             let found = Repairer::new(decoder.catalogue()).frame(&bytes, Frame::split(&bytes).0, message);
             all += 1;
@@ -165,10 +188,12 @@ fn wrong_sizes_are_named(corpus: bool) {
     }
     println!("{named} of {all} wrong sizes named");
     // The shortest messages do not have enough evidence.
-    assert!(named * 100 >= all * 95);
-    assert_known(&list_name("repairs/wrong_sizes", corpus), &misses);
+    if sweep.is_whole() {
+        assert!(named * 100 >= all * 95);
+    }
+    sweep.assert_known(&list_name("repairs/wrong_sizes", corpus), &misses);
 }
-test_with_and_without_corpus!(wrong_sizes_are_named);
+test_with_and_without_corpus!(wrong_sizes_are_named, one_in = 16);
 
 /// Whether a version is the only mistake of an explanation.
 fn names_version(explanations: &[Explanation<'_>], version: i16) -> bool {
@@ -176,15 +201,15 @@ fn names_version(explanations: &[Explanation<'_>], version: i16) -> bool {
     singles.flat_map(|found| &found.version).any(|other| other.versions.contains(&version))
 }
 
-fn other_versions_are_named(corpus: bool) {
+fn other_versions_are_named(sweep: &Sweep, corpus: bool) {
     let catalogue = Catalogue::embedded();
     let mut decoder = Decoder::new(&catalogue);
     let mut tree = Tree::new();
     let (mut named, mut all) = (0, 0);
     let mut misses = Vec::new();
-    for response in real_messages(&catalogue, corpus).1 {
+    for response in real_messages(corpus).1 {
         let versions = catalogue.api(response.api_key).unwrap().versions;
-        for asked in versions.iter().filter(|asked| *asked != response.version) {
+        for asked in sweep.of(versions.iter().filter(|asked| *asked != response.version)) {
             let message = (Direction::Response, response.api_key, asked);
             let frame = Frame::split(&response.bytes).0;
             common::decode(&mut decoder, message, &response.bytes, &mut tree);
@@ -201,13 +226,14 @@ fn other_versions_are_named(corpus: bool) {
         }
     }
     println!("{named} of {all} other versions named");
-    assert!(named * 100 >= all * 95);
-    assert_known(&list_name("repairs/responses_of_other_versions", corpus), &misses);
+    if sweep.is_whole() {
+        assert!(named * 100 >= all * 95);
+    }
+    sweep.assert_known(&list_name("repairs/responses_of_other_versions", corpus), &misses);
 }
-test_with_and_without_corpus!(other_versions_are_named);
+test_with_and_without_corpus!(other_versions_are_named, one_in = 100);
 
-#[test]
-fn nothing_is_said_of_random_bytes() {
+fn nothing_is_said_of_random_bytes(sweep: &Sweep) {
     let mut rng = fastrand::Rng::with_seed(common::seed());
     let catalogue = Catalogue::embedded();
     let decoder = Decoder::new(&catalogue);
@@ -225,20 +251,24 @@ fn nothing_is_said_of_random_bytes() {
             bytes[4..6].copy_from_slice(&message.1.to_be_bytes());
             bytes[6..8].copy_from_slice(&message.2.to_be_bytes());
         }
+        if !sweep.takes_next() {
+            continue;
+        }
         let found =
             Repairer::new(decoder.catalogue()).frame(&bytes, Frame { bytes: &bytes, sized: true }, message);
         assert!(found.explanations.is_empty(), "{message:?} {bytes:02x?}: {found:?}");
     }
 }
+sweep_tests!(nothing_is_said_of_random_bytes, one_in = 32);
 
-fn requests_with_another_version_in_their_header_are_named(corpus: bool) {
+fn requests_with_another_version_in_their_header_are_named(sweep: &Sweep, corpus: bool) {
     let catalogue = Catalogue::embedded();
     let mut decoder = Decoder::new(&catalogue);
     let mut tree = Tree::new();
     let (mut named, mut all) = (0, 0);
     let mut misses = Vec::new();
     for ((direction, api_key, version), mut frame) in messages(&catalogue, corpus, &mut decoder) {
-        for says in [version - 2, version - 1, version + 1, version + 2] {
+        for says in sweep.of([version - 2, version - 1, version + 1, version + 2]) {
             let message = (direction, api_key, says);
             if direction == Direction::Response
                 || catalogue.message_layout(direction, api_key, says).is_none()
@@ -263,23 +293,25 @@ fn requests_with_another_version_in_their_header_are_named(corpus: bool) {
         }
     }
     println!("{named} of {all} versions named");
-    assert!(named * 100 >= all * 95);
-    assert_known(&list_name("repairs/requests_of_other_versions", corpus), &misses);
+    if sweep.is_whole() {
+        assert!(named * 100 >= all * 95);
+    }
+    sweep.assert_known(&list_name("repairs/requests_of_other_versions", corpus), &misses);
 }
-test_with_and_without_corpus!(requests_with_another_version_in_their_header_are_named);
+test_with_and_without_corpus!(requests_with_another_version_in_their_header_are_named, one_in = 32);
 
-fn lengths_that_are_not_those_of_the_record_batches_are_named(corpus: bool) {
+fn lengths_that_are_not_those_of_the_record_batches_are_named(sweep: &Sweep, corpus: bool) {
     let catalogue = Catalogue::embedded();
     let mut decoder = Decoder::new(&catalogue);
     let mut tree = Tree::new();
     let mut all = 0;
-    for request in real_messages(&catalogue, corpus).0.iter().filter(|request| request[4..6] == [0, 0]) {
+    for request in real_messages(corpus).0.iter().filter(|request| request[4..6] == [0, 0]) {
         let message = (Direction::Request, 0, i16::from_be_bytes([request[6], request[7]]));
         common::decode(&mut decoder, message, request, &mut tree);
         let Some(records) = tree.nodes.iter().position(|node| node.kind() == Kind::Records) else { continue };
         let length = tree.nodes[records + 1];
         let last = length.start() as usize + if length.flags().contains(Flags::COMPACT) { 0 } else { 3 };
-        for difference in [-3, -2, 2, 5] {
+        for difference in sweep.of([-3, -2, 2, 5]) {
             let mut bytes = request.clone();
             let Some(changed) =
                 (bytes[last] & 0x7f).checked_add_signed(difference).filter(|byte| *byte < 0x80)
@@ -301,6 +333,8 @@ fn lengths_that_are_not_those_of_the_record_batches_are_named(corpus: bool) {
             all += 1;
         }
     }
-    assert!(all > 50, "{all}");
+    if sweep.is_whole() {
+        assert!(all > 50, "{all}");
+    }
 }
-test_with_and_without_corpus!(lengths_that_are_not_those_of_the_record_batches_are_named);
+test_with_and_without_corpus!(lengths_that_are_not_those_of_the_record_batches_are_named, one_in = 8);

@@ -12,6 +12,7 @@ use super::groups::Faulty;
 use super::sender::Plan;
 use crate::common;
 use crate::common::program::{Run, kdissect};
+use crate::common::sweep::{Sweep, scored_sweep_tests};
 
 /// The length of the group is 16 instead of 6.
 const HEARTBEAT: &str = "0000001d000c00000000000100026d6500106f72646572730000000700036d2d31";
@@ -76,9 +77,12 @@ fn assert_rows_are_those_of(frame: &[u8], block: &str) {
     }
 }
 
-fn edits_and_carets_fit_the_bytes(rounds: usize) {
+fn edits_and_carets_fit_the_bytes(sweep: &Sweep) {
+    const ROUNDS: usize = 10;
+    // Even the inputs take time to generate.
+    let rounds = if sweep.is_whole() { ROUNDS } else { 1 };
     let mut suggestions = 0;
-    for (before, frame) in faulty_inputs(rounds) {
+    for (before, frame) in sweep.of(faulty_inputs(rounds)) {
         let Some(found) = diagnosis(&before, &frame) else { continue };
         println!("{} {}{found:?}", digits(&before), digits(&frame));
         assert_rows_are_those_of(&frame, &found.to_string());
@@ -93,19 +97,10 @@ fn edits_and_carets_fit_the_bytes(rounds: usize) {
             suggestions += 1;
         }
     }
-    assert!(suggestions >= rounds * BUGS.len(), "{suggestions}");
+    let floor = if sweep.is_whole() { ROUNDS * BUGS.len() } else { 1 };
+    assert!(suggestions >= floor, "{suggestions}");
 }
-
-#[test]
-fn edits_and_carets_fit_some_messages() {
-    edits_and_carets_fit_the_bytes(1);
-}
-
-#[test]
-#[ignore = "slow"]
-fn edits_and_carets_fit_many_messages() {
-    edits_and_carets_fit_the_bytes(10);
-}
+scored_sweep_tests!(edits_and_carets_fit_the_bytes, one_in = 16);
 
 #[test]
 #[ignore = "slow"]

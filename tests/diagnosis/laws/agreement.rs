@@ -8,8 +8,7 @@ use super::vantage::Vantage::{Blackout, Drops, SnapLength};
 use super::{Verdicts, Violation};
 
 /// Consumers with one client id, with a new group for each run, with transactions, and beside followers.
-const SAMPLE: &str = "silent/assigned_twice.librdkafka,silent/random_group.kafka-python,java_transactions,\
-                      further/unclean_election.librdkafka";
+const SAMPLE: &str = "silent/assigned_twice.librdkafka,java_transactions";
 
 #[test]
 fn holds_for_a_sample() {

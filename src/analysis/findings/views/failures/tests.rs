@@ -43,7 +43,17 @@ fn an_earlier_episode_is_not_part_of_a_later_one() {
 
 /// Each code that never ends is one finding that quotes the broker, whatever succeeds beside it.
 #[test]
+fn unrelated_successes_excuse_no_code_of_a_sample() {
+    assert_no_code_is_excused(8);
+}
+
+#[test]
+#[ignore = "slow"]
 fn unrelated_successes_excuse_no_code() {
+    assert_no_code_is_excused(1);
+}
+
+fn assert_no_code_is_excused(one_in: usize) {
     let answers = [
         "ELECTION_NOT_NEEDED",
         "NEW_LEADER_ELECTED",
@@ -52,7 +62,7 @@ fn unrelated_successes_excuse_no_code() {
         "OPERATION_NOT_ATTEMPTED",
         "TOPIC_ALREADY_EXISTS",
     ];
-    for error in ErrorCode::all() {
+    for error in ErrorCode::all().iter().step_by(one_in) {
         let judged = |beside: fn(&mut Talk)| {
             let response = [
                 int(PRODUCE_ERROR, error.code.into()),

@@ -150,9 +150,21 @@ impl Controller {
 }
 
 #[test]
+fn a_clean_election_is_not_called_unclean_in_a_sample() {
+    simulate(40);
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_clean_election_is_never_called_unclean() {
+    let (accused, spared) = simulate(300);
+    assert!(accused >= 10 && spared >= 10, "{accused}, {spared}");
+}
+
+/// Checks random histories. Returns the number with a finding, and the number with only clean elections.
+fn simulate(histories: u64) -> (u32, u32) {
     let (mut accused, mut spared) = (0, 0);
-    for seed in 0..300 {
+    for seed in 0..histories {
         let mut controller = Controller::new(seed);
         if controller.random.bool() {
             controller.talk.features(controller.has_eligible_replicas);
@@ -171,7 +183,7 @@ fn a_clean_election_is_never_called_unclean() {
         accused += u32::from(is_accused);
         spared += u32::from(!was_unclean && epoch > 1);
     }
-    assert!(accused >= 10 && spared >= 10, "{accused}, {spared}");
+    (accused, spared)
 }
 
 #[test]
