@@ -117,6 +117,9 @@ macro_rules! sweep_tests {
         $crate::common::sweep::sweep_tests!($name, one_in = $crate::common::sweep::ONE_IN);
     };
     ($name:ident, one_in = $one_in:expr) => {
+        $crate::common::sweep::sweep_tests!(@tests $name, $one_in, in_the_other_cases: Rest);
+    };
+    (@tests $name:ident, $one_in:expr, $slow_test:ident: $portion:ident) => {
         mod $name {
             use $crate::common::sweep::{Portion, Sweep};
 
@@ -127,8 +130,8 @@ macro_rules! sweep_tests {
 
             #[test]
             #[ignore = "slow"]
-            fn in_the_other_cases() {
-                super::$name(&Sweep::new(Portion::Rest, $one_in));
+            fn $slow_test() {
+                super::$name(&Sweep::new(Portion::$portion, $one_in));
             }
         }
     };
@@ -138,20 +141,7 @@ pub(crate) use sweep_tests;
 /// Like [`sweep_tests`], for a function with a floor or a miss list. These need all cases in one test.
 macro_rules! scored_sweep_tests {
     ($name:ident, one_in = $one_in:expr) => {
-        mod $name {
-            use $crate::common::sweep::{Portion, Sweep};
-
-            #[test]
-            fn in_a_sample() {
-                super::$name(&Sweep::new(Portion::Sample, $one_in));
-            }
-
-            #[test]
-            #[ignore = "slow"]
-            fn in_all_cases() {
-                super::$name(&Sweep::whole());
-            }
-        }
+        $crate::common::sweep::sweep_tests!(@tests $name, $one_in, in_all_cases: Whole);
     };
 }
 pub(crate) use scored_sweep_tests;
