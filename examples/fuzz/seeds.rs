@@ -85,6 +85,7 @@ pub fn of(entry: &str, random: &mut Rng) -> Vec<Vec<u8>> {
             let names = ["chained.pem", "aes.key", "pbes1.key", "keystore.jks", "truststore.jks", "open.p12"];
             names.map(|name| fs::read(folder.join(name)).unwrap()).into()
         }
+        "conversations" => exchanges(&catalogue, random).chunks(3).map(<[_]>::concat).collect(),
         "proxy" => [samples(&["bin"]), exchanges(&catalogue, random)].concat(),
         "format_strings" => {
             let formats = [r"%t-%p@%o %k=%s\n", r"%K\t%S %T %d\r\n", r"#%m %c [%h] 100%% \\"];

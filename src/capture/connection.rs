@@ -38,6 +38,9 @@ use super::recognition::{Backlog, Recognition};
 use super::rules::offers::Offer;
 use super::tcp::{Flow, Opening, PacketRef, StreamPosition};
 use super::{CaptureNote, ConnectFailure, ConnectionNote, Endpoint, Exchange, ForeignResponse, RequestInfo};
+use crate::input::conversation::split::Splitter;
+use crate::protocol::decode::Placement;
+use crate::protocol::schema::Direction;
 
 /// A side of a connection.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -49,6 +52,14 @@ pub enum Side {
 }
 
 impl Side {
+    /// The direction of its messages.
+    pub(crate) fn sends(self) -> Direction {
+        match self {
+            Side::Client => Direction::Request,
+            Side::Broker => Direction::Response,
+        }
+    }
+
     /// The name of the side, for messages.
     pub fn word(self) -> &'static str {
         match self {
@@ -63,8 +74,7 @@ impl Side {
 pub struct FrameExtent {
     /// The size on the wire, in bytes.
     pub size: u64,
-    /// Whether it begins with a size field, as it should.
-    pub has_size: bool,
+    pub placement: Placement,
     /// The number of bytes that were not captured.
     pub missing: u64,
     /// The number of bytes that were captured but not kept.
@@ -106,6 +116,7 @@ pub struct SessionConnection {
     /// The versions that the broker offered.
     pub offer: Option<Offer>,
     pub judging: JudgeAllowance,
+    pub(crate) splitter: Splitter,
     /// The result of [`SessionConnection::memory`] when it was last added to the session's total.
     pub counted_memory: usize,
 
@@ -139,6 +150,7 @@ impl SessionConnection {
             is_foreign: false,
             doubts: PairingDoubts::default(),
             exchange: Exchange::default(),
+            splitter: Splitter::default(),
             request_infos: RequestInfos::default(),
             client_id: None,
             offer: None,

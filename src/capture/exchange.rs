@@ -4,11 +4,11 @@ use std::cmp::Reverse;
 use std::collections::VecDeque;
 
 use super::Time;
+use crate::input::conversation::conceal::{Basis, Concealed, Concealer, Exposed};
 use crate::input::conversation::{Pending, PendingRequests, response_id};
-use crate::inspect::matching::guess::{decode_response, decode_unrecognized};
+use crate::inspect::matching::guess::decode_response;
 use crate::inspect::matching::{Candidate, Grade, response, responses};
-use crate::protocol::decode::conceal::Suspicion;
-use crate::protocol::decode::{Decoder, Frame, Heading, payload};
+use crate::protocol::decode::{Decoder, Frame, Heading, Rival, payload};
 use crate::protocol::schema::{Direction, Rules};
 use crate::protocol::tree::Tree;
 
@@ -55,7 +55,8 @@ pub struct Exchange<T> {
     is_handshaking: bool,
     /// Whether there has been no message yet.
     is_new: bool,
-    suspicion: Suspicion,
+    /// Those of the requests and of the responses.
+    concealers: [Concealer; 2],
     pending: PendingRequests<T, Time>,
     unexpected: Option<Box<Unexpected<T>>>,
     /// The correlation id of the request that was answered last.
@@ -113,7 +114,7 @@ impl<T> Default for Exchange<T> {
             token: None,
             is_handshaking: false,
             is_new: true,
-            suspicion: Suspicion::default(),
+            concealers: Default::default(),
         }
     }
 }
@@ -177,9 +178,6 @@ impl<T: Default> Exchange<T> {
         }
         self.raw_tokens = false;
         self.is_handshaking = heading.api_key.is_some_and(|key| Rules::get().is_handshake(key));
-        if self.suspicion.update(decoder, &heading, tree, false, []) {
-            return (decoder.unrecognized_secret(frame, tree), Identity::Unidentified);
-        }
         (heading, Identity::Request)
     }
 
@@ -235,12 +233,7 @@ impl<T: Default> Exchange<T> {
             return (decoder.token(frame, Direction::Response, tree), Identity::Token);
         }
         let Some(request) = request.or_else(|| self.unexpected.as_mut()?.take(id?)) else {
-            let (heading, identity) = unmatched(decoder, frame, tree);
-            let awaited = self.pending.apis().map(|(key, _)| key);
-            return match self.suspicion.update(decoder, &heading, tree, true, awaited) {
-                true => (decoder.unrecognized_secret(frame, tree), Identity::Unidentified),
-                false => (heading, identity),
-            };
+            return unmatched(decoder, frame, tree);
         };
         while self.pending.oldest().is_some_and(|oldest| oldest.number < request.number)
             && let Some(oldest) = self.pending.pop()
@@ -251,7 +244,6 @@ impl<T: Default> Exchange<T> {
         }
         self.answered = Some(request.correlation_id);
         let heading = request.response(decoder, frame, tree);
-        self.suspect_rest(decoder, &heading, tree);
         if request.tokens_follow() {
             self.raw_tokens = true;
         } else {
@@ -271,13 +263,12 @@ impl<T: Default> Exchange<T> {
         tree: &mut Tree,
     ) -> Option<(Heading, Identity<T>)> {
         // After a frame with a wrong size, these bytes can be the middle of a secret, and no response at all.
-        if self.suspicion != Suspicion::None {
+        if self.concealers[Direction::Response as usize].is_suspicious() {
             return None;
         }
         let id = response_id(frame)?;
         let oldest = self.pending.oldest()?;
-        let is_known =
-            self.expects(id) || self.unexpected.as_ref().is_some_and(|unexpected| unexpected.has(id));
+        let is_known = self.unexpected.as_ref().is_some_and(|unexpected| unexpected.has(id));
         let is_repeated = self.answered == Some(id);
         if is_known || is_repeated || self.expects_token_responses() || frame.bytes.len() > COMPARED_WITH_ALL
         {
@@ -293,17 +284,44 @@ impl<T: Default> Exchange<T> {
         let request = self.pending.pop()?;
         self.answered = Some(request.correlation_id);
         self.raw_tokens = request.tokens_follow();
-        let heading = request.presumed_response(decoder, frame, tree);
-        self.suspect_rest(decoder, &heading, tree);
+        let heading = request.response(decoder, frame, tree);
         Some((heading, Identity::Response(request)))
     }
 
-    /// The request of a doubted response shows that it is a message of its own, but the bytes after it can be secret.
+    /// Conceals a message of a `sender` that was decoded into `tree`. `sent` includes what its size field leaves out.
     #[inline]
-    fn suspect_rest(&mut self, decoder: &Decoder<'_>, heading: &Heading, tree: &mut Tree) {
-        if tree.is_doubted() {
-            self.suspicion.update(decoder, heading, tree, false, self.pending.apis().map(|(key, _)| key));
+    pub(super) fn conceal(
+        &mut self,
+        decoder: &mut Decoder<'_>,
+        sender: Direction,
+        (frame, sent): (Frame<'_>, &[u8]),
+        (heading, identity): &mut (Heading, Identity<T>),
+        tree: &mut Tree,
+    ) {
+        let basis = match &*identity {
+            Identity::Request => Basis::Stated,
+            Identity::Response(request) if response_id(frame) == Some(request.correlation_id) => {
+                Basis::Paired
+            }
+            Identity::Response(_) => Basis::InTurn,
+            Identity::Unmatched(candidates) => Basis::Guess(candidates),
+            Identity::Token => Basis::Token,
+            Identity::Unidentified => Basis::Unknown(&[]),
+        };
+        let catalogue = decoder.catalogue();
+        let awaits_secret = &|| sender == Direction::Response && self.pending.awaits_secret(catalogue);
+        let message =
+            Exposed { frame, following: sent, len: sent.len(), basis, sender: Some(sender), awaits_secret };
+        let concealed = self.concealers[sender as usize].message(decoder, &message, heading, tree);
+        // A request that has been taken must still be released.
+        if concealed == Concealed::Everything && !matches!(identity, Identity::Response(_)) {
+            *identity = Identity::Unidentified;
         }
+    }
+
+    /// The correlation ids of the last request that wants a response, and of the last one that got it.
+    pub(super) fn last_ids(&self) -> [Option<i32>; 2] {
+        [self.pending.last().map(|request| request.correlation_id).or(self.answered), self.answered]
     }
 
     /// Removes the oldest pending request that was not overtaken.
@@ -378,8 +396,12 @@ fn unmatched<T>(decoder: &mut Decoder<'_>, frame: Frame<'_>, tree: &mut Tree) ->
     match fits.first() {
         Some(best) if best.fit.grade > Grade::Cut || best.fit.is_significant() => {
             let heading = decode_response(decoder, frame, &fits, tree);
-            (heading.unwrap_or_else(|| decoder.unrecognized(frame, tree)), Identity::Unmatched(fits))
+            let mut heading = heading.unwrap_or_else(|| decoder.unrecognized(frame, tree));
+            if fits.iter().any(|other| other.api_key != best.api_key) {
+                heading.placement.rival = Some(Rival::Api);
+            }
+            (heading, Identity::Unmatched(fits))
         }
-        _ => (decode_unrecognized(decoder, frame, tree), Identity::Unidentified),
+        _ => (decoder.unrecognized(frame, tree), Identity::Unidentified),
     }
 }

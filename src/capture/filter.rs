@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use super::{CaptureNote, ClosedConnection, Endpoint, Message, PendingRequest, RequestInfo, Summary, Time};
 use crate::inspect::query::{Captured, Known, Moment, Query, RowQuery};
-use crate::protocol::decode::{Frame, Heading};
+use crate::protocol::decode::{Frame, Heading, Placement};
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
 
@@ -242,6 +242,7 @@ fn asks_for(query: &Query, request: &PendingRequest<RequestInfo>) -> bool {
         client_id: None,
         answered: true,
         enveloped: request.enveloped,
+        placement: Placement::ALONE,
     };
     let summary = request.info.summary.as_deref();
     let known = Known {

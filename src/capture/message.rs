@@ -191,8 +191,7 @@ impl Message<'_> {
 
     /// Whether it was sent without its size field. Outside of captures, whoever copied the bytes may have left that out.
     pub fn lacks_size(&self) -> bool {
-        let is_captured = self.first.number > 0;
-        !self.frame.sized && is_captured
+        self.heading.placement.lacks_size
     }
 
     /// Whether it is well-formed, and has an error code that is no [failure](Summary::has_failure).

@@ -27,6 +27,7 @@ mod recognition;
 mod responses;
 mod rules;
 mod settings;
+mod splitting;
 mod state;
 mod streams;
 #[cfg(test)]

@@ -2,38 +2,8 @@
 
 use std::fmt;
 
-use crate::inspect::matching::repair::{Asked, Suspect};
 use crate::render::message::repair::{self, Block, Repair};
 use crate::render::{Theme, View};
-
-/// The maximum number of bytes after a frame that are kept, to detect a size field that is too small.
-const MAX_FOLLOWING: usize = 1 << 16;
-
-/// What a search for mistakes knows about a flawed message besides its tree.
-pub(super) struct Circumstances {
-    /// The input from the first byte of the message on.
-    pub input: Vec<u8>,
-    pub asked: Option<Asked>,
-    pub is_guess: bool,
-    pub lacks_size: bool,
-}
-
-impl Circumstances {
-    /// Those of a message, if it is flawed.
-    pub fn of(suspect: &Suspect<'_>, lacks_size: bool) -> Option<Box<Circumstances>> {
-        if !lacks_size && !suspect.has_flaw() {
-            return None;
-        }
-        let kept = suspect.input.len().min(suspect.frame.bytes.len() + MAX_FOLLOWING);
-        let input = suspect.input[..kept].to_vec();
-        Some(Box::new(Circumstances {
-            input,
-            asked: suspect.asked.cloned(),
-            is_guess: suspect.is_guess,
-            lacks_size,
-        }))
-    }
-}
 
 /// The mistakes in a message. Without a known cause, the place at which decoding stopped.
 ///

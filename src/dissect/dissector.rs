@@ -1,13 +1,13 @@
 //! Decodes frames, and matches responses with their requests.
 
 use super::definitions::{Definitions, unknown_api};
-use super::diagnosis::Circumstances;
 use super::error::{Error, Result};
 use super::message::Message;
 use crate::capture::reader::{Frames, Identified};
 use crate::input::conversation::{Reason, Wanted};
 use crate::input::json_frame::frame_from_json;
 use crate::input::json_value::JsonError;
+use crate::inspect::matching::repair::Circumstances;
 use crate::protocol::decode::Frame;
 use crate::protocol::encode::frame::{HeaderValues, assemble};
 use crate::protocol::encode::sample;

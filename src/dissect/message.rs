@@ -3,17 +3,17 @@
 use std::fmt;
 
 use super::definitions::Definitions;
-use super::diagnosis::{Circumstances, Diagnosis};
+use super::diagnosis::Diagnosis;
 use super::diagnostic::Diagnostic;
 use super::node::Node;
 use crate::capture::{Summary, TopicNames};
-use crate::inspect::matching::repair::Suspect;
+use crate::inspect::matching::repair::{Circumstances, Suspect};
 use crate::protocol::decode::{Frame, Heading};
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Severity, Tree};
 use crate::render::message::json::write_json;
 use crate::render::message::page::write_message;
-use crate::render::message::repair::Hints;
+use crate::render::message::repair;
 use crate::render::{Options, Theme, View};
 
 /// A decoded message with its bytes.
@@ -111,11 +111,8 @@ impl Message {
     /// Searches the mistakes of its sender, which can take a second. Returns `None` if it is sound, or if it is
     /// malformed only because a capture lacks a part of it.
     pub fn diagnosis(&self) -> Option<Diagnosis> {
-        let Circumstances { input, asked, is_guess, lacks_size } = self.circumstances.as_deref()?;
         let view = self.view();
-        let certain = Suspect::certain(view.frame, view.heading, view.tree);
-        let suspect = Suspect { input, asked: asked.as_ref(), is_guess: *is_guess, ..certain };
-        Diagnosis::new(view, &Hints::default().diagnose_frame(view.catalogue, &suspect, *lacks_size)?)
+        Diagnosis::new(view, &repair::Diagnosis::of_kept(view, self.circumstances.as_deref()?)?)
     }
 
     /// Fails a test with the [diagnosis](Message::diagnosis) of the message, if it has one.

@@ -5,10 +5,10 @@ use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use super::diagnosis::Circumstances;
 use super::{CapturedMessage, Definitions, Message};
 use crate::capture::reader::{Note, Reader, Sink};
 use crate::capture::{self, TopicNames};
+use crate::inspect::matching::repair::Circumstances;
 
 impl<'d> Reader<'d> {
     /// Creates a reader for all messages, with these definitions and their schemas for records.
@@ -25,7 +25,7 @@ impl capture::Message<'_> {
         if self.tree.nodes.is_empty() {
             return None;
         }
-        let circumstances = self.suspect().and_then(|suspect| Circumstances::of(&suspect, false));
+        let circumstances = self.suspect().and_then(|suspect| Circumstances::of(&suspect, self.lacks_size()));
         let tree = std::mem::take(self.tree);
         // The next message may be restored into this tree, and refer to the same layouts.
         self.tree.swap_layouts(&mut tree.layouts.clone());

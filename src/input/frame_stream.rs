@@ -3,16 +3,15 @@
 use std::collections::VecDeque;
 use std::io::{self, Read};
 
+use super::conversation::split::{Window, WindowEnd};
+use super::conversation::{AHEAD, Extent, Needed};
 use super::titles::Title;
-use crate::protocol::codec::frame;
 use crate::protocol::decode::Frame;
-use crate::protocol::decode::frame::bad_size;
+use crate::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
 use crate::support::budget::Budget;
 
 /// The maximum number of bytes to read of a frame with any budget. The offsets in a tree have 31 bits.
 const MAX_FRAME_LEN: usize = 2047 << 20;
-/// The minimum number of bytes to read after an invalid size field.
-const AFTER_BAD_SIZE: usize = 1 << 20;
 /// The minimum number of bytes to read at once.
 const CHUNK: usize = 1 << 16;
 
@@ -34,6 +33,8 @@ pub struct FrameStream<R> {
     has_bad_size: bool,
     /// Whether the end of the input has been reached.
     is_over: bool,
+    /// The offsets at which the lines of a text end.
+    line_ends: Vec<usize>,
     /// The titles of the next frames.
     pub(crate) titles: VecDeque<Title>,
 }
@@ -42,8 +43,7 @@ pub struct FrameStream<R> {
 pub struct Streamed<'f> {
     /// The frame.
     pub frame: Frame<'f>,
-    /// The input from the first byte of the frame, as far as it has been read: at least 64 KiB after the
-    /// frame, unless the input ends before.
+    /// The input from the first byte of the frame, as far as it has been read.
     pub following: &'f [u8],
     /// The offset of its first byte in the input.
     pub offset: u64,
@@ -67,6 +67,7 @@ impl<R: Read> FrameStream<R> {
             rest: 0,
             has_bad_size: false,
             is_over: false,
+            line_ends: Vec::new(),
             titles: VecDeque::new(),
         }
     }
@@ -75,6 +76,12 @@ impl<R: Read> FrameStream<R> {
     #[must_use]
     pub fn with_titles(self, titles: Vec<Title>) -> FrameStream<R> {
         FrameStream { titles: titles.into(), ..self }
+    }
+
+    /// Sets the offsets at which the lines of its text end.
+    #[must_use]
+    pub fn with_line_ends(self, line_ends: Vec<usize>) -> FrameStream<R> {
+        FrameStream { line_ends, ..self }
     }
 
     /// Whether no frame has been read, and the input has at most `most` bytes. They are then all in memory.
@@ -99,32 +106,59 @@ impl<R: Read> FrameStream<R> {
         FrameStream { budget: budget.clone(), ..self }
     }
 
-    /// Reads the next frame, whose size is at least `least`. Returns `false` at the end of the input.
-    ///
-    /// # Errors
-    /// If the input cannot be read.
-    pub(crate) fn advance(&mut self, least: u32) -> io::Result<bool> {
+    /// Goes on to the next frame. Returns `false` at the end of the input.
+    pub(crate) fn advance(&mut self) -> io::Result<bool> {
         self.done += std::mem::take(&mut self.current);
         self.skip_left()?;
-        self.fill(4)?;
-        let Some(head) = self.buffer.get(self.done..).filter(|head| !head.is_empty()) else {
-            return Ok(false);
+        self.fill(AHEAD)?;
+        Ok(self.done < self.buffer.len())
+    }
+
+    /// Lets `decide` look at the next bytes, and reads more of them until it has enough.
+    pub(crate) fn look<T>(
+        &mut self,
+        mut decide: impl FnMut(Window<'_>) -> Result<T, Needed>,
+    ) -> io::Result<T> {
+        loop {
+            match decide(self.window()) {
+                Ok(decision) => return Ok(decision),
+                Err(Needed(len)) => self.fill(len.min(self.max_len() + 1))?,
+            }
+        }
+    }
+
+    fn max_len(&self) -> usize {
+        MAX_FRAME_LEN.min(self.budget.bytes() / 2)
+    }
+
+    fn window(&self) -> Window<'_> {
+        let unread = &self.buffer[self.done..];
+        let (bytes, end) = match unread.split_at_checked(self.max_len()) {
+            Some((bytes, [_, ..])) => (bytes, WindowEnd::Limit),
+            _ if self.is_over => (unread, WindowEnd::Input),
+            _ => (unread, WindowEnd::Buffer),
         };
-        // A frame with an invalid size extends to the end of the bytes read.
-        let is_bad = head.len() < 4 || bad_size(head, least).is_some();
-        let stated = frame::size(head).map_or(0, |(_, size)| size);
-        let wanted = u64::from(stated) + 4;
-        let held =
-            usize::try_from(wanted).unwrap_or(usize::MAX).min(MAX_FRAME_LEN).min(self.budget.bytes() / 2);
-        self.fill(if is_bad { AFTER_BAD_SIZE } else { held.saturating_add(CHUNK) })?;
-        let there = self.buffer.len() - self.done;
-        self.current = if is_bad { there } else { there.min(held) };
-        self.left = if is_bad { 0 } else { wanted - (self.current as u64).min(wanted) };
-        if self.left > 0 && there > held {
+        Window { bytes, offset: (self.start as usize).wrapping_add(self.done), breaks: &self.line_ends, end }
+    }
+
+    /// Takes the message that the next bytes begin with. Those that its size field leaves out stay apart, since a
+    /// receiver does not get them, and are [taken](FrameStream::take_rest) next.
+    pub(crate) fn take(&mut self, extent: Extent) {
+        self.end_frame_after(extent.frame_len);
+        self.rest = extent.left_out();
+        let Window { bytes, end, .. } = self.window();
+        if extent.len.is_some() || extent.frame_len < bytes.len() || end == WindowEnd::Input {
+            return;
+        }
+        match extent.frame(bytes).size() {
+            Some(size) if bad_size(bytes, MIN_RESPONSE_SIZE).is_none() => {
+                self.left = 4 + size as u64 - extent.frame_len as u64;
+            }
+            _ => self.has_bad_size = true,
+        }
+        if self.left > 0 {
             self.budget.report("the end of a large frame was skipped");
         }
-        self.has_bad_size = is_bad;
-        Ok(true)
     }
 
     /// The frame that was read last.
@@ -146,15 +180,6 @@ impl<R: Read> FrameStream<R> {
         self.left = 0;
         self.rest = 0;
         self.has_bad_size = false;
-    }
-
-    /// Lets the message of the last frame have `len` bytes. Those that its size field leaves out stay apart, since a
-    /// reader does not get them, and are [taken](FrameStream::take_rest) next.
-    pub(crate) fn end_message_after(&mut self, len: usize) {
-        match len.checked_sub(self.current) {
-            Some(rest) => self.rest = rest,
-            None => self.end_frame_after(len),
-        }
     }
 
     /// Advances to the bytes of the last message that its size field leaves out. Returns whether there are any.

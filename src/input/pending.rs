@@ -2,10 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use crate::inspect::matching::guess::conceal_as_nearest;
 use crate::protocol::codec::frame::response_header;
-use crate::protocol::decode::conceal::forget_hidden;
 use crate::protocol::decode::{Decoder, Frame, Heading};
+use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::{Direction, Rules};
 use crate::protocol::tree::Tree;
 
@@ -56,22 +55,9 @@ impl<Info, Time: Copy> Pending<Info, Time> {
         decoder.response_with(frame, (self.api_key, self.api_version), self.enveloped, tree)
     }
 
-    /// Decodes a frame with another correlation id as its response. The frame may be another message after all, so the
-    /// secrets of that are hidden too.
-    pub(crate) fn presumed_response(
-        &self,
-        decoder: &mut Decoder<'_>,
-        frame: Frame<'_>,
-        tree: &mut Tree,
-    ) -> Heading {
-        let mut heading = self.response(decoder, frame, tree);
-        decoder.conceal_as_request(frame, tree);
-        if !tree.is_sound() {
-            conceal_as_nearest(decoder, frame, tree);
-            tree.conceal_named(frame.bytes);
-        }
-        forget_hidden(frame, &mut heading, tree);
-        heading
+    /// The API key and the version.
+    pub(crate) fn api(&self) -> (i16, i16) {
+        (self.api_key, self.api_version)
     }
 
     /// Whether SASL tokens without a header follow its response.
@@ -190,6 +176,11 @@ impl<Info, Time> PendingRequests<Info, Time> {
         // Made-up API keys and versions must not make this slow. Real ones are fewer, and come first.
         let older = self.older.iter().flat_map(|older| older.apis.range((0, 0)..).take(1024));
         newest.chain(older.map(|(api, _)| *api))
+    }
+
+    /// Whether the response to any of them can carry a secret.
+    pub fn awaits_secret(&self, catalogue: &Catalogue) -> bool {
+        self.apis().any(|(key, _)| catalogue.is_sensitive_api(Some(key)))
     }
 
     /// All requests, oldest first.

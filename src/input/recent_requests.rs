@@ -40,6 +40,11 @@ impl RecentRequests {
         Some(Frame::unsized_bytes(&request.content))
     }
 
+    /// The client id of the last request. Null counts as empty.
+    pub fn last_client_id(&self) -> Option<&[u8]> {
+        Some(client_id(Frame::unsized_bytes(&self.0.back()?.content)).unwrap_or_default())
+    }
+
     /// Whether a frame that is read as a request has the client id of one of them, and that is not empty.
     pub fn has_client_of(&self, frame: Frame<'_>) -> bool {
         let Some(id @ [_, ..]) = client_id(frame) else { return false };

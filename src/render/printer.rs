@@ -231,9 +231,9 @@ impl<'p> Printer<'p> {
         self.message(out, view)
     }
 
-    /// The diagnosis with which a message opens, if it has one. Only text for the terminal has a place for it.
+    /// The diagnosis with which a message opens, if it has one.
     pub fn block<'v>(&self, view: View<'v>) -> Option<Block<'v>> {
-        if self.form.is_plain_text() && !self.is_annotated { Block::of(view) } else { None }
+        if self.has_blocks() { Block::of(view) } else { None }
     }
 
     /// Writes the diagnosis with which a message of an input opens, if it has one. An annotated dump must stay readable as
@@ -248,6 +248,11 @@ impl<'p> Printer<'p> {
             }
             _ => Ok(()),
         }
+    }
+
+    /// Whether the output has a place for the blocks of diagnoses. Only text for the terminal has.
+    pub fn has_blocks(&self) -> bool {
+        self.form.is_plain_text() && !self.is_annotated
     }
 
     /// Writes the separator before each frame or file: the legend, or an empty line.

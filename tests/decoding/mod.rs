@@ -45,6 +45,7 @@ mod bounded_frames;
 mod broken_frames;
 mod checksums;
 mod conformance;
+pub mod conversations;
 mod corpus_frames;
 mod cut_messages;
 mod dump_tool;

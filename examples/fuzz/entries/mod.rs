@@ -4,6 +4,7 @@
 mod analysis;
 mod budget;
 mod captures;
+mod conversations;
 mod definitions;
 mod diff;
 #[cfg(feature = "export")]
@@ -40,6 +41,7 @@ pub const ENTRIES: &[(&str, FuzzedFunction)] = &[
     ("captures", captures::check),
     #[cfg(feature = "network")]
     ("certificates", network::check_certificate),
+    ("conversations", conversations::check),
     ("definitions", definitions::check),
     ("diff", diff::check),
     #[cfg(feature = "export")]

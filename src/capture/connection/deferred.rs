@@ -60,7 +60,7 @@ impl DeferredResponses {
         exchange: &Exchange<RequestInfo>,
     ) -> Option<DeferredResponse> {
         let next = self.responses.front()?;
-        let frame = Frame { bytes: &next.bytes, sized: next.extent.has_size };
+        let frame = Frame { bytes: &next.bytes, sized: !next.extent.placement.lacks_size };
         let is_due = match condition {
             ReleaseCondition::DeferredUntil(packet) => next.since <= packet,
             ReleaseCondition::IdsBelow(id) => response_id(frame).is_some_and(|own| id.wrapping_sub(own) > 0),

@@ -89,10 +89,10 @@ impl FlowState {
         self.framer.as_ref().is_some_and(|framer| framer.is_searching())
     }
 
-    /// Whether its current frame lasts until the other side sends.
+    /// Whether its current frame may be over once the other side sends.
     #[inline]
-    pub fn is_open_ended(&self) -> bool {
-        self.framer.as_ref().is_some_and(|framer| framer.is_open_ended())
+    pub fn may_end_with_turn(&self) -> bool {
+        self.framer.as_ref().is_some_and(|framer| framer.may_end_with_turn())
     }
 
     /// Whether it has buffered bytes during such a search.
@@ -185,6 +185,11 @@ impl JudgeAllowance {
     #[inline]
     pub fn receive(&mut self, length: usize) {
         self.received += length;
+    }
+
+    /// The number of bytes that were passed to the framers.
+    pub fn received(&self) -> u64 {
+        self.received as u64
     }
 
     /// Whether `length` more bytes may be decoded. If so, they are counted.

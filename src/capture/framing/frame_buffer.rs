@@ -84,6 +84,13 @@ impl FrameBuffer {
         self.at += bytes.len() as u64;
     }
 
+    /// Ends a frame without gaps after `len` bytes, and returns those after them.
+    pub fn split_off(&mut self, len: usize) -> Vec<u8> {
+        self.at = len as u64;
+        self.pieces.clear();
+        self.bytes.split_off(len)
+    }
+
     /// Skips missing bytes.
     pub fn skip(&mut self, length: u64) {
         self.at += length;

@@ -1,14 +1,17 @@
 //! Splitting one direction of a connection into frames.
 
-mod wrong_size;
+mod doubt;
 
-use self::wrong_size::{HEAD, OpenEnd};
+pub(crate) use self::doubt::MAX_MISCOUNT;
+use self::doubt::Trust;
 use super::frame_buffer::FrameBuffer;
 use super::receiver::{
     CapturedFrame, Completeness, Expected, Foreign, FrameReceiver, Plausibility, SkipReason, Skipped,
 };
 use super::search::{MAX_HEADER_LEN, MAX_SHOWN, Search, judge, size_field};
 use crate::capture::tcp::{Beginning, PacketRef};
+use crate::input::conversation::split::WindowEnd;
+use crate::protocol::decode::Placement;
 
 /// Limits of framing, for each direction.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -61,7 +64,6 @@ enum State {
 enum Begin {
     Wait,
     Frame(u64),
-    Open(OpenEnd),
     Invalid,
 }
 
@@ -77,8 +79,7 @@ pub struct Framer {
     position: u64,
     /// The length of the current frame with its size field, once it is known.
     whole: Option<u64>,
-    /// Set if the current frame has no usable size field. `whole` is then only a limit.
-    open_end: Option<OpenEnd>,
+    trust: Trust,
     /// The number of frames left to verify before size fields are trusted.
     unverified: u8,
     /// Whether the stream was joined midway, so that it can begin within a frame.
@@ -87,6 +88,8 @@ pub struct Framer {
     has_frames: bool,
     limits: FrameLimits,
     buffer: FrameBuffer,
+    /// The position at which the other side last began to send.
+    turn_at: u64,
 }
 
 impl Framer {
@@ -102,7 +105,8 @@ impl Framer {
             position: 0,
             buffer: FrameBuffer::default(),
             whole: None,
-            open_end: None,
+            trust: Trust::Believed,
+            turn_at: 0,
             unverified: 0,
             is_midway: beginning == Beginning::Midway,
             has_frames: false,
@@ -158,7 +162,8 @@ impl Framer {
             return was_held;
         }
         // A frame header that is still incomplete is short.
-        (self.whole.is_some() || self.buffer.is_empty()) && self.buffer.truncate(kept)
+        (self.whole.is_some() || self.trust == Trust::Suspended || self.buffer.is_empty())
+            && self.buffer.truncate(kept)
     }
 
     /// Skips the next bytes of the stream, which have already been examined and do not belong to a known
@@ -219,7 +224,6 @@ impl Framer {
 
     /// Processes the next bytes of the stream.
     pub fn data<R: FrameReceiver>(&mut self, mut bytes: &[u8], packet: PacketRef, receiver: &mut R) {
-        self.end_before(bytes, receiver);
         while !bytes.is_empty() {
             match &mut self.state {
                 State::Framing => bytes = self.framing(bytes, packet, receiver),
@@ -258,8 +262,11 @@ impl Framer {
         if length == 0 {
             return;
         }
-        self.end_turn(receiver);
         if matches!(self.state, State::Searching(_)) {
+            self.search(true, receiver);
+        }
+        if self.trust == Trust::Suspended {
+            self.settle(WindowEnd::Input, receiver);
             self.search(true, receiver);
         }
         match &self.state {
@@ -278,10 +285,10 @@ impl Framer {
 
     /// Processes the end of the stream.
     pub fn end<R: FrameReceiver>(&mut self, receiver: &mut R) {
-        self.end_turn(receiver);
-        if matches!(self.state, State::Searching(_)) {
-            self.search(true, receiver);
-        }
+        self.search(true, receiver);
+        self.settle(WindowEnd::Input, receiver);
+        // The bytes that were held may have had an invalid size.
+        self.search(true, receiver);
         match std::mem::replace(&mut self.state, State::Stopped) {
             State::Searching(search) => match search.packet {
                 Some(packet) if !self.has_frames && !receiver.is_known() => {
@@ -294,11 +301,8 @@ impl Framer {
                 let is_size = |size: u32| self.is_size(size);
                 if self.whole.is_none() && !size_field(&self.buffer.bytes).is_none_or(is_size) {
                     self.report_partial_header(receiver);
-                } else if !self.lacks_only_zeros(receiver) && self.is_complete(receiver) {
-                    // The size field is too large, and the other side has waited for the rest in vain.
-                    self.end_here(receiver);
                 } else {
-                    self.emit(Completeness::Truncated, receiver);
+                    self.emit(Completeness::Truncated, Placement::ALONE, receiver);
                 }
             }
             State::Framing | State::Stopped => {}
@@ -312,47 +316,38 @@ impl Framer {
         packet: PacketRef,
         receiver: &mut R,
     ) -> &'b [u8] {
-        let Some(whole) = self.whole else { return self.beginning(bytes, packet, receiver) };
+        if self.is_in_doubt(bytes, receiver)
+            && let Some(rest) = self.resolve(bytes, packet, WindowEnd::Packet, receiver)
+        {
+            return rest;
+        }
+        match self.whole {
+            Some(whole) => self.gather(whole, bytes, packet, receiver),
+            None => self.beginning(bytes, packet, receiver),
+        }
+    }
+
+    /// Adds bytes to a frame whose length is `whole`. Returns those after it.
+    fn gather<'b, R: FrameReceiver>(
+        &mut self,
+        whole: u64,
+        bytes: &'b [u8],
+        packet: PacketRef,
+        receiver: &mut R,
+    ) -> &'b [u8] {
         let left = whole - self.buffer.at;
         let (mine, rest) = bytes.split_at((bytes.len() as u64).min(left) as usize);
         self.buffer.push(mine, packet, self.kept(whole));
         self.position += mine.len() as u64;
         if self.buffer.at == whole {
-            let surplus = if self.has_all_bytes() {
-                self.surplus(&self.buffer.bytes, rest, bytes.len(), receiver)
-            } else {
-                0
-            };
-            if surplus > 0 {
-                self.buffer.push(&rest[..surplus], packet, u64::MAX);
-                self.position += surplus as u64;
-            }
-            if surplus == rest.len() && self.may_go_on(receiver) {
-                self.leave_open(OpenEnd::TooSmall);
-                return &[];
-            }
-            if surplus > 0 {
-                self.end_here(receiver);
-                return &rest[surplus..];
-            }
             let holed = self.buffer.has_gap();
-            self.emit(if holed { Completeness::WithGaps } else { Completeness::Whole }, receiver);
-        } else if self.ends_early(whole, receiver) {
-            self.end_here(receiver);
+            self.emit(
+                if holed { Completeness::WithGaps } else { Completeness::Whole },
+                Placement::ALONE,
+                receiver,
+            );
         }
         rest
-    }
-
-    /// Whether the message is already complete, since its size field counts itself, is little-endian or unusable.
-    fn ends_early<R: FrameReceiver>(&self, whole: u64, receiver: &R) -> bool {
-        let (size, at) = ((whole - 4) as u32, self.buffer.at);
-        (self.is_open_ended() || at == u64::from(size) || at == 4 + u64::from(size.swap_bytes()))
-            && self.holds_whole_message(receiver)
-    }
-
-    /// Whether the frame so far lacks no byte and is exactly one message, whatever its size field says.
-    fn holds_whole_message<R: FrameReceiver>(&self, receiver: &R) -> bool {
-        self.has_all_bytes() && receiver.is_whole_message(self.buffered())
     }
 
     /// Whether a size field whose header cannot be assessed is believed.
@@ -370,29 +365,23 @@ impl Framer {
         let mut rest = bytes;
         if !in_place {
             // Only as much as is needed, since the next frame can follow.
-            let want =
-                size_field(&self.buffer.bytes).map_or(4, |size| (4 + u64::from(size)).max(HEAD as u64));
-            let little = size_field(&self.buffer.bytes).and_then(little_endian_length);
-            let want = little.filter(|little| *little > self.buffer.at).unwrap_or(want);
-            let more = (bytes.len() as u64).min(want - self.buffer.at) as usize;
+            let want = size_field(&self.buffer.bytes).map_or(4, |size| 4 + u64::from(size));
+            let more = (bytes.len() as u64).min(want.saturating_sub(self.buffer.at).max(1)) as usize;
             self.buffer.push(&bytes[..more], packet, u64::MAX);
             self.position += more as u64;
             rest = &bytes[more..];
         }
         let first = if in_place { bytes } else { &self.buffer.bytes };
-        match self.reconsider(self.begin(first, receiver), first, receiver) {
+        match self.begin(first, receiver) {
             Begin::Frame(whole) => {
                 self.unverified = self.unverified.saturating_sub(1);
                 if in_place && bytes.len() as u64 >= whole && whole <= self.kept(whole) {
-                    let (stated, rest) = bytes.split_at(whole as usize);
-                    let (mine, rest) =
-                        bytes.split_at(stated.len() + self.surplus(stated, rest, bytes.len(), receiver));
-                    let whole = mine.len() as u64;
+                    let (mine, rest) = bytes.split_at(whole as usize);
                     self.has_frames = true;
                     receiver.frame(&CapturedFrame {
                         offset: self.position,
                         size: Some((whole - 4) as u32),
-                        has_size: true,
+                        placement: Placement::ALONE,
                         known: mine,
                         pieces: &[],
                         not_kept: 0,
@@ -406,11 +395,7 @@ impl Framer {
                 }
                 self.whole = Some(whole);
                 // Also called without bytes, if the frame is already complete.
-                self.framing(rest, packet, receiver)
-            }
-            Begin::Open(open_end) => {
-                self.leave_open(open_end);
-                self.framing(rest, packet, receiver)
+                self.gather(whole, rest, packet, receiver)
             }
             Begin::Wait if in_place => {
                 self.buffer.push(bytes, packet, u64::MAX);
@@ -437,21 +422,14 @@ impl Framer {
         if is_trusted && size >= receiver.expected().min_size() {
             return Begin::Frame(whole);
         }
+        // Where a response is due, its correlation id is enough to believe a large size.
         if self.unverified == 0
             && receiver.expected() == Expected::Messages
             && size as usize > self.limits.gathered
+            && receiver.is_known()
+            && receiver.judge(bytes) == Plausibility::Likely
         {
-            if let Some(little) = little_endian_length(size).filter(|little| *little >= self.buffer.at) {
-                match receiver.judge_little_endian(bytes) {
-                    Plausibility::Undecided if (bytes.len() as u64) < little => return Begin::Wait,
-                    Plausibility::Likely | Plausibility::Certain => return Begin::Frame(little),
-                    _ => {}
-                }
-            }
-            // Where a response is due, its correlation id is enough to believe a large size.
-            if receiver.is_known() && receiver.judge(bytes) == Plausibility::Likely {
-                return Begin::Frame(whole);
-            }
+            return Begin::Frame(whole);
         }
         match judge(bytes, &self.limits, receiver) {
             Plausibility::No => Begin::Invalid,
@@ -497,7 +475,7 @@ impl Framer {
         self.buffer.skip(length.min(left));
         self.position += length.min(left);
         if length >= left {
-            self.emit(Completeness::WithGaps, receiver);
+            self.emit(Completeness::WithGaps, Placement::ALONE, receiver);
         }
         if length > left {
             self.position += length - left;
@@ -587,13 +565,13 @@ impl Framer {
     }
 
     /// Reports the buffered frame.
-    fn emit<R: FrameReceiver>(&mut self, completeness: Completeness, receiver: &mut R) {
+    fn emit<R: FrameReceiver>(&mut self, completeness: Completeness, placement: Placement, receiver: &mut R) {
         if let Some((first, last)) = self.buffer.packet {
             self.has_frames = true;
             receiver.frame(&CapturedFrame {
                 offset: self.position - self.buffer.at,
                 size: self.whole.map(|whole| (whole - 4) as u32).or_else(|| size_field(&self.buffer.bytes)),
-                has_size: self.buffered().sized,
+                placement,
                 known: &self.buffer.bytes,
                 pieces: &self.buffer.pieces,
                 not_kept: self.buffer.not_kept,
@@ -605,17 +583,12 @@ impl Framer {
         }
         self.buffer.clear(self.limits.reused);
         self.whole = None;
-        self.open_end = None;
+        self.trust = Trust::Believed;
     }
 
     fn kept(&self, whole: u64) -> u64 {
         if whole > self.limits.gathered as u64 + 4 { whole.min(self.limits.kept as u64) } else { whole }
     }
-}
-
-/// The length of a frame if its size field is a small number in the wrong byte order.
-fn little_endian_length(size: u32) -> Option<u64> {
-    u16::try_from(size.swap_bytes()).ok().filter(|size| *size >= 4).map(|size| 4 + u64::from(size))
 }
 
 fn report_skipped<R: FrameReceiver>(search: &Search, length: u64, receiver: &mut R) {

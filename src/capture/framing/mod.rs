@@ -17,6 +17,7 @@ mod search;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use framer::MAX_MISCOUNT;
 pub use framer::{FrameLimits, Framer};
 pub use receiver::{CapturedFrame, Expected, Foreign, FrameReceiver, Plausibility, Skipped};
 pub(crate) use receiver::{Completeness, SkipReason};

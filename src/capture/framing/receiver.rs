@@ -4,8 +4,9 @@ use std::ops::Range;
 
 use super::frame_buffer::Piece;
 use crate::capture::tcp::PacketRef;
-use crate::protocol::decode::Frame;
+use crate::input::conversation::split::{Outcome, Window};
 use crate::protocol::decode::frame::MIN_RESPONSE_SIZE;
+use crate::protocol::decode::{Frame, Placement};
 
 /// Whether a frame is complete.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -25,8 +26,8 @@ pub struct CapturedFrame<'f> {
     pub offset: u64,
     /// The value of the size field, if it is complete. For a wrong or missing one, the length of the frame less four.
     pub size: Option<u32>,
-    /// Whether the frame begins with a size field, as it should.
-    pub has_size: bool,
+    /// How its extent was found.
+    pub placement: Placement,
     /// The captured bytes, without gaps between them.
     pub(super) known: &'f [u8],
     /// The position of the captured bytes in the frame. Empty if there are no gaps.
@@ -51,7 +52,7 @@ impl<'f> CapturedFrame<'f> {
 
     /// The same bytes, ready for decoding.
     pub fn frame(&self) -> Frame<'f> {
-        Frame { bytes: self.bytes(), sized: self.has_size }
+        Frame { bytes: self.bytes(), sized: !self.placement.lacks_size }
     }
 
     /// All captured bytes, as offsets in the frame and slices.
@@ -172,34 +173,21 @@ pub trait FrameReceiver {
         None
     }
 
-    /// Whether the bytes after the size field are exactly one well-formed message, whatever the size field says.
-    fn is_whole_message(&self, frame: Frame<'_>) -> bool {
-        _ = frame;
+    /// Whether the previous message had a wrong size field.
+    fn distrusts_sizes(&self) -> bool {
         false
     }
 
-    /// Whether a complete frame has a known layout, and cannot be decoded to the end of that.
-    fn is_broken(&self, frame: Frame<'_>) -> bool {
-        _ = frame;
-        false
-    }
-
-    /// Whether a frame that is shorter than its size says is more likely one with mistakes than one that is cut off.
-    fn has_mistake(&self, frame: Frame<'_>) -> bool {
-        _ = frame;
-        false
+    /// Decides where the message ends that a window begins with. The framer follows this decision.
+    fn split(&mut self, window: Window<'_>) -> Outcome {
+        _ = window;
+        Outcome::AsStated
     }
 
     /// Assesses bytes that begin with a header instead of a size field. They are [`Plausibility::Likely`] if they
     /// show without a size that they are a message.
     fn judge_header(&self, content: &[u8]) -> Plausibility {
         _ = content;
-        Plausibility::No
-    }
-
-    /// Assesses the beginning of a possible frame as if its size field were little-endian.
-    fn judge_little_endian(&self, beginning: &[u8]) -> Plausibility {
-        _ = beginning;
         Plausibility::No
     }
 

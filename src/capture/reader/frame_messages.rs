@@ -33,17 +33,31 @@ pub struct FrameInput {
     pub rest: Box<dyn Read>,
     /// The titles of its frames, if it is annotated text.
     pub titles: Vec<Title>,
+    /// The offsets at which its lines end, if it is text.
+    pub line_ends: Vec<usize>,
 }
 
 impl FrameInput {
     /// An input that is in memory.
     pub fn new(name: String, bytes: Vec<u8>) -> FrameInput {
-        FrameInput { name, begun: bytes, rest: Box::new(io::empty()), titles: Vec::new() }
+        FrameInput {
+            name,
+            begun: bytes,
+            rest: Box::new(io::empty()),
+            titles: Vec::new(),
+            line_ends: Vec::new(),
+        }
     }
 
     /// Returns its name and its frames.
     pub fn open(self, budget: &Budget) -> (String, FrameStream<Box<dyn Read>>) {
-        (self.name, FrameStream::new(self.begun, self.rest).with_budget(budget).with_titles(self.titles))
+        (
+            self.name,
+            FrameStream::new(self.begun, self.rest)
+                .with_budget(budget)
+                .with_titles(self.titles)
+                .with_line_ends(self.line_ends),
+        )
     }
 }
 
@@ -110,8 +124,8 @@ impl FrameMessages {
             other_packets: &[],
             files: &[],
             frame: *frame,
-            input: frame.bytes,
-            size: frame.bytes.len() as u64,
+            input: found.following,
+            size: found.len as u64,
             missing: 0,
             not_kept: 0,
             interrupted_by: None,
@@ -192,6 +206,7 @@ impl<'d> Reader<'d> {
                 break;
             }
             let (name, stream) = input.open(&budget);
+            let mut has_told_of_size = false;
             let read = reader.read(stream, |message, names, found, _| {
                 let about_parts = found.about_parts(catalogue);
                 if found.reason == Reason::Part && found.heading.api_key.is_none() {
@@ -200,7 +215,9 @@ impl<'d> Reader<'d> {
                         "{what}; it has no message, but `kdissect FILE` shows it"
                     )));
                 }
-                if let Some(text) = about_parts.or(found.lacks_size.then(|| NO_SIZE.to_owned())) {
+                let tells_of_size = found.lacks_size && !has_told_of_size;
+                has_told_of_size |= found.lacks_size;
+                if let Some(text) = about_parts.or(tells_of_size.then(|| NO_SIZE.to_owned())) {
                     selected.tell(&Note::new(format!("{name}: {text}")));
                 }
                 messages += 1;
@@ -255,6 +272,10 @@ impl FrameReader<'_> {
     ) -> io::Result<bool> {
         let FrameReader { decoder, frames, messages, tree } = self;
         while let Some((found, place)) = frames.read(&mut stream, decoder, tree)? {
+            // The size of its message includes it.
+            if found.is_rest {
+                continue;
+            }
             let (mut message, names) = messages.message(decoder.catalogue(), &found, tree);
             let wants_more = receive(&mut message, names, &found, place.offset)?;
             if place.is_lost || !wants_more {

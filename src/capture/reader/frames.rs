@@ -21,15 +21,15 @@ mod asked;
 
 use std::io::{self, Read};
 
-use crate::input::conversation::{Conversation, Reason, Wanted, begins_with_frame};
+use crate::capture::framing::{Plausibility, boundary};
+use crate::input::conversation::split::{Window, WindowEnd};
+use crate::input::conversation::{Conversation, Decoded, Pending, Reason, Wanted, begins_with_frame};
 use crate::input::frame_stream::{FrameStream, Streamed};
 use crate::input::titles::Extent;
-use crate::inspect::matching::guess::conceal_as_body;
 use crate::inspect::matching::names::{Alternative, names};
-use crate::inspect::matching::ranking::{EntryStart, MAX_LEN, Ranking, SizeField, Subject};
+use crate::inspect::matching::ranking::{MAX_LEN, Ranking, Scope};
 use crate::inspect::matching::repair::{Asked, Suspect, is_flawed};
-use crate::inspect::matching::{Grade, Part, request};
-use crate::protocol::decode::conceal::forget_hidden;
+use crate::inspect::matching::{Grade, Part, request, response};
 use crate::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
 use crate::protocol::decode::{Decoder, Frame, Heading};
 use crate::protocol::layout::Catalogue;
@@ -63,18 +63,6 @@ struct LeftOut {
     input_len: usize,
 }
 
-/// Where the next message ends, whatever its first four bytes say.
-enum Boundary {
-    /// At the end of its frame.
-    Stated,
-    /// It has this length, and its size field states another.
-    Missized(usize),
-    /// It is an awaited response of this length without a size field.
-    UnsizedAnswer(usize),
-    /// It has no size field, and is the whole input if it is the first.
-    Unsized,
-}
-
 /// What the user says that all inputs are.
 #[derive(Clone, Default)]
 pub struct Stated {
@@ -90,8 +78,10 @@ pub struct Stated {
 pub struct Identified<'f> {
     /// Its bytes.
     pub frame: Frame<'f>,
-    /// The input from its first byte, as far as it has been read.
+    /// The frame, and the bytes after it that its size field may leave out.
     pub following: &'f [u8],
+    /// Its length, with the bytes that its size field does leave out.
+    pub len: usize,
     /// The API, the version and other fields of the header.
     pub heading: Heading,
     /// How it was identified.
@@ -108,7 +98,8 @@ pub struct Identified<'f> {
     pub alternatives: Vec<Alternative>,
     /// Whether its size field is missing although nothing said so.
     pub lacks_size: bool,
-    /// Whether it is no message, but the bytes of the one before it that a wrong size field leaves out.
+    /// Whether it is no message, but the bytes of the one before it that a wrong size field leaves out. They have no number of
+    /// their own.
     pub is_rest: bool,
 }
 
@@ -158,121 +149,52 @@ impl Frames {
         let is_unsized = self.no_size || title.is_some_and(|title| title.extent == Extent::Unsized);
         let is_stated = part.is_some() || is_unsized;
         let is_whole = stream.is_whole(if is_stated { usize::MAX } else { MAX_LEN })?;
+        let response = match message {
+            Some((Direction::Response, key, version)) => Some((key, version)),
+            _ => None,
+        };
         if is_stated && is_whole {
             let place = stream.take_whole();
             let found = match part {
                 Some(part) => self.part(&part, place.frame, decoder, tree),
-                None => self.titled(message, &place, decoder, tree),
+                None => {
+                    let decoded = self.conversation.titled(decoder, place.frame, response, tree);
+                    Identified {
+                        lacks_size: false,
+                        ..self.identified(place.following, decoded, catalogue, tree)
+                    }
+                }
             };
             return Ok(Some((found, place)));
         }
-        if !stream.advance(self.conversation.least_size())? {
+        if !stream.advance()? {
             return Ok(None);
         }
-        if message.is_some() {
-            let place = stream.current();
-            return Ok(Some((self.titled(message, &place, decoder, tree), place)));
-        }
-        let first = stream.current();
-        let input = is_whole.then_some(first.following);
-        let (boundary, ranking) =
-            self.delimit(first.frame, first.following, input, self.takes_parts, decoder);
-        match boundary {
-            Boundary::UnsizedAnswer(len) => stream.end_frame_after(len),
-            Boundary::Missized(len) => stream.end_message_after(len),
-            Boundary::Stated | Boundary::Unsized => {}
-        }
-        let mut place = if is_whole && matches!(boundary, Boundary::Unsized) {
-            stream.take_whole()
-        } else {
-            stream.current()
-        };
-        place.frame.sized = matches!(boundary, Boundary::Stated | Boundary::Missized(_));
-        let found = if is_whole && self.takes_parts && !matches!(boundary, Boundary::UnsizedAnswer(_)) {
-            self.frame_or_part(&place, ranking, decoder, tree)
-        } else {
-            self.decode(place.frame, place.following, ranking.as_ref(), decoder, tree)
-        };
-        Ok(Some((found, place)))
-    }
-
-    /// Finds the end of the message that `following` begins with, and its readings if it is in doubt. `frame` is what
-    /// its first four bytes delimit as a size, and `input` has all bytes of the input if it is the first.
-    fn delimit(
-        &mut self,
-        frame: Frame<'_>,
-        following: &[u8],
-        input: Option<&[u8]>,
-        takes_parts: bool,
-        decoder: &Decoder<'_>,
-    ) -> (Boundary, Option<Ranking>) {
-        let catalogue = decoder.catalogue();
-        if let Some(len) = self.conversation.unsized_answer(catalogue, frame, following) {
-            return (Boundary::UnsizedAnswer(len), None);
-        }
-        let ranking = self.conversation.rank_extents(decoder, frame, input, takes_parts);
-        if has_no_size(ranking.as_ref()) {
-            return (Boundary::Unsized, ranking);
-        }
-        if ranking.as_ref().and_then(Ranking::best).is_some_and(|best| best.part(catalogue).is_some()) {
-            return (Boundary::Stated, ranking);
-        }
-        match self.conversation.missized(catalogue, frame, following) {
-            // The readings are those of a longer frame.
-            Some(len) if len < frame.bytes.len() => (Boundary::Missized(len), None),
-            Some(len) => (Boundary::Missized(len), ranking),
-            None => (Boundary::Stated, ranking),
-        }
+        let decoded = stream.look(|window| {
+            if message.is_some() {
+                self.conversation.require_frame(window)?;
+                let frame = self.conversation.split(window.bytes).0;
+                return Ok(self.conversation.titled(decoder, frame, response, tree));
+            }
+            let scope = if !is_whole {
+                Scope::Frame
+            } else if self.takes_parts {
+                Scope::Anything(window.bytes)
+            } else {
+                Scope::Message(window.bytes)
+            };
+            self.conversation.next(decoder, window, scope, tree)
+        })?;
+        stream.take(decoded.extent);
+        let mut place = stream.current();
+        place.frame.sized = decoded.extent.has_size;
+        Ok(Some((self.identified(place.following, decoded, catalogue, tree), place)))
     }
 
     /// Decodes the bytes of the last message that its size field leaves out.
-    fn rest<'f>(&mut self, frame: Frame<'f>, decoder: &mut Decoder<'_>, tree: &mut Tree) -> Identified<'f> {
-        let heading = self.conversation.decode_rest(decoder, frame, tree);
+    fn rest<'f>(&self, frame: Frame<'f>, decoder: &mut Decoder<'_>, tree: &mut Tree) -> Identified<'f> {
+        let heading = self.conversation.rest(decoder, frame, tree);
         Identified { reason: Reason::Nothing, is_rest: true, ..Identified::certain(frame, heading) }
-    }
-
-    /// Decodes the start of an input that can also be a part of a message.
-    fn frame_or_part<'f>(
-        &mut self,
-        place: &Streamed<'f>,
-        ranking: Option<Ranking>,
-        decoder: &mut Decoder<'_>,
-        tree: &mut Tree,
-    ) -> Identified<'f> {
-        let best = ranking.as_ref().and_then(Ranking::best);
-        if let Some(best) = best
-            && let Some(part) = best.part(decoder.catalogue())
-        {
-            let mut found = self.part(&part, place.frame, decoder, tree);
-            // The fields of batches are no secrets, and their values are searched when they are decoded.
-            let is_entries =
-                matches!(best.subject, Subject::Entries(EntryStart::First | EntryStart::AfterLength(_)));
-            if !best.fit.is_verified && !is_entries {
-                decoder.conceal_guessed(place.frame, tree);
-                conceal_as_body(decoder, place.frame.bytes, tree);
-                let (catalogue, heading) = (decoder.catalogue(), &mut found.heading);
-                self.conversation.conceal_other_readings(
-                    catalogue,
-                    place.frame,
-                    place.following,
-                    heading,
-                    tree,
-                );
-            }
-            return Identified { ranking: ranking.unwrap_or_default(), alternatives: Vec::new(), ..found };
-        }
-        let mut found = self.decode(place.frame, place.following, ranking.as_ref(), decoder, tree);
-        // The ranking does not know all rules, such as the version of a refusal.
-        if found.reason == Reason::Certain && place.frame.sized && tree.is_sound() {
-            return found;
-        }
-        found.ranking = ranking.unwrap_or_default();
-        let is_guess = !matches!(found.reason, Reason::Certain | Reason::Paired);
-        if !found.ranking.parts().is_empty() || is_guess && !tree.is_sound() {
-            conceal_as_body(decoder, place.following, tree);
-            forget_hidden(place.frame, &mut found.heading, tree);
-        }
-        found
     }
 
     /// Decodes an input as a part of a message.
@@ -288,23 +210,6 @@ impl Frames {
         Identified { reason: Reason::Part, alternatives, ..Identified::certain(frame, heading) }
     }
 
-    /// Decodes a frame whose extent is known, as the message that its title names, if any. A request names itself.
-    fn titled<'f>(
-        &mut self,
-        message: Option<(Direction, i16, i16)>,
-        place: &Streamed<'f>,
-        decoder: &mut Decoder<'_>,
-        tree: &mut Tree,
-    ) -> Identified<'f> {
-        let decoded = match message {
-            Some((Direction::Response, key, version)) => {
-                self.conversation.decode_response(decoder, place.frame, (key, version), tree)
-            }
-            _ => self.conversation.decode(decoder, place.frame, tree),
-        };
-        self.identified(place.frame, place.following, decoded, decoder.catalogue(), tree)
-    }
-
     /// Decodes the first frame of `rest` into `tree`, and removes it. Returns `None` at the end.
     pub fn split<'f>(
         &mut self,
@@ -317,24 +222,16 @@ impl Frames {
             let bytes = rest.split_off(..left_out.len)?;
             return Some(self.rest(Frame::unsized_bytes(bytes), decoder, tree));
         }
-        let stated = self.conversation.split(following).0;
-        let input = (self.conversation.is_fresh() && following.len() <= MAX_LEN).then_some(following);
-        let (boundary, ranking) = self.delimit(stated, following, input, false, decoder);
-        let stated_len = stated.bytes.len();
-        let frame = match boundary {
-            Boundary::Stated => stated,
-            // A reader does not get the bytes beyond the size, so they stay apart.
-            Boundary::Missized(len) if len > stated_len => {
-                self.left_out =
-                    Some(LeftOut { len: len - stated_len, input_len: following.len() - stated_len });
-                stated
-            }
-            Boundary::Missized(len) => Frame { bytes: &following[..len], sized: true },
-            Boundary::UnsizedAnswer(len) => Frame::unsized_bytes(&following[..len]),
-            Boundary::Unsized => Frame::unsized_bytes(input.unwrap_or(stated.bytes)),
-        };
-        *rest = &following[frame.bytes.len()..];
-        Some(self.decode(frame, following, ranking.as_ref(), decoder, tree))
+        let is_whole = self.conversation.is_fresh() && following.len() <= MAX_LEN;
+        let scope = if is_whole { Scope::Message(following) } else { Scope::Frame };
+        // Only a buffer can be asked for more bytes.
+        let decoded =
+            self.conversation.next(decoder, Window::new(following, WindowEnd::Input), scope, tree).ok()?;
+        *rest = &following[decoded.extent.frame_len..];
+        if decoded.extent.left_out() > 0 {
+            self.left_out = Some(LeftOut { len: decoded.extent.left_out(), input_len: rest.len() });
+        }
+        Some(self.identified(following, decoded, decoder.catalogue(), tree))
     }
 
     /// Decodes an input that is one frame into `tree`. Its size field may turn out to be missing.
@@ -344,79 +241,98 @@ impl Frames {
         decoder: &mut Decoder<'_>,
         tree: &mut Tree,
     ) -> Identified<'f> {
-        let first = self.conversation.split(bytes).0;
-        if self.conversation.unsized_answer(decoder.catalogue(), first, bytes).is_some() {
-            return self.decode(Frame::unsized_bytes(bytes), bytes, None, decoder, tree);
-        }
-        let ranking = self.conversation.rank_extents(decoder, first, Some(bytes), false);
-        let frame = Frame { bytes, sized: !has_no_size(ranking.as_ref()) };
-        self.decode(frame, bytes, ranking.as_ref(), decoder, tree)
+        let decoded = self.conversation.whole(decoder, bytes, tree);
+        self.identified(bytes, decoded, decoder.catalogue(), tree)
     }
 
-    fn decode<'f>(
-        &mut self,
-        frame: Frame<'f>,
-        following: &'f [u8],
-        ranking: Option<&Ranking>,
-        decoder: &mut Decoder<'_>,
-        tree: &mut Tree,
-    ) -> Identified<'f> {
-        let decoded = self.conversation.decode_ranked(decoder, frame, ranking, tree);
-        Identified {
-            lacks_size: !frame.sized,
-            ..self.identified(frame, following, decoded, decoder.catalogue(), tree)
-        }
-    }
-
+    /// The message that `window` begins with.
     fn identified<'f>(
-        &mut self,
-        frame: Frame<'f>,
-        following: &'f [u8],
-        (mut heading, reason): (Heading, Reason),
+        &self,
+        window: &'f [u8],
+        decoded: Decoded,
         catalogue: &Catalogue,
-        tree: &mut Tree,
+        tree: &Tree,
     ) -> Identified<'f> {
-        if is_doubtful(frame, following, &reason, tree) {
-            self.conversation.conceal_other_readings(catalogue, frame, following, &mut heading, tree);
-        }
-        let unmatched = self.conversation.unanswered(&reason).zip(heading.correlation_id).map(|(request, id)| {
+        let Decoded { extent, heading, reason, request, unanswered, ranking } = decoded;
+        let frame = extent.frame(window);
+        let len = extent.frame_len + extent.left_out();
+        let is_delimited = extent.len.is_some() || begins_with_frame(&window[len..]);
+        let unmatched = unanswered.zip(heading.correlation_id).map(|(request, id)| {
             let api = catalogue.api_name(request.api_key);
             format!(
                 "no request with correlation id {id}; request {} ({api} v{}, correlation id {}) has no response",
                 request.number, request.api_version, request.correlation_id
             )
         });
-        let response_to = self.conversation.response_to();
-        let is_faulty = || is_flawed(tree) || unmatched.is_some() || !frame.sized;
-        let asked = if response_to.is_some() && is_faulty() { self.asked(catalogue) } else { None };
-        Identified { following, reason, response_to, asked, unmatched, ..Identified::certain(frame, heading) }
+        let asked = match request {
+            Some(request) if is_flawed(tree) || unmatched.is_some() || !frame.sized => {
+                Some(self.asked(request, catalogue))
+            }
+            _ => None,
+        };
+        Identified {
+            following: if is_delimited { &window[..len] } else { window },
+            len,
+            response_to: request.map(|request| request.number),
+            lacks_size: !frame.sized && !matches!(reason, Reason::Part | Reason::Nothing),
+            reason,
+            asked,
+            unmatched,
+            ranking,
+            ..Identified::certain(frame, heading)
+        }
     }
 
-    /// What the request has asked for that the last frame answered.
-    fn asked(&self, catalogue: &Catalogue) -> Option<Asked> {
-        let (correlation_id, request) = self.conversation.answered()?;
-        let Some(request) = request else { return Some(Asked { correlation_id, ..Asked::default() }) };
+    /// What a request has asked for.
+    fn asked(&self, request: Pending, catalogue: &Catalogue) -> Asked {
+        let correlation_id = request.correlation_id;
+        let Some(frame) = self.conversation.bytes_of(request) else {
+            return Asked { correlation_id, ..Asked::default() };
+        };
         let mut decoder = Decoder::new(catalogue);
         decoder.limits.records = false;
         let mut tree = Tree::new();
-        let heading = decoder.request(request, &mut tree);
-        Some(Asked::of_request(correlation_id, request, &heading, &tree))
+        let heading = decoder.request(frame, &mut tree);
+        Asked::of_request(correlation_id, frame, &heading, &tree)
     }
 }
 
-/// Whether the frame that `following` begins with may be something else than what it was decoded as.
-fn is_doubtful(frame: Frame<'_>, following: &[u8], reason: &Reason, tree: &Tree) -> bool {
-    if !tree.is_sound() || tree.is_doubted() {
-        return true;
+/// Whether most bytes at the start of an input are those of messages, of which the last may be truncated.
+pub fn begins_with_messages(catalogue: &Catalogue, bytes: &[u8]) -> bool {
+    const FRAMES: usize = 8;
+    let mut frames = Frames::new(Wanted::Any);
+    let mut decoder = Decoder::new(catalogue);
+    decoder.limits.records = false;
+    let mut tree = Tree::new();
+    let mut rest = bytes;
+    let mut known = 0;
+    for _ in 0..FRAMES {
+        let Some(found) = frames.split(&mut rest, &mut decoder, &mut tree) else { break };
+        let Heading { direction, api_key: Some(key), api_version: Some(version), placement, .. } =
+            found.heading
+        else {
+            continue;
+        };
+        let fit = match direction {
+            Direction::Request => request(catalogue, found.frame),
+            Direction::Response => response(catalogue, found.frame, key, version),
+        };
+        let is_convincing =
+            fit.is_some_and(|found| found.fit.grade >= Grade::Cut && found.fit.is_significant());
+        let sent = Frame { bytes: found.following, ..found.frame };
+        let has_header = match direction {
+            Direction::Request => {
+                catalogue.api(key).is_some()
+                    && boundary::request_header(catalogue, Some(b""), sent.content())
+                        >= Plausibility::Possible
+            }
+            Direction::Response => true,
+        };
+        if tree.is_sound() || placement.is_delimited && has_header || is_convincing {
+            known += found.len;
+        }
     }
-    let Some(guess) = reason.candidates().first() else { return false };
-    let is_delimited = frame.sized && begins_with_frame(&following[frame.bytes.len()..]);
-    !is_delimited || guess.fit.is_weak(frame.content().len())
-}
-
-/// Whether the best reading of some bytes does not begin with the size field of a frame.
-fn has_no_size(ranking: Option<&Ranking>) -> bool {
-    ranking.and_then(Ranking::best).is_some_and(|best| best.size == SizeField::Missing)
+    2 * known > bytes.len() - rest.len()
 }
 
 impl<'f> Identified<'f> {
@@ -425,6 +341,7 @@ impl<'f> Identified<'f> {
         Identified {
             frame,
             following: frame.bytes,
+            len: frame.bytes.len(),
             heading,
             reason: Reason::Certain,
             response_to: None,

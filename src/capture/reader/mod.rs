@@ -33,7 +33,7 @@ pub use crate::capture::{Note, SessionSink, Sink};
 pub use connection::Connection;
 #[doc(hidden)]
 pub use frame_messages::{FrameInput, FrameMessages, FrameReader};
-pub use frames::{Frames, Identified, LOST, NO_SIZE, Stated};
+pub use frames::{Frames, Identified, LOST, NO_SIZE, Stated, begins_with_messages};
 pub use input::CaptureInput;
 pub(crate) use items::{Item, Items, Other};
 #[doc(hidden)]

@@ -18,6 +18,7 @@ use super::framing::{Plausibility, are_frames, boundary};
 use super::tcp::{Flow, Opening, PacketRef, StreamPosition};
 use crate::inspect::matching::repair::Repairer;
 use crate::inspect::matching::{Candidate, Grade, request};
+use crate::protocol::api_keys::PRODUCE;
 use crate::protocol::decode::{Decoder, Frame};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
@@ -146,13 +147,33 @@ impl Recognition {
             && (is_first || asks_broker())
             && (boundary::request(decoder.catalogue(), None, bytes) == Plausibility::Certain
                 || is_little_endian_request(decoder.catalogue(), bytes)
-                || self.has_only_wrong_size(flow, bytes, decoder.catalogue()))
+                || is_first && self.is_faulty_request(flow, bytes, decoder.catalogue()))
     }
 
-    /// Whether data for a likely broker has the header of a request, after any size field or without one.
-    fn has_only_wrong_size(&self, flow: Flow, bytes: &[u8], catalogue: &Catalogue) -> bool {
-        let is_header = |content| boundary::request_header(catalogue, None, content) == Plausibility::Certain;
-        self.prior[flow.index()] > 0 && (is_header(bytes) || bytes.get(4..).is_some_and(is_header))
+    /// Whether the first bytes of a client are a request, whatever its size field says and even without one. For a
+    /// likely broker, the header suffices.
+    fn is_faulty_request(&self, flow: Flow, bytes: &[u8], catalogue: &Catalogue) -> bool {
+        let is_for_broker = self.prior[flow.index()] > 0;
+        let is_request = |content: &[u8]| {
+            let is_named = boundary::request_header(catalogue, None, content) == Plausibility::Certain;
+            let is_possible =
+                boundary::request_header(catalogue, Some(b""), content) == Plausibility::Possible;
+            if !is_named && !is_possible {
+                return false;
+            }
+            let Some(found) =
+                request(catalogue, Frame::unsized_bytes(content)).filter(|found| found.is_known)
+            else {
+                return false;
+            };
+            if is_for_broker {
+                // Any small int32 is the key and a version of Produce.
+                is_named || found.api_key != PRODUCE || found.fit.is_significant()
+            } else {
+                is_named && found.fit.grade == Grade::Sound && found.fit.is_significant()
+            }
+        };
+        is_request(bytes) || bytes.get(4..).is_some_and(is_request)
     }
 
     /// Whether data does not need buffering, since it consists of frames from a known broker.

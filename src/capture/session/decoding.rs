@@ -5,7 +5,7 @@ use crate::capture::connection::{FrameExtent, SessionConnection};
 use crate::capture::rules::partitions::Partitions;
 use crate::capture::tcp::Flow;
 use crate::capture::{Identity, RequestInfo, Side, Summary, TopicNames};
-use crate::protocol::decode::{Decoder, Frame, Heading};
+use crate::protocol::decode::{Decoder, Frame, Heading, Placement};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::tree::Tree;
 
@@ -67,12 +67,17 @@ impl<'c> MessageDecoder<'c> {
         flow: Flow,
     ) -> DecodedFrame<'f> {
         self.count += 1;
-        let frame = if extent.has_size { Frame::split(bytes).0 } else { Frame::unsized_bytes(bytes) };
+        let frame =
+            if extent.placement.lacks_size { Frame::unsized_bytes(bytes) } else { Frame::split(bytes).0 };
         let side = conn.side(flow);
-        let (heading, identity) = match side {
+        let mut decoded = match side {
             Side::Client => conn.exchange.request(&mut self.decoder, frame, &mut self.tree),
             Side::Broker => self.response(frame, conn),
         };
+        decoded.0.placement =
+            Placement { rival: extent.placement.rival.or(decoded.0.placement.rival), ..extent.placement };
+        conn.exchange.conceal(&mut self.decoder, side.sends(), (frame, bytes), &mut decoded, &mut self.tree);
+        let (heading, identity) = decoded;
         DecodedFrame { number: self.count, frame, input: bytes, extent, flow, side, heading, identity }
     }
 

@@ -8,19 +8,12 @@ use crate::capture::framing::{
     boundary,
 };
 use crate::capture::note::CaptureNote;
-use crate::capture::recognition::is_little_endian_request;
-use crate::capture::rules::partitions::asked_values;
 use crate::capture::tcp::{ConnectionId, Flow};
-use crate::capture::{GapKind, PendingRequest, Period, RequestInfo};
+use crate::capture::{GapKind, Period};
 use crate::input::conversation::response_id;
-use crate::inspect::matching::repair::Repairer;
+use crate::input::conversation::split::{Outcome, Window};
 use crate::protocol::codec::frame::{self, request_header};
-use crate::protocol::decode::{Frame, Heading};
-use crate::protocol::schema::Rules;
-
-/// The maximum number of incomplete frames of a capture in which a mistake is searched, and their maximum length.
-const MAX_SEARCHES: usize = 20;
-const MAX_SEARCHED_LEN: usize = 16 << 10;
+use crate::protocol::decode::Frame;
 
 /// Receives the frames of a direction.
 pub(super) struct FrameHandler<'f, 'c> {
@@ -71,35 +64,12 @@ impl FrameReceiver for FrameHandler<'_, '_> {
         Some(tree.is_sound())
     }
 
-    fn is_whole_message(&self, frame: Frame<'_>) -> bool {
-        let judge = &mut *self.state.judge.borrow_mut();
-        let Some(heading) = self.decode(Frame::unsized_bytes(frame.content()), judge) else { return false };
-        let is_unpadded = |(key, version)| Rules::get().padding(heading.direction, key, version).is_none();
-        judge.tree.is_sound() && heading.api_key.zip(heading.api_version).is_some_and(is_unpadded)
+    fn distrusts_sizes(&self) -> bool {
+        self.conn.splitter.distrusts(self.conn.side(self.flow).sends())
     }
 
-    fn is_broken(&self, frame: Frame<'_>) -> bool {
-        let judge = &mut *self.state.judge.borrow_mut();
-        self.decode(frame, judge).is_some() && judge.tree.only_trailing(&[]).is_none()
-    }
-
-    fn has_mistake(&self, frame: Frame<'_>) -> bool {
-        let judge = &mut *self.state.judge.borrow_mut();
-        if judge.searches >= MAX_SEARCHES || frame.bytes.len() > MAX_SEARCHED_LEN {
-            return false;
-        }
-        let Some(Heading { direction, api_key: Some(key), api_version: Some(version), .. }) =
-            self.decode(frame, judge)
-        else {
-            return false;
-        };
-        judge.searches += 1;
-        let asked = self
-            .request_of(frame)
-            .map(|request| asked_values(request.correlation_id, &request.info.partitions));
-        let mut repairer = Repairer::new(self.state.catalogue);
-        repairer.asked = asked.as_ref();
-        !repairer.frame(frame.bytes, frame, (direction, key, version)).explanations.is_empty()
+    fn split(&mut self, window: Window<'_>) -> Outcome {
+        self.find_end(window)
     }
 
     fn judge_header(&self, content: &[u8]) -> Plausibility {
@@ -114,17 +84,6 @@ impl FrameReceiver for FrameHandler<'_, '_> {
             Some(id) if self.conn.exchange.expects(id) => Plausibility::Likely,
             None if self.conn.exchange.waiting() > 0 => Plausibility::Undecided,
             _ => Plausibility::No,
-        }
-    }
-
-    fn judge_little_endian(&self, beginning: &[u8]) -> Plausibility {
-        let Ok((rest, size)) = frame::size(beginning) else { return Plausibility::Undecided };
-        let content = &rest[..rest.len().min(size.swap_bytes() as usize)];
-        match self.conn.side(self.flow) {
-            Side::Client if is_little_endian_request(self.state.catalogue, beginning) => {
-                Plausibility::Certain
-            }
-            _ => self.judge(&[&size.to_le_bytes(), content].concat()),
         }
     }
 
@@ -186,26 +145,6 @@ impl FrameReceiver for FrameHandler<'_, '_> {
 }
 
 impl FrameHandler<'_, '_> {
-    /// Decodes a frame into the tree of `judge`. Returns `None` if its layout is unknown, or too much has been judged.
-    fn decode(&self, frame: Frame<'_>, judge: &mut Judge<'_>) -> Option<Heading> {
-        if !self.conn.judging.spend(frame.bytes.len()) {
-            return None;
-        }
-        let heading = match self.conn.side(self.flow) {
-            Side::Client => judge.decoder.request(frame, &mut judge.tree),
-            Side::Broker => self.request_of(frame)?.response(&mut judge.decoder, frame, &mut judge.tree),
-        };
-        heading.header_version.is_some().then_some(heading)
-    }
-
-    /// The request that a frame answers, if it is one of the broker.
-    fn request_of(&self, frame: Frame<'_>) -> Option<&PendingRequest<RequestInfo>> {
-        match self.conn.side(self.flow) {
-            Side::Client => None,
-            Side::Broker => self.conn.exchange.pending_request(response_id(frame)?),
-        }
-    }
-
     /// Says what preceded the first frame of the connection.
     fn report_beginning(&mut self, first: &CapturedFrame<'_>) {
         if let Some(note) = self.conn.preamble_note() {
@@ -291,7 +230,7 @@ fn extent_of(captured: &CapturedFrame<'_>) -> FrameExtent {
     let size = captured.length().unwrap_or(contiguous as u64);
     FrameExtent {
         size,
-        has_size: captured.has_size,
+        placement: captured.placement,
         missing: size.saturating_sub(captured.known() as u64 + captured.not_kept),
         not_kept: captured.not_kept,
         is_cut: captured.completeness == Completeness::Truncated && captured.known() == contiguous,

@@ -8,7 +8,6 @@ use crate::capture::exchange::Question;
 use crate::capture::tcp::Flow;
 use crate::capture::{Identity, Latency, Message, PendingRequest, Side};
 use crate::input::made_up::TlsMark;
-use crate::protocol::schema::Direction;
 
 impl SessionState<'_> {
     /// Decodes a frame and passes it to the output. `bytes` are those up to its first gap.
@@ -128,10 +127,7 @@ impl SessionState<'_> {
             from,
             to,
             proxied_client: conn.proxy.real_client(),
-            direction: match message.side {
-                Side::Client => Direction::Request,
-                Side::Broker => Direction::Response,
-            },
+            direction: message.side.sends(),
             first: extent.first,
             last: extent.last,
             other_packets: &extent.other_packets,

@@ -211,7 +211,9 @@ impl StreamHandler<'_, '_> {
     pub(super) fn feed(&mut self, conn: &mut SessionConnection, flow: Flow, bytes: &[u8], packet: PacketRef) {
         conn.judging.receive(bytes.len());
         self.state.progress.framed_at = packet.time;
-        if conn.flows[flow.other()].is_open_ended() {
+        let other = &conn.flows[flow.other()];
+        // Data that is late is no pause of its sender.
+        if other.may_end_with_turn() && other.waits_since.is_none() && !conn.doubts.has_late_requests {
             self.with_framer(conn, flow.other(), |framer, frames| framer.end_turn(frames));
         }
         // After a gap, a segment that is a plausible message says more than the size fields before it.

@@ -6,7 +6,7 @@
 use super::{SessionSink, SessionState, StreamHandler};
 use crate::capture::connection::{FrameExtent, SessionConnection, Side};
 use crate::capture::tcp::{PacketRef, StreamPosition};
-use crate::protocol::decode::Frame;
+use crate::protocol::decode::{Frame, Placement};
 
 impl StreamHandler<'_, '_> {
     /// Processes data if it is exactly one message. Otherwise returns `false`.
@@ -43,7 +43,7 @@ impl SessionState<'_> {
         let size = bytes.len() as u64;
         let extent = FrameExtent {
             size,
-            has_size: true,
+            placement: Placement::ALONE,
             missing: 0,
             not_kept: 0,
             is_cut: false,
@@ -67,10 +67,12 @@ impl SessionConnection {
         let flow = position.flow;
         let side = self.side(flow);
         let is_next = self.is_undisturbed()
+            && !self.splitter.distrusts(side.sends())
+            && !self.flows[flow.other()].may_end_with_turn()
             && match side {
                 Side::Client => {
                     let responses = &self.flows[flow.other()];
-                    !self.exchange.expects_tokens() && !responses.is_searching() && !responses.is_open_ended()
+                    !self.exchange.expects_tokens() && !responses.is_searching()
                 }
                 Side::Broker => {
                     !self.exchange.expects_token_responses() && !self.must_wait(Frame { bytes, sized: true })

@@ -23,7 +23,7 @@ use kdissect::network::Address;
 use kdissect::network::client::properties::Properties;
 use kdissect::network::client::{self, Client, ConnectError, End, Mechanism, Reply, Target};
 use kdissect::protocol::codec::{frame, primitive};
-use kdissect::protocol::decode::{Decoder, Frame, Heading};
+use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::Api;
 use kdissect::protocol::tree::Tree;
@@ -197,9 +197,10 @@ fn request<'c>(args: &SendArgs, file: Option<&Path>, catalogue: &'c Catalogue) -
         settings::known_version(api, version)?;
         return make(catalogue, api, version, body.as_deref()).map(Request::Bytes);
     }
-    let Input { name, bytes } = match file {
+    let Input { name, bytes, .. } = match file {
         Some((name, bytes)) if json(&bytes).is_some() => {
-            Input { bytes: Ok(encode(catalogue, &name, &bytes)?), name }
+            let frame = encode(catalogue, &name, &bytes)?;
+            Input::new(name, Ok(frame))
         }
         Some((name, bytes)) => Input::of_file(name, bytes),
         None => {
@@ -324,18 +325,12 @@ fn exchange(
 ) -> Result<Outcome, Error> {
     let heading = Decoder::new(catalogue).request(Frame::split(request).0, &mut Tree::new());
     let timeout = if heading.answered { target.timeout } else { target.timeout.min(REFUSAL) };
-    let Reply { mut bytes, end } = client.exchange(request, timeout).map_err(Error)?;
-    if end == End::Frame && is_malformed(catalogue, &heading, Frame { bytes: &bytes, sized: true }) {
-        client.read_rest(&mut bytes).map_err(Error)?;
-    }
+    let Reply { bytes, end } = client.exchange(request, timeout).map_err(Error)?;
     drop(client);
-    let is_whole = bytes.len() > 4 && !is_malformed(catalogue, &heading, Frame::unsized_bytes(&bytes[4..]));
     let because = |cause: Option<String>| cause.map(|cause| format!(": {cause}")).unwrap_or_default();
     let (broker, received) = (target.address, bytes.len());
     let complaint = match (end, client::cause_of_silence(request)) {
         (End::Frame, _) => None,
-        // Only the size field is too large, as the diagnosis will say.
-        (End::Closed | End::Silence, _) if is_whole => None,
         (End::Unsized, _) => {
             Some(format!("the response of {broker} lacks its size field: it begins with the correlation id"))
         }
@@ -376,19 +371,9 @@ fn exchange(
     (main.output.format, main.output.show_secrets) = (args.format, args.show_secrets);
     main.output.output = args.output.clone();
     main.input.no_size = !has_size;
-    let response = Source::Frames(Input { name: "response".to_owned(), bytes: Ok(bytes) });
+    let response = Source::Frames(Input::new("response".to_owned(), Ok(bytes)));
     let wanted = Wanted::Responses(heading.api_key.zip(heading.api_version));
     let given =
         Given { wanted, asked: client::asked(catalogue, request), lacks_size: !has_size, ..Given::default() };
     Ok(dissect::show(&main, catalogue, vec![response], given)?.max(outcome))
-}
-
-/// Whether a frame is a malformed response to a request.
-fn is_malformed(catalogue: &Catalogue, request: &Heading, frame: Frame<'_>) -> bool {
-    let Some((key, version)) = request.api_key.zip(request.api_version) else { return false };
-    let mut decoder = Decoder::new(catalogue);
-    let mut tree = Tree::new();
-    decoder.limits.records = false;
-    decoder.response(frame, key, version, &mut tree);
-    !tree.is_sound()
 }

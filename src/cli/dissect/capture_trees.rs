@@ -314,11 +314,19 @@ impl<'scope, 'a: 'scope> Sink for Trees<'_, 'scope, '_, 'a> {
         let has_hints = self.dissector.at.is_none() && !self.dissector.printer.form.is_binary();
         let diagnosis = match message.suspect() {
             Some(suspect) if has_hints => {
-                self.dissector.hints.diagnose_frame(self.dissector.catalogue, &suspect, message.lacks_size())
+                let Dissector { hints, repeats, catalogue, printer, .. } = self.dissector;
+                let mut diagnosis = hints.diagnose_frame(catalogue, &suspect, message.lacks_size());
+                if let Some(diagnosis) = &mut diagnosis
+                    && printer.has_blocks()
+                {
+                    repeats.link(&suspect, diagnosis, &format!("message {}", message.number));
+                }
+                diagnosis
             }
             _ => None,
         };
-        let hint = diagnosis.as_ref().and_then(|diagnosis| diagnosis.hint_in(self.dissector.printer.form));
+        let unexplained = diagnosis.as_ref().filter(|diagnosis| diagnosis.reference.is_none());
+        let hint = unexplained.and_then(|diagnosis| diagnosis.hint_in(self.dissector.printer.form));
         self.present(message, names, hint, diagnosis.map(Box::new).map(Flaw::Diagnosed))
     }
 

@@ -25,7 +25,7 @@ use kdissect::protocol::decode::{Decoder, Frame, Heading};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::tree::Tree;
 use kdissect::render::View;
-use kdissect::render::message::repair::Hints;
+use kdissect::render::message::repair::{Hints, Repeats};
 use kdissect::render::printer::{AboutFrame, Printer};
 
 /// The state of a run of the default command.
@@ -60,6 +60,9 @@ pub(super) struct Dissector<'a> {
     /// The number of frames shown.
     pub(super) shown: usize,
     pub(super) hints: Hints,
+    pub(super) repeats: Repeats,
+    /// The number of the frame whose diagnosis has opened the output, if any.
+    pub(super) opened_with: Option<u64>,
     /// Whether the frames that are being shown are the batches of a broker's file.
     pub(super) is_stored: bool,
     /// The number of errors in batches that are still to be reported. Those that follow from one mistake are not.
@@ -98,7 +101,7 @@ impl Dissector<'_> {
                 Err(error) => self.complain(&input.name, &error.to_string())?,
                 Ok(_) => {
                     let bytes = input.bytes.unwrap_or_default();
-                    let stream = FrameStream::new(bytes, io::empty());
+                    let stream = FrameStream::new(bytes, io::empty()).with_line_ends(input.line_ends);
                     self.read_input(&input.name, |this| this.frames(&input.name, stream, several))?;
                 }
             }

@@ -26,22 +26,34 @@ impl Dissector<'_> {
     ) -> Result<(), RunError> {
         let unreadable = |error| RunError::Input(Error(format!("{name}: {error}")));
         let mut number = 0;
+        let mut was_shown = false;
         while let Some((found, Streamed { offset, is_last, is_lost, .. })) =
             self.conversation.read(&mut frames, &mut self.decoder, &mut self.tree).map_err(unreadable)?
         {
-            number += 1;
+            number += u64::from(!found.is_rest);
             let place = match (number, is_last) {
+                _ if found.is_rest => Some(format!("{name}: rest of frame {number} at offset {offset:#06x}")),
                 (1, true) if !several => None,
                 _ if self.args.input.no_size => Some(name.to_owned()),
                 _ => Some(format!("{name}: frame {number} at offset {offset:#06x}")),
             };
-            let Shown { is_shown, repaired_len } = self.frame(name, found, place)?;
+            if found.is_rest && !was_shown {
+                continue;
+            }
+            let has_rest = found.len > found.frame.bytes.len();
+            let label = if several { format!("frame {number} of {name}") } else { format!("frame {number}") };
+            let Shown { is_shown, repaired_len } = self.frame(name, &label, found, place)?;
+            was_shown = is_shown;
             // The next frame follows the message, wherever its size field says that it ends.
             let is_lost = is_lost && repaired_len.is_none();
             if let Some(len) = repaired_len {
                 frames.end_frame_after(len);
             }
-            if self.filter.as_ref().is_some_and(|filter| filter.has_enough() && !(is_lost && is_shown)) {
+            if self
+                .filter
+                .as_ref()
+                .is_some_and(|filter| filter.has_enough() && !((is_lost || has_rest) && is_shown))
+            {
                 break;
             }
             if is_lost {
@@ -52,9 +64,16 @@ impl Dissector<'_> {
         Ok(())
     }
 
-    /// Shows the frame that was decoded last. `place` identifies it if it is not the only one.
-    fn frame(&mut self, name: &str, mut found: Identified<'_>, place: Option<String>) -> io::Result<Shown> {
-        self.frames += 1;
+    /// Shows the frame that was decoded last. `place` identifies it if it is not the only one, and
+    /// later frames refer to it by its `label`.
+    fn frame(
+        &mut self,
+        name: &str,
+        label: &str,
+        mut found: Identified<'_>,
+        place: Option<String>,
+    ) -> io::Result<Shown> {
+        self.frames += u64::from(!found.is_rest);
         found.asked = found.asked.or(self.asked.take());
         found.lacks_size |= self.lacks_size;
         let mut tree = std::mem::take(&mut self.tree);
@@ -62,7 +81,9 @@ impl Dissector<'_> {
         let is_match =
             self.query.as_ref().is_none_or(|query| matches(query, found.frame, &found.heading, &tree));
         let filter = self.filter.as_mut();
-        if !filter.map_or(is_match, |filter| filter.wants(self.catalogue, &found, &mut tree, is_match)) {
+        if !found.is_rest
+            && !filter.map_or(is_match, |filter| filter.wants(self.catalogue, &found, &mut tree, is_match))
+        {
             self.tree = tree;
             return Ok(Shown::default());
         }
@@ -71,7 +92,21 @@ impl Dissector<'_> {
         let suspect = Suspect { topic: self.decoder.topic, ..found.suspect(&tree) };
         // The rest of a message has no mistake of its own.
         let is_rest = found.is_rest;
-        let examined = if is_rest { Examined::default() } else { self.examine(&suspect, found.lacks_size) };
+        let mut examined =
+            if is_rest { Examined::default() } else { self.examine(&suspect, found.lacks_size) };
+        // The line on standard error for a mistake that has been explained.
+        let mut short_hint = None;
+        if let Some(diagnosis) = examined.diagnosis.as_deref_mut()
+            && self.printer.has_blocks()
+        {
+            self.repeats.link(&suspect, diagnosis, label);
+            if diagnosis.is_explanation() {
+                short_hint.clone_from(&diagnosis.reference);
+            }
+            if self.opened_with == Some(self.frames) {
+                diagnosis.reference = Some("see the diagnosis at the top".to_owned());
+            }
+        }
         let Examined { hint, diagnosis, repaired, remark, is_withheld } = &examined;
         let hint = hint.clone().or(advice);
         let Identified {
@@ -146,7 +181,7 @@ impl Dissector<'_> {
         }
         let is_hint_shown = is_on_screen && examined.hint.is_some();
         if let (Some(hint), None, false) = (&hint, &repaired, is_hint_shown) {
-            self.remark(place, &format!("hint: {hint}"))?;
+            self.remark(place, &format!("hint: {}", short_hint.as_ref().unwrap_or(hint)))?;
         }
         if let Some(remark) = remark {
             self.remark(place, remark)?;

@@ -11,6 +11,7 @@ mod dissector;
 mod frame_filter;
 mod frames;
 mod log_files;
+mod opening;
 mod repair;
 mod segments;
 mod setup;
@@ -34,7 +35,7 @@ use kdissect::inspect::matching::Part;
 use kdissect::inspect::matching::repair::Asked;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::tree::Tree;
-use kdissect::render::message::repair::Hints;
+use kdissect::render::message::repair::{Hints, Repeats};
 use kdissect::support::escape;
 
 /// Shows all inputs.
@@ -95,7 +96,10 @@ pub fn show(
     let printer = setup::printer(&args.output, theme, query.as_ref(), catalogue);
     let is_undivided = setup::is_undivided(&args.output, &printer);
     let decoder = setup::decoder(&args.output, query.as_ref(), is_undivided, catalogue);
-    let frames = Frames::of(Stated { wanted, part, no_size: args.input.no_size }).within(budget::get());
+    let conversation = || {
+        let frames = Frames::of(Stated { wanted, part: part.clone(), no_size: args.input.no_size });
+        if args.input.input == InputArg::Frames { frames } else { frames.with_parts() }
+    };
     let mut dissector = Dissector {
         args,
         catalogue,
@@ -109,12 +113,14 @@ pub fn show(
         at: At::new(&args.output)?,
         frames: 0,
         decoder,
-        conversation: if args.input.input == InputArg::Frames { frames } else { frames.with_parts() },
+        conversation: conversation().within(budget::get()),
         tree: Tree::new(),
         // The text of a batch of messages is longer, so it is not copied into the buffer.
         out: BufWriter::with_capacity(1 << 14, out),
         shown: 0,
         hints: if args.output.repair.is_some() { Hints::for_all() } else { Hints::default() },
+        repeats: Repeats::default(),
+        opened_with: None,
         is_stored: false,
         errors_left: usize::MAX,
         transactions: None,
@@ -122,6 +128,7 @@ pub fn show(
         outcome: Outcome::Fine,
     };
     let begun = printer.begin(&mut dissector.out, &title(args, &inputs));
+    let begun = begun.and_then(|()| dissector.open_with_problem(&inputs, conversation()));
     let result = begun.map_err(RunError::Output).and_then(|()| dissector.all(inputs));
     // After an error of the input, what was written before it is still complete.
     let finished = printer.finish(&mut dissector.out).and_then(|()| dissector.out.flush());

@@ -12,10 +12,9 @@ use crate::cli::terminal::streams::keep_cause;
 use kdissect::capture::reader::{Frames, Stated};
 use kdissect::input::frame_stream::FrameStream;
 use kdissect::inspect::matching::Part;
-use kdissect::inspect::matching::repair::{Repaired, Suspect, is_flawed};
-use kdissect::protocol::decode::Frame;
+use kdissect::inspect::matching::repair::{Batches, Repaired, Suspect, is_flawed};
 use kdissect::protocol::decode::fragment::whole_entries;
-use kdissect::protocol::schema::{Payload, Topic};
+use kdissect::protocol::schema::Topic;
 use kdissect::protocol::tree::Tree;
 use kdissect::render::View;
 use kdissect::render::log::FileFlaw;
@@ -94,7 +93,7 @@ impl Dissector<'_> {
     /// whether that has the whole diagnosis. The lines on standard error would then repeat it.
     pub(super) fn keep_cause(&self, view: View<'_>, place: impl Display) -> bool {
         let Some(block) = Block::of(view) else { return false };
-        let has_block = self.printer.block(view).is_some();
+        let has_block = self.printer.has_blocks();
         let is_terminal = self.out.get_ref().is_terminal() && io::stderr().is_terminal();
         if is_terminal && (has_block || self.printer.is_dump()) {
             keep_cause(|| format!("{place}: {}", block.summary()));
@@ -117,12 +116,6 @@ impl Dissector<'_> {
 
     fn gives_bytes(&self) -> bool {
         self.printer.form.is_binary() || self.args.output.literal.is_some()
-    }
-
-    /// The batches of a file as the content of a records field.
-    fn as_records(&self, input: &LogInput) -> Option<Part> {
-        let topic = input.file.topic.as_ref().and_then(|name| Topic::named(name.as_bytes()));
-        Some(Part::Payload(Payload::named("records", self.catalogue)?, topic))
     }
 
     /// Shows the batches of a file as their sender meant them.
@@ -151,7 +144,8 @@ impl Dissector<'_> {
             self.remark(name, &format!("the {zeros} zeros after the last batch are left out"))?;
             bytes.truncate(bytes.len() - zeros);
         }
-        let batches = Frames::of(Stated { part: self.as_records(input), ..Stated::default() });
+        let batches =
+            Frames::of(Stated { part: Part::records(self.catalogue, topic_of(input)), ..Stated::default() });
         let conversation = std::mem::replace(&mut self.conversation, batches);
         // Only a broker names a file after its first offset.
         self.is_stored = input.file.offset.is_some();
@@ -190,11 +184,11 @@ impl Dissector<'_> {
         bytes: &[u8],
         judge: impl FnOnce(&mut Self, &Suspect<'_>) -> T,
     ) -> Option<T> {
-        let part = self.as_records(input)?;
-        let frame = Frame::unsized_bytes(bytes);
-        let mut tree = Tree::new();
-        let (heading, _) = part.decode(&mut self.decoder, frame, &mut tree);
-        let topic = self.decoder.topic.take();
-        Some(judge(self, &Suspect { topic, ..Suspect::certain(frame, &heading, &tree) }))
+        let batches = Batches::decode(&mut self.decoder, bytes, topic_of(input))?;
+        Some(judge(self, &batches.suspect()))
     }
+}
+
+fn topic_of(input: &LogInput) -> Option<Topic> {
+    Topic::named(input.file.topic.as_ref()?.as_bytes())
 }

@@ -2,7 +2,7 @@
 //! decode it again.
 
 use kdissect::capture::{DetachedMessage, Identity, Message, PendingRequest, RequestInfo, Time};
-use kdissect::inspect::matching::repair::Asked;
+use kdissect::inspect::matching::repair::Circumstances;
 use kdissect::protocol::decode::{Decoder, Frame, Interpretation};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::tree::Tree;
@@ -15,10 +15,8 @@ pub struct IndexedMessage {
     pub message: DetachedMessage,
     /// What it was identified as.
     pub identified: Identified,
-    /// The bytes after a malformed frame, which its size field may leave out. Empty if there are many.
-    pub following: Vec<u8>,
-    /// What the request has asked for, if it is a response with a flaw.
-    pub asked: Option<Box<Asked>>,
+    /// What its diagnosis needs, if it is flawed.
+    pub circumstances: Option<Box<Circumstances>>,
     /// How it is decoded.
     pub form: Form,
     /// Where its bytes are.
@@ -74,12 +72,9 @@ pub struct BytesPlace {
     pub len: usize,
 }
 
-/// The maximum length of [`IndexedMessage::following`].
-const MAX_FOLLOWING: usize = 1 << 10;
-
 impl IndexedMessage {
-    /// Creates the entry of a message. `input` begins with its frame.
-    pub fn of_message(message: &Message<'_>, input: &[u8]) -> IndexedMessage {
+    /// Creates the entry of a message.
+    pub fn of_message(message: &Message<'_>) -> IndexedMessage {
         let identified = match message.identity {
             Identity::Request => Identified::Request,
             Identity::Response(_) => Identified::Response,
@@ -87,14 +82,13 @@ impl IndexedMessage {
             Identity::Token => Identified::Token,
             Identity::Unidentified => Identified::Nothing,
         };
-        let following = input.get(message.frame.bytes.len()..).unwrap_or_default();
-        let keeps_following = !message.tree.is_sound() && following.len() <= MAX_FOLLOWING;
         let interpretation = Interpretation::of(message.frame, message.heading, message.tree);
         IndexedMessage {
             message: DetachedMessage::of(message),
             identified,
-            following: if keeps_following { following.to_vec() } else { Vec::new() },
-            asked: message.suspect().and_then(|suspect| suspect.asked).cloned().map(Box::new),
+            circumstances: message
+                .suspect()
+                .and_then(|suspect| Circumstances::of(&suspect, message.lacks_size())),
             form: Form::Frame { interpretation, is_sized: message.frame.sized },
             place: BytesPlace::default(),
         }
@@ -105,8 +99,7 @@ impl IndexedMessage {
         IndexedMessage {
             message,
             identified: Identified::Request,
-            following: Vec::new(),
-            asked: None,
+            circumstances: None,
             form,
             place: BytesPlace::default(),
         }

@@ -5,19 +5,17 @@ use std::io::{self, Cursor};
 use std::ops::Range;
 
 use super::bytes::secrets;
-use super::entry::{Form, Identified, IndexedMessage};
+use super::entry::{Form, IndexedMessage};
 use super::index::{Index, Shared};
 use super::read::logs::ENTRIES;
 use kdissect::capture::TopicNames;
 use kdissect::input::log::{Index as LogIndex, LogFile, LogFileKind, Segment};
 use kdissect::inspect::explain;
-use kdissect::inspect::matching::Part;
-use kdissect::inspect::matching::repair::{Suspect, is_flawed};
+use kdissect::inspect::matching::repair::{Batches, is_flawed};
 use kdissect::inspect::query::Search;
 use kdissect::protocol::decode::records::DecodedRecord;
 use kdissect::protocol::decode::{Decoder, Frame, Heading};
 use kdissect::protocol::layout::{Flags, Kind};
-use kdissect::protocol::schema::Payload;
 use kdissect::protocol::tree::{Severity, Tree};
 use kdissect::render::View;
 use kdissect::render::log::text::HEADING;
@@ -128,21 +126,9 @@ impl Opener {
     }
 
     fn diagnose_frame(&self, opened: &Opened) -> Option<Diagnosis> {
-        let entry = &opened.entry;
-        // A frame with missing bytes may have had no mistake.
-        let is_whole = entry.message.missing + entry.message.not_kept == 0
-            || entry.message.is_malformed && entry.message.interrupted_by.is_some();
-        if !is_whole || entry.asked.is_none() && !is_flawed(&opened.tree) {
-            return None;
-        }
-        let view = self.view(opened);
-        let suspect = Suspect {
-            input: &[&opened.bytes[..], &entry.following].concat(),
-            is_guess: entry.identified == Identified::Guess,
-            asked: entry.asked.as_deref(),
-            ..Suspect::certain(view.frame, view.heading, view.tree)
-        };
-        Hints::default().diagnose(view.catalogue, &suspect)
+        // Only the first decoding has seen the messages around it.
+        let view = View { heading: &opened.entry.message.heading, ..self.view(opened) };
+        Diagnosis::of_kept(view, opened.entry.circumstances.as_deref()?)
     }
 
     /// Searches the mistake in a batch at an offset of a file that a sender has written.
@@ -150,12 +136,8 @@ impl Opener {
         if !opened.is_of_sender || !is_flawed(&opened.tree) {
             return None;
         }
-        let catalogue = self.decoder.catalogue();
-        let frame = Frame::unsized_bytes(&opened.bytes);
-        let mut tree = Tree::new();
-        let records = Part::Payload(Payload::named("records", catalogue)?, None);
-        let (heading, _) = records.decode(&mut self.decoder, frame, &mut tree);
-        let mut found = Hints::default().diagnose(catalogue, &Suspect::certain(frame, &heading, &tree))?;
+        let batches = Batches::decode(&mut self.decoder, &opened.bytes, None)?;
+        let mut found = Hints::default().diagnose(self.decoder.catalogue(), &batches.suspect())?;
         if start > 0
             && let Some(hint) = &mut found.hint
         {

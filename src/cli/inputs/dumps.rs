@@ -67,11 +67,11 @@ impl NamedDump {
 
     fn of(source: Source) -> Result<NamedDump, Error> {
         let dump = match source {
-            Source::Frames(Input { name, bytes }) => {
+            Source::Frames(Input { name, bytes, .. }) => {
                 let bytes = bytes.map_err(|error| Error(format!("{name}: {error}")))?;
                 NamedDump { name, bytes, titles: Vec::new() }
             }
-            Source::Stream(FrameInput { name, begun: mut bytes, mut rest, titles }) => {
+            Source::Stream(FrameInput { name, begun: mut bytes, mut rest, titles, .. }) => {
                 rest.read_to_end(&mut bytes).map_err(|error| Error(format!("{name}: {error}")))?;
                 NamedDump { name, bytes, titles }
             }

@@ -14,10 +14,10 @@ use crate::cli::output::output_files;
 use crate::cli::signals;
 use crate::cli::terminal::streams::say;
 use kdissect::Sink;
+use kdissect::capture::reader::begins_with_messages;
 use kdissect::capture::reader::{FrameInput, Stated};
 use kdissect::capture::tls::KeyLog;
 use kdissect::capture::{CaptureFile, Filter, KeptSummaries};
-use kdissect::inspect::matching::begins_with_messages;
 use kdissect::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
 use kdissect::protocol::layout::Catalogue;
 
@@ -57,9 +57,9 @@ impl Opened {
                 sources::Source::Capture(input) => captures.push(input),
                 sources::Source::Log(input) => logs.push(input),
                 sources::Source::Stream(input) => frames.push(input),
-                sources::Source::Frames(Input { name, bytes }) => match bytes {
+                sources::Source::Frames(Input { name, bytes, line_ends }) => match bytes {
                     Ok(bytes) if bytes.is_empty() => return Err(Error(format!("{name}: empty input"))),
-                    Ok(bytes) => frames.push(FrameInput::new(name, bytes)),
+                    Ok(bytes) => frames.push(FrameInput { line_ends, ..FrameInput::new(name, bytes) }),
                     Err(error) => return Err(Error(format!("{name}: {NEITHER}: {error}"))),
                 },
             }

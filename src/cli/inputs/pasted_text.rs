@@ -117,7 +117,7 @@ impl Input {
                 }
             }
         });
-        Input { name, bytes }
+        Input::new(name, bytes)
     }
 }
 
@@ -130,7 +130,7 @@ pub fn text_sources(
 ) -> Vec<Source> {
     let decoded = match or_idle_thread(&name, decoded) {
         Ok(decoded) => decoded,
-        Err(error) => return vec![Source::Frames(Input { name, bytes: Err(error) })],
+        Err(error) => return vec![Source::Frames(Input::new(name, Err(error)))],
     };
     say_notes(&name, &decoded);
     let dumps = match decoded.content {
@@ -147,7 +147,7 @@ pub fn text_sources(
             None => format!("{name}, line {}", dump.line),
         };
         remember_reading(&name, &dump);
-        by_content(Input { name, bytes: Ok(dump.bytes) }, path, args)
+        by_content(Input { name, bytes: Ok(dump.bytes), line_ends: dump.line_ends }, path, args)
     };
     dumps.into_iter().map(input).collect()
 }

@@ -30,6 +30,8 @@ pub struct Input {
     pub name: String,
     /// The bytes, or the error if they were given as text that cannot be parsed.
     pub bytes: Result<Vec<u8>, text::TextError>,
+    /// The offsets at which the lines of that text end.
+    pub line_ends: Vec<usize>,
 }
 
 /// An input, by its type.
@@ -201,13 +203,18 @@ fn standard_input() -> Result<&'static Path, Error> {
     Ok(Path::new("-"))
 }
 
-#[cfg(feature = "network")]
 impl Input {
+    /// An input without lines.
+    pub fn new(name: String, bytes: Result<Vec<u8>, text::TextError>) -> Input {
+        Input { name, bytes, line_ends: Vec::new() }
+    }
+
     /// The bytes that the content of a file is, or stands for as text.
+    #[cfg(feature = "network")]
     pub fn of_file(name: String, content: Vec<u8>) -> Input {
         match read_text(&content, false) {
             Some(decoded) => Input::of_text(name, decoded),
-            None => Input { name, bytes: Ok(content) },
+            None => Input::new(name, Ok(content)),
         }
     }
 }
@@ -358,14 +365,14 @@ fn detect(
         && let Some(len) = token_len(&bytes)
     {
         bytes.truncate(len);
-        return Ok(vec![Source::Frames(Input { name: name(path), bytes: Ok(bytes) })]);
+        return Ok(vec![Source::Frames(Input::new(name(path), Ok(bytes)))]);
     }
     Ok(match read_text(&bytes, args.no_size || args.input == InputArg::Frames) {
         Some(decoded) if matches!(specified, Specified::Nothing) || args.reads_titles => {
             with_titles(text_sources(name(path), decoded, path, args), titles(&bytes))
         }
         Some(decoded) => text_sources(name(path), decoded, path, args),
-        None => vec![by_content(Input { name: name(path), bytes: Ok(bytes) }, path, args)],
+        None => vec![by_content(Input::new(name(path), Ok(bytes)), path, args)],
     })
 }
 
@@ -397,7 +404,7 @@ fn with_titles(sources: Vec<Source>, titles: Vec<Title>) -> Vec<Source> {
         _ => None,
     }));
     let titled = |(titles, source): (Vec<Title>, Source)| match source {
-        Source::Frames(Input { name, bytes: Ok(bytes) }) if !titles.is_empty() => {
+        Source::Frames(Input { name, bytes: Ok(bytes), .. }) if !titles.is_empty() => {
             Source::Stream(FrameInput { titles, ..FrameInput::new(name, bytes) })
         }
         other => other,
@@ -427,7 +434,7 @@ fn folder(path: &Path, args: &InputArgs) -> Result<Vec<Source>, Error> {
 
 /// Detects the type of an input that is in memory.
 pub(super) fn by_content(input: Input, path: &Path, args: &InputArgs) -> Source {
-    let Input { name, bytes: Ok(mut bytes) } = input else { return Source::Frames(input) };
+    let Input { name, bytes: Ok(mut bytes), line_ends } = input else { return Source::Frames(input) };
     let kind = match specified(args) {
         Specified::Log(kind) => Some(kind),
         Specified::Nothing if is_segment(&bytes[..bytes.len().min(HEAD)]) => Some(LogFileKind::Segment),
@@ -436,7 +443,7 @@ pub(super) fn by_content(input: Input, path: &Path, args: &InputArgs) -> Source 
         }
         Specified::Frames | Specified::Capture => None,
     };
-    let Some(kind) = kind else { return Source::Frames(Input { name, bytes: Ok(bytes) }) };
+    let Some(kind) = kind else { return Source::Frames(Input { name, bytes: Ok(bytes), line_ends }) };
     Source::Log(LogInput {
         name,
         file: with_topic(named(path, kind), args),

@@ -51,6 +51,8 @@ pub struct Dump {
     pub notation: &'static str,
     /// Its bytes.
     pub bytes: Vec<u8>,
+    /// The offsets within them at which a line ends that may be a whole message.
+    pub line_ends: Vec<usize>,
     /// Whether the end of the bytes is omitted in the text.
     pub is_cut: bool,
     /// Its role in a failed assertion, such as `expected` or `actual`.
@@ -79,6 +81,9 @@ impl Dump {
 
     /// Appends the dump that continues it.
     fn append(&mut self, next: Dump) {
+        let start = self.bytes.len();
+        self.line_ends.push(start);
+        self.line_ends.extend(next.line_ends.iter().map(|end| start + end));
         self.bytes.extend(next.bytes);
         self.last_line = self.last_line.max(next.last_line);
         if self.notation != next.notation {
@@ -102,6 +107,8 @@ pub(super) struct Found {
     /// See [`Dump::notation`].
     pub notation: &'static str,
     pub bytes: Vec<u8>,
+    /// See [`Dump::line_ends`].
+    pub line_ends: Vec<usize>,
     /// The position at which the text omits the rest.
     pub cut: Option<usize>,
     /// The capture time of a packet.

@@ -39,6 +39,7 @@ pub(super) mod hex;
 mod literal;
 mod numbers;
 pub(super) mod quoted;
+mod row_ends;
 mod runs;
 mod scanner;
 #[cfg(test)]
@@ -48,6 +49,7 @@ mod trivia;
 mod widths;
 
 use self::literal::Link;
+use self::row_ends::RowEnds;
 use self::runs::{Evidence, Run};
 use self::tokens::Comments;
 use super::decoded::{Found, HEX};
@@ -68,8 +70,12 @@ pub(super) fn read(text: &str, limits: TextLimits) -> Result<Vec<Found>, PlacedE
     if !scanner::is_table(text)
         && let Some(bytes) = hex::plain(text)
     {
-        let requests = if is_whole(&bytes) { None } else { request_in_each_line(text, limits)? };
-        return Ok(requests.unwrap_or_else(|| vec![Found::of_text(text, HEX, bytes)]));
+        let found = Found::of_text(text, HEX, bytes);
+        if is_whole(&found.bytes) {
+            return Ok(vec![found]);
+        }
+        let requests = request_in_each_line(text, limits)?;
+        return Ok(requests.unwrap_or_else(|| vec![Found { line_ends: RowEnds::of_plain(text), ..found }]));
     }
     if let Some(bytes) = caret::read(text) {
         return Ok(vec![Found::of_text(text, "characters in caret notation", bytes)]);

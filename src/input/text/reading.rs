@@ -275,6 +275,7 @@ fn dumps(text: &str, found: Vec<Found>) -> Content {
         last_line: line_of(last_position(&found)),
         notation: found.notation,
         bytes: found.bytes,
+        line_ends: found.line_ends,
         is_cut: found.cut.is_some(),
         label: found.label,
         may_continue: found.may_continue,

@@ -152,7 +152,7 @@ fn fit_of(frame: Frame<'_>, first: &Layout, second: Option<&Layout>) -> Fit {
 const MAX_CUT: u32 = 16 << 10;
 
 /// One bit, in the unit of weights (quarters of a bit).
-pub(super) const BIT: i32 = 4;
+pub(crate) const BIT: i32 = 4;
 
 /// Weighs the values of a message.
 pub(super) struct Scorer<'s> {

@@ -122,6 +122,13 @@ pub fn response(catalogue: &Catalogue, frame: Frame<'_>, api_key: i16, version: 
     Some(Candidate::new(Direction::Response, api_key, version, fit(frame, header, Some(body))))
 }
 
+/// The best fit of the responses whose last field ends with the last byte of a frame.
+pub(crate) fn filling_response(catalogue: &Catalogue, frame: Frame<'_>) -> Option<Fit> {
+    let fits =
+        filling(catalogue, frame).into_iter().map(|found| fit(frame, &found.header, Some(&found.body)));
+    fits.filter(|fit| !fit.is_weak(frame.content().len())).max_by_key(Fit::rank)
+}
+
 /// Returns the responses that match a frame best, most plausible first.
 pub fn responses(catalogue: &Catalogue, frame: Frame<'_>) -> Vec<Candidate> {
     // If a response fills a complete frame, all others have a lower grade. Hardly any fills a request.

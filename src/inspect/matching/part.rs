@@ -16,6 +16,11 @@ pub enum Part {
 }
 
 impl Part {
+    /// The content of a records field.
+    pub fn records(catalogue: &Catalogue, topic: Option<Topic>) -> Option<Part> {
+        Some(Part::Payload(Payload::named("records", catalogue)?, topic))
+    }
+
     /// Decodes the part into `tree`. Also returns the other definitions that match.
     pub fn decode(
         &self,

@@ -35,14 +35,20 @@ const EDIT: i64 = 8 * BIT as i64;
 const MARK: i64 = 32 * BIT as i64;
 
 /// Returns the ranges that are secret in some plausible reading of the message that `input` begins with. They are in
-/// ascending order, and do not overlap.
-pub fn suspected_secrets(catalogue: &Catalogue, input: &[u8]) -> Vec<Range<usize>> {
+/// ascending order, and do not overlap. `sender` is the direction of the message, if that is certain.
+pub fn suspected_secrets(
+    catalogue: &Catalogue,
+    input: &[u8],
+    sender: Option<Direction>,
+) -> Vec<Range<usize>> {
     let input = &input[..input.len().min(MAX_LEN)];
     let mut ranges = Vec::new();
     for api in catalogue.sensitive_apis().iter().filter_map(|key| catalogue.api(*key)) {
         for version in api.versions.iter() {
             for direction in [Direction::Request, Direction::Response] {
-                ranges.extend(secrets_as(catalogue, input, (direction, api.key, version)));
+                if sender.is_none_or(|sender| sender == direction) {
+                    ranges.extend(secrets_as(catalogue, input, (direction, api.key, version)));
+                }
             }
         }
     }
@@ -78,10 +84,16 @@ fn secrets_as(
     }
     let steps_left = Cell::new(MIN_STEPS + STEPS_PER_BYTE * stated_end(input).min(input.len()));
     let values = RefCell::default();
-    let walker = Walker { layout: header, input, steps_left: &steps_left, values: &values };
+    let is_undecided = &Cell::new(false);
+    let walker = Walker { layout: header, input, is_undecided, steps_left: &steps_left, values: &values };
     let walks = walker.fields(steps, header.bodies[0].flexible, walks);
     let walks = Walker { layout: body, ..walker }.structure(&body.bodies[0], walks);
     let values = values.into_inner();
+    if is_undecided.get() {
+        // Nothing rules the message out, so all that can be one of its values is hidden.
+        let first = values.iter().map(|value| value.range.start).min();
+        return Vec::from_iter(first.map(|first| first..input.len()));
+    }
     let mut ranges = Vec::new();
     for walk in walks.iter().filter(|walk| walk.evidence >= MIN_EVIDENCE && walk.ends_message(input)) {
         let own = successors(walk.last_value, |index| values[*index].previous).map(|index| &values[index]);
@@ -140,7 +152,7 @@ struct Value {
 
 impl Value {
     fn is_secret(&self, layout: &Layout, input: &[u8]) -> bool {
-        let Some(config) = self.config.clone() else { return true };
+        let Some(config) = self.config.clone() else { return !is_numbers(&input[self.range.clone()]) };
         let bindings = Bindings::get();
         // The field that marks it as secret may be the one that was edited.
         layout.flags_secrets
@@ -182,6 +194,8 @@ struct Walker<'w> {
     layout: &'w Layout,
     input: &'w [u8],
     steps_left: &'w Cell<usize>,
+    /// Whether a plausible walk was given up at the limit of work.
+    is_undecided: &'w Cell<bool>,
     /// The values of all walks, which share those before they branched.
     values: &'w RefCell<Vec<Value>>,
 }
@@ -229,6 +243,9 @@ impl Walker<'_> {
     fn distinct(&self, mut walks: Vec<Walk>) -> Vec<Walk> {
         self.steps_left.set(self.steps_left.get().saturating_sub(walks.len()));
         if self.steps_left.get() == 0 {
+            if walks.iter().any(|walk| walk.evidence >= MIN_EVIDENCE && walk.value_count > 0) {
+                self.is_undecided.set(true);
+            }
             return Vec::new();
         }
         walks.retain(|walk| walk.at <= self.input.len());
@@ -380,6 +397,11 @@ impl Walker<'_> {
         }
         Some(walk)
     }
+}
+
+/// Whether bytes are a row of small integers. No password, token or key has a zero in every three bytes.
+fn is_numbers(bytes: &[u8]) -> bool {
+    bytes.len() >= 3 && bytes.windows(3).all(|three| three.contains(&0) || three.contains(&0xff))
 }
 
 /// The offset at which the first frame of an input ends according to its size field.

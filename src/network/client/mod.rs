@@ -4,6 +4,7 @@ mod causes;
 mod effects;
 mod login;
 pub mod properties;
+mod reply;
 pub mod scram;
 
 use std::collections::BTreeMap;
@@ -16,6 +17,7 @@ pub use login::{Login, Mechanism};
 
 use super::link::Link;
 use super::{Address, Tls, tls};
+use crate::input::conversation::split::{Window, WindowEnd};
 use crate::inspect::matching::repair::{Asked, Suspect};
 use crate::protocol::api_keys::API_VERSIONS;
 use crate::protocol::codec::{frame, primitive};
@@ -32,11 +34,8 @@ use crate::support::escape;
 
 const NAME: &str = "kdissect";
 
-/// The time for the rest of a response whose size field is wrong or missing, since nothing says where it ends.
-const UNSIZED_WAIT: Duration = Duration::from_millis(300);
-
-/// The maximum length of a response whose enormous size is taken for a mistake.
-const MAX_MISSIZED: usize = 64 << 10;
+/// The silence after which a doubtful response may be over, whatever its size field says.
+const PAUSE: Duration = Duration::from_millis(300);
 
 /// A broker, and how to connect to it.
 pub struct Target<'t> {
@@ -80,7 +79,7 @@ pub struct Reply {
 /// The end of a reply.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum End {
-    /// The frame is whole, or its size is invalid.
+    /// The response is whole, although its size field may be wrong.
     Frame,
     /// The response begins with its correlation id instead of a size field.
     Unsized,
@@ -130,51 +129,46 @@ impl Client<'_> {
     pub fn exchange(&mut self, request: &[u8], timeout: Duration) -> Result<Reply, String> {
         // A broker that refuses the first bytes closes before the last, and can have said why.
         _ = (&self.link).write_all(request);
-        let (address, deadline) = (self.target.address, Instant::now() + timeout);
+        let Target { address, catalogue, max_response, .. } = *self.target;
+        let deadline = Instant::now() + timeout;
         let mut bytes = Vec::new();
         let end = self.fill(&mut bytes, 4, deadline)?;
         if end != End::Frame {
             return Ok(Reply { bytes, end });
         }
-        // A size can equal the correlation id by chance, but the id then follows it.
-        if let Some(id) = correlation_id(request).map(i32::to_be_bytes).filter(|id| bytes == id) {
-            let end = self.fill(&mut bytes, 8, deadline)?;
-            if !id.starts_with(&bytes[4..]) {
-                self.read_rest(&mut bytes)?;
-                return Ok(Reply { bytes, end: End::Unsized });
-            }
-            if end != End::Frame {
+        let sent = primitive::parsed(frame::request_header(request.get(4..).unwrap_or_default()));
+        if let Some(protocol) = bad_size(&bytes, 0).flatten()
+            && sent.is_none_or(|sent| bytes != sent.correlation_id.to_be_bytes())
+        {
+            let advice = if protocol.contains("TLS") { "; add --tls" } else { "" };
+            return Err(format!("{address} has answered with {protocol}{advice}"));
+        }
+        let stated = (primitive::parsed(frame::size(&bytes)).unwrap_or(0) as usize).saturating_add(4);
+        loop {
+            let wanted = if bytes.len() < stated { stated.min(max_response) } else { max_response };
+            let had = bytes.len();
+            let stop = self.fill(&mut bytes, wanted, deadline.min(Instant::now() + PAUSE))?;
+            let is_last = stop == End::Closed || bytes.len() >= max_response || Instant::now() >= deadline;
+            let window_end = if is_last {
+                WindowEnd::Input
+            } else if bytes.len() == had {
+                WindowEnd::Turn
+            } else {
+                WindowEnd::Packet
+            };
+            if let Some(end) = reply::end_of(catalogue, sent, Window::new(&bytes, window_end)) {
                 return Ok(Reply { bytes, end });
             }
+            if stated > max_response && window_end != WindowEnd::Packet {
+                return Err(format!("{address} announces a response of {stated} bytes (raise --max-memory)"));
+            }
+            if is_last {
+                return Ok(Reply {
+                    bytes,
+                    end: if stop == End::Closed { End::Closed } else { End::Silence },
+                });
+            }
         }
-        let length = 4 + primitive::parsed(frame::size(&bytes)).unwrap_or(0) as u64;
-        let end = match bad_size(&bytes, 0) {
-            Some(Some(protocol)) if protocol.contains("TLS") => {
-                return Err(format!("{address} has answered with {protocol}; add --tls"));
-            }
-            Some(Some(protocol)) => return Err(format!("{address} has answered with {protocol}")),
-            Some(None) => End::Frame,
-            None if length > self.target.max_response as u64 => {
-                // A response that is so large would still be arriving.
-                let end = self.fill(&mut bytes, MAX_MISSIZED, Instant::now() + UNSIZED_WAIT)?;
-                if end == End::Frame || bytes.len() < 8 {
-                    return Err(format!(
-                        "{address} announces a response of {length} bytes (raise --max-memory)"
-                    ));
-                }
-                End::Frame
-            }
-            None => self.fill(&mut bytes, length as usize, deadline)?,
-        };
-        Ok(Reply { bytes, end })
-    }
-
-    /// Adds the bytes that arrive shortly, which a wrong size field may leave out.
-    ///
-    /// # Errors
-    /// If TLS fails.
-    pub fn read_rest(&self, bytes: &mut Vec<u8>) -> Result<(), String> {
-        self.fill(bytes, self.target.max_response, Instant::now() + UNSIZED_WAIT).map(|_| ())
     }
 
     /// Reads until there are `length` bytes, for which it returns [`End::Frame`].
@@ -221,13 +215,13 @@ impl Client<'_> {
         let Target { catalogue, address, timeout, .. } = *self.target;
         let api = catalogue.api_name(key);
         let request = request(catalogue, key, version, fields)?;
-        let Reply { mut bytes, end } = self.exchange(&request, timeout)?;
+        let Reply { bytes, end } = self.exchange(&request, timeout)?;
         let mut tree = Tree::new();
-        Decoder::new(catalogue).response(Frame { bytes: &bytes, sized: true }, key, version, &mut tree);
+        let frame = Frame::split(&bytes).0;
+        let heading = Decoder::new(catalogue).response(frame, key, version, &mut tree);
         let reason = match end {
             End::Frame if tree.is_sound() => return Ok(Answer { bytes, tree }),
             End::Frame => {
-                self.read_rest(&mut bytes)?;
                 format!("the {api} response of {address} is malformed")
             }
             End::Unsized => return Err(format!("the {api} response of {address} lacks its size field")),
@@ -239,24 +233,14 @@ impl Client<'_> {
             }
             End::Closed | End::Silence => format!("the {api} response of {address} is incomplete"),
         };
-        match mistake_in(catalogue, &request, &bytes) {
+        let asked = asked(catalogue, &request);
+        let suspect =
+            Suspect { input: &bytes, asked: asked.as_ref(), ..Suspect::certain(frame, &heading, &tree) };
+        match Hints::default().diagnose(catalogue, &suspect).and_then(|found| found.words()) {
             Some(cause) => Err(format!("{reason}: {cause}")),
             None => Err(reason),
         }
     }
-}
-
-/// The hint for a flawed response to a request, as the same bytes get it from a file.
-fn mistake_in(catalogue: &Catalogue, request: &[u8], response: &[u8]) -> Option<String> {
-    let mut decoder = Decoder::new(catalogue);
-    let mut tree = Tree::new();
-    let sent = decoder.request(Frame::split(request).0, &mut tree);
-    let frame = Frame::split(response).0;
-    let heading = decoder.response(frame, sent.api_key?, sent.api_version?, &mut tree);
-    let asked = asked(catalogue, request);
-    let suspect =
-        Suspect { input: response, asked: asked.as_ref(), ..Suspect::certain(frame, &heading, &tree) };
-    Hints::default().diagnose(catalogue, &suspect)?.words()
 }
 
 impl Answer {
@@ -298,11 +282,6 @@ pub fn asked(catalogue: &Catalogue, request: &[u8]) -> Option<Asked> {
     let mut tree = Tree::new();
     let heading = Decoder::new(catalogue).request(frame, &mut tree);
     Some(Asked::of_request(heading.correlation_id?, frame, &heading, &tree))
-}
-
-fn correlation_id(request: &[u8]) -> Option<i32> {
-    let (_, header) = frame::request_header(request.get(4..)?).ok()?;
-    Some(header.correlation_id)
 }
 
 /// Whether a request has a fault other than bytes after its body, which brokers ignore.

@@ -1,7 +1,7 @@
 //! Secrets in frames that were misidentified. For example, a damaged header can make a request with a
 //! password look like a different message.
 //!
-//! Together with `inspect::matching`, this hides:
+//! Together with `input::conversation::conceal`, this hides:
 //!
 //! - in a truncated or damaged message that can contain a secret, everything from the first byte whose meaning is
 //!   uncertain, even if a wrong size field makes it look like further frames
@@ -22,9 +22,9 @@ use super::frame::Frame;
 use super::interpretation::Interpretation;
 use super::message::layout_ids;
 use crate::protocol::codec::record_batch::has_valid_checksum;
-use crate::protocol::layout::{Flags, Kind, Node, builtin};
-use crate::protocol::schema::{Bindings, Direction, Rules, Secrecy, Versions};
-use crate::protocol::tree::{DiagnosticKind, Limit, Limits, ReadAs, Severity, Tree};
+use crate::protocol::layout::{Flags, Kind, Node};
+use crate::protocol::schema::{Bindings, Direction, Secrecy, Versions};
+use crate::protocol::tree::{DiagnosticKind, Limit, Limits, ReadAs, Tree};
 
 /// Longer frames are not checked against all sensitive messages, since these are short.
 const MAX_DISGUISED: usize = 1 << 20;
@@ -33,86 +33,9 @@ const MAX_VERSION: u8 = 20;
 /// The bytes of a header, or of a header and a length, that come before any secret.
 const MIN_BEFORE_SECRET: usize = 8;
 
-/// Whether unrecognized bytes of a connection may be part of a secret.
-#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
-pub(crate) enum Suspicion {
-    #[default]
-    None,
-    /// SASL tokens are being exchanged.
-    Tokens,
-    /// A message that can carry a secret was malformed. The following bytes may be the rest of it.
-    Rest,
-    /// Such a message did not end with its frame. The next frame may be the rest of it even if it is well-formed.
-    Overrun,
-}
-
 /// Whether a text has a password, a token or a key, to judge by its shape.
 pub fn text_has_secret(text: &str) -> bool {
     Bindings::get().shapes().has_secret(text.as_bytes())
-}
-
-impl Suspicion {
-    /// Updates the suspicion after a frame was decoded into `tree`. Returns whether the whole frame must be
-    /// concealed.
-    ///
-    /// `is_guess` is whether the message was identified by its bytes alone. `awaited` are the APIs with
-    /// outstanding responses.
-    pub fn update(
-        &mut self,
-        decoder: &Decoder<'_>,
-        heading: &Heading,
-        tree: &mut Tree,
-        is_guess: bool,
-        awaited: impl IntoIterator<Item = i16>,
-    ) -> bool {
-        let is_token = tree.nodes.first().is_some_and(|root| root.is_builtin(builtin::SASL_TOKEN));
-        let is_sensitive =
-            is_token || *self != Suspicion::None && decoder.catalogue().is_sensitive_api(heading.api_key);
-        if *self == Suspicion::Overrun {
-            if !is_guess || !tree.is_doubted() {
-                *self = Suspicion::Rest;
-            }
-            if is_guess {
-                return true;
-            }
-        }
-        if tree.is_sound() {
-            let is_handshake = heading.api_key.is_some_and(|key| Rules::get().is_handshake(key));
-            *self = if is_handshake || is_sensitive { Suspicion::Tokens } else { Suspicion::None };
-            return false;
-        }
-        let awaits_secret = awaited.into_iter().any(|key| decoder.catalogue().is_sensitive_api(Some(key)));
-        // Bytes that are left after another fault show a misread body, and say nothing about the size.
-        let faults = tree.diagnostics.iter().filter(|found| found.severity() == Severity::Malformed);
-        let may_take_secret = awaits_secret && (trailing(tree).is_none() || faults.count() < 2);
-        if may_take_secret || *self != Suspicion::None {
-            // A size that is too large takes in the next frame.
-            conceal_after(trailing(tree), tree);
-        }
-        let falls = match self {
-            Suspicion::None => {
-                let is_unknown = is_guess || heading.api_key.is_none();
-                is_unknown && awaits_secret
-            }
-            Suspicion::Tokens => !is_token && (is_guess || heading.header_version.is_none()),
-            // At a real start of a message, the API is known and the client id is valid.
-            Suspicion::Rest | Suspicion::Overrun => {
-                !is_token && (heading.client_id.is_none() || heading.header_version.is_none())
-            }
-        };
-        let may_shift_secret =
-            may_take_secret && heading.direction == Direction::Response && tree.is_doubted();
-        if falls
-            || may_shift_secret
-            || is_sensitive
-            || decoder.catalogue().is_sensitive_api(heading.api_key)
-            || tree.nodes.iter().any(Node::is_secret)
-        {
-            // If only the input ended, the next frame begins where the size says.
-            *self = if tree.is_doubted() { Suspicion::Overrun } else { Suspicion::Rest };
-        }
-        falls
-    }
 }
 
 impl Decoder<'_> {
@@ -150,14 +73,23 @@ impl Decoder<'_> {
     }
 
     /// Finds a request that can carry secrets inside a frame, where a wrong size has put it.
-    fn misplaced_request_at(&self, frame: Frame<'_>, tree: &Tree) -> Option<usize> {
+    fn misplaced_request_at(&self, frame: Frame<'_>, directions: &[Direction], tree: &Tree) -> Option<usize> {
         // Directly after a message, a size and an API key suffice.
         let next = trailing(tree).filter(|at| {
             matches!(frame.bytes.get(*at..), Some([0, _, _, _, 0, key, ..]) if self.is_sensitive_key(*key))
         });
-        let is_header = |at: &usize| self.is_sensitive_header_at(frame.bytes, *at);
+        // The small correlation id of a response can be the key of such a request.
+        let has_small_id = directions == [Direction::Response] && frame.content().starts_with(&[0; 3]);
+        let is_id = |at: usize| has_small_id && at == frame.header_at() + 3;
+        let is_header = |at: &usize| !is_id(*at) && self.is_sensitive_header_at(frame.bytes, *at);
         let is_undecoded = |at: &usize| *at != frame.header_at() + 1 || tree.read_as != ReadAs::Request;
         next.or_else(|| (0..frame.bytes.len().min(MAX_DISGUISED)).filter(is_header).find(is_undecoded))
+    }
+
+    /// Whether bytes begin with a small size field and such a header.
+    pub(crate) fn begins_sensitive_request(&self, bytes: &[u8]) -> bool {
+        matches!(bytes, [0, 0, 1..=255, ..] | [0, 0, 0, 16..=255, ..])
+            && self.has_sensitive_header(Frame { bytes, sized: true })
     }
 
     /// Like [`Decoder::unrecognized`], but conceals the whole frame.
@@ -210,7 +142,7 @@ impl Decoder<'_> {
     ) {
         let shapes = Bindings::get().shapes();
         conceal_token(frame, &|bytes| shapes.token_at(bytes), tree);
-        if let Some(start) = self.misplaced_request_at(frame, tree) {
+        if let Some(start) = self.misplaced_request_at(frame, directions, tree) {
             conceal_suspected(frame, std::slice::from_ref(&(start..frame.bytes.len())), tree);
         }
         if frame.bytes.len() > MAX_DISGUISED {
@@ -334,7 +266,7 @@ fn conceal_token(frame: Frame<'_>, token_at: &dyn Fn(&[u8]) -> Option<usize>, tr
 
 /// Conceals ranges, in ascending order, that would be secret if the frame were something else. Bytes that are
 /// certainly what the tree says stay visible.
-fn conceal_suspected(frame: Frame<'_>, suspected: &[Range<usize>], tree: &mut Tree) {
+pub(crate) fn conceal_suspected(frame: Frame<'_>, suspected: &[Range<usize>], tree: &mut Tree) {
     if suspected.is_empty() {
         return;
     }

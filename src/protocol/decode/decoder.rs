@@ -12,6 +12,7 @@ use super::cursor::{Cursor, Scope, Stopped};
 use super::fields::{FieldDecoder, Route};
 use super::frame::{Frame, MIN_REQUEST_SIZE, MIN_RESPONSE_SIZE, bad_size};
 use super::message::{framed, known_body, known_header, layout_id, layout_ids, size_field, whole};
+use super::placement::Placement;
 use super::receiver::Receiver;
 use crate::protocol::codec::frame::{request_header, response_header};
 use crate::protocol::codec::{primitive, text};
@@ -89,6 +90,8 @@ pub struct Heading {
     pub answered: bool,
     /// API key and version of the request that it contains, or whose response it contains (KIP-590).
     pub enveloped: Option<(i16, i16)>,
+    /// What the messages around it say about it.
+    pub placement: Placement,
 }
 
 impl Heading {
@@ -102,6 +105,7 @@ impl Heading {
             client_id: None,
             answered: direction == Direction::Request,
             enveloped: None,
+            placement: Placement::ALONE,
         }
     }
 

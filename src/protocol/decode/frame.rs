@@ -18,13 +18,8 @@ impl<'f> Frame<'f> {
         Frame::split_with_min_size(input, MIN_RESPONSE_SIZE)
     }
 
-    /// Like [`Frame::split`], for frames that may contain a SASL token without a header. A token may be
-    /// empty.
-    pub(crate) fn split_token(input: &'f [u8]) -> (Frame<'f>, &'f [u8]) {
-        Frame::split_with_min_size(input, 0)
-    }
-
-    fn split_with_min_size(input: &'f [u8], least: u32) -> (Frame<'f>, &'f [u8]) {
+    /// Like [`Frame::split`], with another minimum size. A SASL token without a header may be empty.
+    pub(crate) fn split_with_min_size(input: &'f [u8], least: u32) -> (Frame<'f>, &'f [u8]) {
         let whole = match size_field(input) {
             Some(size) if bad_size(input, least).is_none() => 4 + size as usize,
             _ => input.len(),
@@ -46,6 +41,18 @@ impl<'f> Frame<'f> {
     /// The value of the size field.
     pub fn size(&self) -> Option<i32> {
         if self.sized { size_field(self.bytes) } else { None }
+    }
+
+    /// Whether it has a valid size field that counts exactly its bytes.
+    #[inline]
+    pub fn is_whole(&self) -> bool {
+        let len = self.content().len();
+        len >= MIN_RESPONSE_SIZE as usize && self.size().is_some_and(|size| usize::try_from(size) == Ok(len))
+    }
+
+    /// Whether it is whole, or at least has a size that text cannot be mistaken for.
+    pub(crate) fn has_plausible_size(&self) -> bool {
+        self.is_whole() || self.size().is_some_and(|size| (0..1 << 20).contains(&size))
     }
 
     /// The bytes after the size field.

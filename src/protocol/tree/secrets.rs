@@ -230,6 +230,9 @@ impl Tree {
     /// Conceals ranges, in ascending order, that are secret in another reading of the input. They may extend beyond the
     /// frame, which has `len` bytes.
     pub(crate) fn conceal_other_reading(&mut self, ranges: &[Range<usize>], len: usize) {
+        if ranges.is_empty() {
+            return;
+        }
         self.conceal_ranges(ranges);
         // A repair can take in the following bytes. It hides them only if it finds a secret in this tree.
         if ranges.first().is_some_and(|first| first.start >= len) {

@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use crate::input::log::text::{Leaf, Lines, TextPart, Value};
 use crate::input::log::{LogFile, LogFileKind, OpenTransaction, Part, PartKind, Summary, TextKind};
 use crate::protocol::compression::Codec;
-use crate::protocol::decode::Heading;
+use crate::protocol::decode::{Heading, Placement};
 use crate::protocol::layout::Kind;
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
@@ -29,6 +29,7 @@ pub const HEADING: Heading = Heading {
     correlation_id: None,
     client_id: None,
     enveloped: None,
+    placement: Placement::ALONE,
     answered: false,
 };
 

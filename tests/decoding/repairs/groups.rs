@@ -7,9 +7,7 @@ use kdissect::input::conversation::Wanted;
 use kdissect::inspect::matching::repair::{Message, Suspect};
 use kdissect::protocol::codec::hex::digits;
 use kdissect::protocol::decode::{Decoder, Frame};
-use kdissect::protocol::encode::from_tree::struct_from_tree;
 use kdissect::protocol::encode::realistic;
-use kdissect::protocol::layout::Kind;
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
 use kdissect::render::message::repair::{Diagnosis, Hints};
@@ -42,24 +40,12 @@ impl Faulty {
         let message = rng.choice(common::all_messages(catalogue))?;
         let seed = rng.u64(..1000);
         let sound = realistic_frame(message, seed);
-        let (header_layout, layout) = catalogue.message_layout(message.0, message.1, message.2)?;
-        let mut tree = Tree::new();
-        common::decode(&mut Decoder::new(catalogue), message, &sound, &mut tree);
-        let part = |kind, layout| {
-            let node = tree.children(0).find(|child| tree.nodes[*child].kind() == kind)?;
-            struct_from_tree(&tree, &sound, node, layout, &layout.bodies[0])
-        };
-        let values = Values {
-            header_layout,
-            header: part(Kind::Header, header_layout)?,
-            layout,
-            body: part(Kind::Body, layout)?,
-        };
+        let values = Values::of(message, &sound)?;
         assert_eq!(digits(&values.frame(&[])), digits(&sound), "{message:?}");
         let mut bugs = Vec::new();
         for _ in 0..100 {
             let before = values.frame(&bugs);
-            bugs.push(Bug::random(rng, layout));
+            bugs.push(Bug::random(rng, values.layout));
             if bugs.len() > count || values.frame(&bugs) == before {
                 bugs.pop();
             }

@@ -11,7 +11,7 @@ mod mistakes;
 mod sender;
 mod sentences;
 mod shown;
-mod writer;
+pub mod writer;
 
 use super::list_name;
 use crate::common;

@@ -1,11 +1,16 @@
 //! An encoder of the fields of any message, in which bugs can be switched on. They are of the kinds that people make.
 
 use fastrand::Rng;
-use kdissect::protocol::layout::Layout;
+use kdissect::inspect::matching::repair::Message;
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::encode::from_tree::struct_from_tree;
 use kdissect::protocol::layout::compiled::{Body, Op, Step};
 use kdissect::protocol::layout::value::{Struct, TaggedValue, Value};
+use kdissect::protocol::layout::{Kind, Layout};
+use kdissect::protocol::tree::Tree;
 
 use super::sender::{int, uvarint};
+use crate::common;
 
 /// A bug in the code that writes a message. The numbers are those of fields of the body.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -72,6 +77,24 @@ impl Bug {
 }
 
 impl Values<'_> {
+    /// Those of a valid frame.
+    pub fn of(message: Message, frame: &[u8]) -> Option<Values<'static>> {
+        let catalogue = common::catalogue();
+        let (header_layout, layout) = catalogue.message_layout(message.0, message.1, message.2)?;
+        let mut tree = Tree::new();
+        common::decode(&mut Decoder::new(catalogue), message, frame, &mut tree);
+        let part = |kind, layout| {
+            let node = tree.children(0).find(|child| tree.nodes[*child].kind() == kind)?;
+            struct_from_tree(&tree, frame, node, layout, &layout.bodies[0])
+        };
+        Some(Values {
+            header_layout,
+            header: part(Kind::Header, header_layout)?,
+            layout,
+            body: part(Kind::Body, layout)?,
+        })
+    }
+
     /// The frame, as a sender with these bugs writes it.
     pub fn frame(&self, bugs: &[Bug]) -> Vec<u8> {
         let has = |bug| bugs.contains(&bug);

@@ -3,7 +3,9 @@
 
 use std::io;
 
+use crate::common::catalogue;
 use crate::common::sweep::{Sweep, sweep_tests};
+use crate::decoding::conversations::script::{self, Script, SizeBug, valid_frame};
 use kdissect::capture::reader::Frames;
 use kdissect::input::conversation::Wanted;
 use kdissect::protocol::decode::{Decoder, Frame};
@@ -101,11 +103,97 @@ fn look_for_leaks(
         |way: &str, out: &[u8]| leaks.look(needles, out, || format!("{}, {fault}, {way}", planted.name));
     look("detected", &visible(decoder, Wanted::Any, &[&before[..], bytes].concat()));
     look("specified", &visible(decoder, planted.wanted()[1], bytes));
+    look("alone", &visible(decoder, Wanted::Any, bytes));
+    look("captured", &visible_in_capture(&after_heartbeat(planted, bytes)));
+}
+
+/// A capture in which the faulty bytes of a message follow a valid request.
+pub fn after_heartbeat(planted: &Planted, bytes: &[u8]) -> Vec<u8> {
+    let before = [HEARTBEAT, &planted.before].concat();
     let sent = |by_client, bytes| Sent { by_client, bytes, kept: usize::MAX };
-    let file = capture(&[sent(true, &before), sent(planted.before.is_empty(), bytes)], true);
+    capture(&[sent(true, &before), sent(planted.before.is_empty(), bytes)], true)
+}
+
+pub fn visible_in_capture(file: &[u8]) -> Vec<u8> {
     let mut out = Visible::default();
-    Reader::with_catalogue(decoder.catalogue()).threads(false).read_bytes("", &file, &mut out).unwrap();
-    look("captured", &out.0);
+    Reader::with_catalogue(catalogue()).threads(false).read_bytes("", file, &mut out).unwrap();
+    out.0
+}
+
+/// A conversation of four exchanges, of which the third has the secrets. `is_faulty` chooses among its sender's messages.
+fn conversation(
+    planted: &Planted,
+    bug: SizeBug,
+    in_flight: usize,
+    is_faulty: impl Fn(i32) -> bool,
+) -> Script {
+    let (sender, key, version) = planted.message;
+    let mut sent = Vec::new();
+    for exchanges in [(5, 18, 0), (6, 3, 1), (7, key, version), (8, 3, 9)].chunks(in_flight) {
+        for direction in [Direction::Request, Direction::Response] {
+            for (id, key, version) in exchanges.iter().copied() {
+                let message = (direction, key, version);
+                let valid = if message == planted.message {
+                    planted.frame.clone()
+                } else {
+                    valid_frame(message, id, "the-client", 0)
+                };
+                let is_faulty = direction == sender && is_faulty(id);
+                sent.push(script::Sent {
+                    message,
+                    id,
+                    bytes: if is_faulty { bug.apply(&valid) } else { valid },
+                    is_faulty,
+                });
+            }
+        }
+    }
+    Script { name: format!("{}, {bug:?}, {in_flight} in flight", planted.name), sent }
+}
+
+fn framing_bugs_in_conversations(sweep: &Sweep) {
+    let mut decoder = Decoder::new(catalogue());
+    let mut leaks = Leaks::default();
+    let mut faults = Vec::new();
+    for bug in SizeBug::ALL.into_iter().chain([-30, -9, 8, 23, 60, 150, 5000].map(SizeBug::Off)) {
+        for only in [None, Some(6), Some(7)] {
+            faults.extend([1, 4].map(|in_flight| (bug, only, in_flight)));
+        }
+    }
+    for planted in oldest_and_newest(planted(&mut decoder, false)) {
+        let needles = planted.needles();
+        for (bug, only, in_flight) in sweep.thinned(6, faults.clone()) {
+            let mut script = conversation(&planted, bug, in_flight, |id| only.is_none_or(|only| only == id));
+            for sides in ["both sides", "one side"] {
+                for (way, out) in [
+                    ("file", visible(&mut decoder, Wanted::Any, &script.file())),
+                    ("capture", visible_in_capture(&script.capture(false))),
+                    ("capture with shared packets", visible_in_capture(&script.capture(true))),
+                ] {
+                    leaks.look(&needles, &out, || format!("{}, in {only:?}, {sides}, {way}", script.name));
+                }
+                script.sent.retain(|sent| sent.message.0 == planted.message.0);
+            }
+        }
+    }
+    leaks.none();
+}
+sweep_tests!(framing_bugs_in_conversations, one_in = 40);
+
+#[test]
+fn a_token_is_hidden_under_any_api_key() {
+    let mut decoder = Decoder::new(catalogue());
+    let needles = super::Needles::new([&b"Hn4tRw8Zpc"[..]]);
+    let mut login = b"\0\0\0\x20\0\x24\0\x01\0\0\0\x02\0\x02me\0\0\0\x10\0dana\0Hn4tRw8Zpc".to_vec();
+    for key in 0..100 {
+        login[5] = key;
+        let file = capture(&[Sent { by_client: true, bytes: &login, kept: usize::MAX }], true);
+        assert_eq!(needles.find(&visible(&mut decoder, Wanted::Any, &login)), None, "{key}");
+        assert_eq!(needles.find(&visible_in_capture(&file)), None, "{key}");
+    }
+    // A LeaveGroup request with the same lengths, but without the format of a token.
+    let leave = b"\0\0\0\x20\0\x0d\0\x01\0\0\0\x02\0\x02me\0\0\0\x10-dana-Hn4tRw8Zpc";
+    assert_eq!(visible(&mut decoder, Wanted::Any, leave), leave);
 }
 
 fn faults_of_each_message(sweep: &Sweep) {
@@ -227,6 +315,25 @@ fn the_rest_of_a_password_is_hidden_with_any_client_id() {
         for size in 0..login.len() {
             let shown = visible(&mut decoder, Wanted::Any, &with_size(&login, size));
             assert_eq!(needles.find(&shown), None, "{client_id:?}, {size}");
+        }
+    }
+}
+
+#[test]
+fn a_login_after_a_truncated_request_stays_hidden() {
+    let mut decoder = Decoder::new(catalogue());
+    let needles = super::Needles::new([&b"Hn4tRw8Zpc"[..]]);
+    let login = b"\0\0\0\x20\0\x24\0\x01\0\0\0\x02\0\x02me\0\0\0\x10\0dana\0Hn4tRw8Zpc";
+    for (key, version) in [(12, 1), (0, 9)] {
+        let request = valid_frame((Direction::Request, key, version), 1, "me", 0);
+        for lacking in [3, 20, 32, login.len(), 40, 55] {
+            let start = &request[..request.len() - lacking];
+            let sent = [start, login].map(|bytes| Sent { by_client: true, bytes, kept: usize::MAX });
+            let of_file = visible(&mut decoder, Wanted::Any, &[start, login].concat());
+            for shown in [of_file, visible_in_capture(&capture(&sent, true))] {
+                assert_eq!(needles.find(&shown), None, "{key}, {lacking}");
+                assert!(shown.starts_with(&request[..16]), "{key}, {lacking}");
+            }
         }
     }
 }

@@ -4,6 +4,7 @@
 use std::io;
 use std::ops::Range;
 
+use kdissect::capture::file::is_capture;
 use kdissect::capture::reader::Frames;
 use kdissect::input::conversation::Wanted;
 use kdissect::input::frame_stream::FrameStream;
@@ -18,6 +19,7 @@ use kdissect::protocol::tree::Tree;
 use kdissect::render::message::diagnostics::malformed_texts;
 
 use super::messages::{Leaks, Planted, oldest_and_newest, planted};
+use super::misframed::{after_heartbeat, visible_in_capture};
 use super::needles::Needles;
 use crate::common::misses::assert_known_for_default_seed;
 use crate::common::program::{Run, kdissect};
@@ -105,8 +107,8 @@ fn marks(planted: &Planted, tree: &Tree, secret: &str) -> Vec<Range<usize>> {
     marks
 }
 
-/// Calls `look` with a sample of the edited messages, alone and after their requests, and with the secrets that must
-/// stay hidden.
+/// Calls `look` with a sample of the edited messages (alone, after their requests, and in a capture), and with the
+/// secrets that must stay hidden.
 fn each_edit(sweep: &Sweep, one_in: u32, mut look: impl FnMut(&str, &[u8], &Needles)) {
     let one_in = thinning(one_in);
     let (mut decoder, mut tree, mut other) = (Decoder::new(catalogue()), Tree::new(), Tree::new());
@@ -118,16 +120,25 @@ fn each_edit(sweep: &Sweep, one_in: u32, mut look: impl FnMut(&str, &[u8], &Need
         let bodies = (planted.frame.len() / HEAD).max(1) as u32;
         all.retain(|edit| random.u32(..if edit.at < HEAD { one_in } else { 1 + (one_in - 1) * bodies }) == 0);
         for Edited { name, at, bytes } in sweep.of(all) {
-            // The API key marks the secrets of a sound request.
+            // The API key marks the secrets of a sound request, unless they have the format of a token.
             let heading = decoder.request(Frame::split(&bytes).0, &mut other);
             let is_other_api = heading.api_key != Some(planted.message.1) && heading.header_version.is_some();
-            if planted.before.is_empty() && is_other_api && other.is_sound() {
+            if planted.before.is_empty()
+                && is_other_api
+                && other.is_sound()
+                && !planted.name.contains(" with ")
+            {
                 continue;
             }
             let is_known =
                 |secret: &&String| !marks(&planted, &tree, secret).iter().any(|mark| mark.contains(&at));
             let needles = Needles::new(planted.secrets.iter().filter(is_known).map(String::as_bytes));
             look(&format!("{}, {name}, alone", planted.name), &bytes, &needles);
+            look(
+                &format!("{}, {name}, captured", planted.name),
+                &after_heartbeat(&planted, &bytes),
+                &needles,
+            );
             if !planted.before.is_empty() {
                 let input = [&planted.before[..], &bytes].concat();
                 look(&format!("{}, {name}, after its request", planted.name), &input, &needles);
@@ -138,6 +149,9 @@ fn each_edit(sweep: &Sweep, one_in: u32, mut look: impl FnMut(&str, &[u8], &Need
 
 /// The bytes of an input that are not marked as secret, with the diagnostics.
 fn visible(input: &[u8]) -> Vec<u8> {
+    if is_capture(input) {
+        return visible_in_capture(input);
+    }
     // A log segment hides nothing.
     if is_segment(input) || as_segment(input, catalogue).is_some_and(|segment| !segment.is_field) {
         return input.to_vec();
@@ -200,10 +214,10 @@ fn the_limit_of_work_suffices_for_all_configs_of_a_broker() {
     content.pop();
     let frame = [&(content.len() as u32 + 1).to_be_bytes()[..], &content].concat();
     let at = frame.len() - 10;
-    assert!(suspected_secrets(catalogue(), &frame).iter().any(|range| range.contains(&at)));
+    assert!(suspected_secrets(catalogue(), &frame, None).iter().any(|range| range.contains(&at)));
 
     let zeros = [&b"\0\0\x20\x0c\0\0\0\x07\0\0\0\0\0\0\x02\0"[..], &[0; 0x2000]].concat();
-    assert!(suspected_secrets(catalogue(), &zeros).is_empty());
+    assert!(suspected_secrets(catalogue(), &zeros, None).is_empty());
 }
 
 /// Returns the frames of the messages with records, and of other frequent ones.
@@ -227,7 +241,7 @@ fn ordinary_messages_are_not_suspected(sweep: &Sweep) {
         random.shuffle(&mut all);
         all.truncate(300);
         for Edited { name, bytes, .. } in sweep.of(all) {
-            if !suspected_secrets(catalogue(), &bytes).is_empty() {
+            if !suspected_secrets(catalogue(), &bytes, None).is_empty() {
                 suspected.push(format!("{:02x?}, {name}", &frame[..12]));
             }
         }

@@ -18,11 +18,11 @@ use crate::protocol::tree::Tree;
 impl Conformance<'_> {
     /// Adds a frame of a file or of pasted text, decoded with the rules. Frames are numbered across inputs.
     pub fn frame(&mut self, input: &str, frame: &Identified<'_>, tree: &Tree) {
-        self.frames += 1;
         // Its message has the finding.
         if frame.is_rest {
             return;
         }
+        self.frames += 1;
         self.error_code(input, frame, tree);
         self.other_partitions(input, frame, tree);
         self.missing_size(input, frame);

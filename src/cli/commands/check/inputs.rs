@@ -198,7 +198,7 @@ fn read_others(
         let input = match source {
             Source::Frames(input) => match input.bytes {
                 Ok(bytes) if bytes.is_empty() => return Err(failed(&input.name, "empty input")),
-                Ok(bytes) => FrameInput::new(input.name, bytes),
+                Ok(bytes) => FrameInput { line_ends: input.line_ends, ..FrameInput::new(input.name, bytes) },
                 Err(error) => return Err(failed(&input.name, error)),
             },
             Source::Stream(input) => input,
@@ -213,13 +213,15 @@ fn read_others(
             Source::Capture(_) => continue,
         };
         let (name, mut stream) = input.open(budget::get());
+        let mut has_told_of_size = false;
         while let Some((frame, place)) =
             frames.read(&mut stream, &mut decoder, &mut tree).map_err(|error| failed(&name, error))?
         {
             if let Some(note) = frame.about_parts(catalogue) {
                 say(format!("{name}: note: {note}"));
             }
-            if frame.lacks_size {
+            if frame.lacks_size && !has_told_of_size {
+                has_told_of_size = true;
                 say(format!("{name}: note: {NO_SIZE}"));
             }
             if !tree.is_sound() {

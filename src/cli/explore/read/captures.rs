@@ -36,7 +36,7 @@ struct Recorder<'r> {
 impl Sink for Recorder<'_> {
     fn message(&mut self, message: &mut Message<'_>, _: &TopicNames) -> io::Result<()> {
         let request = message.response_to.map(|number| self.before + number as usize - 1);
-        add(self.shared, message, IndexedMessage::of_message(message, message.input), request)
+        add(self.shared, message, IndexedMessage::of_message(message), request)
     }
 
     fn note(&mut self, note: &Note) -> io::Result<()> {

@@ -11,6 +11,7 @@ use crate::cli::inputs::sources::Input;
 use kdissect::capture::reader::{FrameInput, LOST};
 use kdissect::input::conversation::Reason;
 use kdissect::input::frame_stream::FrameStream;
+use kdissect::inspect::matching::repair::Circumstances;
 use kdissect::protocol::decode::Heading;
 use kdissect::protocol::schema::Direction;
 
@@ -19,7 +20,11 @@ impl Reader<'_> {
     pub(super) fn short(&mut self, input: Input) -> Result<(), Error> {
         match input.bytes {
             Ok(bytes) if bytes.is_empty() => self.note(&input.name, "empty input"),
-            Ok(bytes) => self.frames(&input.name, FrameStream::new(bytes, io::empty()), None)?,
+            Ok(bytes) => self.frames(
+                &input.name,
+                FrameStream::new(bytes, io::empty()).with_line_ends(input.line_ends),
+                None,
+            )?,
             Err(error) => self.note(&input.name, &error.to_string()),
         }
         Ok(())
@@ -42,10 +47,10 @@ impl Reader<'_> {
     ) -> Result<(), Error> {
         let Reader { shared, frame_indexes, .. } = self;
         let read = self.frames.read(frames, |message, _, found, offset| {
-            let mut entry = IndexedMessage::of_message(message, found.following);
+            let mut entry = IndexedMessage::of_message(message);
             entry.message.connection = 0;
             entry.place = BytesPlace { file, at: offset, len: message.frame.bytes.len() };
-            entry.asked = found.asked.clone().map(Box::new);
+            entry.circumstances = Circumstances::of(&found.suspect(message.tree), found.lacks_size);
             entry.identified = identified(message.heading, &found.reason);
             let request = message.response_to.map(|number| frame_indexes[number as usize - 1]);
             frame_indexes.push(shared.lock().len());

@@ -4,6 +4,7 @@
 //! its numbers are known, and they decide together.
 
 use super::hex;
+use super::row_ends::RowEnds;
 use super::widths::Widths;
 use crate::input::text::decoded::HEX;
 use crate::input::text::language::is_suffix;
@@ -97,12 +98,15 @@ pub struct Numbers {
     /// How many are a run of bytes after `0x`.
     prefixed_runs: usize,
     widths: Widths,
+    row_ends: RowEnds,
 }
 
 /// The bytes in one interpretation, and the first number that is not valid in it.
 #[derive(Default, Debug)]
 pub struct Reading {
     pub bytes: Vec<u8>,
+    /// The ends of the rows that may be the last of a message.
+    pub line_ends: Vec<usize>,
     pub error: Option<PlacedError>,
     /// The position of a number that was read as decimal, but may be octal.
     pub ambiguous: Option<usize>,
@@ -142,6 +146,10 @@ impl Numbers {
             }
             _ => self.push_hex(word, number),
         }
+    }
+
+    pub fn end_row(&mut self) {
+        self.row_ends.add(self.hex.bytes.len());
     }
 
     fn push_hex(&mut self, word: Piece<'_>, number: Option<Number<'_>>) {
@@ -233,6 +241,7 @@ impl Numbers {
         if self.hex.error.is_none() {
             self.hex.bytes = self.widths.correct(self.hex.bytes);
         }
+        self.hex.line_ends = self.row_ends.offsets;
         Reading { notation: if is_row { HEX } else { "a list of numbers in hex" }, ..self.hex }
     }
 }

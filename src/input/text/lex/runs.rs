@@ -129,6 +129,8 @@ impl Run {
         self.values += values;
         self.error = self.error.take().or(reading.error);
         self.ambiguous = self.ambiguous.or(reading.ambiguous);
+        let start = self.found.bytes.len();
+        self.found.line_ends.extend(reading.line_ends.iter().map(|end| start + end));
         if is_first {
             self.found.bytes = reading.bytes;
         } else {

@@ -397,7 +397,13 @@ impl<'a> Scanner<'a> {
         let mut scope = Scope { role: Role::Sequence, is_encoded: is_decoder, ..Scope::default() };
         scope.is_hex = is_decoder && token.piece.text.to_lowercase().contains("hex");
         match meaning {
-            _ if is_decoder => {}
+            _ if is_decoder => {
+                // The helpers of Go's tests take their `testing.T`, `TB`, `B` or `F` first.
+                if self.tokens.peek().is_some_and(|first| matches!(first.piece.text, "t" | "tb" | "b" | "f"))
+                {
+                    self.target();
+                }
+            }
             Some(Meaning::Appender) => {
                 scope.role = if receiver.is_empty() { Role::Sequence } else { Role::Tuple }
             }

@@ -115,7 +115,7 @@ pub(super) fn readings(catalogue: &Catalogue, input: &[u8], starts: &[EntryStart
     }
     // Entries are shown as a log segment, in which nothing is known of the secrets of a message.
     let is_doubtful = |reading: &Reading| reading.is_credible && !reading.fit.is_verified;
-    if found.iter().any(is_doubtful) && !suspected_secrets(catalogue, input).is_empty() {
+    if found.iter().any(is_doubtful) && !suspected_secrets(catalogue, input, None).is_empty() {
         found.retain(|reading| reading.fit.is_verified);
     }
     found

@@ -24,11 +24,12 @@ mod messages;
 mod notes;
 mod parts;
 mod reading;
+mod rivals;
 
 use std::cmp::Reverse;
 
 pub(super) use notes::suggestion;
-pub(super) use parts::bodies;
+pub(crate) use parts::bodies;
 pub use reading::{EntryStart, Flaw, Reading, SizeField, Subject};
 
 use super::evidence::BIT;
@@ -67,15 +68,45 @@ pub(crate) struct Clues<'c> {
     pub wanted: Wanted,
     /// Returns the API key and version of the request that waits for the correlation id of a frame.
     pub request_of: &'c dyn Fn(Frame<'_>) -> Option<(i16, i16)>,
-    /// Whether to search for a mistake in the middle of a response, which takes much longer than all else.
-    pub is_thorough: bool,
-    /// Whether to try only a request and the responses that end with the last byte, as for one of very many inputs.
-    pub is_brief: bool,
+    /// The most that the ranking may do.
+    pub effort: Effort,
 }
 
 impl Clues<'_> {
     const NONE: Clues<'static> =
-        Clues { wanted: Wanted::Any, request_of: &|_| None, is_thorough: false, is_brief: false };
+        Clues { wanted: Wanted::Any, request_of: &|_| None, effort: Effort::AllLayouts };
+}
+
+/// The stages of a ranking. Each takes much longer than the one before.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Debug)]
+pub(crate) enum Effort {
+    /// A request, and the responses that end with the last byte.
+    #[default]
+    Brief,
+    /// All layouts, also with a flaw.
+    AllLayouts,
+    /// The search for a mistake in the middle of a message.
+    Repairs,
+}
+
+/// What the bytes that begin with a frame may be instead.
+#[derive(Clone, Copy)]
+pub(crate) enum Scope<'f> {
+    /// Nothing else.
+    Frame,
+    /// These bytes may be one message without a size field.
+    Message(&'f [u8]),
+    /// They may also be a part of a message.
+    Anything(&'f [u8]),
+}
+
+impl<'f> Scope<'f> {
+    pub fn bytes(self) -> Option<&'f [u8]> {
+        match self {
+            Scope::Frame => None,
+            Scope::Message(bytes) | Scope::Anything(bytes) => Some(bytes),
+        }
+    }
 }
 
 /// The bytes to rank, and the ways in which they may be taken.
@@ -83,31 +114,28 @@ impl Clues<'_> {
 pub(crate) struct Choices<'f> {
     /// The first frame, as its size field or the user delimits it.
     pub frame: Frame<'f>,
-    /// The bytes from the start of that frame that may be one message without a size field instead.
-    pub whole: Option<&'f [u8]>,
-    /// Whether these may also be a part of a message.
-    pub takes_parts: bool,
+    pub scope: Scope<'f>,
 }
 
 impl<'f> Choices<'f> {
     /// A frame whose extent is settled.
     pub fn only(frame: Frame<'f>) -> Choices<'f> {
-        Choices { frame, whole: None, takes_parts: false }
+        Choices { frame, scope: Scope::Frame }
     }
 
     /// A whole input, which may be anything.
     fn any(input: &'f [u8]) -> Choices<'f> {
-        Choices { frame: Frame::split(input).0, whole: Some(input), takes_parts: true }
+        Choices { frame: Frame::split(input).0, scope: Scope::Anything(input) }
     }
 
     fn extents(&self, catalogue: &Catalogue, clues: &Clues<'_>) -> Vec<Extent<'f>> {
-        let rest = self.whole.map_or(&[][..], |whole| &whole[self.frame.bytes.len()..]);
+        let rest = self.scope.bytes().map_or(&[][..], |whole| &whole[self.frame.bytes.len()..]);
         let size = SizeField::of(self.frame, rest.is_empty());
-        let following = if clues.is_brief { 0 } else { frames_evidence(catalogue, rest) };
+        let following = if clues.effort == Effort::Brief { 0 } else { frames_evidence(catalogue, rest) };
         let mut extents = vec![Extent { frame: self.frame, size, following }];
         // A number that counts all bytes after it is a size, not a field that has this value by chance.
         // Some layout matches the start of any batch, but its checksum shows that it is no message.
-        if let Some(whole) = self.whole
+        if let Some(whole) = self.scope.bytes()
             && size != SizeField::Exact
             && !begins_with_batch(whole)
         {
@@ -130,10 +158,8 @@ impl<'f> Choices<'f> {
 pub struct Ranking {
     /// All that were weighed, the highest score first.
     pub readings: Vec<Reading>,
-    /// Whether mistakes were searched for.
-    pub(crate) has_searched: bool,
-    /// Whether all layouts were tried, since none was convincing.
-    pub(crate) has_tried_all: bool,
+    /// The last stage that was needed.
+    pub(crate) effort: Effort,
 }
 
 /// Ranks the readings of a whole input of which nothing else is known.
@@ -194,15 +220,17 @@ pub(crate) fn rank(catalogue: &Catalogue, choices: Choices<'_>, clues: &Clues<'_
         return ranking;
     }
     let extents = choices.extents(catalogue, clues);
-    if clues.is_brief {
+    if clues.effort == Effort::Brief {
         for extent in &extents {
             ranking.add(extent.readings(catalogue, clues, Search::Filling));
         }
         return ranking;
     }
-    let may_be_part =
-        choices.takes_parts && !extents.iter().any(|one| one.has_plain_header(catalogue, clues));
-    let part = choices.whole.filter(|whole| may_be_part && whole.len() <= MAX_LEN);
+    let has_header = || extents.iter().any(|one| one.has_plain_header(catalogue, clues));
+    let part = match choices.scope {
+        Scope::Anything(input) if input.len() <= MAX_LEN && !has_header() => Some(input),
+        _ => None,
+    };
     let starts = part.map(entries::starts).unwrap_or_default();
     if extents[0].size.delimits() {
         ranking.add(extents[0].readings(catalogue, clues, Search::Filling));
@@ -211,7 +239,7 @@ pub(crate) fn rank(catalogue: &Catalogue, choices: Choices<'_>, clues: &Clues<'_
         }
         ranking.readings.clear();
     }
-    ranking.has_tried_all = true;
+    ranking.effort = Effort::AllLayouts;
     for extent in &extents {
         ranking.add(extent.readings(catalogue, clues, Search::All));
     }
@@ -222,17 +250,8 @@ pub(crate) fn rank(catalogue: &Catalogue, choices: Choices<'_>, clues: &Clues<'_
             reading.is_credible &= clues.wanted == Wanted::Any || reading.direction().is_some();
         }
     }
-    let is_among = |best: &Reading| matches!(best.subject, Subject::Entries(EntryStart::Among(_)));
-    if clues.is_thorough
-        && !matches!(clues.wanted, Wanted::Responses(_))
-        && ranking.best().is_some_and(is_among)
-    {
-        ranking.has_searched = true;
-        ranking.add(extents.iter().filter_map(|extent| extent.repaired_request(catalogue)).collect());
-    }
-    if let Some(extent) = ranking.extent_to_repair(&extents, clues) {
-        ranking.has_searched = true;
-        ranking.add(extent.repaired(catalogue));
+    if clues.effort == Effort::Repairs {
+        ranking.add_repaired(catalogue, &extents, clues.wanted);
     }
     ranking
 }
@@ -354,15 +373,22 @@ impl Ranking {
         }
     }
 
-    /// The extent of the best response, if a mistake in its middle may explain the bytes better than any reading.
-    fn extent_to_repair<'e, 'f>(
-        &self,
-        extents: &'e [Extent<'f>],
-        clues: &Clues<'_>,
-    ) -> Option<&'e Extent<'f>> {
-        if !clues.is_thorough || matches!(clues.wanted, Wanted::Requests | Wanted::Responses(Some(_))) {
-            return None;
+    /// Adds the messages that the bytes would be after one correction, unless they are explained without that.
+    fn add_repaired(&mut self, catalogue: &Catalogue, extents: &[Extent<'_>], wanted: Wanted) {
+        if !matches!(wanted, Wanted::Responses(_)) && self.best().is_some_and(Reading::is_among_other_bytes) {
+            self.effort = Effort::Repairs;
+            self.add(extents.iter().filter_map(|extent| extent.repaired_request(catalogue)).collect());
         }
+        if matches!(wanted, Wanted::Any | Wanted::Responses(None))
+            && let Some(extent) = self.extent_to_repair(extents)
+        {
+            self.effort = Effort::Repairs;
+            self.add(extent.repaired(catalogue));
+        }
+    }
+
+    /// The extent of the best response, if a mistake in its middle may explain the bytes better than any reading.
+    fn extent_to_repair<'e, 'f>(&self, extents: &'e [Extent<'f>]) -> Option<&'e Extent<'f>> {
         let is_response = |reading: &&Reading| {
             matches!(reading.subject, Subject::Message { direction: Direction::Response, .. })
         };

@@ -25,7 +25,7 @@ impl Reading {
         match &self.subject {
             Subject::Message { .. } | Subject::Answer => None,
             Subject::Part(part) | Subject::Headless(part) => Some(part.clone()),
-            Subject::Entries(_) => Some(Part::Payload(Payload::named("records", catalogue)?, None)),
+            Subject::Entries(_) => Part::records(catalogue, None),
         }
     }
 

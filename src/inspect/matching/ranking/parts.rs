@@ -65,7 +65,7 @@ pub(super) fn readings(catalogue: &Catalogue, bytes: &[u8], after_size: Option<&
 }
 
 /// Returns the bodies of these APIs that bytes match up to their end, or to that of the body.
-pub(in crate::inspect::matching) fn bodies<'c>(
+pub(crate) fn bodies<'c>(
     catalogue: &Catalogue,
     apis: impl IntoIterator<Item = &'c Api>,
     bytes: &[u8],

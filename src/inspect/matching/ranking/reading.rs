@@ -215,6 +215,11 @@ impl Reading {
         Reading { score: self.score.saturating_add(evidence), ..self }
     }
 
+    /// Whether it is record batches after other data.
+    pub(crate) fn is_among_other_bytes(&self) -> bool {
+        matches!(self.subject, Subject::Entries(EntryStart::Among(_)))
+    }
+
     /// The direction, if it is a message.
     pub fn direction(&self) -> Option<Direction> {
         match self.subject {

@@ -40,6 +40,7 @@ mod search;
 mod site;
 mod size;
 mod subjects;
+mod suspect;
 mod values;
 mod verdict;
 mod versions;
@@ -57,12 +58,12 @@ pub use search::steps_taken;
 pub(crate) use site::{Code, Encoding, Place, Site, SiteKind};
 pub use size::WrongSize;
 pub(crate) use size::size_hint;
-pub(crate) use subjects::real_len;
+pub use suspect::{Batches, Circumstances, Suspect};
 pub use verdict::Verdict;
 
 use super::suspected_secrets;
 use crate::protocol::codec::frame::request_header;
-use crate::protocol::decode::{Frame, Heading};
+use crate::protocol::decode::Frame;
 use crate::protocol::layout::{Catalogue, Flags, Kind};
 use crate::protocol::schema::{Direction, Payload, Topic};
 use crate::protocol::tree::Tree;
@@ -78,54 +79,6 @@ use walk::{Ending, Memo, Outcome, Root, Subject, Walk};
 /// The assumed message: direction, API key and version.
 pub type Message = (Direction, i16, i16);
 
-/// A decoded message that may have a mistake.
-#[derive(Clone, Copy)]
-pub struct Suspect<'s> {
-    /// The input from its first byte on, so that a size field that is too small can be detected.
-    pub input: &'s [u8],
-    /// The message as it was split off the input.
-    pub frame: Frame<'s>,
-    /// Its API and version.
-    pub heading: &'s Heading,
-    /// Its fields.
-    pub tree: &'s Tree,
-    /// Whether only its bytes say what it is. The guess may then be what is wrong.
-    pub is_guess: bool,
-    /// The topic of its records, if it names none.
-    pub topic: Option<Topic>,
-    /// What its request has asked for, if it is a response to a known one.
-    pub asked: Option<&'s Asked>,
-    /// Whether it is from a broker's file, which has no mistakes, but may be damaged.
-    pub is_stored: bool,
-}
-
-impl<'s> Suspect<'s> {
-    /// A frame that is all of its input, and is decoded as what it is known to be.
-    pub fn certain(frame: Frame<'s>, heading: &'s Heading, tree: &'s Tree) -> Suspect<'s> {
-        Suspect {
-            input: frame.bytes,
-            frame,
-            heading,
-            tree,
-            is_guess: false,
-            topic: None,
-            asked: None,
-            is_stored: false,
-        }
-    }
-
-    /// Whether it is [flawed](is_flawed), or is a response with a wrong correlation id.
-    pub fn has_flaw(&self) -> bool {
-        is_flawed(self.tree) || self.wrong_id().is_some()
-    }
-
-    /// The correlation id that it has, if its request has another.
-    pub fn wrong_id(&self) -> Option<i32> {
-        let asked = self.asked?;
-        self.heading.correlation_id.filter(|id| *id != asked.correlation_id)
-    }
-}
-
 /// The evidence that rules out a match by chance, although thousands of edits are tried. Shorter messages cannot
 /// have as much, but allow for fewer edits too.
 const MIN_EVIDENCE: i64 = bits(28) as i64;
@@ -138,6 +91,8 @@ const OTHER_EXTENT_DESPITE_SIZE: i64 = bits(26) as i64;
 const UNEXPLAINED_TAIL: i64 = bits(36) as i64;
 /// The additional evidence that an edit needs if the size field says that the input is cut off, and it can be.
 const DESPITE_CUT: i64 = bits(8) as i64;
+/// A size field that announces more missing bytes is wrong.
+const MAX_TRUNCATED: i64 = 16 << 20;
 /// The maximum work for all messages of an input.
 const INPUT_WORK: usize = 20 * MAX_WORK;
 
@@ -154,6 +109,8 @@ pub struct Repairer<'c> {
     pub is_inside: bool,
     /// See [`Suspect::is_stored`].
     pub is_stored: bool,
+    /// Whether something other than its size field confirms where the message ends.
+    pub is_delimited: bool,
     /// The number of steps that have been taken.
     pub work: usize,
     /// Whether a search was given up.
@@ -170,6 +127,7 @@ impl<'c> Repairer<'c> {
             is_guess: false,
             is_inside: false,
             is_stored: false,
+            is_delimited: false,
             work: 0,
             is_limited: false,
         }
@@ -184,7 +142,7 @@ impl<'c> Repairer<'c> {
 
     /// Finds the mistakes in a frame. There are none if it matches as it is.
     ///
-    /// `input` starts with the message and includes all following bytes, so that a size field that is too small
+    /// `input` starts with the message and ends before the next one, so that a size field that is too small
     /// can be detected. `frame` is the message as it was split off `input`.
     pub fn frame(&mut self, input: &[u8], frame: Frame<'_>, message: Message) -> Verdict<'c> {
         let memo = &self.memo(input);
@@ -202,7 +160,7 @@ impl<'c> Repairer<'c> {
         if message.0 == Direction::Request {
             others.extend(stated.iter().flat_map(|start| start.other_requests(message)));
         }
-        let is_followed = has_size && stated[0].subject.bytes.len() < input.len();
+        let is_followed = self.is_delimited || has_size && stated[0].subject.bytes.len() < input.len();
         self.explain(stated, others, is_followed)
     }
 
@@ -286,9 +244,10 @@ impl<'c> Repairer<'c> {
         self.work += found.work;
         let mut verdict = judge(found.alignments, other_extent, &mut self.work);
         verdict.is_sure &= !found.is_limited;
+        verdict.may_be_truncated = matches!((unedited.ending, lacking), (Ending::Cut(missing), Some(lacking @ 1..MAX_TRUNCATED)) if lacking as usize >= missing);
         // The edits read the bytes as other fields, and so may any other message that they resemble.
         if !verdict.explanations.is_empty()
-            && let Some(secret) = suspected_secrets(self.catalogue, first.subject.bytes).first()
+            && let Some(secret) = suspected_secrets(self.catalogue, first.subject.bytes, None).first()
         {
             for found in &mut verdict.explanations {
                 found.consequence = None;

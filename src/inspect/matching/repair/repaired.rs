@@ -69,6 +69,22 @@ impl Repaired {
         unchanged.with_size()
     }
 
+    /// The repair of a request that lacks its `start`. That replaces the `remnant` of its size field.
+    pub(crate) fn of_request_without(start: &[u8], remnant: usize, bytes: &[u8]) -> Repaired {
+        let mut output = Output::of(&[start, &bytes[remnant..]].concat());
+        output.mark(0, Correction::Replaced { written: bytes[..remnant].into(), meant: start.into() });
+        Repaired {
+            bytes: output.bytes,
+            replaces: bytes.len(),
+            is_sized: true,
+            differences: vec![Difference::on_wire(0..remnant, 0..start.len(), Cause::Size)],
+            unpacked: Vec::new(),
+            marks: output.marks,
+            read_as: ReadAs::Request,
+            suspected_from: None,
+        }
+    }
+
     /// The same with a size field.
     pub fn with_size(self) -> Repaired {
         let size = (self.bytes.len() as u32).to_be_bytes();

@@ -5,7 +5,6 @@ use super::costs::{SIZE_AS_MEANT, WRONG_SIZE, bits};
 use super::edit::Reach;
 use super::walk::{Root, Subject, Walk};
 use crate::protocol::decode::Frame;
-use crate::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
 
 /// The maximum cost of the number in a wrong size field, however absurd.
 const ANY_NUMBER: i32 = bits(12);
@@ -53,11 +52,4 @@ pub fn size_hint(says: i32, should: i32) -> String {
         _ => "",
     };
     format!("size field is {says}, expected {should}{fix}")
-}
-
-/// Whether the remaining bytes are empty or start with a complete frame.
-pub(super) fn is_frame(rest: &[u8]) -> bool {
-    let (frame, _) = Frame::split(rest);
-    let is_whole = frame.size().is_some_and(|size| usize::try_from(size) == Ok(frame.content().len()));
-    rest.is_empty() || is_whole && bad_size(rest, MIN_RESPONSE_SIZE).is_none()
 }

@@ -57,6 +57,8 @@ pub struct Verdict<'l> {
     pub explanations: Vec<Explanation<'l>>,
     /// Whether the message of the first is clearly what the sender meant. Otherwise it is a guess.
     pub is_sure: bool,
+    /// Whether the bytes are also the start of a valid message of the size that they state.
+    pub may_be_truncated: bool,
 }
 
 /// The evidence that a message has no mistake, but is cut off or ends in other bytes.
@@ -134,7 +136,7 @@ pub fn judge<'l>(
         explanations.extend(fitting_versions(&found, work));
     }
     explanations.truncate(MAX_EXPLANATIONS);
-    Verdict { explanations, is_sure }
+    Verdict { explanations, is_sure, may_be_truncated: false }
 }
 
 /// The explanations by another version alone, the best first.

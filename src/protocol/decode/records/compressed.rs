@@ -5,6 +5,7 @@ use crate::protocol::compression::{Codec, DecompressError, Outcome};
 use crate::protocol::decode::cursor::{Cursor, Stopped};
 use crate::protocol::decode::receiver::Receiver;
 use crate::protocol::layout::{Flags, Kind, NodeType, builtin};
+use crate::protocol::schema::Bindings;
 use crate::protocol::tree::{Decompressed, DiagnosticKind, Limit};
 
 /// Decompresses the remaining bytes and decodes the result with `read`.
@@ -34,7 +35,9 @@ pub(crate) fn compressed<R: Receiver>(
     let is_complete = outcome.error.is_none();
     report(cursor, codec, &outcome, limit);
     // A secret that was not decompressed can still be read from the compressed bytes.
-    let secret = Flags::SECRET.only_if(cursor.is_sensitive && !is_complete);
+    let is_sensitive = cursor.is_sensitive
+        || !is_complete && Bindings::get().shapes().may_have_secret_in_records(cursor.rest);
+    let secret = Flags::SECRET.only_if(is_sensitive && !is_complete);
     let mark = cursor.receiver.open(NodeType::new(Kind::Raw, secret, field), start);
     let before = cursor.receiver.tree().map_or(0, |tree| tree.sensitive_records);
     parts(cursor, &outcome);
@@ -65,7 +68,6 @@ pub(crate) fn compressed<R: Receiver>(
             }
         }
     }
-    let is_sensitive = cursor.is_sensitive;
     if let Some(tree) = cursor.receiver.tree().filter(|tree| is_sensitive || tree.sensitive_records != before)
     {
         tree.conceal_parts_of(mark);

@@ -31,6 +31,7 @@ pub(super) fn tree_text(bytes: &[u8], walk: impl Fn(&[u8], &mut Tree) -> bool) -
     assert!(walk(bytes, &mut tree), "nothing is recognized");
     tree.check_tiling(bytes.len()).unwrap_or_else(|error| panic!("{error}"));
     let heading = Heading {
+        placement: crate::protocol::decode::Placement::ALONE,
         direction: Direction::Request,
         api_key: None,
         api_version: None,

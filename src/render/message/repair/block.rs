@@ -82,6 +82,7 @@ impl<'b> Block<'b> {
     pub fn write(&self, out: &mut dyn Write, theme: &Theme) -> io::Result<()> {
         let mut sheet = Sheet { text: Text::new(), theme, width: theme.width().unwrap_or(WIDTH), gutter: 4 };
         match (&self.diagnosis.repair, &self.diagnosis.symptom) {
+            _ if self.diagnosis.reference.is_some() => self.reference(&mut sheet),
             (Ok(repair), _) => self.mistakes(&mut sheet, repair),
             (Err(_), Some(symptom)) => self.stop(&mut sheet, symptom),
             (Err(_), None) => return Ok(()),
@@ -118,6 +119,15 @@ impl<'b> Block<'b> {
             None => place.to_owned(),
         };
         sheet.paragraph(sheet.gutter, (Role::Location, "-->"), &place, None);
+    }
+
+    /// Names a flaw that has been shown before.
+    fn reference(&self, sheet: &mut Sheet<'_>) {
+        sheet.paragraph(0, self.severity(), &self.diagnosis.cause(), Some(Role::Heading));
+        remark(sheet, "= note:", self.diagnosis.reference.as_deref().unwrap_or_default());
+        if let (false, Some(hint)) = (self.diagnosis.is_explanation(), self.diagnosis.words()) {
+            remark(sheet, "= help:", &hint);
+        }
     }
 
     fn mistakes(&self, sheet: &mut Sheet<'_>, repair: &Repair) {

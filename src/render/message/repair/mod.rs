@@ -3,6 +3,7 @@
 mod block;
 mod corrections;
 mod excerpt;
+mod repeats;
 mod suggestion;
 mod wording;
 
@@ -11,18 +12,24 @@ use std::ops::Range;
 pub use block::Block;
 pub(crate) use corrections::correction_text;
 pub use excerpt::wrapped;
+pub use repeats::Repeats;
 pub use suggestion::{Fault, Repair, WireEdit};
 use thiserror::Error;
 
 use super::diagnostics::DiagnosticTexts;
 use super::marks::ByteMarks;
 use crate::capture::file::is_capture;
+use crate::input::conversation::Framing;
 use crate::inspect::matching::instead::instead;
-use crate::inspect::matching::repair::{Explanation, Repairer, Suspect, Verdict, is_near_id};
-use crate::protocol::decode::{Frame, Heading};
+use crate::inspect::matching::missing_start::MissingStart;
+use crate::inspect::matching::repair::{
+    Circumstances, Explanation, Repairer, Suspect, Verdict, is_flawed, is_near_id,
+};
+use crate::protocol::decode::{Decoder, Frame, Heading, Rival};
 use crate::protocol::layout::{Catalogue, Kind, Node};
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::{DiagnosticKind, ReadAs, Severity, Tree, Violation};
+use crate::render::View;
 use crate::render::printer::Form;
 use suggestion::Patient;
 use wording::Setting;
@@ -48,6 +55,8 @@ pub struct Diagnosis {
     pub symptom: Option<Symptom>,
     /// The bytes that views of the faulty message mark.
     pub marks: ByteMarks,
+    /// Says where the output has already explained this flaw. The block then leaves out the bytes.
+    pub reference: Option<String>,
 }
 
 /// The first thing that the decoder objects to in a message.
@@ -102,8 +111,29 @@ impl Diagnosis {
             rivals: Vec::new(),
             remarks: Vec::new(),
             symptom: None,
+            reference: None,
             marks: ByteMarks::default(),
         }
+    }
+
+    fn of((repair, marks): (Repair, ByteMarks)) -> Diagnosis {
+        let hint = Some(repair.cause());
+        Diagnosis { repair: Ok(repair), marks, ..Diagnosis::without_repair(hint) }
+    }
+
+    /// Names another interpretation beside its correction.
+    fn add_rival(&mut self, rival: Option<Rival>) {
+        if let (Some(hint), Some(text), Ok(_)) = (&mut self.hint, rival.map(wording::rival), &self.repair) {
+            *hint += &format!("; {text}");
+            self.remarks.push(text.to_owned());
+        }
+    }
+
+    /// Searches the mistake in a message that was kept with its circumstances.
+    pub fn of_kept(view: View<'_>, circumstances: &Circumstances) -> Option<Diagnosis> {
+        circumstances.restore(Suspect::certain(view.frame, view.heading, view.tree), |suspect, lacks_size| {
+            Hints::default().diagnose_frame(view.catalogue, suspect, lacks_size)
+        })
     }
 
     /// The cause in one line. If it is not known, the symptom.
@@ -184,8 +214,23 @@ impl Hints {
     ) -> Option<Diagnosis> {
         let patient = Patient { catalogue, suspect, lacks_size };
         if !suspect.has_flaw() {
-            let (repair, marks) = lacks_size.then(|| patient.with_size_alone())?;
-            return Some(Diagnosis { repair: Ok(repair), marks, ..Diagnosis::without_repair(None) });
+            if !lacks_size {
+                return None;
+            }
+            // The size is the same for any API.
+            let rival = suspect.heading.placement.rival.filter(|rival| *rival < Rival::Direction);
+            let mut diagnosis = Diagnosis::of(patient.with_size_alone(rival.is_none()));
+            if rival.is_none() {
+                diagnosis.hint = None;
+            }
+            diagnosis.add_rival(rival);
+            return Some(diagnosis);
+        }
+        if suspect.tree.read_as == ReadAs::Other
+            && !suspect.frame.sized
+            && let Some(found) = MissingStart::of(catalogue, suspect.frame.bytes)
+        {
+            return Some(Diagnosis::of(patient.with_start(&found)));
         }
         let mut diagnosis = self.search(&patient);
         diagnosis.symptom = Symptom::of(suspect.tree);
@@ -208,8 +253,9 @@ impl Hints {
                 "the frame is cut off after its correlation id; {missing}"
             )));
         }
-        self.searches += 1;
-        if self.searches > MAX_SEARCHES && !self.wants_all {
+        let needs_search = !has_only_wrong_size(catalogue, suspect);
+        self.searches += usize::from(needs_search);
+        if needs_search && self.searches > MAX_SEARCHES && !self.wants_all {
             let is_first = self.searches == MAX_SEARCHES + 1;
             let hint = format!(
                 "mistakes were searched for in {MAX_SEARCHES} messages, but not in this and later ones"
@@ -222,10 +268,13 @@ impl Hints {
         repairer.is_guess = suspect.is_guess;
         repairer.is_inside = tree.is_sound() && suspect.wrong_id().is_none();
         repairer.is_stored = suspect.is_stored;
+        repairer.is_delimited = heading.placement.is_delimited;
         repairer.work = self.work;
         let mut diagnosis =
             if is_part { in_part(&mut repairer, patient) } else { in_frame(&mut repairer, patient) };
-        self.work = repairer.work;
+        if needs_search {
+            self.work = repairer.work;
+        }
         if let Err(reason) = &mut diagnosis.repair {
             if repairer.is_limited {
                 *reason = NoRepair::Limit;
@@ -235,6 +284,22 @@ impl Hints {
         }
         diagnosis
     }
+}
+
+/// Whether a message is valid apart from its size field.
+fn has_only_wrong_size(catalogue: &Catalogue, suspect: &Suspect<'_>) -> bool {
+    let whole = Frame { bytes: suspect.input, ..suspect.frame };
+    let is_message = matches!(suspect.tree.read_as, ReadAs::Request | ReadAs::Response { .. });
+    if !is_message || !whole.sized || whole.is_whole() || suspect.wrong_id().is_some() {
+        return false;
+    }
+    let mut tree = Tree::new();
+    Decoder::for_judging(catalogue).decode_as(
+        Frame::unsized_bytes(whole.content()),
+        &suspect.tree.read_as,
+        &mut tree,
+    );
+    !is_flawed(&tree)
 }
 
 /// Says what is missing if the input ends with the correlation id of a frame whose size is plausible.
@@ -272,6 +337,7 @@ fn in_frame(repairer: &mut Repairer<'_>, patient: &Patient<'_>) -> Diagnosis {
     {
         verdict.is_sure = false;
     }
+    let rival = weigh_rival(&mut verdict, patient.suspect);
     let version = heading.api_version.unwrap_or_default();
     let expected = match heading.direction {
         _ if is_refusal => format!("but {REFUSAL}"),
@@ -279,6 +345,7 @@ fn in_frame(repairer: &mut Repairer<'_>, patient: &Patient<'_>) -> Diagnosis {
         Direction::Response => format!("but v{version} was requested"),
     };
     let mut diagnosis = described(verdict, patient, &setting(tree, "message", &expected));
+    diagnosis.add_rival(rival);
     match &mut diagnosis.hint {
         Some(hint) if is_refusal && !hint.contains(REFUSAL) => {
             *hint += &format!("; {REFUSAL}");
@@ -290,6 +357,22 @@ fn in_frame(repairer: &mut Repairer<'_>, patient: &Patient<'_>) -> Diagnosis {
     diagnosis
 }
 
+/// Makes a correction a guess unless it also beats the other interpretations of its message. Returns the one to name.
+fn weigh_rival(verdict: &mut Verdict<'_>, suspect: &Suspect<'_>) -> Option<Rival> {
+    let best = verdict.explanations.first()?;
+    let rival = if verdict.may_be_truncated { Rival::Truncation } else { suspect.heading.placement.rival? };
+    let is_only_size = best.count() == 0;
+    match (rival, Framing::of(Frame { bytes: suspect.input, ..suspect.frame })) {
+        // The size is the same for any API.
+        (Rival::Api | Rival::Direction, _) if is_only_size => return None,
+        (Rival::Truncation, Framing::LittleEndian) => return None,
+        // A size that includes itself is more common than a paste that lacks exactly four bytes.
+        (Rival::Truncation, Framing::Off(4)) if is_only_size => {}
+        _ => verdict.is_sure = false,
+    }
+    Some(rival)
+}
+
 /// The diagnosis of a flawed body or payload. Its hint is the mistake, or what else the bytes are.
 fn in_part(repairer: &mut Repairer<'_>, patient: &Patient<'_>) -> Diagnosis {
     let Suspect { frame: Frame { bytes, .. }, tree, .. } = *patient.suspect;
@@ -297,16 +380,18 @@ fn in_part(repairer: &mut Repairer<'_>, patient: &Patient<'_>) -> Diagnosis {
         Some(other) if other.is_whole_frame => return Diagnosis::without_repair(Some(other.hint)),
         other => other.map(|other| other.hint),
     };
-    let (verdict, version) = match &tree.read_as {
+    let (mut verdict, version) = match &tree.read_as {
         ReadAs::Body(direction, key, version) => {
             (repairer.body(bytes, (*direction, *key, *version)), *version)
         }
         ReadAs::Payload(payload) => (repairer.payload(bytes, payload, tree), 0),
         _ => (Verdict::default(), 0),
     };
+    let rival = weigh_rival(&mut verdict, patient.suspect);
     // The other reading would be the same one.
     let is_other_version = verdict.explanations.iter().any(|found| found.version.is_some());
     let mut diagnosis = described(verdict, patient, &setting(tree, "body", &format!("not as v{version}")));
+    diagnosis.add_rival(rival);
     diagnosis.hint = match (diagnosis.hint, other) {
         (Some(text), Some(other)) if !is_other_version => {
             diagnosis.remarks.push(format!("or {other}"));
@@ -324,7 +409,7 @@ fn setting<'s>(tree: &Tree, whole: &'s str, expected: &'s str) -> Setting<'s> {
 }
 
 fn described(verdict: Verdict<'_>, patient: &Patient<'_>, setting: &Setting<'_>) -> Diagnosis {
-    let Verdict { explanations, is_sure } = verdict;
+    let Verdict { explanations, is_sure, .. } = verdict;
     let mut groups: Vec<Vec<&Explanation<'_>>> = Vec::new();
     for found in &explanations {
         match groups.iter_mut().find(|same| same[0].repaired.bytes == found.repaired.bytes) {
@@ -340,6 +425,7 @@ fn described(verdict: Verdict<'_>, patient: &Patient<'_>, setting: &Setting<'_>)
         rivals: others.iter().take(MAX_RIVALS).map(|same| patient.repair(same, false, setting).0).collect(),
         remarks: Vec::new(),
         symptom: None,
+        reference: None,
         marks,
     }
 }

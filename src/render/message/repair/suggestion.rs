@@ -4,7 +4,9 @@ use std::ops::Range;
 
 use foldhash::HashSet;
 
+use super::repeats::Signature;
 use super::wording::{self, NO_SIZE, Setting};
+use crate::inspect::matching::missing_start::MissingStart;
 use crate::inspect::matching::repair::{
     Cause, Difference, Explanation, Extent, Repaired, Shifts, Suspect, replacements,
 };
@@ -34,6 +36,8 @@ pub struct Repair {
     pub edits: Vec<WireEdit>,
     /// The offsets from which the bytes may be secret: in `written`, and in the corrected message.
     secret_from: Option<(usize, usize)>,
+    /// What its mistakes have in common with the same ones in another message.
+    pub(super) signature: Option<Signature>,
 }
 
 /// A mistake with its bytes.
@@ -72,9 +76,22 @@ pub(super) struct Patient<'p> {
 
 impl Patient<'_> {
     /// The repair of a frame that lacks nothing but its size field.
-    pub fn with_size_alone(&self) -> (Repair, ByteMarks) {
+    pub fn with_size_alone(&self, is_sure: bool) -> (Repair, ByteMarks) {
         let repaired = Repaired::of_unsized(self.suspect.frame.bytes, self.suspect.tree);
-        self.completed(repaired, NO_SIZE.to_owned(), true, vec![(vec![Cause::Size], wording::no_size())])
+        let faults = vec![(vec![Cause::Size], wording::no_size(is_sure))];
+        let (repair, marks) = self.completed(repaired, NO_SIZE.to_owned(), is_sure, faults);
+        (Repair { signature: Some(Signature::of_mistakes(self.suspect, None)), ..repair }, marks)
+    }
+
+    /// The repair of a request that lacks its start. Its sender may have written all of it, so that is a guess.
+    pub fn with_start(&self, found: &MissingStart) -> (Repair, ByteMarks) {
+        let repaired = Repaired::of_request_without(
+            &found.start,
+            found.remnant(),
+            &self.suspect.frame.bytes[..found.len],
+        );
+        let fault = wording::missing_start(self.catalogue, found);
+        self.completed(repaired, fault.sentence.clone(), false, vec![(vec![Cause::Size], fault)])
     }
 
     /// The repair of explanations that have the same bytes, and the marks that it gives to the faulty message.
@@ -91,9 +108,16 @@ impl Patient<'_> {
         if self.lacks_size {
             repaired = repaired.with_size();
             description = format!("{NO_SIZE}; also, {description}");
-            faults.insert(0, (vec![Cause::Size], wording::no_size()));
+            faults.insert(
+                0,
+                (
+                    vec![Cause::Size],
+                    wording::no_size(is_sure || self.suspect.heading.placement.rival.is_none()),
+                ),
+            );
         }
         let (mut repair, marks) = self.completed(repaired, description, is_sure, faults);
+        repair.signature = Some(Signature::of_mistakes(self.suspect, Some(same[0])));
         let others = same[1..].iter().flat_map(|other| wording::faults(other, false, setting));
         repair.other_causes = others.map(|(_, fault)| fault.sentence).collect();
         if setting.may_quote {
@@ -157,6 +181,7 @@ impl Patient<'_> {
             consequence: None,
             edits,
             secret_from,
+            signature: None,
         };
         let marks = repair.marks(self.suspect.tree, &tree);
         (repair, marks)

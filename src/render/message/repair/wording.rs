@@ -1,12 +1,16 @@
 //! The sentences of hints: what was written, where, and what follows if it is corrected.
 
 use super::suggestion::Fault;
+use crate::inspect::matching::missing_start::MissingStart;
+use crate::inspect::matching::names::names;
 use crate::inspect::matching::repair::{
     Cause, Change, Code, Consequence, Duty, Encoding, Explanation, Kinship, Miscount, Mistake, OtherVersion,
     Place, Reach, Shown, Site, SiteKind, WrongSize, size_hint,
 };
 use crate::protocol::codec::hex;
 use crate::protocol::compression::{Compression, Packing};
+use crate::protocol::decode::Rival;
+use crate::protocol::layout::Catalogue;
 use crate::protocol::layout::compiled::Op;
 use crate::support::escape;
 
@@ -107,8 +111,34 @@ pub fn faults(found: &Explanation<'_>, is_sure: bool, setting: &Setting<'_>) -> 
 }
 
 /// The mistake of a frame without its size field.
-pub fn no_size() -> Fault {
-    fault(NO_SIZE.to_owned(), "missing", "begin with the number of bytes that follow, as an int32")
+pub fn no_size(is_sure: bool) -> Fault {
+    let sentence = if is_sure { NO_SIZE } else { "the size field may be missing" };
+    fault(sentence.to_owned(), "missing", "begin with the number of bytes that follow, as an int32")
+}
+
+/// The fault of a request that lacks its first bytes.
+pub fn missing_start(catalogue: &Catalogue, found: &MissingStart) -> Fault {
+    let what = match (found.remnant(), found.start.len()) {
+        (0, 8) => "the input may start at the correlation id of a request".to_owned(),
+        (0, missing) => format!("the first {missing} bytes of a request may be missing"),
+        (remnant, _) => format!("the size field of a request may have only {remnant} of its 4 bytes"),
+    };
+    let sentence = format!("{what}; the rest is valid as {}", names(catalogue, &found.candidates));
+    fault(
+        sentence,
+        "the start is missing",
+        "begin with the size (int32), the API key and the API version (int16 each)",
+    )
+}
+
+/// The other interpretation of a message, for the end of its hint.
+pub fn rival(rival: Rival) -> &'static str {
+    match rival {
+        Rival::Truncation => "or the size field is right, and the input is truncated",
+        Rival::Boundary => "the message may also begin or end at another byte",
+        Rival::Direction => "it is uncertain whether this is a request or a response",
+        Rival::Api => "the bytes may also belong to another API",
+    }
 }
 
 fn fault(sentence: String, label: &str, help: &str) -> Fault {

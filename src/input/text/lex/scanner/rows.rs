@@ -126,6 +126,7 @@ impl<'a> Scanner<'a> {
         let literal = &mut self.scan.literals[index];
         let Value::Rows(all) = &mut literal.value else { return };
         words.iter().for_each(|word| all.push(*word, is_octal));
+        all.end_row();
         let is_field = !(is_second || is_in_prose) || shape.length > FIELD;
         let has_hex = all.has_hex() || all.marked > 1 || (all.count >= FIELD && shape.groups > 1);
         literal.is_anchor |= has_hex && (is_field || shape.length >= 4 || shape.groups > 1);

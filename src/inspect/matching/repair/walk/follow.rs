@@ -24,8 +24,6 @@ pub enum Ending {
 #[derive(Clone, Copy)]
 pub struct Outcome {
     pub ending: Ending,
-    /// The offset at which it ended.
-    pub at: usize,
     pub evidence: i64,
     /// Whether a value contradicted others that it follows from, as a wrong checksum does.
     pub has_doubts: bool,
@@ -53,7 +51,7 @@ impl Walk<'_, '_> {
                 }
             }
         };
-        Outcome { ending, at: self.at, evidence: self.evidence, has_doubts: self.has_doubts() }
+        Outcome { ending, evidence: self.evidence, has_doubts: self.has_doubts() }
     }
 }
 

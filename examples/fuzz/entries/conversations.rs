@@ -1,0 +1,22 @@
+//! Splits any bytes into messages. Each byte must be in exactly one frame, and in one leaf of it.
+
+use kdissect::capture::reader::Frames;
+use kdissect::input::conversation::Wanted;
+use kdissect::protocol::tree::Tree;
+
+use super::frames::DECODER;
+
+pub fn check(input: &[u8]) {
+    DECODER.with_borrow_mut(|decoder| {
+        let mut frames = Frames::new(Wanted::Any);
+        let mut tree = Tree::new();
+        let mut rest = input;
+        let mut joined: Vec<u8> = Vec::new();
+        while let Some(found) = frames.split(&mut rest, decoder, &mut tree) {
+            assert!(!found.frame.bytes.is_empty());
+            tree.check_tiling(found.frame.bytes.len()).unwrap();
+            joined.extend(found.frame.bytes);
+        }
+        assert_eq!(joined, input);
+    });
+}

@@ -1,0 +1,131 @@
+//! Bytes that no other message explains. Only the ranking of their interpretations can say what they are.
+
+use super::identify::{Delimited, Identity};
+use super::split::{Body, Split, Window, WindowEnd};
+use super::{Conversation, Decoded, Extent, Framing, Reason, Wanted, conceal};
+use crate::inspect::matching::Part;
+use crate::inspect::matching::missing_start::MissingStart;
+use crate::inspect::matching::ranking::{EntryStart, Ranking, Scope, SizeField, Subject};
+use crate::protocol::decode::conceal::forget_hidden;
+use crate::protocol::decode::{Decoder, Frame, Placement, Rival};
+use crate::protocol::tree::Tree;
+
+impl Conversation {
+    /// Decodes the start of a window. It may lack its size field, or be only a part of a message.
+    pub(super) fn alone(
+        &mut self,
+        decoder: &mut Decoder<'_>,
+        window: Window<'_>,
+        split: Option<Split>,
+        scope: Scope<'_>,
+        tree: &mut Tree,
+    ) -> Decoded {
+        let stated = self.split(window.bytes).0;
+        let bare = Frame::unsized_bytes(scope.bytes().unwrap_or(stated.bytes));
+        let widest = if scope.bytes().is_some() || window.end != WindowEnd::Input {
+            scope
+        } else {
+            Scope::Message(bare.bytes)
+        };
+        let ranking = self.rank_alone(decoder, stated, widest);
+        if let (Some(input), Some(ranking)) = (scope.bytes(), &ranking) {
+            if !matches!(self.wanted, Wanted::Responses(_))
+                && let Some(found) =
+                    MissingStart::of(decoder.catalogue(), input).filter(|found| found.beats(ranking))
+            {
+                let frame = Frame::unsized_bytes(&input[..found.len]);
+                let identified = (decoder.unrecognized(frame, tree), Identity::Unknown(found.candidates));
+                return self.conclude(decoder, input, Extent::of(frame), identified, tree);
+            }
+            if let Some(decoded) = self.guessed_part(
+                decoder,
+                if lacks_size(Some(ranking)) { bare } else { stated },
+                ranking,
+                tree,
+            ) {
+                return decoded;
+            }
+        }
+        let mut decoded = match split {
+            Some(split) if split.has_size() && !lacks_size(ranking.as_ref()) => {
+                let is_ranked = split.len == stated.bytes.len()
+                    || split.len > stated.bytes.len() && split.body != Body::Complete;
+                let ranking = if is_ranked { ranking.clone() } else { None };
+                self.as_split(decoder, window.bytes, split, ranking, tree)
+            }
+            _ => {
+                let frame = if lacks_size(ranking.as_ref()) { bare } else { stated };
+                let mut message = Delimited { ranking: ranking.clone(), ..Delimited::as_stated(frame) };
+                // A number that nearly counts the bytes of a complete message is as likely its size as a correlation id.
+                let may_have_size = !frame.sized
+                    && split.is_some_and(|split| {
+                        split.body == Body::Complete
+                            && matches!(split.framing, Framing::Off(-4..=4) | Framing::Unset)
+                            && split.len == frame.bytes.len()
+                    });
+                let placement =
+                    Placement { rival: may_have_size.then_some(Rival::Boundary), ..Placement::ALONE };
+                let identified = self.identify(decoder, &mut message, placement, tree);
+                self.conclude(decoder, window.bytes, Extent::as_stated(frame), identified, tree)
+            }
+        };
+        // The ranking does not know all rules, such as the version of a refusal.
+        let is_valid = decoded.reason == Reason::Certain && decoded.extent.has_size && tree.is_sound();
+        if matches!(scope, Scope::Anything(_)) && !is_valid {
+            decoded.ranking = ranking.unwrap_or_default();
+            let is_guess = !matches!(decoded.reason, Reason::Certain | Reason::Paired);
+            if !decoded.ranking.parts().is_empty() || is_guess && !tree.is_sound() {
+                conceal::as_body(decoder, window.bytes, tree);
+                forget_hidden(decoded.extent.frame(window.bytes), &mut decoded.heading, tree);
+            }
+        }
+        decoded
+    }
+
+    pub(super) fn rank_alone(
+        &mut self,
+        decoder: &Decoder<'_>,
+        stated: Frame<'_>,
+        scope: Scope<'_>,
+    ) -> Option<Ranking> {
+        let scope = self.concealer.narrow(decoder, stated, scope);
+        self.identifier().rank_alone(decoder, stated, scope)
+    }
+
+    /// Decodes an input as a part of a message, if that is its best interpretation.
+    fn guessed_part(
+        &mut self,
+        decoder: &mut Decoder<'_>,
+        input: Frame<'_>,
+        ranking: &Ranking,
+        tree: &mut Tree,
+    ) -> Option<Decoded> {
+        let best = ranking.best()?;
+        let (mut heading, _) = best.part(decoder.catalogue())?.decode(decoder, input, tree);
+        let is_opaque_body = matches!(best.subject, Subject::Part(Part::Body(..)))
+            && !best.fit.has_strings
+            && !best.fit.is_verified;
+        heading.placement.rival = ranking.rival().or(is_opaque_body.then_some(Rival::Api));
+        // The fields of batches are no secrets, and their values are searched when they are decoded.
+        let is_entries =
+            matches!(best.subject, Subject::Entries(EntryStart::First | EntryStart::AfterLength(_)));
+        if !best.fit.is_verified && !is_entries {
+            conceal::guessed_part(decoder, input, tree);
+        }
+        self.count_part();
+        let extent = Extent::of(input);
+        Some(Decoded {
+            extent,
+            heading,
+            reason: Reason::Part,
+            request: None,
+            unanswered: None,
+            ranking: ranking.clone(),
+        })
+    }
+}
+
+/// Whether the best interpretation of some bytes does not begin with the size field of a frame.
+pub(super) fn lacks_size(ranking: Option<&Ranking>) -> bool {
+    ranking.and_then(Ranking::best).is_some_and(|best| best.size == SizeField::Missing)
+}
