@@ -205,3 +205,22 @@ fn a_segment_of_redpanda_is_named() {
     };
     assert!(is_named(crc32c::crc32c(&header)) && !is_named(7));
 }
+
+#[test]
+fn a_directory_of_redpanda_is_neither_damaged_nor_repaired() {
+    let folder = tempfile::tempdir().unwrap();
+    let partition = folder.path().join("kafka/orders/0_12");
+    std::fs::create_dir_all(&partition).unwrap();
+    assert!(!kdissect(["check"]).arg(folder.path()).run().errors.contains("Redpanda"));
+    let header = [&61_i32.to_le_bytes()[..], &[0; 8], &[1], &[0; 44]].concat();
+    let segment = partition.join("0-1-v1.log");
+    std::fs::write(&segment, [&crc32c::crc32c(&header).to_le_bytes(), &header[..]].concat()).unwrap();
+    for path in [folder.path(), &partition, &segment] {
+        for command in ["check", "--repair=guess", "--full-values"] {
+            let ran = kdissect([command]).arg(path).run();
+            let said = format!("{}{}", ran.text(), ran.errors);
+            assert!(ran.status != 0 && said.contains("Redpanda"), "{said}");
+            assert!(["damaged", "repaired:", "endian"].iter().all(|word| !said.contains(word)), "{said}");
+        }
+    }
+}

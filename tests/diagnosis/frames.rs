@@ -85,7 +85,7 @@ fn a_response_has_the_topics_of_its_request() {
         request(("Fetch", 16), id, json!({"topics": [{"topicId": topic, "partitions": [{"partition": 3}]}]}))
     };
     let answer = |id, topic: &str, index: i32| {
-        let topics = json!([{"topicId": topic, "partitions": [{"partitionIndex": index}]}]);
+        let topics = json!([{"topicId": topic, "partitions": [{"partitionIndex": index, "records": []}]}]);
         response(("Fetch", 16), id, json!({"responses": topics}))
     };
     assert_fine(&[&ask(7, own), &answer(7, own, 3)]);

@@ -169,3 +169,29 @@ sys.exit(producer.flush(60))";
     let faulty = gate("2000000");
     assert!(faulty.status == 1 && faulty.text().contains("(records-too-large)"), "{faulty:?}");
 }
+
+#[test]
+fn extra_bytes_that_kafka_ignores_pass_the_gate() {
+    // librdkafka's Metadata request for all topics, and the same without its last fields.
+    let header = b"\0\x03\0\x0c\0\0\0\x01\0\x07rdkafka\0";
+    let bench = Bench {
+        broker: address(super::peer::broker(|mut stream, _| {
+            use std::io::{Read, Write};
+            _ = stream.read(&mut [0; 100]);
+            _ = stream.write_all(b"\0\0\0\x11\0\0\0\x01\0\0\0\0\0\x01\0\0\0\0\x01\x01\0");
+            _ = stream.read(&mut [0; 100]);
+        })),
+        folder: tempfile::tempdir().unwrap(),
+    };
+    let status = |body: &[u8], options: &[&str]| {
+        let size = (header.len() + body.len()) as u32;
+        fs::write(bench.folder.path().join("request"), [&size.to_be_bytes()[..], header, body].concat())
+            .unwrap();
+        bench.shell(options, &format!("{SEND}; true")).status
+    };
+    let padded = b"\0\0\0\0\x01\0\0";
+    assert_eq!(status(padded, &["--fail-on", "error", "-w", "traffic"]), 0);
+    assert_eq!(kdissect(["check", "traffic"]).current_dir(bench.folder.path()).run().status, 1);
+    assert_eq!(status(padded, &["--fail-on", "info"]), 1);
+    assert_eq!(status(b"\0", &[]), 1);
+}

@@ -163,6 +163,7 @@ impl<'c, L: Listener> Check<'c, L> {
             },
             capture_points,
             files: conformance.files,
+            is_only_padded: conformance.is_only_padded(),
             incomplete: self.budget.incomplete(),
             start: cluster.start().or(cluster.times().map(|times| times.start)),
         };
@@ -220,6 +221,7 @@ impl<L: Listener> EventReceiver for Checked<'_, L> {
     }
 
     fn note(&mut self, note: &Note) -> io::Result<()> {
+        self.conformance.has_harm |= note.is_error;
         self.listener.note(note)
     }
 

@@ -117,7 +117,7 @@ pub fn run(args: &CheckArgs) -> Result<Outcome, Error> {
     if let Some(name) = &args.show {
         return evidence::show(name, inputs, args);
     }
-    judge(inputs, args).map(|(_, outcome)| outcome)
+    judge(inputs, args, Outcome::Malformed).map(|(_, outcome)| outcome)
 }
 
 /// Refuses the format of times that findings cannot have.
@@ -133,11 +133,12 @@ pub fn refuse_delta(capture: &CaptureArgs) -> Result<(), Error> {
     Ok(())
 }
 
-/// Checks inputs that are open, and writes the findings.
+/// Checks inputs that are open, and writes the findings. `if_padded` is the outcome for a capture whose only flaw is
+/// extra bytes that Kafka ignores.
 ///
 /// # Errors
 /// If an input cannot be read, or the output cannot be written.
-pub fn judge(inputs: Inputs, args: &CheckArgs) -> Result<(Findings, Outcome), Error> {
+pub fn judge(inputs: Inputs, args: &CheckArgs, if_padded: Outcome) -> Result<(Findings, Outcome), Error> {
     let (findings, outcome) = match args.format.for_reports() {
         ReportForm::Html => html_report::write_of(
             inputs,
@@ -150,6 +151,7 @@ pub fn judge(inputs: Inputs, args: &CheckArgs) -> Result<(Findings, Outcome), Er
         )?,
         ReportForm::List(form) => write(inputs, form, args)?,
     };
+    let outcome = if findings.is_only_padded { if_padded } else { outcome };
     // If there is no message, the reason has already been reported.
     let is_reported =
         findings.messages == 0 || findings.list.iter().any(|found| found.kind.is_about_malformed_input());

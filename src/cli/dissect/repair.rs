@@ -11,6 +11,7 @@ use crate::cli::inputs::sources::LogInput;
 use crate::cli::terminal::streams::keep_cause;
 use kdissect::capture::reader::{Frames, Stated};
 use kdissect::input::frame_stream::FrameStream;
+use kdissect::input::log::content::is_of_redpanda;
 use kdissect::inspect::matching::Part;
 use kdissect::inspect::matching::repair::{Batches, Repaired, Suspect, is_flawed};
 use kdissect::protocol::decode::fragment::whole_entries;
@@ -125,6 +126,14 @@ impl Dissector<'_> {
         read.take(MAX_BATCHES as u64 + 1)
             .read_to_end(&mut bytes)
             .map_err(|error| unreadable(name, &error))?;
+        if is_of_redpanda(&bytes) {
+            self.set_malformed();
+            self.remark(
+                name,
+                "this is the disk format of Redpanda, which kdissect neither reads nor repairs",
+            )?;
+            return Ok(());
+        }
         if bytes.len() > MAX_BATCHES {
             let reason = format!("{name}: --repair takes up to {} MiB of batches", MAX_BATCHES >> 20);
             return Err(RunError::Input(Error(reason)));

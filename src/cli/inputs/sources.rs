@@ -14,7 +14,7 @@ use crate::cli::terminal::streams::say;
 pub use kdissect::CaptureInput;
 use kdissect::capture::file::recognize;
 use kdissect::capture::reader::FrameInput;
-use kdissect::input::log::content::{HEAD, is_segment};
+use kdissect::input::log::content::{HEAD, has_redpanda_segment, is_segment};
 use kdissect::input::log::files_in;
 use kdissect::input::log::{LogFile, LogFileKind};
 use kdissect::input::text::{self, Content, Decoded, Dump};
@@ -422,6 +422,9 @@ fn folder(path: &Path, args: &InputArgs) -> Result<Vec<Source>, Error> {
     };
     let mut files = files_in(path).map_err(|error| named(&error))?;
     files.retain(|file| wanted.is_none_or(|kind| LogFile::named(file).is_some_and(|file| file.kind == kind)));
+    if files.is_empty() && has_redpanda_segment(path) {
+        return Err(named(&"this is a data directory of Redpanda, whose disk format kdissect does not read"));
+    }
     if files.is_empty() {
         return Err(named(&"directory without log files; specify a file"));
     }

@@ -5,8 +5,9 @@ use super::split::{Body, Split, Window, WindowEnd};
 use super::{Conversation, Decoded, Extent, Framing, Reason, Wanted, conceal};
 use crate::inspect::matching::Part;
 use crate::inspect::matching::missing_start::MissingStart;
-use crate::inspect::matching::ranking::{EntryStart, Ranking, Scope, SizeField, Subject};
+use crate::inspect::matching::ranking::{EntryStart, Flaw, Ranking, Scope, SizeField, Subject};
 use crate::protocol::decode::conceal::forget_hidden;
+use crate::protocol::decode::frame::registry_schema_id;
 use crate::protocol::decode::{Decoder, Frame, Placement, Rival};
 use crate::protocol::tree::Tree;
 
@@ -29,6 +30,17 @@ impl Conversation {
         };
         let ranking = self.rank_alone(decoder, stated, widest);
         if let (Some(input), Some(ranking)) = (scope.bytes(), &ranking) {
+            let is_unexplained =
+                ranking.best().is_none_or(|best| best.flaw != Flaw::None && !best.fit.is_significant());
+            if self.is_fresh()
+                && self.wanted == Wanted::Any
+                && is_unexplained
+                && !stated.is_whole()
+                && registry_schema_id(input).is_some()
+            {
+                let identified = (decoder.unrecognized(bare, tree), Identity::Unknown(Vec::new()));
+                return self.conclude(decoder, input, Extent::of(bare), identified, tree);
+            }
             if !matches!(self.wanted, Wanted::Responses(_))
                 && let Some(found) =
                     MissingStart::of(decoder.catalogue(), input).filter(|found| found.beats(ranking))

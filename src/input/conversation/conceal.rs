@@ -16,7 +16,7 @@ use crate::protocol::codec::frame::client_id;
 use crate::protocol::codec::primitive::{uint32, uvarint};
 use crate::protocol::decode::conceal::{Form, conceal_suspected, forget_hidden};
 use crate::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
-use crate::protocol::decode::{Decoder, Frame, Heading, payload};
+use crate::protocol::decode::{Decoder, Frame, Heading, Rival, payload};
 use crate::protocol::layout::{Catalogue, Kind, Node, builtin};
 use crate::protocol::schema::{Direction, Rules};
 use crate::protocol::tree::Tree;
@@ -133,6 +133,10 @@ impl Concealer {
     ) -> Concealed {
         if heading.direction == Direction::Request {
             conceal_mislabeled_token(message.frame, heading, tree);
+        }
+        // One byte too many moves the flag that marks a config as sensitive, and can leave the frame valid.
+        if heading.placement.rival == Some(Rival::Boundary) {
+            tree.conceal_unflagged(0);
         }
         let is_certain = matches!(message.basis, Basis::Stated | Basis::Paired | Basis::Token);
         let is_valid = tree.is_sound() && !tree.is_doubted() && message.len == message.frame.bytes.len();

@@ -1,6 +1,10 @@
 //! Detects segments by their content. A false positive is worse than a miss, so several properties must
 //! match.
 
+use std::fs::File;
+use std::io::Read;
+use std::path::Path;
+
 use super::facts::EntryFacts;
 use super::segment::MAX_BATCH_LENGTH;
 use crate::protocol::codec::primitive::uint32;
@@ -42,7 +46,31 @@ pub(super) fn plausible_entry(head: &[u8]) -> Option<(EntryFacts, usize)> {
 }
 
 /// Whether bytes begin with a batch as Redpanda stores it: a little-endian header that starts with its own checksum.
-pub(super) fn is_of_redpanda(head: &[u8]) -> bool {
+pub fn is_of_redpanda(head: &[u8]) -> bool {
     let header = head.get(..RECORD_BATCH_OVERHEAD).and_then(|header| uint32(header).ok());
     header.is_some_and(|(covered, crc)| crc.swap_bytes() == crc32c::crc32c(covered))
+}
+
+/// Whether a directory has a segment of Redpanda, which keeps these in `NAMESPACE/TOPIC/PARTITION_REVISION`.
+pub fn has_redpanda_segment(folder: &Path) -> bool {
+    const MAX_DEPTH: usize = 4;
+    /// The directory may be any other, and large.
+    const MAX_ENTRIES: usize = 10_000;
+    let mut open = vec![(folder.to_owned(), 0)];
+    for _ in 0..MAX_ENTRIES {
+        let Some((path, depth)) = open.pop() else { break };
+        if path.is_file() && path.extension().is_some_and(|extension| extension == "log") {
+            let mut head = [0; RECORD_BATCH_OVERHEAD];
+            if File::open(&path).and_then(|mut file| file.read_exact(&mut head)).is_ok()
+                && is_of_redpanda(&head)
+            {
+                return true;
+            }
+        } else if depth <= MAX_DEPTH
+            && let Ok(entries) = path.read_dir()
+        {
+            open.extend(entries.flatten().take(MAX_ENTRIES).map(|entry| (entry.path(), depth + 1)));
+        }
+    }
+    false
 }

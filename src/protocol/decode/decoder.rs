@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::conceal::Form;
 use super::cursor::{Cursor, Scope, Stopped};
 use super::fields::{FieldDecoder, Route};
-use super::frame::{Frame, MIN_REQUEST_SIZE, MIN_RESPONSE_SIZE, bad_size};
+use super::frame::{Frame, MIN_REQUEST_SIZE, MIN_RESPONSE_SIZE, bad_size, registry_schema_id};
 use super::message::{framed, known_body, known_header, layout_id, layout_ids, size_field, whole};
 use super::placement::Placement;
 use super::receiver::Receiver;
@@ -268,7 +268,11 @@ impl<'c> Decoder<'c> {
         let scope = self.scope();
         let mut fields = FieldDecoder::new(Cursor::new(frame.bytes, 0, &scope, tree));
         if size_field(&mut fields, frame, Direction::Response).is_ok() {
-            fields.cursor.report(builtin::UNKNOWN_MESSAGE, fields.cursor.pos(), DiagnosticKind::Unrecognized);
+            let kind = match registry_schema_id(frame.bytes) {
+                Some(schema_id) if !frame.sized => DiagnosticKind::RegistryValue { schema_id },
+                _ => DiagnosticKind::Unrecognized,
+            };
+            fields.cursor.report(builtin::UNKNOWN_MESSAGE, fields.cursor.pos(), kind);
             fields.cursor.raw_rest(builtin::UNDECODED);
         }
         let stop = fields.cursor.pos();

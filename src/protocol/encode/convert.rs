@@ -25,12 +25,23 @@ pub(crate) struct Losses {
     pub dropped: BTreeSet<String>,
     /// Whether an error code other than 0 is among them.
     pub drops_error: bool,
+    /// Whether a string or bytes with content are among them.
+    pub drops_text: bool,
     /// The fields that have their default, since the old version lacks them.
     pub added: BTreeSet<String>,
     /// The indexes of those in the layout of the body.
     pub added_to_body: BTreeSet<u16>,
     /// The fields that were null, which the new version does not allow.
     pub emptied: BTreeSet<String>,
+}
+
+fn has_text(value: &Value) -> bool {
+    match value {
+        Value::Bytes(content) => !content.is_empty(),
+        Value::Array(elements) => elements.iter().any(has_text),
+        Value::Struct(inner) => inner.fields.iter().any(has_text),
+        _ => false,
+    }
 }
 
 /// Encodes the values of a message with other layouts. `tree` has the message, or its body if there is no `header`.
@@ -110,6 +121,7 @@ impl Converter<'_> {
             let meaning = old_layout.fields[usize::from(step.field)].meaning;
             meaning.is_some_and(|meaning| meaning.is_error_code()) && *value != Value::Int(0)
         });
+        self.losses.drops_text |= old.iter().any(|(_, value)| has_text(value));
         self.losses.dropped.extend(old.iter().map(|(step, _)| name(old_layout, step).to_owned()));
         new
     }

@@ -176,7 +176,7 @@ impl Tree {
 
     /// Conceals all config values that have a field to mark them as secret. The field that was read may
     /// belong to a different config.
-    fn conceal_unflagged(&mut self, first: usize) {
+    pub(crate) fn conceal_unflagged(&mut self, first: usize) {
         for index in first..self.nodes.len() {
             let node = self.nodes[index];
             if node.kind() == Kind::String

@@ -6,11 +6,14 @@ mod bugs;
 mod damage;
 mod flag;
 pub mod groups;
+mod grown;
 mod inside;
 mod mistakes;
+mod other_content;
 mod sender;
 mod sentences;
 mod shown;
+mod sizes;
 pub mod writer;
 
 use super::list_name;

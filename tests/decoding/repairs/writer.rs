@@ -32,6 +32,7 @@ pub enum Bug {
     Forgotten(u16),
     Wider(u16),
     CountTooLarge(u16),
+    CountTooSmall(u16),
     NoCount(u16),
     ZerosBefore(u16),
     SizeUnset,
@@ -203,7 +204,8 @@ impl Writer<'_> {
                 if !self.has(Bug::NoCount(step.field)) {
                     self.length(
                         step,
-                        elements.len() as i64 + i64::from(self.has(Bug::CountTooLarge(step.field))),
+                        elements.len() as i64 + i64::from(self.has(Bug::CountTooLarge(step.field)))
+                            - i64::from(self.has(Bug::CountTooSmall(step.field))),
                     );
                 }
                 let element = self.layout.arrays[usize::from(step.target)].element;

@@ -12,7 +12,12 @@ use crate::protocol::schema::Direction;
 impl Conformance<'_> {
     pub(in crate::analysis::findings) fn message(&mut self, message: &Message<'_>, client: ClientKey) {
         self.last = (message.number, client);
+        let padded = self.padded;
+        self.add_faults(message, client);
+        self.has_harm |= message.is_malformed() && self.padded == padded;
+    }
 
+    fn add_faults(&mut self, message: &Message<'_>, client: ClientKey) {
         // A guess about a response, or a message with gaps, says nothing about its sender.
         let is_certain = matches!(message.identity, Identity::Request | Identity::Response(_))
             && message.shows_own_faults();
@@ -42,6 +47,7 @@ impl Conformance<'_> {
     }
 
     pub(in crate::analysis::findings) fn note(&mut self, note: &CaptureNote, is_filtered: bool) {
+        self.has_harm |= note.is_error();
         let (CaptureNote::Connection { to, .. }, Some(violation)) = (note, note.violation()) else { return };
         let kind = kinds::of_violation(violation.rule);
         // A violation follows its message.

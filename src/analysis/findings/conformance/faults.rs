@@ -126,6 +126,13 @@ impl Conformance<'_> {
                 self.fetched.skipped
             ));
         }
+        if self.foreign_segments > 0 {
+            let segments = if self.foreign_segments == 1 { "segment" } else { "segments" };
+            report.not_judged(format!(
+                "{} {segments} in the disk format of Redpanda, which kdissect does not read",
+                self.foreign_segments
+            ));
+        }
         let segments = self.damaged_segments();
         for (FaultKey { sender, severity, detail, api, .. }, Fault { kind, text, is_in_batch, evidence }) in
             self.faults.iter()

@@ -26,7 +26,7 @@ pub static MALFORMED: Kind = Kind {
             "A subscription, an assignment or a record of an internal topic lacks a field.",
         ],
         severity: "It is an error. Extra bytes after a request are info, since Kafka ignores them, unless \
-                   the body is that of another version. A faulty assignment is a warning if its message \
+                   it then misreads the body. A faulty assignment is a warning if its message \
                    does not state the protocol type.",
     },
     why: "The receiver gets wrong values, or cannot read it and usually closes the connection. Its values are not used \

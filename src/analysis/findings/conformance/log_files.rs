@@ -7,6 +7,7 @@ use super::faults::FaultDetail;
 use super::kinds::{DAMAGED, UNFINISHED};
 use crate::analysis::findings::Severity;
 use crate::input::log::{self, Found, LogFile};
+use crate::protocol::tree::DiagnosticKind;
 
 impl Conformance<'_> {
     /// Adds a file of a log directory.
@@ -24,6 +25,17 @@ impl Conformance<'_> {
         check.file(file, read, &mut |found| {
             let place = self.file(name, Some(file));
             match found {
+                Found::Tree(tree)
+                    if tree
+                        .diagnostics
+                        .iter()
+                        .any(|found| matches!(found.kind, DiagnosticKind::RedpandaSegment)) =>
+                {
+                    self.files -= 1;
+                    self.foreign_segments += 1;
+                    // It is no Kafka segment, so the check has not passed.
+                    self.is_malformed = true;
+                }
                 Found::Tree(tree) => self.tree(place, [&DAMAGED; 2], tree, None),
                 Found::Text(text) => {
                     self.is_malformed = true;

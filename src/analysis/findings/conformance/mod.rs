@@ -65,9 +65,15 @@ pub struct Conformance<'c> {
     /// The number of the last selected message of a capture, and its client.
     last: (u64, ClientKey),
     hints: usize,
-    /// Whether extra bytes come from another version, by their sender, API key, version and number.
+    /// Whether extra bytes come from a misread body, by their sender, API key, version and number.
     paddings: HashMap<(FaultSender, i16, i16, u64), bool>,
     is_malformed: bool,
+    /// The number of requests whose only flaw is extra bytes that Kafka ignores.
+    padded: u64,
+    /// Whether a capture is malformed in any other way.
+    pub(super) has_harm: bool,
+    /// The number of segments in the format of Redpanda.
+    foreign_segments: u64,
     /// Whether the last request outside of a capture had its size field.
     has_sized_request: bool,
     pub(super) frames: u64,
@@ -88,10 +94,17 @@ impl<'c> Conformance<'c> {
             hints: 0,
             paddings: HashMap::new(),
             is_malformed: false,
+            padded: 0,
+            has_harm: false,
+            foreign_segments: 0,
             has_sized_request: false,
             frames: 0,
             files: 0,
         }
+    }
+
+    pub(super) fn is_only_padded(&self) -> bool {
+        self.padded > 0 && !self.has_harm
     }
 
     /// Whether anything was malformed, as opposed to only violating a rule.

@@ -17,7 +17,7 @@ use crate::protocol::tree::{self, Limits, Tree};
 /// shows that of any other.
 const HINTS: usize = 20;
 
-/// The number of kinds of requests with extra bytes that are tried as other versions.
+/// The number of kinds of requests with extra bytes that are searched for a mistake.
 const PADDINGS: usize = 200;
 
 impl Conformance<'_> {
@@ -93,7 +93,7 @@ impl Conformance<'_> {
             let is_request = frame.is_some_and(|frame| frame.heading.direction == Direction::Request);
             let malformed = match (frame, &first.kind) {
                 (Some(frame), tree::DiagnosticKind::Trailing { bytes })
-                    if is_request && !self.is_of_other_version(place.sender, frame, *bytes) =>
+                    if is_request && !self.is_misread(place.sender, frame, *bytes) =>
                 {
                     &PADDED
                 }
@@ -113,6 +113,11 @@ impl Conformance<'_> {
                 || with_hint(first.node as usize),
             );
             self.is_malformed = true;
+            if malformed.severity == Severity::Info {
+                self.padded += 1;
+            } else {
+                self.has_harm = true;
+            }
         } else if let Some((first, detail)) = payloads::first_misfit(tree, is_lone_frame) {
             let severity = payloads::severity(place.api, tree);
             self.add(place, &MALFORMED_PAYLOAD, severity, detail, || with_hint(first.node as usize));
@@ -129,17 +134,22 @@ impl Conformance<'_> {
         self.hints = hints;
     }
 
-    /// Whether a request has `extra` bytes because its body, or a field in it, is that of another version.
-    fn is_of_other_version(&mut self, sender: FaultSender, request: &Identified<'_>, extra: u64) -> bool {
+    /// Whether a request has `extra` bytes because Kafka reads its body differently than it was meant.
+    fn is_misread(&mut self, sender: FaultSender, request: &Identified<'_>, extra: u64) -> bool {
         let Some((api, version)) = request.heading.api_key.zip(request.heading.api_version) else {
             return false;
         };
         let key = (sender, api, version, extra);
         if self.paddings.len() >= PADDINGS {
-            return self.paddings.get(&key) == Some(&true);
+            return self.paddings.get(&key) != Some(&false);
         }
         *self.paddings.entry(key).or_insert_with(|| {
-            repair::is_of_other_version(self.catalogue, request.frame, (Direction::Request, api, version))
+            repair::is_misread(
+                self.catalogue,
+                request.frame,
+                (Direction::Request, api, version),
+                extra as usize,
+            )
         })
     }
 }

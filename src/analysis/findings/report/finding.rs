@@ -28,6 +28,9 @@ pub struct Findings {
     pub(crate) incomplete: Vec<Incomplete>,
     /// The number of files of a log directory that were checked.
     pub(crate) files: u64,
+    /// Whether all that is malformed in a capture is extra bytes that Kafka ignores.
+    #[doc(hidden)]
+    pub is_only_padded: bool,
     /// The time of the first message, or of the first packet if there is no message.
     pub(crate) start: Option<Time>,
 }

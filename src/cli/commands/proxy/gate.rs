@@ -113,7 +113,8 @@ fn judge(args: &ProxyArgs, mut copy: File, mut capture: CaptureArgs) -> Result<O
         report: ReportArgs { output: args.gate.output.clone() },
         capture,
     };
-    let (findings, outcome) = check::judge(Inputs::Captures(Box::new(source)), &check)?;
+    // Healthy clients send extra bytes that Kafka ignores, so only `--fail-on` decides about these.
+    let (findings, outcome) = check::judge(Inputs::Captures(Box::new(source)), &check, Outcome::Fine)?;
     // Otherwise a note or a finding has the reason.
     if findings.is_of_nothing() && !findings.has_traffic() {
         say(

@@ -126,7 +126,9 @@ impl<'c> Search<'c> {
             });
         }
         // With neither a size field nor a request, only the end of its line delimits a response.
-        if self.breaks_after(1).next().is_some_and(|end| end < bytes.len()) {
+        if headers.iter().all(|header| header.from.sized || header.role == Role::Request)
+            && self.breaks_after(1).next().is_some_and(|end| end < bytes.len())
+        {
             headers.extend(self.outlook.unknown(Frame::unsized_bytes(bytes)));
         }
         headers.retain(|header| header.role != Role::Unknown || self.outlook.context.guesses);
@@ -253,6 +255,10 @@ impl<'c> Search<'c> {
                 None
             }
         });
+        let has_stray_bytes = body == Body::Complete
+            && framing == Framing::Correct
+            && (1..SIZE_FIELD).contains(&(self.window.bytes.len() - len));
+        let rival = if has_stray_bytes { Some(Rival::Boundary) } else { rival };
         let placement = Placement {
             is_delimited: is_followed || self.is_habitual(best),
             rival: if body == Body::Truncated { Some(Rival::Truncation) } else { rival },
@@ -304,6 +310,8 @@ impl<'c> Search<'c> {
             if !matches!(self.window.end, WindowEnd::Buffer | WindowEnd::Limit) {
                 self.propose(&header, [available], &mut found);
             }
+            let line = self.breaks_after(header.min_len()).next().filter(|_| header.api.is_none());
+            self.propose(&header, line, &mut found);
             let expected = natural.or(stated.filter(|len| *len <= available)).unwrap_or(0);
             self.scan(&header, expected, &mut found);
         }

@@ -3,6 +3,8 @@
 //! All walks move through the bytes together: those at the lowest offset take their next step first, the best of them
 //! before the others. They have all read the same bytes, so their evidence can be compared. A walk goes on as it is, and
 //! once more with each edit that it can afford, unless better ones have been at the same place of the layout.
+//!
+//! Outside of the [`Focus`], there is nothing to try, and each walk crosses a stretch of bytes on its own.
 
 use std::cmp::{Ordering, Reverse};
 use std::collections::{BTreeMap, BinaryHeap};
@@ -14,11 +16,12 @@ use super::candidates;
 use super::costs::{OTHER_VERSION, WIDER_GAP, bits};
 use super::edit::{Change, Edit, Kinship, Reach};
 use super::focus::Focus;
-use super::site::{Code, Place};
+use super::site::{Code, Place, SiteKind};
 use super::size::cost_of_size;
 use super::subjects::Start;
 use super::versions::Differences;
-use super::walk::{Progress, Subject, Walk};
+use super::walk::{Crossing, Progress, Shortcut, Subject, Walk};
+use crate::protocol::layout::compiled::Op;
 
 /// A walk is given up if another had this much more evidence at its offset. Long texts and zeros weigh very differently
 /// in different fields, so it takes much.
@@ -33,11 +36,13 @@ const RIVALRY: i64 = bits(9) as i64;
 const RIVALRY_UNDER_CHECKSUM: i64 = bits(37) as i64;
 /// The maximum number of walks that go on from one place of the layout and offset.
 const PER_PLACE: usize = 12;
-/// A walk that has read this many sites since its last edit will probably read all the rest of a long message, which takes
-/// time. So fewer of these go on, from one place and from one offset.
-const LONG_WAY: usize = 512;
+/// Walks that are [on a long way](Focus::is_on_long_way) take time. So fewer of these go on, from one place and from one offset.
 const PER_PLACE_ON_LONG_WAY: usize = 3;
 const PER_OFFSET_ON_LONG_WAY: usize = 12;
+/// Where nothing is suspected, such walks are only compared after this many bytes. A step then takes a part of the time.
+const STRETCH: usize = 1024;
+const MAX_CROSSED_STEPS: usize = 4 * STRETCH;
+const CROSSING_SPEEDUP: usize = 3;
 /// The number of walks that go on from one offset, for each that gets edits. Those with one plain mistake always do.
 const FOLLOWERS: usize = 8;
 /// Features were added to the formats in groups of up to this many fields.
@@ -103,12 +108,9 @@ impl<'l, 'b> Alignment<'l, 'b> {
 
     /// Whether it has all edits of another alignment of the same subject.
     pub fn includes(&self, other: &Alignment<'_, '_>) -> bool {
-        let has = |wanted: &Edit<'_>| {
-            self.edits.iter().any(|edit| edit.place == wanted.place && edit.change.is_same(&wanted.change))
-        };
         let version = |found: &Alignment<'_, '_>| found.subject.body().map(|body| body.version);
         (version(self), self.subject.bytes.len()) == (version(other), other.subject.bytes.len())
-            && other.edits.iter().all(has)
+            && has_all(&self.edits, &other.edits)
     }
 }
 
@@ -124,8 +126,23 @@ fn is_plain(walk: &Walk<'_, '_>) -> bool {
     edits.len() <= MAX_PLAIN_GAP && edits.iter().skip(1).all(|edit| edit.kinship == Kinship::WidensGap)
 }
 
-fn is_on_long_way(walk: &Walk<'_, '_>) -> bool {
-    walk.edits().last().is_some_and(|last| walk.visits - last.visits > LONG_WAY)
+/// Whether a walk has only some edits of another, and has found nothing odd that the others would explain.
+fn does_with_less(walk: &Walk<'_, '_>, other: &Walk<'_, '_>) -> bool {
+    walk.edits().len() < other.edits().len()
+        && has_all(other.edits(), walk.edits())
+        && walk.surprise <= other.surprise.max(0)
+        && !walk.has_doubts()
+}
+
+fn has_all(edits: &[Edit<'_>], wanted: &[Edit<'_>]) -> bool {
+    wanted
+        .iter()
+        .all(|one| edits.iter().any(|edit| edit.place == one.place && edit.change.is_same(&one.change)))
+}
+
+/// The stretch of bytes that a place is in.
+fn stretch_of(place: Place) -> (usize, Option<usize>) {
+    (place.at / STRETCH, place.unpacked.map(|(at, _)| at / STRETCH))
 }
 
 /// The result of a pass.
@@ -154,7 +171,16 @@ pub fn pass<'l, 'b>(
     bounds: Bounds,
 ) -> Pass<'l, 'b> {
     let result = Pass { found: Vec::new(), furthest: None, work: 0, is_complete: true, wants_more: false };
-    let mut beam = Beam { others, focus, bounds, queues: BTreeMap::new(), queued: 0, result };
+    let mut beam = Beam {
+        others,
+        focus,
+        bounds,
+        queues: BTreeMap::new(),
+        queued: 0,
+        shortcuts: Vec::new(),
+        unedited: None,
+        result,
+    };
     for start in starts {
         let walk = start.walk();
         let from = Footing::of(&walk);
@@ -178,6 +204,10 @@ struct Beam<'a, 'l, 'b> {
     queues: BTreeMap<Place, Queue<'l, 'b>>,
     /// The number of walks that have been queued.
     queued: usize,
+    /// The stretches that have been crossed from the current place.
+    shortcuts: Vec<Shortcut<'l, 'b>>,
+    /// The last footing of the walk without mistakes.
+    unedited: Option<Footing>,
     result: Pass<'l, 'b>,
 }
 
@@ -265,7 +295,7 @@ enum Standing {
 }
 
 impl<'l> Passed<'l> {
-    fn admit(&mut self, walk: &Walk<'l, '_>) -> Standing {
+    fn admit(&mut self, walk: &Walk<'l, '_>, is_far: bool) -> Standing {
         let behind = self.evidence - walk.evidence;
         // The best walk could take up a habit of this one later, but would have to pay for it.
         let is_own_habit = |edit: &&Edit<'l>| {
@@ -283,7 +313,7 @@ impl<'l> Passed<'l> {
         let has_own_values = !self.digests.contains(&walk.digest());
         let rivalry =
             if has_own_values && walk.is_under_checksum() { RIVALRY_UNDER_CHECKSUM } else { RIVALRY };
-        let room = if is_on_long_way(walk) { PER_PLACE_ON_LONG_WAY } else { PER_PLACE };
+        let room = if is_far { PER_PLACE_ON_LONG_WAY } else { PER_PLACE };
         if behind >= rivalry.max(head_start) || self.digests.len() >= room {
             return Standing::Beaten;
         }
@@ -295,6 +325,8 @@ impl<'l> Passed<'l> {
 impl<'l, 'b> Beam<'_, 'l, 'b> {
     /// Lets all walks at a place go on, including those that come to it by steps without bytes.
     fn empty_queue(&mut self, place: Place) {
+        self.drop_needless(place);
+        self.shortcuts.clear();
         let on_way = |(end, queue): (&Place, &Queue<'_, '_>)| {
             queue.from.on_way_to(Footing { place: *end, evidence: queue.best }, place)
         };
@@ -308,18 +340,23 @@ impl<'l, 'b> Beam<'_, 'l, 'b> {
             let is_unedited = !walk.has_mistakes();
             // After the last byte, only fields can be missing, so there are few edits for a walk.
             let width = if walk.rest().is_empty() { 4 * self.bounds.width } else { self.bounds.width };
-            let is_crowded_out = if is_on_long_way(&walk) {
+            let is_far = !is_unedited && self.focus.is_on_long_way(&walk);
+            let is_crowded_out = if is_far {
                 far_walks >= PER_OFFSET_ON_LONG_WAY
             } else {
                 walks >= FOLLOWERS * width && !is_plain(&walk)
             };
-            let is_behind = is_crowded_out || walk.evidence < best - HOPELESS;
+            if is_unedited {
+                self.unedited = Some(Footing::of(&walk));
+            }
+            let awaits_end = is_far && self.awaits_end(&walk);
+            let is_behind = !awaits_end && (is_crowded_out || walk.evidence < best - HOPELESS);
             if is_behind && !is_unedited || self.result.work >= self.bounds.work {
                 continue;
             }
             let position = walk.position();
             let standing = match passed.get_mut(&position) {
-                Some(passed) => passed.admit(&walk),
+                Some(passed) => passed.admit(&walk, is_far),
                 None => {
                     let digests = vec![walk.digest()];
                     passed.insert(
@@ -333,7 +370,7 @@ impl<'l, 'b> Beam<'_, 'l, 'b> {
                 continue;
             }
             walks += 1;
-            far_walks += usize::from(is_on_long_way(&walk));
+            far_walks += usize::from(is_far && !awaits_end);
             // Every single mistake is tried.
             if is_unedited {
                 self.try_edits(&walk, i32::MAX);
@@ -351,6 +388,36 @@ impl<'l, 'b> Beam<'_, 'l, 'b> {
             self.advance(walk);
         }
         self.queues.remove(&place);
+    }
+
+    /// Whether a walk has nothing but another length or count, and keeps up with the one without mistakes. Only the end of
+    /// what that counts can tell them apart.
+    fn awaits_end(&self, walk: &Walk<'l, 'b>) -> bool {
+        let keeps_up = |unedited: Footing| {
+            walk.place().at <= unedited.place.at + 2 * STRETCH
+                && walk.evidence >= unedited.evidence - HOPELESS
+        };
+        matches!(walk.edits()[..], [only] if only.site.has_length() && !only.change.precedes())
+            && walk.mistakes() == 1
+            && self.unedited.is_some_and(keeps_up)
+    }
+
+    /// Drops the walks at a place that have come a long way with an edit, while another got there as well without it. Such a
+    /// habit can gain a little with each element, until the walk with the real mistake looks hopeless.
+    fn drop_needless(&mut self, place: Place) {
+        let Some(queue) = self.queues.get_mut(&place) else { return };
+        let far = queue.walks.iter().filter(|queued| self.focus.is_on_long_way(&queued.walk));
+        let far = Vec::from_iter(far.map(|queued| (queued.walk.position_as_written(), queued)));
+        let mut needless = Vec::new();
+        for (position, queued) in &far {
+            if far.iter().any(|(same, other)| same == position && does_with_less(&other.walk, &queued.walk)) {
+                needless.push(queued.rank);
+            }
+        }
+        if !needless.is_empty() {
+            queue.walks.retain(|queued| !needless.contains(&queued.rank));
+            queue.best = queue.walks.peek().map_or(queue.best, |best| best.rank.0);
+        }
     }
 
     /// Lets a walk go on with each edit up to some cost. Returns whether there was any.
@@ -381,22 +448,72 @@ impl<'l, 'b> Beam<'_, 'l, 'b> {
         has_tried
     }
 
-    /// Lets a walk take its next step, in each way that its habits allow.
+    /// Lets a walk take its next step in each way that its habits allow, or all steps up to the next that needs a choice.
     fn advance(&mut self, mut walk: Box<Walk<'l, 'b>>) {
+        self.fork(&mut walk);
+        let from = Footing::of(&walk);
+        let before = walk.work;
+        let mut goes_on = self.step(&mut walk);
+        self.result.work += walk.work - before;
+        if goes_on && self.focus.is_on_long_way(&walk) {
+            goes_on = self.cross(&mut walk, stretch_of(from.place));
+        }
+        if goes_on {
+            self.queue(walk, from);
+        }
+    }
+
+    /// Lets a walk read on to the end of a stretch, or to a site at which edits are tried. Returns whether it gets there.
+    fn cross(&mut self, walk: &mut Walk<'l, 'b>, stretch: (usize, Option<usize>)) -> bool {
+        if self.shortcuts.iter().any(|shortcut| shortcut.take(walk).is_some()) {
+            self.result.work += COPY_WORK;
+            return true;
+        }
+        let mut crossing = None;
+        let suspect = self.focus.next(walk.place());
+        let before = walk.work;
+        let mut goes_on = true;
+        while goes_on
+            && suspect.is_none_or(|suspect| walk.place() < suspect)
+            && !walk.may_end_array()
+            && let Some(site) = walk.site().filter(|site| !walk.is_new(site))
+        {
+            // Between elements, walks with different habits are at the same place of the layout again.
+            if matches!(site.kind, SiteKind::Element(step) if step.op == Op::Struct)
+                && stretch_of(walk.place()) != stretch
+                || walk.work - before > MAX_CROSSED_STEPS
+            {
+                break;
+            }
+            crossing.get_or_insert_with(|| Crossing::begin(walk)).add(walk, &site);
+            self.fork(walk);
+            goes_on = self.step(walk);
+        }
+        self.result.work += (walk.work - before) / CROSSING_SPEEDUP;
+        if goes_on {
+            self.shortcuts.extend(crossing.and_then(|crossing| crossing.finish(walk)));
+        }
+        goes_on
+    }
+
+    fn fork(&mut self, walk: &mut Walk<'l, 'b>) {
         while let Some(other) = walk.fork() {
             self.result.work += COPY_WORK;
             self.advance(Box::new(other));
         }
-        let from = Footing::of(&walk);
-        let before = walk.work;
-        let step = walk.step();
-        self.result.work += walk.work - before;
-        match step {
+    }
+
+    /// Returns whether the walk goes on after its next step.
+    fn step(&mut self, walk: &mut Walk<'l, 'b>) -> bool {
+        match walk.step() {
             // What the sender really wrote may be odd, but no edit is believed that leads to something odd.
-            Ok(Some(Progress::Visit(visit))) if visit.read.is_odd && !walk.edits().is_empty() => {}
-            Ok(Some(_)) => self.queue(walk, from),
-            Ok(None) if walk.rest().is_empty() => self.result.found.push(Alignment::of(&walk)),
-            Ok(None) | Err(_) => {}
+            Ok(Some(Progress::Visit(visit))) => !visit.read.is_odd || walk.edits().is_empty(),
+            Ok(Some(Progress::Prelude(_))) => true,
+            Ok(None) if walk.rest().is_empty() => {
+                self.result.found.push(Alignment::of(walk));
+                false
+            }
+            Ok(None) | Err(_) => false,
         }
     }
 

@@ -216,7 +216,7 @@ impl<'l> Changes<'_, 'l, '_> {
         self.strays();
         for encoding in [Encoding::Fixed(2), Encoding::Compact] {
             if stray_text(site.definition(), self.bytes, encoding).is_ok() {
-                self.add(Change::StrayText(encoding), RARE);
+                self.add(Change::StrayText(encoding), STRAY_TEXT);
             }
         }
         if site.step().is_some() && site.duty.is_none() && !site.is_in_entry() {

@@ -65,6 +65,16 @@ pub const WRONG_SIZE: i32 = counted(10, 1);
 pub const FRAMED_TWICE: i32 = counted(4, 2);
 /// A response does not repeat the correlation id.
 pub const OTHER_ID: i32 = counted(1, 1);
+/// A request has the key of another API, or a header is followed by any other body. A rare API costs extra.
+pub const OTHER_API: i32 = bits(13);
+pub const OTHER_MESSAGE: i32 = bits(18);
+/// A records field holds no batch, or a header is followed by no body at all.
+pub const NO_BATCH: i32 = bits(10);
+pub const NO_BODY: i32 = bits(12);
+/// A string belongs to no field. Far more often, it is the sender's content, in a place that the edits do not foresee.
+pub const STRAY_TEXT: i32 = bits(21);
+/// The corrected message has a value that Kafka refuses.
+pub const VIOLATION: i32 = bits(6);
 
 /// A mistake that fits only by a coincidence if it was not made: letters outside ASCII make up exactly the difference.
 pub const TELLTALE: i32 = bits(5);

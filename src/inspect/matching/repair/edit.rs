@@ -3,6 +3,7 @@
 use super::formats::Duty;
 use super::site::{Code, Encoding, Place, Site, SiteKind};
 use crate::protocol::compression::Packing;
+use crate::protocol::layout::Layout;
 use crate::protocol::layout::compiled::Op;
 
 /// What a sender did at a site.
@@ -55,6 +56,8 @@ pub enum Change<'l> {
     Miscalculated,
     /// It stated another number than this one: the version or magic whose fields it wrote, or the id of the request.
     Meant(i64),
+    /// It stated another API key than that of this body.
+    OtherApi(&'l Layout),
     /// It did not subtract the base value of the batch from that of a record.
     Absolute,
     /// It compressed the records in this way, if at all, whatever the attributes say.

@@ -1,23 +1,47 @@
 //! The places of a long message at which edits are tried. There is no time to try them everywhere.
 
-use foldhash::{HashMap, HashSet};
+use std::collections::BTreeSet;
+
+use foldhash::HashMap;
 
 use super::site::{Place, Site, SiteId};
 use super::walk::{Replay, Walk};
 
 /// The number of sites that are tried at the start of a message, and before the one at which a walk stopped.
 const WINDOW: usize = 256;
+/// The same in a message of more than this many bytes, where each edit that survives has far to go.
+const NARROW_WINDOW: usize = 64;
+const LONG: usize = 1 << 10;
 
 /// The places that are suspected so far.
-#[derive(Default)]
 pub struct Focus {
-    places: HashSet<Place>,
+    window: usize,
+    places: BTreeSet<Place>,
 }
 
 impl Focus {
+    /// Starts with a message of this length.
+    pub fn new(len: usize) -> Focus {
+        Focus { window: if len > LONG { NARROW_WINDOW } else { WINDOW }, places: BTreeSet::new() }
+    }
+
+    pub fn is_narrow(&self) -> bool {
+        self.window < WINDOW
+    }
+
+    /// Whether a walk has read so much since its last edit that it will probably read all the rest.
+    pub fn is_on_long_way(&self, walk: &Walk<'_, '_>) -> bool {
+        walk.visits - walk.edits().last().map_or(0, |last| last.visits) > 2 * self.window
+    }
+
+    /// The first suspected place from this one on.
+    pub fn next(&self, place: Place) -> Option<Place> {
+        self.places.range(place..).next().copied()
+    }
+
     /// Whether edits are tried at the next site of a walk. A habit shows where its field first occurs.
     pub fn includes(&self, walk: &Walk<'_, '_>, site: &Site<'_>) -> bool {
-        walk.visits < WINDOW || walk.is_new(site) || self.places.contains(&walk.place())
+        walk.visits < self.window || walk.is_new(site) || self.places.contains(&walk.place())
     }
 
     /// Adds the places that may be to blame for the end of a walk. Returns whether any of them is new.
@@ -35,9 +59,9 @@ impl Focus {
                 break;
             }
         }
-        *work += replay.walk.work;
+        *work += replay.walk.work / 2;
         let known = self.places.len();
-        let later = way.iter().zip(suspects(&way)).skip(WINDOW);
+        let later = way.iter().zip(suspects(&way, self.window)).skip(self.window);
         self.places.extend(later.filter(|(_, is_suspect)| *is_suspect).map(|(point, _)| point.place));
         self.places.len() > known
     }
@@ -55,8 +79,8 @@ struct Waypoint {
 ///
 /// Usually a walk stops soon after it. But a wrong count shows only at the end of its array, and in an array
 /// without lengths nothing stops a walk: there the values just become less plausible.
-fn suspects(way: &[Waypoint]) -> Vec<bool> {
-    if way.len() <= WINDOW {
+fn suspects(way: &[Waypoint], window: usize) -> Vec<bool> {
+    if way.len() <= window {
         return vec![true; way.len()];
     }
     let sites = way.iter().map(|point| point.site + 1).max().unwrap_or(0);
@@ -64,7 +88,7 @@ fn suspects(way: &[Waypoint]) -> Vec<bool> {
     let mut counts = vec![0; sites];
     let mut suspects = vec![false; way.len()];
     for (index, point) in way.iter().enumerate().rev() {
-        suspects[index] = index + WINDOW >= way.len() || counts[point.site] < 2;
+        suspects[index] = index + window >= way.len() || counts[point.site] < 2;
         sums[point.site] += point.weight;
         counts[point.site] += 1;
     }

@@ -54,7 +54,13 @@ impl Explanation<'_> {
 pub struct OtherVersion {
     /// The versions that have this layout.
     pub versions: Vec<i16>,
-    /// The fields that the repair adds and drops. There are none if it corrects the version in the header instead.
+    /// The version that it should have.
+    pub stated: i16,
+    /// Whether that one is flexible, if they differ in this.
+    pub is_stated_flexible: Option<bool>,
+    /// Whether the repair changes the version in the header, and not the fields.
+    pub changes_header: bool,
+    /// The fields that the repair adds and drops.
     pub(crate) losses: Losses,
 }
 
@@ -70,6 +76,8 @@ pub struct Mistake<'l> {
     /// The number at the first of them, as the layout reads it, and the right one.
     pub stated: Option<i64>,
     pub meant: Option<i64>,
+    /// Whether that is the length of data which the repair has compressed anew. The sender would get another one.
+    pub is_recompressed: bool,
     /// What a length counts instead, if that is the same in all places.
     pub miscount: Option<Miscount>,
 }

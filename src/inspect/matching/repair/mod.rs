@@ -4,7 +4,8 @@
 //! A `walk` reads the bytes along the layout, into payloads and the `formats` of records, and weighs the `values` with
 //! the evidence of the ranking. An `edit` says how the sender deviated, and has one of the `costs`. The `search` lets
 //! walks with any number of edits compete in a `beam`. `rewrite` gives the bytes that the sender meant, and the `proof`
-//! decodes them. The `verdict` is sure if one message is clearly ahead, and a guess otherwise.
+//! decodes them. The `verdict` is sure if one message is clearly ahead, and a guess otherwise. That the bytes are
+//! `other_content` altogether competes with all edits.
 //!
 //! # An example
 //!
@@ -33,6 +34,7 @@ mod edit;
 mod focus;
 mod formats;
 mod mistake;
+mod other_content;
 mod proof;
 mod repaired;
 mod rewrite;
@@ -52,6 +54,7 @@ pub(crate) use edit::{Change, Kinship, Reach};
 pub(crate) use formats::Duty;
 pub(crate) use mistake::{Consequence, Miscount, Mistake, Shown};
 pub use mistake::{Explanation, OtherVersion};
+pub(crate) use other_content::{ContentKind, OtherContent};
 pub use proof::is_flawed;
 pub use repaired::Repaired;
 pub use search::steps_taken;
@@ -70,6 +73,7 @@ use crate::protocol::tree::Tree;
 use beam::Alignment;
 use costs::{FAMILIAR, bits};
 use edit::{Edit, Reaches};
+use other_content::Hypotheses;
 use search::{BRIEF_WORK, MAX_WORK, Scope, max_work, search};
 use subjects::{Start, ends, subject};
 use verdict::{OtherExtent, judge};
@@ -240,9 +244,22 @@ impl<'c> Repairer<'c> {
         let is_plainly_cut = other_extent.veto > unedited.evidence && walk.surprise <= 0;
         let is_single = self.is_guess || self.is_stored || is_plainly_cut;
         let scope = Scope { is_single, is_inside: self.is_inside, least: other_extent.veto, work };
-        let found = search(&starts, &differences(first.subject), scope);
+        let mut found = search(&starts, &differences(first.subject), scope);
         self.work += found.work;
+        // Without a known end, or a known API, other content would explain anything.
+        let may_be_other = lacking == Some(0) && !self.is_guess && !self.is_inside;
+        let others = if may_be_other {
+            Hypotheses::of(first.subject, unedited.evidence)
+        } else {
+            Hypotheses::default()
+        };
+        found.alignments.extend(others.relabeled);
+        let other_extent = others.best.as_ref().map_or(other_extent, |best| other_extent.or_content(best));
         let mut verdict = judge(found.alignments, other_extent, &mut self.work);
+        if verdict.explanations.is_empty() {
+            verdict.other_content =
+                others.best.filter(|best| best.evidence + UNEXPLAINED_TAIL > unedited.evidence);
+        }
         verdict.is_sure &= !found.is_limited;
         verdict.may_be_truncated = matches!((unedited.ending, lacking), (Ending::Cut(missing), Some(lacking @ 1..MAX_TRUNCATED)) if lacking as usize >= missing);
         // The edits read the bytes as other fields, and so may any other message that they resemble.
@@ -261,14 +278,19 @@ impl<'c> Repairer<'c> {
     }
 }
 
-/// Whether a frame has the body of another version, or a field of one.
-pub(crate) fn is_of_other_version(catalogue: &Catalogue, frame: Frame<'_>, message: Message) -> bool {
+/// Whether a receiver that ignores the `extra` bytes after a body gets other values than the sender meant, or loses some.
+pub(crate) fn is_misread(catalogue: &Catalogue, frame: Frame<'_>, message: Message, extra: usize) -> bool {
+    let (read, ignored) = frame.content().split_at(frame.content().len().saturating_sub(extra));
     let verdict = Repairer::new(catalogue).frame(frame.bytes, frame, message);
-    verdict.explanations.iter().any(|found| match &found.mistakes[..] {
+    let is_of_other_version = verdict.explanations.iter().any(|found| match &found.mistakes[..] {
         [] => found.version.is_some(),
         [only] => found.version.is_none() && matches!(only.edit.change, Change::Foreign(_)),
         _ => false,
-    })
+    });
+    // librdkafka asks for all topics with a count of four bytes, and only some flags fall off the end.
+    let loses_values = ignored.iter().any(|byte| *byte > 1);
+    let best = verdict.explanations.first();
+    is_of_other_version || loses_values && best.is_none_or(|best| best.repaired.frame().content() != read)
 }
 
 /// Returns the evidence for a message after the best single edit, if any makes it match. A familiar mistake does

@@ -20,10 +20,14 @@ pub const BRIEF_WORK: usize = 1 << 16;
 /// mistakes need fewer, and a short one that needs more is beyond repair.
 const BASE_WORK: usize = 1 << 19;
 const WORK_PER_BYTE: usize = 256;
+/// The further steps for each byte, with which walks cross the valid parts of a message of up to this length.
+const CROSSING_WORK_PER_BYTE: usize = 8;
+const MAX_CROSSED: usize = 4 << 20;
 /// The allowance of the first pass.
 const FIRST_ALLOWANCE: i32 = bits(18);
 /// Edits that cost this much more than the best ones are not expected to make up for it by more plausible values.
 const SLACK: i32 = bits(10);
+const PLAIN_SLACK: i32 = bits(5);
 /// A sender with several mistakes is likely to have yet another.
 const SLACK_PER_MISTAKE: i32 = bits(5);
 /// Further edits can also do away with something implausible, and are allowed up to this much for that.
@@ -65,6 +69,7 @@ pub struct Found<'l, 'b> {
 /// The maximum number of steps of the search in a message of this length.
 pub fn max_work(len: usize) -> usize {
     MAX_WORK.min(BASE_WORK.saturating_add(WORK_PER_BYTE.saturating_mul(len)))
+        + CROSSING_WORK_PER_BYTE * len.min(MAX_CROSSED)
 }
 
 /// The number of steps that all searches of this process have taken. Fuzzing tells their time from that of other code.
@@ -84,7 +89,7 @@ fn run_passes<'l, 'b>(starts: &[Start<'l, 'b>], others: &Differences<'l>, scope:
     let Some(first) = starts.first() else { return found };
     let len = first.subject.bytes.len();
     let promising = PROMISING.min(PROMISING_PER_BYTE * len as i64);
-    let mut focus = Focus::default();
+    let mut focus = Focus::new(len);
     focus.widen(Replay { walk: first.walk(), edits: &[] }, &mut found.work);
     // If only a checksum is wrong, that must not be lost to the limit of work.
     let mut unedited = first.walk();
@@ -114,7 +119,12 @@ fn run_passes<'l, 'b>(starts: &[Start<'l, 'b>], others: &Differences<'l>, scope:
         let (Some(furthest), false) = (pass.furthest, scope.is_single) else { return found };
         if let Some(best) = best {
             bounds.allowance = needed_allowance(best);
-            if bounds.allowance <= covered || !pass.wants_more {
+            // Each pass over a long message takes time, and one mistake that leaves nothing odd has no rival with two.
+            let is_plain = focus.is_narrow() && best.mistakes <= 1 && best.surprise <= 0 && !best.has_doubts;
+            if bounds.allowance <= covered
+                || !pass.wants_more
+                || is_plain && best.cost <= covered - PLAIN_SLACK
+            {
                 return found;
             }
             continue;

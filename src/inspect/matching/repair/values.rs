@@ -29,8 +29,10 @@ const DISBELIEVED: i32 = 12;
 const USUAL_NULL: i32 = 2;
 /// The evidence in bits against a zero that is just one of the values of its field, and not the usual one.
 const UNUSUAL_ZERO: i32 = 2;
-/// The evidence in bits against a throttle time other than zero, besides its magnitude.
-const THROTTLED: i32 = 2;
+/// The evidence in bits against a throttle time other than zero, besides its magnitude. Nearly all traffic has none.
+const THROTTLED: i32 = 8;
+/// The evidence in bits against a negative epoch. Only -1 and -2 have a meaning.
+const NEGATIVE_EPOCH: i32 = 14;
 /// The costs in bits of a port or a timeout, and of a large offset.
 const ORDINARY_INT32: i32 = 26;
 const ORDINARY_INT64: i32 = 40;
@@ -263,6 +265,9 @@ fn integer_bits(field: &Field, number: i64, size: i32) -> i32 {
     if field.role == Some(Role::ThrottleTime) {
         return if number == 0 || bits <= ODD_NUMBER + THROTTLED { bits } else { bits - THROTTLED };
     }
+    if number < -2 && field.name.ends_with("Epoch") {
+        return bits.min(-NEGATIVE_EPOCH);
+    }
     if field.meaning.is_some_and(|meaning| meaning.strict) {
         return bits;
     }
@@ -389,7 +394,7 @@ pub fn content<'b>(
 
 /// Weighs a key or a value. A text must count as much as it would in a string, and all of it, or else an edit gains by
 /// reading it as one, or as several.
-fn record_weight(field: &Field, content: &[u8]) -> i64 {
+pub fn record_weight(field: &Field, content: &[u8]) -> i64 {
     let start = &content[..content.len().min(COUNTED_IN_RECORD)];
     let whole_letters = start.utf8_chunks().next().map_or("", |chunk| chunk.valid());
     if content.is_empty() {
@@ -424,6 +429,11 @@ pub fn size_of_text(bytes: &[u8], count: usize, unit: TextUnit) -> usize {
 pub fn is_text(bytes: &[u8]) -> bool {
     let is_control = |byte: &u8| byte.is_ascii_control() && !byte.is_ascii_whitespace();
     !bytes.iter().any(is_control) && str::from_utf8(bytes).is_ok()
+}
+
+/// Whether bytes contain more letters in a row than a number usually does.
+pub fn has_word(bytes: &[u8]) -> bool {
+    bytes.windows(3).any(|three| three.iter().all(is_in_name))
 }
 
 fn is_in_name(byte: &u8) -> bool {

@@ -2,7 +2,7 @@
 //!
 //! A few edits make almost any bytes fit. So even without a rival, a correction is only a guess if it
 //!
-//! - drops more than 8 zeros, more than 4 other bytes, or other bytes besides another mistake;
+//! - drops text or record data, more than 8 zeros, more than 4 other bytes, or other bytes besides another mistake;
 //! - has four or more mistakes, or three of which one is a missing field (a wrong size counts as one);
 //! - leaves a very unlikely value, such as a throttle time of an hour or the same partition twice, more topics than were
 //!   requested, or offsets that go back;
@@ -20,8 +20,10 @@ use super::costs::{FAMILIAR, UNNECESSARY, bits};
 use super::edit::Change;
 use super::is_significant;
 use super::mistake::Explanation;
+use super::other_content::OtherContent;
 use super::proof::{Proven, prove};
 use super::site::Code;
+use crate::protocol::encode::convert::Losses;
 
 /// Another message is named along with the best one unless it has this much less evidence.
 const MARGIN: i64 = bits(5) as i64;
@@ -47,8 +49,9 @@ const FURTHER_THAN_GARBAGE: i64 = bits(12) as i64;
 const MAX_COMPARED: usize = 128;
 /// A hint with more explanations would not help.
 const MAX_EXPLANATIONS: usize = 8;
-/// The maximum work of the proofs for one message, after the first.
+/// The maximum work of the proofs for one message, after the first. A long message still gets this many.
 const PROOF_WORK: usize = 1 << 20;
+const MIN_PROOFS: usize = 4;
 
 /// What is known about the mistakes in a message.
 #[derive(Clone, Default, Debug)]
@@ -59,6 +62,8 @@ pub struct Verdict<'l> {
     pub is_sure: bool,
     /// Whether the bytes are also the start of a valid message of the size that they state.
     pub may_be_truncated: bool,
+    /// What the bytes are instead, if that is likelier than any mistake.
+    pub(crate) other_content: Option<OtherContent>,
 }
 
 /// The evidence that a message has no mistake, but is cut off or ends in other bytes.
@@ -74,6 +79,12 @@ pub struct OtherExtent {
 
 impl OtherExtent {
     pub const NONE: OtherExtent = OtherExtent::with(i64::MIN);
+
+    /// The same if the bytes can also be other content.
+    pub fn or_content(self, content: &OtherContent) -> OtherExtent {
+        let rival = self.rival.max(content.evidence + i64::from(LEAD));
+        OtherExtent { rival, veto: self.veto.max(content.evidence), ..self }
+    }
 
     pub const fn with(evidence: i64) -> OtherExtent {
         OtherExtent { rival: evidence, veto: evidence, garbage: evidence }
@@ -100,10 +111,12 @@ pub fn judge<'l>(
     let (mut proven, is_complete) = best_proven(&found, work);
     proven.sort_by_key(|found| Reverse(found.evidence));
     // If the best has no proof, the bytes are damaged in a way that a much worse alignment only hides.
-    let Some(top) = proven.first().map(|top| top.evidence).filter(|top| *top + MARGIN > best) else {
+    if proven.iter().all(|found| found.evidence + found.objection + MARGIN <= best) {
         return Verdict::default();
-    };
-    let messages = by_message(proven, top);
+    }
+    let top = proven[0].evidence;
+    let mut messages = by_message(proven, top);
+    let other_fix = messages[0].choose_fix();
     let [winner, rivals @ ..] = &messages[..] else { return Verdict::default() };
     let first = &winner.readings[0];
     let further = count_with_size(&first.explanation).saturating_sub(1) as i32;
@@ -114,7 +127,10 @@ pub fn judge<'l>(
         other.evidence + if has_version { MAX_LEAD } else { margin } > winner.evidence
     };
     let is_ahead = !rivals.iter().any(|rival| is_rival(rival, needed));
-    let is_sure = is_complete && is_ahead && winner.evidence > other_extent.rival && !is_daring(first);
+    let is_sure = is_complete
+        && is_ahead
+        && winner.evidence + first.objection > other_extent.rival
+        && !is_daring(first);
     let is_named = |(index, other): (usize, &Message<'_>)| {
         index == 0 || !is_ahead && (index == 1 || is_rival(other, MARGIN))
     };
@@ -136,7 +152,8 @@ pub fn judge<'l>(
         explanations.extend(fitting_versions(&found, work));
     }
     explanations.truncate(MAX_EXPLANATIONS);
-    Verdict { explanations, is_sure, may_be_truncated: false }
+    explanations.extend(other_fix);
+    Verdict { explanations, is_sure, ..Verdict::default() }
 }
 
 /// The explanations by another version alone, the best first.
@@ -189,7 +206,8 @@ fn is_daring(found: &Proven<'_>) -> bool {
     let mistakes = explanation.count();
     let with_size = count_with_size(explanation);
     // Bytes that could be several values, or that only make other mistakes fit, were probably meant for some field.
-    let drops_values = dropped.zeros > MAX_DROPPED_ZEROS
+    let drops_values = dropped.has_content
+        || dropped.zeros > MAX_DROPPED_ZEROS
         || dropped.others > MAX_DROPPED
         || dropped.others > 0 && mistakes > 1;
     // Among many mistakes, there is little left to say which fields are missing.
@@ -236,6 +254,7 @@ fn best_proven<'l>(found: &[Alignment<'l, '_>], work: &mut usize) -> (Vec<Proven
     let versions = found.iter().take_while(is_close).filter(|other| other.subject.is_other_version());
     let is_only_version = versions.filter(|other| other.edits.is_empty()).count() == 1;
     let mut least = found[0].evidence - MAX_LEAD;
+    let start = *work;
     let mut limit = None;
     let mut proven = Vec::new();
     for alignment in found {
@@ -249,10 +268,13 @@ fn best_proven<'l>(found: &[Alignment<'l, '_>], work: &mut usize) -> (Vec<Proven
         }
         if let Some(mut next) = prove(alignment, is_only_version, work) {
             next.evidence += if next.is_confirmed { CONFIRMED } else { 0 };
+            if proven.is_empty() {
+                least -= next.objection;
+            }
             least = least.max(next.evidence - MAX_LEAD);
             proven.push(next);
         }
-        limit.get_or_insert(*work + PROOF_WORK);
+        limit.get_or_insert(*work + PROOF_WORK.max(MIN_PROOFS * (*work - start)));
     }
     (proven, true)
 }
@@ -285,6 +307,22 @@ fn by_message(proven: Vec<Proven<'_>>, top: i64) -> Vec<Message<'_>> {
 }
 
 impl<'l> Message<'l> {
+    /// A request in another version is repaired in its fields or in its header. Keeps the better fix, and returns the other.
+    fn choose_fix(&mut self) -> Option<Explanation<'l>> {
+        let mut other = *self.readings.iter_mut().find_map(|found| found.relabeled.take())?;
+        // The header is only changed if nothing else speaks for the conversion, and that would add or drop fields.
+        if let [converted] = &mut self.readings[..]
+            && converted
+                .explanation
+                .version
+                .as_ref()
+                .is_some_and(|version| version.losses != Losses::default())
+        {
+            std::mem::swap(converted, &mut other);
+        }
+        Some(other.explanation)
+    }
+
     /// The best explanation, and the other single mistakes that come to the same.
     fn explanations(self) -> Vec<Explanation<'l>> {
         let mut kept: Vec<Proven<'l>> = Vec::new();

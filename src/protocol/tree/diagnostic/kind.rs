@@ -115,6 +115,11 @@ pub enum DiagnosticKind {
     },
     /// A frame that is neither a valid request nor matches any response.
     Unrecognized,
+    /// Unrecognized bytes that begin with the prefix of the Schema Registry.
+    RegistryValue {
+        /// The id in the prefix.
+        schema_id: u32,
+    },
     /// A SASL token without a header, although tokens were negotiated to be sent in requests.
     StrayToken,
     /// An API key without a definition.

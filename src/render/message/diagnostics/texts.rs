@@ -54,6 +54,9 @@ pub(super) fn text_of(tree: &Tree, diagnostic: &Diagnostic) -> String {
         Kind::Padding { bytes, reason } => format!("{} left after the body: {reason}", bytes_counted(bytes)),
 
         // The API and the version.
+        Kind::RegistryValue { schema_id } => format!(
+            "not a frame; it looks like a record value with the Schema Registry prefix, for schema id {schema_id}"
+        ),
         Kind::Unrecognized => "not a known request, and no response matches all bytes".into(),
         Kind::UnknownApi { key } => format!("unknown API key {key}; body not decoded"),
         Kind::UnknownVersion { ref api, version, known, is_probe } => {

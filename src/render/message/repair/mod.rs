@@ -20,6 +20,7 @@ use super::diagnostics::DiagnosticTexts;
 use super::marks::ByteMarks;
 use crate::capture::file::is_capture;
 use crate::input::conversation::Framing;
+use crate::input::log::content::is_of_redpanda;
 use crate::inspect::matching::instead::instead;
 use crate::inspect::matching::missing_start::MissingStart;
 use crate::inspect::matching::repair::{
@@ -31,6 +32,7 @@ use crate::protocol::schema::Direction;
 use crate::protocol::tree::{DiagnosticKind, ReadAs, Severity, Tree, Violation};
 use crate::render::View;
 use crate::render::printer::Form;
+use crate::support::escape;
 use suggestion::Patient;
 use wording::Setting;
 
@@ -92,11 +94,14 @@ impl Symptom {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
 pub enum NoRepair {
     /// No edits make the message sound.
-    #[error("no correction was found that makes the whole message sound")]
+    #[error("no correction was found that makes the whole message valid")]
     NotFound,
     /// The bytes are from a broker's file, and no edits restore its checksums.
     #[error("the file is damaged, and no correction restores its checksums and offsets")]
     Damaged,
+    /// The bytes are something other than they should be.
+    #[error("these bytes are other data, not a wrong encoding")]
+    OtherContent,
     /// Not all edits were tried.
     #[error("the search for a mistake stopped at its limit")]
     Limit,
@@ -168,7 +173,9 @@ impl Diagnosis {
     /// The [words](Diagnosis::words) for a user of the program, who can ask for the repair.
     pub fn advice(&self) -> Option<String> {
         let what = if self.rivals.is_empty() && self.remarks.is_empty() { "this" } else { "the first" };
-        self.ending_with(" (--repair applies this)", &format!(" (a guess; --repair=guess applies {what})"))
+        let if_sure =
+            if self.rivals.is_empty() { " (--repair applies this)" } else { " (--repair applies the first)" };
+        self.ending_with(if_sure, &format!(" (a guess; --repair=guess applies {what})"))
     }
 
     fn ending_with(&self, if_sure: &str, if_guess: &str) -> Option<String> {
@@ -247,6 +254,13 @@ impl Hints {
             let hint = "this is a packet capture; pass it as a file or on standard input, without --input and --no-size";
             return Diagnosis::without_repair(Some(hint.to_owned()));
         }
+        if is_of_redpanda(frame.bytes) {
+            let hint = "kdissect does not read the disk format of Redpanda".to_owned();
+            return Diagnosis {
+                repair: Err(NoRepair::OtherContent),
+                ..Diagnosis::without_repair(Some(hint))
+            };
+        }
         let is_part = tree.is_body() || tree.payload().is_some();
         if !is_part && let Some(missing) = missing_after_id(input, frame, heading) {
             return Diagnosis::without_repair(Some(format!(
@@ -275,7 +289,7 @@ impl Hints {
         if needs_search {
             self.work = repairer.work;
         }
-        if let Err(reason) = &mut diagnosis.repair {
+        if let Err(reason @ NoRepair::NotFound) = &mut diagnosis.repair {
             if repairer.is_limited {
                 *reason = NoRepair::Limit;
             } else if suspect.is_stored {
@@ -325,7 +339,7 @@ fn in_frame(repairer: &mut Repairer<'_>, patient: &Patient<'_>) -> Diagnosis {
     let message = message.map(|(key, version)| (heading.direction, key, version));
     let mut verdict = message.map(|message| repairer.frame(input, frame, message)).unwrap_or_default();
     if verdict.explanations.is_empty() {
-        verdict = repairer.little_endian(frame).unwrap_or_default();
+        verdict = repairer.little_endian(frame).unwrap_or(verdict);
     }
     // Most senders do not know this rule, so it is a guess that they have tried to follow it.
     verdict.is_sure &=
@@ -409,7 +423,12 @@ fn setting<'s>(tree: &Tree, whole: &'s str, expected: &'s str) -> Setting<'s> {
 }
 
 fn described(verdict: Verdict<'_>, patient: &Patient<'_>, setting: &Setting<'_>) -> Diagnosis {
-    let Verdict { explanations, is_sure, .. } = verdict;
+    let Verdict { explanations, is_sure, other_content, .. } = verdict;
+    if let (Some(found), Some(own)) = (other_content, patient.suspect.tree.root_layout()) {
+        let own = format!("{} v{}", escape::line(&own.name), own.version);
+        let hint = wording::other_content(patient.catalogue, &found, &own);
+        return Diagnosis { repair: Err(NoRepair::OtherContent), ..Diagnosis::without_repair(Some(hint)) };
+    }
     let mut groups: Vec<Vec<&Explanation<'_>>> = Vec::new();
     for found in &explanations {
         match groups.iter_mut().find(|same| same[0].repaired.bytes == found.repaired.bytes) {

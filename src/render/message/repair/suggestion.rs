@@ -8,7 +8,7 @@ use super::repeats::Signature;
 use super::wording::{self, NO_SIZE, Setting};
 use crate::inspect::matching::missing_start::MissingStart;
 use crate::inspect::matching::repair::{
-    Cause, Difference, Explanation, Extent, Repaired, Shifts, Suspect, replacements,
+    Cause, Difference, Explanation, Extent, OtherVersion, Repaired, Shifts, Suspect, replacements,
 };
 use crate::protocol::decode::Decoder;
 use crate::protocol::layout::{Catalogue, Kind};
@@ -36,6 +36,7 @@ pub struct Repair {
     pub edits: Vec<WireEdit>,
     /// The offsets from which the bytes may be secret: in `written`, and in the corrected message.
     secret_from: Option<(usize, usize)>,
+    other_version: Option<OtherVersion>,
     /// What its mistakes have in common with the same ones in another message.
     pub(super) signature: Option<Signature>,
 }
@@ -117,6 +118,7 @@ impl Patient<'_> {
             );
         }
         let (mut repair, marks) = self.completed(repaired, description, is_sure, faults);
+        repair.other_version = same.iter().find_map(|found| found.version.clone());
         repair.signature = Some(Signature::of_mistakes(self.suspect, Some(same[0])));
         let others = same[1..].iter().flat_map(|other| wording::faults(other, false, setting));
         repair.other_causes = others.map(|(_, fault)| fault.sentence).collect();
@@ -151,6 +153,7 @@ impl Patient<'_> {
         // A size field that counts the bytes that were meant is no mistake of its own.
         faults.retain(|(causes, fault)| causes[..] != [Cause::Size] || !fault.occurrences.is_empty());
         let sentence_of = |cause: Cause| match faults.iter().find(|(causes, _)| causes.contains(&cause)) {
+            Some((_, fault)) if cause == Cause::Version => format!("{}; {}", fault.sentence, fault.help),
             Some((_, fault)) => fault.sentence.clone(),
             None => "a length, count or checksum changes along with what it covers".to_owned(),
         };
@@ -181,6 +184,7 @@ impl Patient<'_> {
             consequence: None,
             edits,
             secret_from,
+            other_version: None,
             signature: None,
         };
         let marks = repair.marks(self.suspect.tree, &tree);
@@ -242,6 +246,13 @@ impl Repair {
 
     /// The sentences of those mistakes that the `best` correction does not have too.
     pub(super) fn cause_beside(&self, best: &Repair) -> String {
+        // Both are fixes for the same mistake.
+        if let (Some(own), Some(other)) = (&self.other_version, &best.other_version)
+            && own.versions == other.versions
+            && own.changes_header != other.changes_header
+        {
+            return wording::version_fix(own);
+        }
         let is_own = |fault: &&Fault| best.faults.iter().all(|other| other.sentence != fault.sentence);
         let own = Vec::from_iter(self.faults.iter().filter(is_own).map(|fault| fault.sentence.as_str()));
         if own.is_empty() { self.cause() } else { own.join("; also, ") }

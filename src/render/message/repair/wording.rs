@@ -4,14 +4,15 @@ use super::suggestion::Fault;
 use crate::inspect::matching::missing_start::MissingStart;
 use crate::inspect::matching::names::names;
 use crate::inspect::matching::repair::{
-    Cause, Change, Code, Consequence, Duty, Encoding, Explanation, Kinship, Miscount, Mistake, OtherVersion,
-    Place, Reach, Shown, Site, SiteKind, WrongSize, size_hint,
+    Cause, Change, Code, Consequence, ContentKind, Duty, Encoding, Explanation, Kinship, Miscount, Mistake,
+    OtherContent, OtherVersion, Place, Reach, Shown, Site, SiteKind, WrongSize, size_hint,
 };
 use crate::protocol::codec::hex;
 use crate::protocol::compression::{Compression, Packing};
 use crate::protocol::decode::Rival;
 use crate::protocol::layout::Catalogue;
 use crate::protocol::layout::compiled::Op;
+use crate::protocol::schema::Direction;
 use crate::support::escape;
 
 /// The number of explanations with several mistakes that a hint has: the best, and its rivals.
@@ -70,6 +71,11 @@ pub fn explanations(all: &[&Explanation<'_>], setting: &Setting<'_>) -> String {
         _ if all.iter().all(|found| found.version.is_some()) => {}
         _ => text += "; then all bytes fit",
     }
+    let versions = || all.iter().flat_map(|found| &found.version);
+    if let Some(relabeled) = versions().find(|version| version.changes_header) {
+        let fixes = versions().filter(|version| version.versions == relabeled.versions).map(version_fix);
+        text += &format!("; {}", Vec::from_iter(fixes).join(", or "));
+    }
     if let Some(WrongSize { says, should }) = best.size.filter(|_| setting.may_quote_size) {
         text += &format!("; the size field is {says}, but {should} bytes follow it");
     }
@@ -96,8 +102,8 @@ pub fn faults(found: &Explanation<'_>, is_sure: bool, setting: &Setting<'_>) -> 
     if let Some(version) = &found.version {
         let sentence =
             other_version(&[version], if is_sure { "is written as" } else { "may be written as" }, setting);
-        let help = "write the fields of the version that is called for";
-        faults.push((vec![Cause::Version], fault(sentence, "", help)));
+
+        faults.push((vec![Cause::Version], fault(sentence, "", &version_fix(version))));
     }
     let mut first = 0;
     for (gap, Sentence { subject, predicate }) in gaps(&found.mistakes).zip(sentences(&found.mistakes)) {
@@ -108,6 +114,37 @@ pub fn faults(found: &Explanation<'_>, is_sure: bool, setting: &Setting<'_>) -> 
         first += gap.len();
     }
     faults
+}
+
+/// What the repair of a message in another version does.
+pub fn version_fix(version: &OtherVersion) -> String {
+    match version.versions[..] {
+        [written] if version.changes_header => format!("change the version in the header to {written}"),
+        _ => format!("write the fields of v{}", version.stated),
+    }
+}
+
+/// Says what some bytes are instead of a body or a batch. `own` is the name of their message.
+pub fn other_content(catalogue: &Catalogue, found: &OtherContent, own: &str) -> String {
+    let bytes = format!("the {} bytes at {:#06x}", found.bytes.len(), found.bytes.start);
+    match found.kind {
+        ContentKind::NoBatch if found.is_text => {
+            format!("{bytes} are text, not a record batch; each value must be in a record within a batch")
+        }
+        ContentKind::NoBatch => {
+            format!("{bytes} do not begin with a record batch; each value must be in a record within a batch")
+        }
+        ContentKind::NoBody if found.is_text => format!("{bytes} are text, not the body of {own}"),
+        ContentKind::NoBody => format!("{bytes} do not look like the body of {own}"),
+        ContentKind::Body((direction, key, version)) => {
+            let api = catalogue.api_name(key);
+            let direction = if direction == Direction::Request { "request" } else { "response" };
+            format!(
+                "this may not be {own}: {bytes} are valid as the {direction} body of {} v{version}",
+                escape::line(&api)
+            )
+        }
+    }
 }
 
 /// The mistake of a frame without its size field.
@@ -190,7 +227,17 @@ fn advice(mistake: &Mistake<'_>) -> (String, String) {
         Change::Miscalculated if site.duty == Some(Duty::Checksum) => {
             ("wrong checksum", "take the CRC-32 of the rest of the message")
         }
-        Change::Off(_) | Change::AnyCount | Change::Miscalculated | Change::Meant(_) => {
+        Change::Off(_) | Change::Miscalculated if mistake.is_recompressed => {
+            return (
+                number(site, mistake.stated),
+                "count the bytes after compressing the records".to_owned(),
+            );
+        }
+        Change::Off(_)
+        | Change::AnyCount
+        | Change::Miscalculated
+        | Change::Meant(_)
+        | Change::OtherApi(_) => {
             let mut help = format!("write {}", number(site, mistake.meant));
             // The bytes of these have another number.
             if let Some(right @ (Encoding::Compact | Encoding::Zigzag)) = site.encoding() {
@@ -234,6 +281,7 @@ fn gaps<'m, 'l>(mistakes: &'m [Mistake<'l>]) -> impl Iterator<Item = &'m [Mistak
 fn other_version(all: &[&OtherVersion], verb: &str, setting: &Setting<'_>) -> String {
     let mut versions = Vec::from_iter(all.iter().flat_map(|other| &other.versions));
     versions.sort_unstable();
+    versions.dedup();
     let names = Vec::from_iter(versions.iter().map(|version| format!("v{version}"))).join(" or ");
     let losses = &all[0].losses;
     let mut differences = Vec::new();
@@ -243,8 +291,18 @@ fn other_version(all: &[&OtherVersion], verb: &str, setting: &Setting<'_>) -> St
             differences.push(format!("{what}: {}", names.join(", ")));
         }
     }
-    let text = format!("the {} {verb} {names}, {}", setting.whole, setting.expected);
-    if differences.is_empty() { text } else { format!("{text} ({})", differences.join("; ")) }
+    let mut text = format!("the {} {verb} {names}, {}", setting.whole, setting.expected);
+    if !differences.is_empty() {
+        text += &format!(" ({})", differences.join("; "));
+    }
+    let stated = all[0].stated;
+    match all[0].is_stated_flexible {
+        Some(true) => format!("{text}; v{stated} is flexible, with compact lengths and tagged fields"),
+        Some(false) => {
+            format!("{text}; v{stated} is not flexible, so it has no compact lengths or tagged fields")
+        }
+        None => text,
+    }
 }
 
 /// A sentence for each mistake. Fields that are missing in a row share one.
@@ -342,6 +400,9 @@ fn sentence(mistake: &Mistake<'_>) -> Sentence {
         Change::Off(_) | Change::AnyCount | Change::Miscalculated | Change::Meant(_) => {
             (number, other_number(mistake))
         }
+        Change::OtherApi(body) => {
+            (number, format!("{}: the body is that of {}", other_number(mistake), escape::line(&body.name)))
+        }
         Change::CountInBytes => (number, "seems to count bytes instead of elements".to_owned()),
         Change::Characters(_) => (number, "seems to count characters instead of bytes".to_owned()),
         Change::Null(written) if site.is_nullable() => {
@@ -403,6 +464,9 @@ fn number(site: &Site<'_>, value: Option<i64>) -> String {
 /// Says which number was written and which is right, and how they came to differ.
 fn other_number(mistake: &Mistake<'_>) -> String {
     let site = &mistake.edit.site;
+    if mistake.is_recompressed {
+        return format!("is {}, and seems to be miscalculated", number(site, mistake.stated));
+    }
     let text = format!(
         "is {}, but seems to be meant as {}",
         number(site, mistake.stated),

@@ -19,7 +19,7 @@ use super::edit::{Change, Edit};
 use super::formats::Duty;
 use super::mistake::{Consequence, Mistake};
 use super::site::SiteKind;
-use super::values::Value;
+use super::values::{Value, has_word};
 use super::walk::{Prelude, Progress, Replay, Visit, Walk};
 use crate::protocol::layout::compiled::Op;
 use crate::protocol::tree::Correction;
@@ -45,6 +45,8 @@ pub struct Dropped {
     pub zeros: usize,
     /// Of those that are not all zero.
     pub others: usize,
+    /// Whether text or the data of a record is left out.
+    pub has_content: bool,
 }
 
 /// Data is lost or changed, and no mistake in its encoding explains that. New counts and checksums would hide it.
@@ -202,6 +204,7 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
             number,
             head: Vec::new(),
             meant: None,
+            is_recompressed: !is_count && !body.unpacked.is_empty(),
             body,
             elements: (site.op() == Some(Op::Records)).then_some(elements),
             is_miscalculated: matches!(site.duty, Some(Duty::OffsetDelta | Duty::LastOffsetDelta)),
@@ -279,6 +282,15 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
                     let most = if are_zeros { &mut self.dropped.zeros } else { &mut self.dropped.others };
                     *most = before.extra.len().max(*most);
                 }
+                self.dropped.has_content |= match edit.change {
+                    Change::StrayText(_) => true,
+                    Change::Stray(_) if site.is_in_entry() => {
+                        before.extra.iter().any(|byte| !matches!(byte, 0 | 0xff))
+                    }
+                    Change::Stray(_) => before.extra.iter().any(u8::is_ascii_alphanumeric),
+                    Change::Foreign(field) => field.has_length() && has_word(before.extra),
+                    _ => false,
+                };
                 if !before.extra.is_empty() {
                     let at = if is_end { at.saturating_sub(1) } else { at };
                     output.mark(at, Correction::Removed { extra: before.extra.into(), is_after: is_end });
@@ -287,6 +299,9 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
                     output.mark(at, Correction::Moved);
                 }
             }
+            // A name in place of a topic id gives way to the default.
+            self.dropped.has_content |=
+                matches!(piece.visit.read.value, Value::Missing) && !piece.written().is_empty();
             if piece.is_moved {
                 output.mark(at, Correction::Moved);
             }

@@ -84,10 +84,19 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
         if let (Change::Miscalculated | Change::Off(_), Some(stated), Some(meant)) =
             (edit.change, stated, meant)
             && edit.site.has_length()
+            && !piece.is_recompressed
         {
             miscount = Miscount::of(&edit.site, piece.written().len(), stated, meant, piece.elements);
         }
-        let mistake = Mistake { edit, places: 1, is_in_other_fields: false, stated, meant, miscount };
+        let mistake = Mistake {
+            edit,
+            places: 1,
+            is_in_other_fields: false,
+            stated,
+            meant,
+            is_recompressed: piece.is_recompressed,
+            miscount,
+        };
         let is_same = |tally: &Tally<'l>| {
             tally.edit == index && (index.is_some() || tally.mistake.edit.site.duty == edit.site.duty)
         };

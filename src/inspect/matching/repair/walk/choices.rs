@@ -108,6 +108,9 @@ impl<'l, 'b> Walk<'l, 'b> {
 
     /// If only some reaches of an edit cover the next site, keeps these, and returns a walk with the others.
     pub fn fork(&mut self) -> Option<Walk<'l, 'b>> {
+        if !self.has_edit(|edit| edit.reaches.is_choice()) {
+            return None;
+        }
         let site = self.site()?;
         for index in 0..self.edits.len() {
             let edit = &self.edits[index];
@@ -125,7 +128,12 @@ impl<'l, 'b> Walk<'l, 'b> {
         None
     }
 
-    /// If the next site is an element of an array whose count is not believed, returns a walk whose array ends here.
+    /// Whether the next site is an element of an array whose count is not believed.
+    pub fn may_end_array(&self) -> bool {
+        matches!(self.open.last(), Some(Open::Uncounted { .. }))
+    }
+
+    /// If so, returns a walk whose array ends here.
     pub fn with_array_ended(&self) -> Option<Walk<'l, 'b>> {
         let Some(&Open::Uncounted { count, doubted, .. }) = self.open.last() else { return None };
         let edit = self.edits[doubted.edit];

@@ -75,7 +75,32 @@ pub struct PartialEntry<'b> {
     pub key: &'b [u8],
 }
 
-impl PartialEntry<'_> {
+impl<'b> PartialEntry<'b> {
+    /// Whether the next records weigh the same in both.
+    pub(super) fn reads_like(&self, other: &PartialEntry<'b>) -> bool {
+        let bases = |entry: &PartialEntry<'b>| {
+            (
+                entry.bytes.as_ptr(),
+                entry.has_own_times,
+                entry.base_timestamp,
+                entry.max_timestamp,
+                entry.records,
+                entry.last_delta,
+            )
+        };
+        bases(self) == bases(other)
+    }
+
+    /// Takes over what another walk has read since then.
+    pub(super) fn catch_up(&mut self, other: &PartialEntry<'b>) {
+        if self.bytes.as_ptr() == other.bytes.as_ptr() {
+            let PartialEntry { records, last_delta, latest_delta, key, .. } = *other;
+            *self = PartialEntry { records, last_delta, latest_delta, key, ..*self };
+        } else {
+            *self = *other;
+        }
+    }
+
     /// Hashes what decides how the rest of the entry is read.
     pub(super) fn hash_format(&self, hasher: &mut impl Hasher) {
         (self.magic, self.checksum, self.packing, self.count, self.last_offset_delta).hash(hasher);
@@ -137,6 +162,24 @@ impl<'l, 'b> Walk<'l, 'b> {
         Ok(length)
     }
 
+    /// If the next site is the first entry of a whole records field that does not begin like one, moves past all bytes
+    /// of the field and returns them.
+    pub fn skip_other_data(&mut self) -> Option<&'b [u8]> {
+        let is_first = matches!(self.open.last(), Some(Open::Rest { site, last: None }) if site.is_entry());
+        if !is_first || self.packed_at.is_some() || self.limit()?.0 > self.bytes.len() {
+            return None;
+        }
+        let bytes = self.within_limit();
+        // No log has so many offsets.
+        let has_offset = matches!(bytes, [] | [0] | [0, 0, ..] | [0xff, 0xff, ..]);
+        if has_offset || whole_entries(bytes) > 0 {
+            return None;
+        }
+        self.at += bytes.len();
+        self.close().ok()?;
+        Some(bytes)
+    }
+
     /// Enters the next entry, or moves past it if there is no mistake in it.
     pub(super) fn entry(&mut self, site: Site<'l>) -> Result<Read<'b>, Stop> {
         // Stray bytes can be the last of a field.
@@ -195,7 +238,7 @@ impl<'l, 'b> Walk<'l, 'b> {
             Some(0 | 1) => {
                 has_old_formats || has_key_and_value(bytes) || has_valid_checksum(bytes) == Some(true)
             }
-            Some(2) => false,
+            Some(2) => has_checksum_for_epoch(bytes) && (has_old_formats || has_old_checksum(bytes)),
             _ => has_old_formats,
         };
         if is_message { Code::Message } else { Code::Batch }
@@ -205,7 +248,7 @@ impl<'l, 'b> Walk<'l, 'b> {
     fn sound_entry(&mut self, site: Site<'l>, bytes: &'b [u8]) -> Option<Read<'b>> {
         let memo = self.subject.memo;
         let topic = self.context.topic(memo.topic);
-        let (size, weight) = memo.sound_entry(bytes, topic, self.is_produced(), || {
+        let (size, weight) = memo.sound_entry(self.rest(), topic, self.is_produced(), || {
             let mut walk = Walk { work: 0, ..self.detached() };
             walk.enter_entry(site, bytes);
             let is_complete = loop {
@@ -523,4 +566,18 @@ fn weight_of(read: &Read<'_>, cost: i32) -> i64 {
 
 fn odd(read: Read<'_>) -> Read<'_> {
     Read { weight: i64::from(ODD_NUMBER * BIT), is_odd: true, ..read }
+}
+
+/// Whether the leader epoch of a batch is as random as the checksum that a message has in its place.
+fn has_checksum_for_epoch(entry: &[u8]) -> bool {
+    !matches!(entry[LOG_OVERHEAD..MAGIC_OFFSET], [0, ..] | [0xff, 0xff, ..] | [.., 0, 0])
+}
+
+/// Whether an entry has the CRC-32 of a message, taken with any magic byte.
+fn has_old_checksum(entry: &[u8]) -> bool {
+    let Ok((rest, (_, length))) = entry_start(entry) else { return false };
+    let content = rest.get(..length as usize).and_then(<[u8]>::split_first_chunk);
+    let Some((stored, [_, covered @ ..])) = content else { return false };
+    (0..=2)
+        .any(|magic| Crc::Ieee.append(Crc::Ieee.append(0, &[magic]), covered) == u32::from_be_bytes(*stored))
 }

@@ -31,10 +31,19 @@ pub struct Extent {
 }
 
 impl Extent {
+    pub(super) fn ends_by(&self, offset: usize) -> bool {
+        self.end.is_some_and(|end| end <= offset)
+    }
+
+    /// The same for a walk that has grown by this much more.
+    pub(super) fn grown(self, more: i64) -> Extent {
+        Extent { growth: self.growth + more, ..self }
+    }
+
     /// Hashes what decides whether a walk that has this `growth` agrees with the extent.
-    pub(super) fn hash_at(&self, growth: i64, hasher: &mut impl Hasher) {
+    pub(super) fn hash_at(&self, growth: Option<i64>, hasher: &mut impl Hasher) {
         let checksum = self.checksum.map(|checksum| (checksum.stored, checksum.start));
-        (self.start, self.stated, self.end, growth - self.growth, checksum).hash(hasher);
+        (self.start, self.stated, self.end, growth.map(|growth| growth - self.growth), checksum).hash(hasher);
     }
 }
 

@@ -63,6 +63,9 @@ impl<'l, 'b> Walk<'l, 'b> {
         let mut read = values::scalar(&site, self.rest(), change)?;
         if let (Root::Message { body, stated, .. }, Code::Fields) = (self.subject.root, site.code) {
             match site.definition().role {
+                Some(Role::ApiKey) if matches!(change, Some(Change::OtherApi(_))) => {
+                    read.value = Value::Number(body.api_key.ok_or(Stop::Misfit)?.into());
+                }
                 Some(Role::ApiKey) if read.number() != body.api_key.map(i64::from) => {
                     return Err(Stop::Misfit);
                 }

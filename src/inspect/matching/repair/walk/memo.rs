@@ -93,8 +93,9 @@ impl<'l> Memo<'l> {
     /// The length of the entry at the start of `bytes` for which its checksum is valid.
     pub(super) fn length_by_checksum(&self, bytes: &[u8], work: &mut usize) -> Option<usize> {
         *self.lengths.borrow_mut().entry(id(bytes)).or_insert_with(|| {
-            *work += bytes.len() / 64;
-            length_by_checksum(bytes).map(|length| length as usize)
+            let length = length_by_checksum(bytes).map(|length| length as usize);
+            *work += length.unwrap_or(bytes.len()) / 64;
+            length
         })
     }
 

@@ -10,11 +10,13 @@
 //! | `entries.rs` | What do the fields of batches, messages and records say about each other? |
 //! | `choices.rs` | Which edits apply to a site, and where can a walk go on in two ways? |
 //! | `follow.rs` | How does a walk end if it has no choice? |
+//! | `crossing.rs` | Can a walk skip the elements that another one has read? |
 //! | `state.rs` | Are two walks at the same place of the layout, and have they read the same values? |
 //! | `surroundings.rs` | Does a value agree with the request, and with the values before it? |
 //! | `memo.rs` | What is the same for all walks over the same bytes? |
 
 mod choices;
+mod crossing;
 mod entries;
 mod extents;
 mod fields;
@@ -25,6 +27,7 @@ mod surroundings;
 
 use std::rc::Rc;
 
+pub use crossing::{Crossing, Shortcut};
 pub use entries::{BatchSums, Packed};
 pub use extents::Seal;
 pub use follow::{Ending, Outcome, Replay};

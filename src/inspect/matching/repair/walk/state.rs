@@ -16,9 +16,23 @@ impl<'l, 'b> Walk<'l, 'b> {
     /// A hash of the place in the layout. Apart from their habits, walks that agree in it and in their offset will read
     /// the same values.
     pub fn position(&self) -> u64 {
+        self.position_with(0, Some(self.growth))
+    }
+
+    /// The same, whatever their edits have added or removed.
+    pub fn position_as_written(&self) -> u64 {
+        self.position_with(0, None)
+    }
+
+    /// The same within the first `depth` things that are open.
+    pub(super) fn inner_position(&self, depth: usize) -> u64 {
+        self.position_with(depth, Some(self.growth))
+    }
+
+    fn position_with(&self, depth: usize, growth: Option<i64>) -> u64 {
         let mut hasher = FixedState::default().build_hasher();
         (self.bytes.as_ptr().addr(), self.bytes.len(), self.is_in_gap).hash(&mut hasher);
-        for open in &self.open {
+        for open in &self.open[depth..] {
             match *open {
                 Open::Struct { end, next, moved, .. } => {
                     (end.id(), next, moved.map(|moved| (moved.from, moved.to))).hash(&mut hasher);
@@ -31,11 +45,11 @@ impl<'l, 'b> Walk<'l, 'b> {
                     (site.id(), count, doubted.stated, 0).hash(&mut hasher);
                 }
                 Open::Rest { site, .. } => site.id().hash(&mut hasher),
-                Open::Extent(extent) => extent.hash_at(self.growth, &mut hasher),
+                Open::Extent(extent) => extent.hash_at(growth, &mut hasher),
                 Open::Unpacked { end, .. } => end.hash(&mut hasher),
             }
         }
-        if self.is_enclosed() {
+        if depth == 0 && self.is_enclosed() {
             self.entry.hash_format(&mut hasher);
         }
         hasher.finish()
