@@ -380,7 +380,7 @@ impl Walker<'_> {
             // The edit has been paid for.
             let weight = text_weight(field, bytes, COUNTED);
             if max_controls > 0 { weight.max(0) } else { weight }
-        } else if field.secrecy == Secrecy::Always && token_sender(bytes).is_some() {
+        } else if field.secrecy == Secrecy::Always && is_token(bytes, max_controls > 0) {
             MARK
         } else {
             0
@@ -397,6 +397,11 @@ impl Walker<'_> {
         }
         Some(walk)
     }
+}
+
+/// Whether bytes have the format of a SASL token. An edit may have removed the zero that a PLAIN token begins with.
+fn is_token(bytes: &[u8], is_edited: bool) -> bool {
+    token_sender(bytes).is_some() || is_edited && token_sender(&[&[0], bytes].concat()).is_some()
 }
 
 /// Whether bytes are a row of small integers. No password, token or key has a zero in every three bytes.
