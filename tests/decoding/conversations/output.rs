@@ -74,7 +74,8 @@ fn partition_numbers_are_no_secret() {
 
 #[test]
 fn responses_without_requests_are_read_from_lines_and_arguments() {
-    let responses = [(0, 2, 1), (1, 3, 1), (2, 8, 2)]
+    // Without its size, a lone response with the id 0 is also a valid body that begins with a throttle time.
+    let responses = [(1, 2, 1), (2, 3, 1), (3, 8, 2)]
         .map(|(id, key, version)| valid_frame((Response, key, version), id, "", 0));
     for bug in [SizeBug::Off(-1), SizeBug::Missing] {
         let lines = responses.each_ref().map(|frame| digits(&bug.apply(frame)));

@@ -139,6 +139,7 @@ impl<'f> Extent<'f> {
             // Produce, and then the first name of a response looks like a client id.
             found.retain(|response| match response.flaw {
                 _ if response.subject == Subject::Answer => true,
+                _ if request.fit.is_verified && names_client(self.frame) => response.fit.is_verified,
                 Flaw::Broken => is_produce(request) && !names_client(self.frame),
                 flaw => flaw.keeps_layout() || is_produce(request),
             });

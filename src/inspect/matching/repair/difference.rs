@@ -121,6 +121,8 @@ pub struct Unpacked {
     pub written: Vec<u8>,
     /// The corrected ones.
     pub meant: Vec<u8>,
+    /// The number of bytes by which the compressed data has grown.
+    pub(crate) growth: i64,
 }
 
 /// Converts offsets in a message to those in another that differs from it in places.

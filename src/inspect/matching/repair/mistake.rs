@@ -58,8 +58,8 @@ pub struct OtherVersion {
     pub stated: i16,
     /// Whether that one is flexible, if they differ in this.
     pub is_stated_flexible: Option<bool>,
-    /// Whether the repair changes the version in the header, and not the fields.
-    pub changes_header: bool,
+    /// The version that the repair puts into the header, if it leaves the fields as they are.
+    pub in_header: Option<i16>,
     /// The fields that the repair adds and drops.
     pub(crate) losses: Losses,
 }
@@ -76,7 +76,7 @@ pub struct Mistake<'l> {
     /// The number at the first of them, as the layout reads it, and the right one.
     pub stated: Option<i64>,
     pub meant: Option<i64>,
-    /// Whether that is the length of data which the repair has compressed anew. The sender would get another one.
+    /// Whether that is a length of data which the repair compresses anew. `meant` counts the data as it was written.
     pub is_recompressed: bool,
     /// What a length counts instead, if that is the same in all places.
     pub miscount: Option<Miscount>,

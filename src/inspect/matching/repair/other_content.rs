@@ -55,9 +55,10 @@ impl<'l, 'b> Hypotheses<'l, 'b> {
         let mut all = Hypotheses::default();
         all.add(without_batch(subject));
         let Some(header) = after_header(subject) else { return all };
-        if unedited - header.evidence < RESEMBLANCE {
-            all.add(without_body(&header));
-        }
+        // Any text resembles a compact string.
+        all.add(
+            without_body(&header).filter(|found| found.is_text || unedited - header.evidence < RESEMBLANCE),
+        );
         all.add_bodies(&header);
         all
     }
@@ -72,6 +73,7 @@ impl<'l, 'b> Hypotheses<'l, 'b> {
         let catalogue = own.memo.catalogue;
         // Either header may have tagged fields.
         let starts = [Some(header.at), header.rest().starts_with(&[0]).then_some(header.at + 1)];
+        let mut others = Vec::new();
         for start in starts.into_iter().flatten() {
             let apis = catalogue.apis().filter(|api| Some(api.key) != own_body.api_key);
             for (part, fit) in bodies(catalogue, apis, &own.bytes[start..]) {
@@ -87,8 +89,15 @@ impl<'l, 'b> Hypotheses<'l, 'b> {
                 if may_relabel && let Some(relabeled) = with_api_key(own, (direction, key, version)) {
                     self.relabeled.push(relabeled);
                 } else {
-                    self.add(with_body(header, start, (direction, key, version)));
+                    others.push((start, (direction, key, version)));
                 }
+            }
+        }
+        for (start, message) in others {
+            // The other versions of an API are no rivals of the one in the header.
+            let mut relabeled = self.relabeled.iter().filter_map(|found| found.subject.body()?.api_key);
+            if !relabeled.any(|key| key == message.1) {
+                self.add(with_body(header, start, message));
             }
         }
     }

@@ -66,12 +66,11 @@ pub(super) fn prove<'l>(
     let may_relabel = is_only_version
         && subject.is_other_version()
         && subject.states_version()
-        && alignment.edits.is_empty()
-        && alike_versions(subject).len() == 1;
+        && alignment.edits.is_empty();
     let relabeled = if may_relabel { prove_fix(alignment, Fix::Header, work) } else { None };
     match prove_fix(alignment, Fix::Fields, work) {
         Some(proven) => Some(Proven { relabeled: relabeled.map(Box::new), ..proven }),
-        None => relabeled,
+        None => relabeled.filter(|_| alike_versions(subject).len() == 1),
     }
 }
 
@@ -104,7 +103,7 @@ fn prove_fix<'l>(alignment: &Alignment<'l, '_>, fix: Fix, work: &mut usize) -> O
             versions: alike_versions(subject),
             stated,
             is_stated_flexible: (is_flexible != body.flexible).then_some(is_flexible),
-            changes_header: fix == Fix::Header,
+            in_header: (fix == Fix::Header).then_some(body.version),
             losses,
         });
         consequence = None;

@@ -6,7 +6,7 @@
 //! - has four or more mistakes, or three of which one is a missing field (a wrong size counts as one);
 //! - leaves a very unlikely value, such as a throttle time of an hour or the same partition twice, more topics than were
 //!   requested, or offsets that go back;
-//! - chooses two lengths freely, or shortens one in a message that ends early;
+//! - chooses two lengths freely, or chooses or shortens one in a message that ends early;
 //! - drops an error code;
 //! - combines another version with further mistakes, or both adds and drops fields in a conversion;
 //! - edits an ApiVersions response with `UNSUPPORTED_VERSION`, whose sender may not have aimed at v0 at all.
@@ -216,11 +216,13 @@ fn is_daring(found: &Proven<'_>) -> bool {
     let is_loose_conversion = explanation.version.as_ref().is_some_and(|version| {
         mistakes > 1 || !version.losses.dropped.is_empty() && !version.losses.added.is_empty()
     });
-    // A length that is chosen freely makes anything fit. One that is shortened can hide that the message breaks off.
+    // A length that is chosen freely makes anything fit. One that leads to the end can hide that the message
+    // breaks off, or is no message.
     let edits = || explanation.mistakes.iter().map(|mistake| &mistake.edit);
     let chosen =
         edits().filter(|edit| matches!(edit.change, Change::Off(..-1 | 2..) | Change::NoLength(_))).count();
-    let hides_cut = edits().any(|edit| matches!(edit.change, Change::Off(1..)) && edit.site.has_length())
+    let hides_cut = edits()
+        .any(|edit| matches!(edit.change, Change::Off(..-1 | 1..)) && edit.site.has_length())
         && edits().any(|edit| {
             matches!(edit.change, Change::Missing) && edit.place.at == explanation.repaired.replaces
         });
@@ -310,13 +312,14 @@ impl<'l> Message<'l> {
     /// A request in another version is repaired in its fields or in its header. Keeps the better fix, and returns the other.
     fn choose_fix(&mut self) -> Option<Explanation<'l>> {
         let mut other = *self.readings.iter_mut().find_map(|found| found.relabeled.take())?;
-        // The header is only changed if nothing else speaks for the conversion, and that would add or drop fields.
+        // The header is only changed if one version fits, nothing else speaks for the conversion, and that would add or
+        // drop fields.
         if let [converted] = &mut self.readings[..]
             && converted
                 .explanation
                 .version
                 .as_ref()
-                .is_some_and(|version| version.losses != Losses::default())
+                .is_some_and(|version| version.versions.len() == 1 && version.losses != Losses::default())
         {
             std::mem::swap(converted, &mut other);
         }

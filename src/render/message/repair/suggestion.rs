@@ -249,7 +249,7 @@ impl Repair {
         // Both are fixes for the same mistake.
         if let (Some(own), Some(other)) = (&self.other_version, &best.other_version)
             && own.versions == other.versions
-            && own.changes_header != other.changes_header
+            && own.in_header != other.in_header
         {
             return wording::version_fix(own);
         }

@@ -72,7 +72,7 @@ pub fn explanations(all: &[&Explanation<'_>], setting: &Setting<'_>) -> String {
         _ => text += "; then all bytes fit",
     }
     let versions = || all.iter().flat_map(|found| &found.version);
-    if let Some(relabeled) = versions().find(|version| version.changes_header) {
+    if let Some(relabeled) = versions().find(|version| version.in_header.is_some()) {
         let fixes = versions().filter(|version| version.versions == relabeled.versions).map(version_fix);
         text += &format!("; {}", Vec::from_iter(fixes).join(", or "));
     }
@@ -118,9 +118,9 @@ pub fn faults(found: &Explanation<'_>, is_sure: bool, setting: &Setting<'_>) -> 
 
 /// What the repair of a message in another version does.
 pub fn version_fix(version: &OtherVersion) -> String {
-    match version.versions[..] {
-        [written] if version.changes_header => format!("change the version in the header to {written}"),
-        _ => format!("write the fields of v{}", version.stated),
+    match version.in_header {
+        Some(written) => format!("change the version in the header to {written}"),
+        None => format!("write the fields of v{}", version.stated),
     }
 }
 
@@ -228,10 +228,7 @@ fn advice(mistake: &Mistake<'_>) -> (String, String) {
             ("wrong checksum", "take the CRC-32 of the rest of the message")
         }
         Change::Off(_) | Change::Miscalculated if mistake.is_recompressed => {
-            return (
-                number(site, mistake.stated),
-                "count the bytes after compressing the records".to_owned(),
-            );
+            return (number(site, mistake.stated), "count the bytes that it covers".to_owned());
         }
         Change::Off(_)
         | Change::AnyCount
@@ -401,7 +398,7 @@ fn sentence(mistake: &Mistake<'_>) -> Sentence {
             (number, other_number(mistake))
         }
         Change::OtherApi(body) => {
-            (number, format!("{}: the body is that of {}", other_number(mistake), escape::line(&body.name)))
+            (number, format!("{}: the body is valid as {}", other_number(mistake), escape::line(&body.name)))
         }
         Change::CountInBytes => (number, "seems to count bytes instead of elements".to_owned()),
         Change::Characters(_) => (number, "seems to count characters instead of bytes".to_owned()),
@@ -464,9 +461,6 @@ fn number(site: &Site<'_>, value: Option<i64>) -> String {
 /// Says which number was written and which is right, and how they came to differ.
 fn other_number(mistake: &Mistake<'_>) -> String {
     let site = &mistake.edit.site;
-    if mistake.is_recompressed {
-        return format!("is {}, and seems to be miscalculated", number(site, mistake.stated));
-    }
     let text = format!(
         "is {}, but seems to be meant as {}",
         number(site, mistake.stated),

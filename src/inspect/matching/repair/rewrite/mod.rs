@@ -204,7 +204,7 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
             number,
             head: Vec::new(),
             meant: None,
-            is_recompressed: !is_count && !body.unpacked.is_empty(),
+            growth: body.growth().filter(|_| !is_count),
             body,
             elements: (site.op() == Some(Op::Records)).then_some(elements),
             is_miscalculated: matches!(site.duty, Some(Duty::OffsetDelta | Duty::LastOffsetDelta)),
@@ -241,6 +241,7 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
         let reach = match edit.change {
             // The values within a structure were right before its length was.
             Change::Miscalculated => 0,
+            Change::OtherApi(_) => 0,
             Change::Absolute => 1,
             Change::Meant(_) if edit.site.duty.is_none() => 1,
             Change::LittleEndian if edit.site.is_in_entry() && !edit.site.has_length() => 1,

@@ -76,10 +76,20 @@ impl Output {
             difference.meant.packed_at = Some(0);
         }
         let bytes = codec.compress(&self.bytes);
-        let unpacked =
-            Unpacked { codec: codec.name(), written_at, written: packed.plain.to_vec(), meant: self.bytes };
+        let unpacked = Unpacked {
+            codec: codec.name(),
+            written_at,
+            written: packed.plain.to_vec(),
+            meant: self.bytes,
+            growth: bytes.len() as i64 - packed.data.len() as i64,
+        };
         let mut output = Output { bytes, marks, differences: self.differences, unpacked: vec![unpacked] };
         output.mark(0, Correction::Compressed { was: is_foreign.then(|| packed.packing.name()) });
         output
+    }
+
+    /// The number of bytes that compressing anew has added, if anything was compressed anew.
+    pub(super) fn growth(&self) -> Option<i64> {
+        self.unpacked.iter().map(|unpacked| unpacked.growth).reduce(|sum, next| sum + next)
     }
 }

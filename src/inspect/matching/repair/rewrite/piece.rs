@@ -25,8 +25,8 @@ pub struct Piece<'l, 'b> {
     /// Whether it is wrong by itself although it was read without an edit.
     pub is_miscalculated: bool,
     pub is_moved: bool,
-    /// Whether it is a length that covers data which was compressed anew.
-    pub is_recompressed: bool,
+    /// The [growth](Output::growth) of what it counts the bytes of.
+    pub growth: Option<i64>,
     /// The bytes of the fields in a row that change their places, if it is one of them.
     pub reordered: Option<Extent>,
 }

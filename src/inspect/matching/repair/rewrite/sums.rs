@@ -34,7 +34,7 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
         if let Some(index) = find(fields, Duty::Length) {
             let length = fields[index + 1..].iter().map(Piece::size).sum::<usize>();
             fields[index].set(length as i64);
-            fields[index].is_recompressed = fields.iter().any(|field| !field.body.unpacked.is_empty());
+            fields[index].growth = fields.iter().find_map(|field| field.body.growth());
             fields[index].elements = sums.map(|sums| sums.count);
         }
         match find(fields, Duty::Checksum) {

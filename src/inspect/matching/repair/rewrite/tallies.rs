@@ -79,12 +79,12 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
                 *index = earlier;
             }
         }
-        let (stated, meant) = (piece.stated(), piece.meant);
+        let stated = piece.stated();
+        let meant = piece.meant.map(|meant| meant - piece.growth.unwrap_or(0));
         let mut miscount = None;
         if let (Change::Miscalculated | Change::Off(_), Some(stated), Some(meant)) =
             (edit.change, stated, meant)
             && edit.site.has_length()
-            && !piece.is_recompressed
         {
             miscount = Miscount::of(&edit.site, piece.written().len(), stated, meant, piece.elements);
         }
@@ -94,7 +94,7 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
             is_in_other_fields: false,
             stated,
             meant,
-            is_recompressed: piece.is_recompressed,
+            is_recompressed: piece.growth.is_some(),
             miscount,
         };
         let is_same = |tally: &Tally<'l>| {

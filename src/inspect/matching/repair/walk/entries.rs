@@ -172,7 +172,8 @@ impl<'l, 'b> Walk<'l, 'b> {
         let bytes = self.within_limit();
         // No log has so many offsets.
         let has_offset = matches!(bytes, [] | [0] | [0, 0, ..] | [0xff, 0xff, ..]);
-        if has_offset || whole_entries(bytes) > 0 {
+        let has_text_for_header = bytes.get(8..20).is_some_and(values::is_text);
+        if has_offset && !has_text_for_header || whole_entries(bytes) > 0 {
             return None;
         }
         self.at += bytes.len();
