@@ -3,10 +3,11 @@
 use serde::Serialize;
 
 use crate::protocol::codec::hex;
-use crate::protocol::codec::primitive::write_uvarint;
+use crate::protocol::codec::primitive::{self, parsed, signed_of, write_uvarint};
 use crate::protocol::encode::message::write_length;
 use crate::protocol::encode::records::varlong;
 use crate::protocol::layout::compiled::Op;
+use crate::support::escape;
 
 /// A value in one type.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
@@ -15,6 +16,12 @@ pub struct Encoding {
     pub name: String,
     /// The bytes as hex, in parts, each with its meaning.
     pub bytes: Vec<(String, String)>,
+}
+
+impl Encoding {
+    fn hex(&self) -> String {
+        Vec::from_iter(self.bytes.iter().map(|(hex, _)| hex.as_str())).join(" ")
+    }
 }
 
 /// Encodes what a user typed: a number (`300`, `-1`, `0x12c`, `1.5`), `null`, or text. Double quotes make text
@@ -34,6 +41,42 @@ pub fn encodings(typed: &str) -> Vec<Encoding> {
         Literal::Null => of_text(None),
         Literal::Text(text) | Literal::Word(text) => of_text(Some(text)),
     }
+}
+
+/// The numbers and texts that are encoded as exactly these bytes, each in its type.
+pub fn decodings(bytes: &[u8]) -> Vec<Encoding> {
+    let mut numbers = Vec::from_iter(
+        [
+            (1..=8).contains(&bytes.len()).then(|| signed_of(bytes)),
+            parsed(primitive::uint16(bytes)).map(i64::from),
+            parsed(primitive::uint32(bytes)).map(i64::from),
+            parsed(primitive::uvarint(bytes)).map(i64::from),
+            parsed(primitive::varlong(bytes)),
+        ]
+        .into_iter()
+        .flatten(),
+    );
+    numbers.sort_unstable();
+    numbers.dedup();
+    let mut all = Vec::new();
+    for number in numbers {
+        for mut encoding in of_integer(number) {
+            encoding.bytes = vec![(encoding.hex(), number.to_string())];
+            all.push(encoding);
+        }
+    }
+    all.extend(of_text(None));
+    for text in (1..=4).filter_map(|prefix| str::from_utf8(bytes.get(prefix..)?).ok()) {
+        for mut encoding in of_text(Some(text)) {
+            if let [_, (_, meaning)] = &mut encoding.bytes[..] {
+                *meaning = escape::quoted(text).to_string();
+            }
+            all.push(encoding);
+        }
+    }
+    let wanted = hex::pairs(bytes);
+    all.retain(|encoding| encoding.hex() == wanted);
+    all
 }
 
 /// Whether a word can only be meant as a value: a number, `null`, or text in double quotes.
@@ -184,7 +227,7 @@ mod tests {
 
     fn hex_of(typed: &str, name: &str) -> Option<String> {
         let encoding = encodings(typed).into_iter().find(|encoding| encoding.name == name)?;
-        Some(encoding.bytes.into_iter().map(|(hex, _)| hex).collect::<Vec<_>>().join(" "))
+        Some(encoding.hex())
     }
 
     #[test]
@@ -201,6 +244,26 @@ mod tests {
             }
         }
         assert!(compared >= 20, "only {compared} examples were compared");
+    }
+
+    #[test]
+    fn decoding_finds_the_type_that_encoded_the_bytes() {
+        let mut rng = fastrand::Rng::with_seed(1);
+        let numbers = (0..200).map(|_| (rng.i64(..) >> rng.u32(..64)).to_string());
+        for typed in numbers.chain(["null", "", "orders"].map(str::to_owned)) {
+            for Encoding { name, .. } in encodings(&typed) {
+                let mut bytes =
+                    hex::parse(hex_of(&typed, &name).unwrap().replace(' ', "").as_bytes()).unwrap();
+                let is_found = |bytes: &[u8]| {
+                    decodings(bytes)
+                        .iter()
+                        .any(|found| found.name == name && found.bytes.last().unwrap().1.contains(&typed))
+                };
+                assert!(is_found(&bytes), "{typed} as {name}");
+                bytes.push(0xff);
+                assert!(!is_found(&bytes), "{typed} as {name}");
+            }
+        }
     }
 
     #[test]

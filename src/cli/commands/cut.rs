@@ -11,7 +11,7 @@ use crate::cli::inputs::key_log::key_log;
 use crate::cli::inputs::matching_messages::{Found, read_messages};
 use crate::cli::inputs::packet_files::{Failure, OutputFile, decrypt_item, read_packets, refuse_streams};
 use crate::cli::output::output_files;
-use crate::cli::terminal::streams::Output;
+use crate::cli::terminal::streams::{Output, say};
 use kdissect::capture::SessionSink;
 use kdissect::capture::file::PacketWriter;
 use kdissect::capture::reader::PacketItem;
@@ -91,6 +91,12 @@ fn cut(args: &CutArgs, filter: &Filter, catalogue: &'static Catalogue) -> Result
             }
         }
         copy_packets(args, &found, writer)?;
+        if !args.filter.from.is_empty() || !args.filter.to.is_empty() {
+            say(
+                "note: whole connections were copied, including any packets outside the time range; add --messages \
+                 to keep only the matching messages",
+            );
+        }
     }
     Ok(if found.is_malformed { Outcome::Malformed } else { Outcome::Fine })
 }

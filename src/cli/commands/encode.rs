@@ -1,12 +1,12 @@
 //! `kdissect encode`: converts JSON to the bytes of frames.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use crate::cli::arguments::options::SchemaArgs;
 use crate::cli::arguments::settings;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::inputs::sources::read;
+use crate::cli::inputs::sources::{read, standard_input};
 use crate::cli::output::frame_bytes::FrameOutputArgs;
 use crate::cli::terminal::streams::say;
 use kdissect::input::json_frame::frames_from_json_within;
@@ -20,14 +20,14 @@ If any message is invalid, nothing is written and the exit status is 1.
 Examples:
   kdissect --format json frame.bin > frame.json
   kdissect encode frame.json -o frame.bin
-  kdissect --format json frame.bin | kdissect encode - --hex";
+  kdissect --format json frame.bin | kdissect encode --hex";
 
 /// Arguments of `kdissect encode`.
 #[derive(clap::Args, Debug)]
 #[command(after_help = EXAMPLES)]
 pub struct EncodeArgs {
-    /// JSON files with one object per message; - for standard input
-    #[arg(value_name = "FILE", required = true)]
+    /// JSON files with one object per message; by default standard input
+    #[arg(value_name = "FILE")]
     pub files: Vec<PathBuf>,
 
     #[command(flatten)]
@@ -49,8 +49,9 @@ pub fn run(args: &EncodeArgs) -> Result<Outcome, Error> {
         outcome = Outcome::Malformed;
         say(format!("{place}: {reason}"));
     };
-    for path in &args.files {
-        let (name, json) = read(Path::new(path))?;
+    let files = if args.files.is_empty() { vec![standard_input()?.to_owned()] } else { args.files.clone() };
+    for path in &files {
+        let (name, json) = read(path)?;
         let frames = frames_from_json_within(&mut decoder, &json, budget::get());
         if frames.is_empty() {
             report(&name, &"expected JSON, found none");

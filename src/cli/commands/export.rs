@@ -89,6 +89,7 @@ pub enum FormatArg {
     /// Comma-separated values with a line of names
     Csv,
     /// A JSON object for each row, one per line
+    #[value(alias = "jsonl")]
     Ndjson,
 }
 

@@ -4,10 +4,13 @@ use crate::cli::arguments::options::SchemaArgs;
 use crate::cli::arguments::settings;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::output::frame_bytes::FrameOutputArgs;
+use crate::cli::terminal::streams::say;
+use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::encode::frame::{HeaderValues, assemble};
 use kdissect::protocol::encode::{realistic, sample};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::{Api, Direction};
+use kdissect::protocol::tree::Tree;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -81,7 +84,21 @@ pub fn run(args: &SampleArgs) -> Result<Outcome, Error> {
         frames.extend(frame(args, catalogue, api, *direction, version)?);
     }
     args.output.write(&frames)?;
+    if directions[0] == Direction::Request && !args.realistic {
+        note_rejection(catalogue, Frame::split(&frames).0);
+    }
     Ok(Outcome::Fine)
+}
+
+/// Says so if a request breaks one of Kafka's rules, as empty and random values often do.
+fn note_rejection(catalogue: &Catalogue, request: Frame<'_>) {
+    let mut decoder = Decoder::new(catalogue);
+    decoder.limits.rules = true;
+    let mut tree = Tree::new();
+    decoder.request(request, &mut tree);
+    if let Some((_, violation)) = tree.violations().find(|(_, found)| !found.rule.is_tolerated) {
+        say(format!("note: Kafka would reject this request: {}; try --realistic", violation.rule.requires));
+    }
 }
 
 fn frame(

@@ -10,6 +10,7 @@ use crate::cli::arguments::options::SchemaArgs;
 use crate::cli::arguments::settings;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::output::output_files;
+use crate::cli::terminal::streams::say;
 use kdissect::learn::render::site::Site;
 use kdissect::support::escape;
 
@@ -85,5 +86,10 @@ pub fn run(args: &SiteArgs) -> Result<Outcome, Error> {
             .collect()
     });
     results.into_iter().collect::<Result<(), Error>>()?;
+    if args.wasm.is_none() && BUILTIN_WASM.is_none() {
+        say(
+            "note: the site has no playground; to add it, build the module with web/build.sh and pass it with --wasm",
+        );
+    }
     Ok(Outcome::Fine)
 }

@@ -7,8 +7,9 @@ use crate::cli::arguments::settings;
 use crate::cli::arguments::similar_names::did_you_mean;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::terminal::streams::{Output, written};
-use kdissect::learn::encodings::{Encoding, encodings, is_literal};
+use kdissect::learn::encodings::{Encoding, decodings, encodings, is_literal};
 use kdissect::learn::glossary::Term;
+use kdissect::protocol::codec::hex;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::WireType;
 use kdissect::render::Options;
@@ -19,6 +20,8 @@ const EXAMPLES: &str = "\
 Examples:
   kdissect types compact_string    explain a type
   kdissect types 300               show the bytes of a number in each type
+  kdissect types varint 300        show them in one type
+  kdissect types ac 02             show the value of some bytes
   kdissect types --value orders    show the bytes of a text
   kdissect types tombstone         explain a term
   kdissect types glossary          explain all terms";
@@ -30,7 +33,7 @@ const GLOSSARY: &str = "glossary";
 #[derive(clap::Args, Debug)]
 #[command(after_help = EXAMPLES)]
 pub struct TypesArgs {
-    /// A type or a term to explain, or a number to encode
+    /// A type or term to explain, a number to encode, or hex bytes
     #[arg(value_name = "NAME", allow_negative_numbers = true)]
     pub name: Vec<String>,
 
@@ -65,7 +68,7 @@ pub fn run(args: &TypesArgs) -> Result<Outcome, Error> {
         (None, Some(name)) => match (WireType::find(name), Term::find(name)) {
             (Some(found), _) => printer.wire_type(&mut out, found),
             (None, Some(term)) => printer.term(&mut out, term),
-            (None, None) => return Err(unknown(name)),
+            (None, None) => printer.encodings(&mut out, &converted(name)?),
         },
     };
     written(result.and_then(|()| out.flush()))?;
@@ -79,6 +82,41 @@ fn encoded(value: &str) -> Result<Vec<Encoding>, Error> {
         return Err(Error(format!("no type can hold {value}; int64 has the range {least} to {most}")));
     }
     Ok(all)
+}
+
+/// Converts the words `TYPE VALUE`, `TYPE BYTES` or `BYTES`.
+fn converted(words: &str) -> Result<Vec<Encoding>, Error> {
+    let typed = words.split_once(' ').and_then(|(name, rest)| Some((WireType::find(name)?, rest)));
+    let Some((wire_type, value)) = typed else {
+        let all = decodings(&hex_pairs(words).ok_or_else(|| unknown(words))?);
+        if all.is_empty() {
+            return Err(Error(
+                "these bytes are not one integer or string; for a message, use `kdissect --hex`".to_owned(),
+            ));
+        }
+        return Ok(all);
+    };
+    let mut all = match hex_pairs(value) {
+        Some(bytes) if !is_literal(value) => decodings(&bytes),
+        _ => encoded(value)?,
+    };
+    all.retain(|encoding| encoding.name == wire_type.name);
+    if all.is_empty() {
+        return Err(Error(format!(
+            "cannot show {} as {}; leave out the type to see all that fit",
+            escape::quoted(value),
+            wire_type.name
+        )));
+    }
+    Ok(all)
+}
+
+/// Parses bytes such as `ac 02`. Without the spaces, a word could be a mistyped term.
+fn hex_pairs(words: &str) -> Option<Vec<u8>> {
+    if words.split(' ').any(|word| word.len() != 2) {
+        return None;
+    }
+    hex::parse(words.replace(' ', "").as_bytes())
 }
 
 fn unknown(name: &str) -> Error {

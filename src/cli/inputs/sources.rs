@@ -196,7 +196,7 @@ fn texts(args: &InputArgs) -> Vec<(String, Result<Decoded, text::TextError>)> {
 }
 
 /// Standard input, unless it is a terminal.
-fn standard_input() -> Result<&'static Path, Error> {
+pub fn standard_input() -> Result<&'static Path, Error> {
     if io::stdin().is_terminal() {
         return Err(Error("no input: specify a file, or - for standard input (see --help)".to_owned()));
     }

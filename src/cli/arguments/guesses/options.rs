@@ -36,6 +36,9 @@ const SYNONYMS: [(&str, &[&str]); 10] = [
 /// The options with which other programs write packets to a file.
 const WRITING: [&str; 3] = ["-w", "--write", "--save"];
 
+/// The options with which other programs sort their output.
+const SORTING: [&str; 4] = ["--sort", "--sort-by", "--order", "--order-by"];
+
 /// The words with which a filter of tcpdump can begin, or go on after an option.
 const PACKET_FILTERS: [&str; 13] =
     ["port", "portrange", "host", "net", "src", "dst", "tcp", "ip", "ip6", "vlan", "not", "and", "or"];
@@ -72,6 +75,11 @@ impl Guess<'_> {
 
     fn unknown_option(&self, place: usize) -> Option<String> {
         let name = self.line.words[place].text.as_str();
+        if SORTING.contains(&name) && self.line.has("slower_than") {
+            let advice = "the order is fixed; --slower-than 100ms selects slow responses, and `kdissect export` \
+                          writes tables that you can sort";
+            return Some(advice.to_owned());
+        }
         let bare = name.trim_start_matches('-');
         let places = place..=place;
         let is_typo = nearest(bare, self.line.command.get_arguments().filter_map(Arg::get_long)).is_some();
