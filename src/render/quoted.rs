@@ -27,8 +27,7 @@ pub fn quoted(out: &mut Vec<u8>, bytes: &[u8], full: bool) {
 
 /// Appends a quoted string. `is_plain` is whether all of it is known to be printable ASCII.
 fn quote(out: &mut Vec<u8>, bytes: &[u8], full: bool, is_plain: bool) {
-    let cut =
-        if full || bytes.len() <= STRING_WHOLE { bytes.len() } else { char_boundary(bytes, STRING_CUT) };
+    let cut = shown_len(bytes, full);
     out.push(b'"');
     escaped(out, &bytes[..cut], is_plain);
     if cut < bytes.len() {
@@ -38,6 +37,12 @@ fn quote(out: &mut Vec<u8>, bytes: &[u8], full: bool, is_plain: bool) {
     } else {
         out.push(b'"');
     }
+}
+
+/// The number of bytes of a text that are shown.
+#[inline]
+pub(crate) fn shown_len(bytes: &[u8], full: bool) -> usize {
+    if full || bytes.len() <= STRING_WHOLE { bytes.len() } else { char_boundary(bytes, STRING_CUT) }
 }
 
 /// Returns the largest index up to `most` that does not split a UTF-8 character.

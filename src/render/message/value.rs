@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 
-use super::json_form::json_form;
+use super::record_text;
 use super::scalar::{field_number, protobuf_field, typed_scalar};
 use crate::protocol::codec::primitive;
 use crate::protocol::codec::protobuf::{Head, Wire};
@@ -83,7 +83,7 @@ pub fn value(out: &mut Vec<u8>, view: &View<'_>, data: Data<'_>, node: &Node, fi
             let bytes = data.slice(content.clone());
             let is_plain = byte_string(out, bytes, full);
             if node.is_builtin(builtin::KEY) || node.is_builtin(builtin::VALUE) {
-                note(out, json_form(bytes, is_plain));
+                note(out, record_text::form(bytes, is_plain));
             }
             if field.meaning.is_some_and(|meaning| meaning.kind == MeaningKind::IpAddress) {
                 note(out, address(bytes).map(|address| address.to_string()).as_deref());
@@ -98,7 +98,7 @@ pub fn value(out: &mut Vec<u8>, view: &View<'_>, data: Data<'_>, node: &Node, fi
                 quoted(out, bytes, full);
             } else {
                 let is_plain = byte_string(out, bytes, full);
-                note(out, json_form(bytes, is_plain));
+                note(out, record_text::form(bytes, is_plain));
             }
             encoding(out, node, b"varint", length);
         }
@@ -141,6 +141,27 @@ pub fn value(out: &mut Vec<u8>, view: &View<'_>, data: Data<'_>, node: &Node, fi
         | Kind::Folded
         | Kind::Diagnostic => {}
     }
+}
+
+/// The same for a terminal, where record data that is text has no hex digits.
+pub fn value_on_terminal(
+    out: &mut Vec<u8>,
+    view: &View<'_>,
+    data: Data<'_>,
+    node: &Node,
+    field: &Field,
+    full: bool,
+) {
+    if record_text::is_record_data(node, field) && (view.show_secrets || !node.is_secret()) {
+        let bytes = data.slice(node.content(data));
+        if record_text::write(out, bytes, full) {
+            return match node.kind() {
+                Kind::VarintBytes => encoding(out, node, b"varint", bytes.len() as i64),
+                _ => encoding(out, node, b"int32", bytes.len() as i64),
+            };
+        }
+    }
+    value(out, view, data, node, field, full);
 }
 
 /// Splits the text of a value before the note on its length prefix, such as ` (int16 len=6)`, if it has one.

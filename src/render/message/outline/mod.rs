@@ -131,7 +131,7 @@ impl<'t> Texts<'t> {
             }
         }
         let last = is_needed.iter().rposition(|is_needed| *is_needed);
-        let lines = Lines::new(view, options, piece).take_while(|line| Some(line.node) <= last);
+        let lines = Lines::new(view, options, piece).for_text().take_while(|line| Some(line.node) <= last);
         texts.nodes.extend(lines.filter(|line| is_needed[line.node]).map(|line| NodeText::of(&line)));
         texts
     }

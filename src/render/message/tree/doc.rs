@@ -9,7 +9,7 @@ use crate::render::text::{count, decimal};
 use crate::render::theme::Role;
 
 /// The end of a doc that is not shown in full.
-const ELLIPSIS: &str = "...";
+pub(super) const ELLIPSIS: &str = "...";
 
 /// As many words of a doc as fit in a number of columns.
 pub(super) fn shortened(doc: &str, columns: usize) -> String {

@@ -1,6 +1,6 @@
 //! The lines of the tree in a limited width.
 
-use super::doc::shortened;
+use super::doc::{ELLIPSIS, shortened};
 use super::{TreeWriter, UNDER_OTHER};
 use crate::render::fit::{columns, continue_below, head_of_field, wrap};
 use crate::render::theme::{Role, Text, Theme};
@@ -54,8 +54,9 @@ pub(super) struct LineParts {
 }
 
 impl TreeWriter<'_> {
-    /// Makes the last written line fit the width. A doc that does not fit beside the rest stands below it.
-    pub(super) fn fit(&mut self, parts: LineParts, has_children: bool, is_last: bool) {
+    /// Makes the last written line fit the width. A doc that does not fit beside the rest stands below it, where
+    /// a terminal has room for the `whole_doc`.
+    pub(super) fn fit(&mut self, parts: LineParts, whole_doc: &str, has_children: bool, is_last: bool) {
         let width = self.options.width;
         let begin = parts.branch;
         let first = self.line[begin..].iter().position(|byte| *byte == b'\n').unwrap_or(0);
@@ -75,6 +76,9 @@ impl TreeWriter<'_> {
             if doc.chars().count() > room {
                 doc = shortened(&doc, room);
             }
+        }
+        if self.fitting == Fitting::Terminal && doc.ends_with(ELLIPSIS) {
+            whole_doc.clone_into(&mut doc);
         }
         if !doc.is_empty() {
             self.wrapped_doc(&doc, has_children, is_last);

@@ -249,7 +249,7 @@ impl<'w> TreeWriter<'w> {
             if self.options.fit {
                 let end = self.line.len() - 1;
                 let parts = LineParts { branch: begin, name: end, location: end, doc: end };
-                self.fit(parts, false, self.surroundings(next).0);
+                self.fit(parts, "", false, self.surroundings(next).0);
             }
             return next;
         }
@@ -308,7 +308,7 @@ impl<'w> TreeWriter<'w> {
                 location: begin_of_location,
                 doc: begin_of_doc,
             };
-            self.fit(parts, end > index + 1, is_last);
+            self.fit(parts, &field.doc, end > index + 1, is_last);
         }
         if end > index + 1 {
             return self.enter(index, node.kind(), region, is_last);

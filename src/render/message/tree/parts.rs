@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use super::name::has_value;
-use super::{Piece, Place, TreeWriter};
+use super::{Fitting, Piece, Place, TreeWriter};
 use crate::protocol::layout::Kind;
 use crate::render::message::region::Region;
 use crate::render::{Options, Theme, View};
@@ -70,6 +70,12 @@ impl<'l> Lines<'l> {
             writer.enter_piece(piece);
         }
         Lines { writer, next: usize::from(piece.is_some()) }
+    }
+
+    /// Writes values as the text of a tree does, which differs on a terminal.
+    pub(crate) fn for_text(mut self) -> Lines<'l> {
+        self.writer.fitting = Fitting::of_text(self.writer.options);
+        self
     }
 }
 

@@ -1,6 +1,6 @@
 //! The values of nodes, including parts that depend on other nodes: counts, and the results of deltas.
 
-use super::TreeWriter;
+use super::{Fitting, TreeWriter};
 use crate::protocol::compression::Codec;
 use crate::protocol::decode::records::SetBase;
 use crate::protocol::layout::{Field, Kind, LayoutId, Node, builtin};
@@ -9,7 +9,7 @@ use crate::protocol::tree::DiagnosticKind;
 use crate::protocol::tree::ReadAs;
 use crate::render::RecordsDepth;
 use crate::render::dates::timestamp;
-use crate::render::message::value::{hidden, note, value};
+use crate::render::message::value::{hidden, note, value, value_on_terminal};
 use crate::render::quoted::byte_string;
 use crate::render::text::{count, decimal, hex};
 
@@ -53,6 +53,9 @@ impl TreeWriter<'_> {
             }
             Kind::Raw if Codec::ALL.iter().any(|codec| node.is_builtin(builtin::compressed_by(*codec))) => {
                 self.compressed(index, node);
+            }
+            Kind::Bytes | Kind::VarintBytes if self.fitting == Fitting::Terminal => {
+                value_on_terminal(line, &self.view, data, &node, field, self.options.full_values);
             }
             _ => value(line, &self.view, data, &node, field, self.options.full_values),
         }
