@@ -206,6 +206,11 @@ impl Message<'_> {
         self.missing == 0 || self.lacks_end() && self.has_fault_before_cut()
     }
 
+    /// Whether a malformed message has no known fault other than the bytes that the capture lacks.
+    pub(crate) fn is_only_truncated(&self) -> bool {
+        self.missing > 0 && !self.lacks_size() && !self.has_fault_before_cut()
+    }
+
     /// Whether its connection or the capture ended before it. That is also how a size field that is too large appears.
     fn lacks_end(&self) -> bool {
         self.interrupted_by.is_some() || self.is_unfinished

@@ -100,11 +100,17 @@ pub struct Note {
     pub connection: Option<u64>,
     /// The name of the input, if it cannot be read any further or has no messages.
     pub failed_input: Option<String>,
+    /// What it has in common with notes that differ only in places and numbers.
+    #[doc(hidden)]
+    pub kind: Option<super::CaptureNoteKind>,
+    /// The number of such notes that it stands for.
+    #[doc(hidden)]
+    pub count: u64,
 }
 
 impl Note {
     pub(crate) fn new(text: String) -> Note {
-        Note { text, is_error: false, connection: None, failed_input: None }
+        Note { text, is_error: false, connection: None, failed_input: None, kind: None, count: 1 }
     }
 
     pub(crate) fn failure(input: &str, text: String) -> Note {

@@ -10,6 +10,9 @@ use crate::support::escape;
 /// The first column is not shortened to less than this width where it is repeated.
 const LEAST: usize = 16;
 
+/// The title of the column that stays in the first part of a table that is too wide.
+const ERRORS: &str = "errors";
+
 /// Cells in columns that are as wide as they need to be.
 pub struct Table {
     titles: Vec<&'static str>,
@@ -152,27 +155,46 @@ impl Table {
         if has_remarks_below {
             count -= 1;
         }
-        let mut columns = (0..count).map(|column| (column, width_of(column))).filter(|(_, width)| *width > 0);
+        let columns = (0..count).map(|column| (column, width_of(column))).filter(|(_, width)| *width > 0);
+        let parts = self.parts(columns.collect(), width);
+        let with_errors =
+            parts.iter().position(|part| part.iter().any(|(column, _)| self.titles[*column] == ERRORS));
         let mut text = Text::new();
-        let Some(first) = columns.next() else { return Vec::new() };
+        for (place, part) in parts.iter().enumerate() {
+            if place > 0 {
+                text.push(b'\n');
+            }
+            self.write_part(&mut text, theme, part, has_remarks_below && place == with_errors.unwrap_or(0));
+        }
+        theme.render(&text)
+    }
+
+    /// Divides columns, given by their indexes and widths, into parts that fit `width`.
+    fn parts(&self, mut columns: Vec<(usize, usize)>, width: usize) -> Vec<Vec<(usize, usize)>> {
+        let used = |part: &[(usize, usize)]| part.iter().map(|(_, width)| width + 2).sum::<usize>();
+        let Some(&first) = columns.first() else { return Vec::new() };
+        let errors = columns.iter().position(|(column, _)| self.titles[*column] == ERRORS);
+        let is_moved =
+            |at: &usize| used(&columns[..=*at]) - 2 > width && first.1 + 2 + columns[*at].1 <= width;
+        let mut moved = errors.filter(is_moved).map(|at| columns.remove(at));
         let repeated = (first.0, first.1.min((width / 3).max(LEAST)));
+        let mut parts = Vec::new();
         let mut part = vec![first];
-        for column in columns {
-            let used: usize = part.iter().map(|(_, width)| width + 2).sum();
+        for &column in &columns[1..] {
             // A column that is too wide for any line follows the first one.
-            if used + column.1 > width && (part.len() > 1 || first.1 > repeated.1) {
+            let may_end = part.len() > 1 || first.1 > repeated.1 || moved.is_some();
+            if used(&part) + used(moved.as_slice()) + column.1 > width && may_end {
                 // A title that is there twice, such as `bytes`, depends on the text before it, such as `fetched by`.
                 let is_second = self.titles[..column.0].contains(&self.titles[column.0]);
                 let name = part.iter().rposition(|(column, _)| !self.is_right(*column));
                 let next = part.split_off(name.filter(|name| is_second && *name > 1).unwrap_or(part.len()));
-                self.write_part(&mut text, theme, &part, false);
-                text.push(b'\n');
-                part = [vec![repeated], next].concat();
+                part.extend(moved.take());
+                parts.push(std::mem::replace(&mut part, [vec![repeated], next].concat()));
             }
             part.push(column);
         }
-        self.write_part(&mut text, theme, &part, has_remarks_below);
-        theme.render(&text)
+        parts.push(part);
+        parts
     }
 
     /// Whether a column has numbers.
@@ -262,6 +284,19 @@ mod tests {
         let text = |width| String::from_utf8(table.fitted(&Theme::plain(), width)).unwrap();
         assert_eq!(text(26), "API      errors  names\nFetch    1       TOO_LARGE\nProduce\n");
         assert_eq!(text(25), "API      errors\nFetch    1\n+-- TOO_LARGE\nProduce\n");
+    }
+
+    #[test]
+    fn errors_stay_in_the_first_part_and_no_column_is_lost() {
+        let titles = ["API", "requests", "bytes", "p99", "errors"];
+        let mut table = Table::new(titles);
+        table.push(titles.map(|_| Cell::right("1".to_owned())));
+        for width in 13..40 {
+            let text = String::from_utf8(table.fitted(&Theme::plain(), width)).unwrap();
+            assert!(text.lines().next().unwrap().ends_with("errors"), "{text}");
+            assert!(titles[1..].iter().all(|title| text.matches(title).count() == 1), "{text}");
+            assert!(text.lines().all(|line| line.len() <= width), "{text}");
+        }
     }
 
     #[test]

@@ -97,6 +97,12 @@ pub struct Outcome {
     pub has_secrets: bool,
     /// What was left out because a limit was reached. Empty if the result is complete.
     pub incomplete: Vec<Incomplete>,
+    /// The number of matching messages with a fault in their bytes.
+    #[doc(hidden)]
+    pub malformed: u64,
+    /// The number of those whose only fault is that the capture lacks some of their bytes.
+    #[doc(hidden)]
+    pub truncated: u64,
     /// Whether the captures have any TCP segment.
     #[doc(hidden)]
     pub has_segments: bool,

@@ -35,6 +35,8 @@ pub(super) struct Selection {
     pub files: Arc<[CaptureFile]>,
     pub matched: u64,
     pub is_malformed: bool,
+    malformed: u64,
+    truncated: u64,
     /// Whether the sink waits for further messages, selected or not.
     is_sink_waiting: bool,
     /// Whether reading has gone on after the last wanted message, only because the sink waited.
@@ -94,6 +96,8 @@ impl Selection {
             messages,
             matched: self.matched,
             is_malformed: self.is_malformed,
+            malformed: self.malformed,
+            truncated: self.truncated,
             failed_inputs: 0,
             has_secrets: false,
             incomplete: self.budget.incomplete(),
@@ -137,7 +141,12 @@ impl Selection {
 }
 
 fn describe(note: &CaptureNote) -> Note {
-    Note { is_error: note.is_error(), connection: note.connection(), ..Note::new(note.to_string()) }
+    Note {
+        is_error: note.is_error(),
+        connection: note.connection(),
+        kind: Some(note.kind()),
+        ..Note::new(note.to_string())
+    }
 }
 
 /// Passes what matches the filter to a sink.
@@ -177,6 +186,7 @@ impl Selected<'_> {
             let Some(mut note) = example else { continue };
             if let more @ 2.. = count - MAX_NOTES_PER_KIND {
                 note.text = format!("{more} more notes like this one, {count} in all: {note}");
+                note.count = more;
             }
             self.sink.note(&note)?;
         }
@@ -230,7 +240,14 @@ impl Selected<'_> {
         }
         self.state.matched += 1;
         self.state.has_news = true;
-        self.state.is_malformed |= message.is_malformed();
+        if message.is_malformed() {
+            self.state.is_malformed = true;
+            if message.is_only_truncated() {
+                self.state.truncated += 1;
+            } else {
+                self.state.malformed += 1;
+            }
+        }
         self.state.keep(self.sink.message(message, names));
     }
 }

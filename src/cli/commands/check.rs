@@ -17,8 +17,9 @@ use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::capture_reader::tell;
 use crate::cli::inputs::filtered_captures::definitions;
+use crate::cli::inputs::held_notes;
 use crate::cli::output::html_report::{self, ReportArgs};
-use crate::cli::terminal::streams::{say, terminal};
+use crate::cli::terminal::streams::terminal;
 use inputs::Inputs;
 use kdissect::Note;
 use kdissect::analysis::findings::{Check, Findings, Kind, Listener, Severity};
@@ -139,7 +140,7 @@ pub fn refuse_delta(capture: &CaptureArgs) -> Result<(), Error> {
 /// # Errors
 /// If an input cannot be read, or the output cannot be written.
 pub fn judge(inputs: Inputs, args: &CheckArgs, if_padded: Outcome) -> Result<(Findings, Outcome), Error> {
-    let (findings, outcome) = match args.format.for_reports() {
+    let (result, flaws) = held_notes::after(|| match args.format.for_reports() {
         ReportForm::Html => html_report::write_of(
             inputs,
             definitions(&args.capture)?,
@@ -148,15 +149,16 @@ pub fn judge(inputs: Inputs, args: &CheckArgs, if_padded: Outcome) -> Result<(Fi
             &args.report,
             (&TableArg::kinds(&[]), MAX_ROWS),
             None,
-        )?,
-        ReportForm::List(form) => write(inputs, form, args)?,
-    };
+        ),
+        ReportForm::List(form) => write(inputs, form, args),
+    });
+    let (findings, outcome) = result?;
     let outcome = if findings.is_only_padded { if_padded } else { outcome };
     // If there is no message, the reason has already been reported.
     let is_reported =
         findings.messages == 0 || findings.list.iter().any(|found| found.kind.is_about_malformed_input());
     if outcome == Outcome::Malformed && !is_reported {
-        say("note: the input is partly malformed (see `kdissect list --errors`)".to_owned());
+        flaws.say();
     }
     // A gate with a mistyped filter must not pass.
     let fails = args.fail_on.is_some_and(|limit| {

@@ -9,6 +9,7 @@ use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::capture_reader::tell;
 use crate::cli::inputs::filtered_captures::{Source, definitions};
+use crate::cli::inputs::held_notes;
 use crate::cli::output::html_report::{self, ReportArgs};
 use crate::cli::terminal::streams::{say, terminal, written};
 use kdissect::analysis::render::timeline::length;
@@ -148,14 +149,18 @@ impl TableArg {
 /// # Errors
 /// If an input cannot be read or is not a capture, or an argument is invalid.
 pub fn run(args: &StatsArgs) -> Result<Outcome, Error> {
-    match args.format.for_reports() {
+    let (result, flaws) = held_notes::after(|| match args.format.for_reports() {
         ReportForm::Html => {
             let kinds = TableArg::kinds(&args.by);
             let written = html_report::write(&args.capture, &args.report, (&kinds, args.top), args.interval);
             written.map(|(_, outcome)| outcome)
         }
         ReportForm::List(_) => write_tables(args),
+    });
+    if matches!(result, Ok(Outcome::Malformed)) {
+        flaws.say();
     }
+    result
 }
 
 fn write_tables(args: &StatsArgs) -> Result<Outcome, Error> {

@@ -2,6 +2,7 @@
 
 use std::io;
 
+use super::held_notes;
 use super::key_log::key_log;
 use crate::cli::arguments::filter::FilterArgs;
 use crate::cli::exit::Error;
@@ -65,6 +66,7 @@ pub fn read_frames(
 }
 
 fn explain(outcome: &Outcome, is_written: bool) {
+    held_notes::keep_flaws(outcome);
     if outcome.has_secrets {
         output_files::keep_private();
     }
@@ -88,6 +90,9 @@ pub fn say_notes(notes: impl IntoIterator<Item = impl std::fmt::Display>) {
 
 /// Shows a note on standard error. It returns a result for use as [`Sink::note`].
 pub fn tell(note: &Note) -> io::Result<()> {
+    if note.failed_input.is_none() && held_notes::keep(note) {
+        return Ok(());
+    }
     let label = if note.failed_input.is_some() { "" } else { "note: " };
     progress::aside(|| say(format!("{label}{note}")));
     Ok(())

@@ -559,7 +559,7 @@ pub fn write_details(
         add(role_of_error(message), &error_text(error));
     }
     if message.is_malformed() {
-        add(Role::Diagnostic, "malformed");
+        add(Role::Diagnostic, if message.is_only_truncated() { "truncated" } else { "malformed" });
     }
     errors
 }
