@@ -227,8 +227,8 @@ fn read(
     }
     match sum(&|one| ledger.left(one)) {
         None => {}
-        Some(0) => text += "; nothing left to read",
-        Some(left) => text += &format!("; {} left to read", counted(left, "offset")),
+        Some(0) => text += "; fetched to the end of the log",
+        Some(left) => text += &format!("; {} not fetched yet", counted(left, "offset")),
     }
     text
 }

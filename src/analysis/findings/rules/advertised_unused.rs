@@ -1,11 +1,11 @@
-//! Client never gets beyond the bootstrap.
+//! Client never gets past the bootstrap server.
 
 use super::prelude::*;
 
 pub(super) static KIND: Kind = Kind {
     id: "advertised-unused",
     severity: Warning,
-    title: "Client never gets beyond the bootstrap",
+    title: "Client never gets past the bootstrap server",
     when: when! {
         any_of: [
             "A client gets at least 5 Metadata responses without errors over 3 s or more, on average one \

@@ -1,11 +1,11 @@
-//! Requests wait behind a Fetch request.
+//! Head-of-line blocking behind a Fetch request.
 
 use super::prelude::*;
 
 pub(super) static KIND: Kind = Kind {
     id: "behind-fetch",
     severity: Info,
-    title: "Requests wait behind a Fetch request",
+    title: "Head-of-line blocking behind a Fetch request",
     when: when! {
         any_of: [
             "Three requests of a client each wait at least 100 ms behind a Fetch request on their \

@@ -1,4 +1,4 @@
-//! Commits do not match what the consumer got.
+//! Committed offsets do not match the fetched records.
 
 use super::prelude::*;
 use crate::analysis::findings::Finding;
@@ -7,7 +7,7 @@ use crate::analysis::findings::tools::imbalances::Imbalance;
 pub(super) static KIND: Kind = Kind {
     id: "commit-mismatch",
     severity: Warning,
-    title: "Commits do not match what the consumer got",
+    title: "Committed offsets do not match the fetched records",
     when: when! {
         any_of: [
             "Three commits for a partition are ahead of the records that the group has received.",

@@ -5,7 +5,7 @@ use super::prelude::*;
 pub(super) static KIND: Kind = Kind {
     id: "commits-stopped",
     severity: Info,
-    title: "Consumer gets records but has stopped committing",
+    title: "Consumer keeps fetching but has stopped committing",
     when: when! {
         any_of: [
             "A member of a group that has committed at least twice gets 20 more records, and commits none \

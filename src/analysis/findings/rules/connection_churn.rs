@@ -1,4 +1,4 @@
-//! Many short connections.
+//! Connection churn.
 
 use super::prelude::*;
 use crate::analysis::findings::tools::episode_log::{EpisodeLog, note};
@@ -6,7 +6,7 @@ use crate::analysis::findings::tools::episode_log::{EpisodeLog, note};
 pub(super) static KIND: Kind = Kind {
     id: "connection-churn",
     severity: Warning,
-    title: "Many short connections",
+    title: "Connection churn",
     when: when! {
         any_of: [
             "A client has 30 connections within a minute that each last for at most 5 s.",

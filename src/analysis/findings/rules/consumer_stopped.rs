@@ -1,4 +1,4 @@
-//! Consumer stops with records left.
+//! Consumer stops before the end of the log.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use crate::analysis::settings::streams::is_restore_consumer;
 pub(super) static KIND: Kind = Kind {
     id: "consumer-stopped",
     severity: Warning,
-    title: "Consumer stops with records left",
+    title: "Consumer stops before the end of the log",
     when: when! {
         any_of: [
             "A consumer stops right after a record that is new to it in some way: a codec, a format, a \

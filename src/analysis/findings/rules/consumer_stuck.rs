@@ -1,4 +1,4 @@
-//! Consumer fetches the same records again and again.
+//! Consumer is stuck at one offset.
 
 use super::prelude::*;
 use crate::analysis::findings::views::failures::Failure;
@@ -6,7 +6,7 @@ use crate::analysis::findings::views::failures::Failure;
 pub(super) static KIND: Kind = Kind {
     id: "consumer-stuck",
     severity: Error,
-    title: "Consumer fetches the same records again and again",
+    title: "Consumer is stuck at one offset",
     when: when! {
         any_of: [
             "A consumer goes back to the same offset four times over at least 2 s, although the broker \
@@ -15,7 +15,8 @@ pub(super) static KIND: Kind = Kind {
         severity: "It is an error. It is info if the consumer then commits past the offset or reads on, or \
                    if the capture can lack that.",
     },
-    why: "It makes no progress in the partition, so the later records wait.",
+    why: "Later records in the partition are blocked. A common cause is a poison pill: a record that the \
+          application fails on every time.",
     action: "Look in the application's log for an error at that record, and handle it. Moving the stopped group's \
              offset past the record loses it, so copy it first.",
     reference: "KIP-334",

@@ -1,4 +1,4 @@
-//! Many Fetch requests without result.
+//! Many empty Fetch responses.
 
 use super::prelude::*;
 use crate::analysis::findings::tools::episodes::ConnectionEpisodes;
@@ -6,7 +6,7 @@ use crate::analysis::findings::tools::episodes::ConnectionEpisodes;
 pub(super) static KIND: Kind = Kind {
     id: "empty-fetches",
     severity: Info,
-    title: "Many Fetch requests without result",
+    title: "Many empty Fetch responses",
     when: when! {
         any_of: [
             "A consumer gets 200 Fetch responses without records on one connection, at 20 or more per \

@@ -1,4 +1,4 @@
-//! Most data goes to one partition.
+//! Hot partition.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use crate::analysis::profiles::Skew;
 pub(super) static KIND: Kind = Kind {
     id: "hot-partition",
     severity: Info,
-    title: "Most data goes to one partition",
+    title: "Hot partition",
     when: when! {
         any_of: [
             "One of several partitions gets 80 % of at least 200 records of a topic, and most of them have \

@@ -1,4 +1,4 @@
-//! Leadership has not returned to a broker.
+//! Preferred leaders are not restored.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use crate::analysis::cluster::PartitionHistory;
 pub(super) static KIND: Kind = Kind {
     id: "leaders-not-preferred",
     severity: Info,
-    title: "Leadership has not returned to a broker",
+    title: "Preferred leaders are not restored",
     when: when! {
         any_of: [
             "Other brokers lead at least half of the partitions that prefer a broker, although it is in \

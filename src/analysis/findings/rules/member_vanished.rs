@@ -1,4 +1,4 @@
-//! Member ends without leaving its group.
+//! Member disappears without leaving its group.
 
 mod transactions;
 
@@ -16,7 +16,7 @@ use crate::support::sort::IndexSort;
 pub(super) static KIND: Kind = Kind {
     id: "member-vanished",
     severity: Info,
-    title: "Member ends without leaving its group",
+    title: "Member disappears without leaving its group",
     when: when! {
         any_of: [
             "A member closes its connection to the coordinator together with another one, does not leave its \

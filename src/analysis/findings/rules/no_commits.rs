@@ -1,11 +1,11 @@
-//! Group reads without committing.
+//! Group consumes without committing.
 
 use super::prelude::*;
 
 pub(super) static KIND: Kind = Kind {
     id: "no-commits",
     severity: Info,
-    title: "Group reads without committing",
+    title: "Group consumes without committing",
     when: when! {
         any_of: [
             "A group gets at least 20 records of a topic, keeps fetching for 15 s, and sends no commit for \

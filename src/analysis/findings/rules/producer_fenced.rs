@@ -20,7 +20,8 @@ pub(super) static KIND: Kind = Kind {
                    recover. It is a warning if it commits again or otherwise succeeds later. Only a \
                    producer without transactions that soon recovers is info.",
     },
-    why: "The coordinator has aborted the transaction, so read_committed consumers never get its records.",
+    why: "Brokers reject writes with an outdated epoch. If a transaction is open, it is aborted, and read_committed \
+          consumers never see its records.",
     action: "Give each instance its own transactional.id, which stays the same across its restarts, and \
              commit within transaction.timeout.ms.",
     reference: "KIP-98 and KIP-588",

@@ -1,11 +1,11 @@
-//! Group rebalances again and again.
+//! Rebalance storm.
 
 use super::prelude::*;
 
 pub(super) static KIND: Kind = Kind {
     id: "rebalance-loop",
     severity: Warning,
-    title: "Group rebalances again and again",
+    title: "Rebalance storm",
     when: when! {
         any_of: [
             "A group has ten rebalances within 10 minutes. Those for a member that starts or stops do not \

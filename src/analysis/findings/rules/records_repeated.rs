@@ -1,4 +1,4 @@
-//! Consumer gets records again.
+//! Records are redelivered.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,7 @@ use crate::analysis::findings::Finding;
 pub(super) static KIND: Kind = Kind {
     id: "records-repeated",
     severity: Warning,
-    title: "Consumer gets records again",
+    title: "Records are redelivered",
     when: when! {
         any_of: [
             "A reader gets at least 20 records of a topic again.",

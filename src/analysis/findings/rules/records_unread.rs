@@ -9,7 +9,7 @@ use crate::support::sort::IndexSort;
 pub(super) static KIND: Kind = Kind {
     id: "records-unread",
     severity: Warning,
-    title: "Records in partitions that are not read",
+    title: "Records in partitions that are not consumed",
     when: when! {
         any_of: [
             "A consumer fetches from a topic for 5 s, while at least 10 records arrive in other partitions \

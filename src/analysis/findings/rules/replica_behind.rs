@@ -10,7 +10,7 @@ use crate::analysis::findings::Finding;
 pub(super) static KIND: Kind = Kind {
     id: "replica-behind",
     severity: Warning,
-    title: "Replica does not catch up",
+    title: "Lagging replica",
     when: when! {
         any_of: [
             "The fetches of a follower show that it lacks committed records for 5 s. It gets no records for \

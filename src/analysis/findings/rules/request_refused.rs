@@ -1,4 +1,4 @@
-//! Requests refused.
+//! Requests rejected.
 
 use super::prelude::*;
 use crate::analysis::Protocol;
@@ -10,7 +10,7 @@ use crate::protocol::compression::Codec;
 pub(super) static KIND: Kind = Kind {
     id: "request-refused",
     severity: Error,
-    title: "Requests refused",
+    title: "Requests rejected",
     when: when! {
         any_of: [
             "A response has an error code that clients do not retry, and that has no rule of its own. \

@@ -1,4 +1,4 @@
-//! Consumer ends and starts again and again.
+//! Consumer is in a restart loop.
 
 use super::consumer_stopped::{remedy, unproven_codec};
 use super::prelude::*;
@@ -9,7 +9,7 @@ use crate::analysis::settings::streams::StreamsId;
 pub(super) static KIND: Kind = Kind {
     id: "restart-loop",
     severity: Warning,
-    title: "Consumer ends and starts again and again",
+    title: "Consumer is in a restart loop",
     when: when! {
         any_of: [
             "A member of a group ends abruptly, and another process replaces it. That one ends abruptly \

@@ -1,4 +1,4 @@
-//! A retried batch is overtaken by a later one.
+//! Retries reorder batches.
 
 use super::prelude::*;
 use super::retry_duplicates::{hash, is_scrubbed, records_of};
@@ -7,7 +7,7 @@ use crate::analysis::events::Batch;
 pub(super) static KIND: Kind = Kind {
     id: "retry-reordered",
     severity: Warning,
-    title: "A retried batch is overtaken by a later one",
+    title: "Retries reorder batches",
     when: when! {
         any_of: [
             "A batch of a producer without idempotence fails, a later batch of that producer is written to \

@@ -8,7 +8,7 @@ use crate::analysis::names::stem;
 pub(super) static KIND: Kind = Kind {
     id: "separate-groups",
     severity: Info,
-    title: "Each instance reads in a group of its own",
+    title: "Each instance has its own consumer group",
     when: when! {
         any_of: [
             "Two groups get the same 10 or more offsets of a topic, and their names differ only in a number \

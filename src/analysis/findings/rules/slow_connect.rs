@@ -1,4 +1,4 @@
-//! Connecting takes long.
+//! Slow connection setup.
 
 use super::prelude::*;
 use crate::analysis::findings::report::contrast::Listener;
@@ -7,7 +7,7 @@ use crate::analysis::findings::views::cohorts::{PhaseKind, SlowPhases};
 pub(super) static KIND: Kind = Kind {
     id: "slow-connect",
     severity: Warning,
-    title: "Connecting takes long",
+    title: "Slow connection setup",
     when: when! {
         any_of: [
             "On two connections of a host to a listener, the same phase takes 1 s or more: the TCP \

@@ -1,4 +1,4 @@
-//! Topic deleted and created again.
+//! Topic deleted and recreated.
 
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 
@@ -8,7 +8,7 @@ use crate::analysis::cluster::ClusterKey;
 pub(super) static KIND: Kind = Kind {
     id: "topic-recreated",
     severity: Warning,
-    title: "Topic deleted and created again",
+    title: "Topic deleted and recreated",
     when: when! {
         any_of: [
             "Metadata gives a topic another topic id than before, within one cluster.",

@@ -70,7 +70,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 && failure.evidence.first() <= aborted.last()
                 && failure.evidence.last() >= aborted.first()
         });
-        let detail = format!("aborted transactions of {}", aborted.count + committed);
+        let detail = format!("aborted {} of {} transactions", aborted.count, aborted.count + committed);
         let finding = report.add(&KIND, id, aborted, detail).involves([Key::Client(*client)]);
         match error {
             Some(error) => {

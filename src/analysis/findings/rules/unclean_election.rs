@@ -9,7 +9,7 @@ use crate::analysis::events::Election;
 pub(super) static KIND: Kind = Kind {
     id: "unclean-election",
     severity: Warning,
-    title: "Leader elected from outside of the ISR",
+    title: "Unclean leader election",
     when: when! {
         any_of: [
             "A replica becomes the leader that was not in the ISR, and had no time to join it. It was no \

@@ -81,7 +81,7 @@ fn a_finished_restore_is_no_stopped_consumer() {
     let restore = "a-StateUpdater-1-restore-consumer";
     assert_eq!(stopped("cache", |_| {}).found(), [("consumer-stopped", 1)]);
     assert_eq!(stopped(restore, |_| {}).found(), []);
-    assert!(!summary(stopped(restore, |_| {})).contains("left to read"));
+    assert!(!summary(stopped(restore, |_| {})).contains("fetched"));
 }
 
 #[test]
