@@ -7,7 +7,6 @@ use crate::protocol::codec::primitive::{self, parsed, signed_of, write_uvarint};
 use crate::protocol::encode::message::write_length;
 use crate::protocol::encode::records::varlong;
 use crate::protocol::layout::compiled::Op;
-use crate::support::escape;
 
 /// A value in one type.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
@@ -43,7 +42,8 @@ pub fn encodings(typed: &str) -> Vec<Encoding> {
     }
 }
 
-/// The numbers and texts that are encoded as exactly these bytes, each in its type.
+/// The integers that are encoded as exactly these bytes, each in its type. Texts are left out, since a frame with a
+/// password is a valid value of the type bytes.
 pub fn decodings(bytes: &[u8]) -> Vec<Encoding> {
     let mut numbers = Vec::from_iter(
         [
@@ -62,15 +62,6 @@ pub fn decodings(bytes: &[u8]) -> Vec<Encoding> {
     for number in numbers {
         for mut encoding in of_integer(number) {
             encoding.bytes = vec![(encoding.hex(), number.to_string())];
-            all.push(encoding);
-        }
-    }
-    all.extend(of_text(None));
-    for text in (1..=4).filter_map(|prefix| str::from_utf8(bytes.get(prefix..)?).ok()) {
-        for mut encoding in of_text(Some(text)) {
-            if let [_, (_, meaning)] = &mut encoding.bytes[..] {
-                *meaning = escape::quoted(text).to_string();
-            }
             all.push(encoding);
         }
     }
@@ -250,14 +241,12 @@ mod tests {
     fn decoding_finds_the_type_that_encoded_the_bytes() {
         let mut rng = fastrand::Rng::with_seed(1);
         let numbers = (0..200).map(|_| (rng.i64(..) >> rng.u32(..64)).to_string());
-        for typed in numbers.chain(["null", "", "orders"].map(str::to_owned)) {
+        for typed in numbers {
             for Encoding { name, .. } in encodings(&typed) {
                 let mut bytes =
                     hex::parse(hex_of(&typed, &name).unwrap().replace(' ', "").as_bytes()).unwrap();
                 let is_found = |bytes: &[u8]| {
-                    decodings(bytes)
-                        .iter()
-                        .any(|found| found.name == name && found.bytes.last().unwrap().1.contains(&typed))
+                    decodings(bytes).iter().any(|found| found.name == name && found.bytes[0].1 == typed)
                 };
                 assert!(is_found(&bytes), "{typed} as {name}");
                 bytes.push(0xff);

@@ -15,7 +15,9 @@ fn run(arguments: &[&str], input: &[u8]) -> Ran {
 /// Runs the program, which must succeed. Returns its standard output.
 fn kdissect(arguments: &[&str], input: &[u8]) -> Vec<u8> {
     let output = run(arguments, input);
-    assert!(output.status == 0 && output.errors.is_empty(), "{arguments:?}: {output:?}");
+    let is_expected =
+        |line: &str| arguments[0] == "sample" && line.contains("Kafka would reject this request");
+    assert!(output.status == 0 && output.errors.lines().all(is_expected), "{arguments:?}: {output:?}");
     output.bytes
 }
 

@@ -2,9 +2,11 @@
 
 mod command_line;
 mod completions_and_manual;
+mod first_screen;
 mod golden;
 mod kinds_of_input;
 mod live_captures;
+mod obvious_guesses;
 mod quoting;
 mod secrets;
 #[cfg(unix)]

@@ -303,7 +303,9 @@ fn the_command_writes_all_files() {
     let _ = fs::remove_dir_all(&directory);
     let run = |directory: &Path| program::kdissect(["site"]).arg("-o").arg(directory).output().unwrap();
     let output = run(&directory);
-    assert!(output.status.success() && output.stdout.is_empty() && output.stderr.is_empty(), "{output:?}");
+    assert!(output.status.success() && output.stdout.is_empty(), "{output:?}");
+    let errors = String::from_utf8_lossy(&output.stderr);
+    assert!(errors.lines().count() == 1 && errors.contains("no playground"), "{errors}");
     let site = Site::new(common::catalogue());
     for page in site.pages() {
         assert!(directory.join(site.path(page)).is_file(), "{page:?}");

@@ -96,8 +96,12 @@ fn note_rejection(catalogue: &Catalogue, request: Frame<'_>) {
     decoder.limits.rules = true;
     let mut tree = Tree::new();
     decoder.request(request, &mut tree);
-    if let Some((_, violation)) = tree.violations().find(|(_, found)| !found.rule.is_tolerated) {
-        say(format!("note: Kafka would reject this request: {}; try --realistic", violation.rule.requires));
+    if let Some((node, violation)) = tree.violations().find(|(_, found)| !found.rule.is_tolerated) {
+        say(format!(
+            "note: Kafka would reject this request because of {}: {}; try --realistic",
+            tree.path_of(node).as_str(),
+            violation.rule.requires
+        ));
     }
 }
 

@@ -91,7 +91,7 @@ fn converted(words: &str) -> Result<Vec<Encoding>, Error> {
         let all = decodings(&hex_pairs(words).ok_or_else(|| unknown(words))?);
         if all.is_empty() {
             return Err(Error(
-                "these bytes are not one integer or string; for a message, use `kdissect --hex`".to_owned(),
+                "these bytes are not one integer; for a message, use `kdissect --hex`".to_owned(),
             ));
         }
         return Ok(all);
@@ -103,8 +103,7 @@ fn converted(words: &str) -> Result<Vec<Encoding>, Error> {
     all.retain(|encoding| encoding.name == wire_type.name);
     if all.is_empty() {
         return Err(Error(format!(
-            "cannot show {} as {}; leave out the type to see all that fit",
-            escape::quoted(value),
+            "cannot show this as {}; leave out the type to see all that fit",
             wire_type.name
         )));
     }

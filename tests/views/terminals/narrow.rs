@@ -1,4 +1,5 @@
 //! The tree in a terminal says what it says in a pipe, within the width and with each location beside its name.
+//! Only record data that is text looks different, and a doc that gets its own rows is whole.
 
 use std::fs;
 
@@ -42,9 +43,16 @@ fn check(view: View<'_>, docs: Docs, width: usize) {
     let lines = parts::lines(view);
     let (piped_nodes, shown_nodes) = (rows_of_nodes(&piped), rows_of_nodes(&shown));
     assert_eq!((piped_nodes.len(), shown_nodes.len()), (lines.len(), lines.len()), "{shown}");
-    for ((line, whole), rows) in lines.iter().zip(piped_nodes).zip(shown_nodes) {
+    let wide = [docs, Docs::Full].map(|docs| written(view, docs, Some(10_000)));
+    let [wide_nodes, with_whole_docs] = wide.each_ref().map(|text| rows_of_nodes(text));
+    for (index, (line, rows)) in lines.iter().zip(shown_nodes).enumerate() {
         let letters = |rows: &[&str]| rows.concat().replacen(&line.location, "", 1).replace([' ', '|'], "");
-        assert_eq!(letters(&rows), letters(&whole), "{width} columns");
+        let whole = &wide_nodes[index];
+        if !matches!(line.name.as_str(), "key bytes" | "value bytes") {
+            assert_eq!(letters(whole), letters(&piped_nodes[index]));
+        }
+        let expected = if docs == Docs::Short && rows.len() > 1 { &with_whole_docs[index] } else { whole };
+        assert_eq!(letters(&rows), letters(expected), "{width} columns");
         let Some((head, _)) = rows[0].split_once(&line.location) else {
             panic!("{width} columns: the location is not beside the name: {rows:#?}");
         };
