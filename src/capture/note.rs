@@ -230,7 +230,8 @@ enum Detail {
     Tcp(Discriminant<TcpNote>),
     Skipped(Discriminant<SkipReason>),
     Unanswered(Discriminant<CloseReason>),
-    Tls(Discriminant<TlsNote>),
+    Hello { is_client: bool },
+    Tls(Discriminant<TlsNote>, Option<Discriminant<Reason>>),
     Points(Discriminant<PointsNote>),
     Connection(Discriminant<ConnectionNote>, Option<ConversationRule>),
 }
@@ -244,7 +245,15 @@ impl CaptureNote {
             CaptureNote::Tcp { note, .. } => Detail::Tcp(discriminant(note)),
             CaptureNote::Skipped { reason, .. } => Detail::Skipped(discriminant(reason)),
             CaptureNote::Unanswered { reason, .. } => Detail::Unanswered(discriminant(reason)),
-            CaptureNote::Decryption { note, .. } => Detail::Tls(discriminant(&**note)),
+            CaptureNote::Tls { hello, .. } => Detail::Hello { is_client: hello.is_client },
+            CaptureNote::Decryption { note, .. } => {
+                let reason = match &**note {
+                    TlsNote::Established(_, reason) => reason.as_ref(),
+                    TlsNote::Unreadable(reason) => Some(reason),
+                    TlsNote::Ended { .. } => None,
+                };
+                Detail::Tls(discriminant(&**note), reason.map(discriminant))
+            }
             CaptureNote::Connection { note, .. } => {
                 Detail::Connection(discriminant(&**note), self.violation().map(|violation| violation.rule))
             }

@@ -31,7 +31,10 @@ fn notes_follow_the_result_and_are_counted() {
     let shown = on_terminal(&format!("stats {file}"));
     assert!(shown.lines().nth(1).unwrap().trim_end().ends_with("errors"), "{shown}");
     assert_eq!(shown.matches("has no response").count(), 1);
-    assert!(shown.trim_end().ends_with(&format!("(and {} more like this)", count - 1)), "{shown}");
+    assert!(
+        shown.lines().last().unwrap().contains(&format!("the first of {count} similar notes")),
+        "{shown}"
+    );
 }
 
 #[test]
@@ -43,8 +46,8 @@ fn a_snap_length_truncates_messages_and_explains_the_status() {
     for command in ["check", "stats"] {
         let ran = kdissect([command, "-"]).run_with(&capture);
         assert_eq!(ran.status, 1);
-        assert!(ran.errors.contains(&format!("the input has {count} truncated messages")), "{}", ran.errors);
-        assert!(!kdissect([command, "-"]).run_with(&snapped(u32::MAX)).errors.contains("the input has"));
+        assert!(ran.errors.contains(&format!("found {count} truncated messages")), "{}", ran.errors);
+        assert!(!kdissect([command, "-"]).run_with(&snapped(u32::MAX)).errors.contains("truncated"));
     }
 }
 
@@ -62,4 +65,11 @@ fn a_doc_on_its_own_lines_is_whole() {
     let arguments = "--view tree samples/produce_request_v11.bin";
     assert!(kdissect(arguments.split(' ')).run().ok().contains("...\n"));
     assert!(!on_terminal(arguments).contains("..."));
+}
+
+#[test]
+fn encrypted_connections_are_counted_once_and_are_not_malformed() {
+    let errors = kdissect(["stats", "samples/captures/java_tls_suites.pcap"]).run().errors;
+    let note = errors.lines().find(|line| line.contains("not decrypted")).unwrap();
+    assert!(note.contains("the first of 10 ") && !errors.contains("malformed"), "{errors}");
 }

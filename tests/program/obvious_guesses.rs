@@ -10,6 +10,9 @@ fn types_converts_in_both_directions() {
     assert!(varint.contains("81") && !varint.contains("int32"), "{varint}");
     let values = kdissect(["types", "c8", "01"]).run().ok();
     assert!(values.contains(" 200\n") && values.contains(" 100\n") && !values.contains("int32"), "{values}");
+    for words in ["c801", "0xc8 0x01"] {
+        assert_eq!(kdissect(["types", words]).run().ok(), values);
+    }
     for words in ["int8 300", "80 80 80", "int32 00 01", "no such term"] {
         assert_eq!(kdissect(["types", words]).run().status, 2, "{words}");
     }

@@ -96,8 +96,9 @@ fn converted(words: &str) -> Result<Vec<Encoding>, Error> {
         }
         return Ok(all);
     };
+    // A word such as `cafe` can be bytes or a text.
     let mut all = match hex_pairs(value) {
-        Some(bytes) if !is_literal(value) => decodings(&bytes),
+        Some(bytes) if !is_literal(value) && !wire_type.name.ends_with("string") => decodings(&bytes),
         _ => encoded(value)?,
     };
     all.retain(|encoding| encoding.name == wire_type.name);
@@ -110,12 +111,13 @@ fn converted(words: &str) -> Result<Vec<Encoding>, Error> {
     Ok(all)
 }
 
-/// Parses bytes such as `ac 02`. Without the spaces, a word could be a mistyped term.
+/// Parses bytes such as `ac 02`, `ac02` or `0xac 0x02`.
 fn hex_pairs(words: &str) -> Option<Vec<u8>> {
-    if words.split(' ').any(|word| word.len() != 2) {
-        return None;
+    let mut bytes = Vec::new();
+    for word in words.split(' ') {
+        bytes.extend(hex::parse(word.strip_prefix("0x").unwrap_or(word).as_bytes())?);
     }
-    hex::parse(words.replace(' ', "").as_bytes())
+    Some(bytes)
 }
 
 fn unknown(name: &str) -> Error {

@@ -90,7 +90,7 @@ pub fn say_notes(notes: impl IntoIterator<Item = impl std::fmt::Display>) {
 
 /// Shows a note on standard error. It returns a result for use as [`Sink::note`].
 pub fn tell(note: &Note) -> io::Result<()> {
-    if note.failed_input.is_none() && held_notes::keep(note) {
+    if held_notes::keep(note) {
         return Ok(());
     }
     let label = if note.failed_input.is_some() { "" } else { "note: " };

@@ -12,8 +12,7 @@ const MAX_HELD: usize = 1000;
 struct Held {
     /// The first note of each kind, with the count of all.
     notes: Vec<Note>,
-    /// The numbers of malformed and truncated messages, as a phrase.
-    flaws: Option<String>,
+    flaws: Flaws,
 }
 
 static HELD: Mutex<Option<Held>> = Mutex::new(None);
@@ -23,13 +22,20 @@ fn held() -> MutexGuard<'static, Option<Held>> {
 }
 
 /// Why an input counts as malformed.
-pub struct Flaws(Option<String>);
+#[derive(Default)]
+pub struct Flaws {
+    /// The numbers of malformed and truncated messages, as a phrase.
+    messages: Option<String>,
+    /// Whether a note names one, such as a damaged file.
+    has_note: bool,
+}
 
 impl Flaws {
-    /// Gives the reason for exit status 1.
+    /// Gives the reason for exit status 1, unless a note has done so.
     pub fn say(&self) {
-        match &self.0 {
-            Some(flaws) => say(format!("note: the input has {flaws} (see `kdissect list --errors`)")),
+        match &self.messages {
+            Some(messages) => say(format!("note: found {messages} (see `kdissect list --errors`)")),
+            None if self.has_note => {}
             None => say("note: the input is partly malformed (see `kdissect list --errors`)"),
         }
     }
@@ -43,16 +49,20 @@ pub fn after<T>(report: impl FnOnce() -> T) -> (T, Flaws) {
     for note in notes {
         match note.count {
             1 => say(format!("note: {note}")),
-            count => say(format!("note: {note} (and {} more like this)", count - 1)),
+            count => say(format!("note: {note} (the first of {count} similar notes; see `kdissect list`)")),
         }
     }
-    (result, Flaws(flaws))
+    (result, flaws)
 }
 
 /// Keeps a note if a report is being made. Returns whether it was kept.
 pub(super) fn keep(note: &Note) -> bool {
     let mut held = held();
-    let Some(Held { notes, .. }) = held.as_mut() else { return false };
+    let Some(Held { notes, flaws }) = held.as_mut() else { return false };
+    flaws.has_note |= note.is_error;
+    if note.failed_input.is_some() {
+        return false;
+    }
     let is_alike =
         |first: &&mut Note| first.kind == note.kind && (note.kind.is_some() || first.text == note.text);
     if let Some(first) = notes.iter_mut().find(is_alike) {
@@ -79,6 +89,6 @@ pub(super) fn keep_flaws(outcome: &Outcome) {
         && !parts.is_empty()
     {
         // An HTML report reads a part of its input again.
-        held.flaws.get_or_insert(parts.join(" and "));
+        held.flaws.messages.get_or_insert(parts.join(" and "));
     }
 }

@@ -41,7 +41,7 @@ pub fn write(out: &mut Vec<u8>, bytes: &[u8], full: bool) -> bool {
     let shown = &text[..shown_len(content, full)];
     let ellipsis = if shown.len() < text.len() { "…" } else { "" };
     // JSON delimits itself, so it needs neither quotes nor backslashes.
-    let written = if json_form(text.trim_ascii_end().as_bytes(), false).is_some() {
+    let written = if json_form(text.trim_end_matches(['\r', '\n']).as_bytes(), false).is_some() {
         format!("{}{ellipsis} (", escape::line(shown))
     } else {
         format!("\"{}{ellipsis}\" (", escaped_text(shown.as_bytes()))
