@@ -100,11 +100,14 @@ fn a_handover_leaves_nothing_but_another_reader_does() {
         }))
     };
     let followed_at = |offset| followed_by("store-3", offset);
-    assert!(followed_by("kcat", 4).contains("15 offsets left"));
+    assert!(followed_by("kcat", 4).contains("15 offsets not fetched yet"));
     let handover = followed_at(4);
     assert!(
-        handover.contains("store-3 went on where") && !handover.contains("15 offsets left"),
+        handover.contains("store-3 went on where") && !handover.contains("15 offsets not fetched yet"),
         "{handover}"
     );
-    assert!(followed_at(0).contains("15 offsets left") && followed_at(9).contains("15 offsets left"));
+    assert!(
+        followed_at(0).contains("15 offsets not fetched yet")
+            && followed_at(9).contains("15 offsets not fetched yet")
+    );
 }

@@ -18,6 +18,8 @@ const NEXT_ID: i32 = 12;
 /// The most that a header counts for if it does not continue the conversation. Small numbers before the name of a topic
 /// look like the request of a new client.
 pub(super) const MAX_OF_STRANGER: i32 = 16;
+/// Many bodies begin with a count up to this one.
+const MAX_USUAL_COUNT: i32 = 3;
 
 /// An API key and a version.
 pub(crate) type Api = (i16, i16);
@@ -97,8 +99,13 @@ impl<'c> Outlook<'c> {
         let bare = Frame::unsized_bytes(bytes);
         let response = self.answer(sized).or_else(|| self.unknown(sized));
         let lacks_sizes = self.context.guesses && self.habits.of(Direction::Response) == Framing::Missing;
+        // Sooner or later, the size of a response equals an awaited id. A body hardly ever begins with one.
+        let has_size_and_id = sized.has_plausible_size()
+            && self.habits.of(Direction::Response) == Framing::Correct
+            && response.is_some_and(|header| header.role == Role::Answer && header.id > MAX_USUAL_COUNT);
         let bare_response = self
             .answer(bare)
+            .filter(|_| !has_size_and_id)
             .or_else(|| self.unknown(bare).filter(|header| lacks_sizes && header.evidence > 0));
         [self.request(sized), response, self.request(bare), bare_response].into_iter().flatten()
     }
