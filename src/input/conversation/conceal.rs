@@ -247,7 +247,10 @@ impl Concealer {
             && heading.api_key == Some(PRODUCE)
             && !names_client(message.frame)
             && !has_batch(tree);
-        let is_guess = is_guess || is_zeros;
+        // Any string after a few small numbers is a client id, and so is the value of a config.
+        let has_only_header =
+            self == Concealer::Overrun && !message.frame.sized && !tree.is_sound() && !has_batch(tree);
+        let is_guess = is_guess || is_zeros || has_only_header;
         if heading.placement.is_delimited
             && heading.api_key.is_some()
             && (!is_guess || tree.is_sound() || !self.is_suspicious())

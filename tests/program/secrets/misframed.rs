@@ -218,7 +218,9 @@ fn a_slice_with_a_wrong_size_hides_what_a_stream_does() {
     let mut leaks = Leaks::default();
     let all = planted(&mut decoder, false);
     for (name, size) in [
+        ("DescribeConfigsResponse v0", 151),
         ("DescribeConfigsResponse v0", 161),
+        ("DescribeConfigsResponse v1", 444),
         ("SaslAuthenticateRequest v2", 43),
         ("RenewDelegationTokenRequest v1", 36),
         ("RenewDelegationTokenRequest v2", 34),

@@ -195,6 +195,19 @@ fn the_program_shows_no_secret(sweep: &Sweep) {
 sweep_tests!(the_program_shows_no_secret);
 
 #[test]
+fn a_repair_that_moves_a_field_hides_what_takes_its_place() {
+    let all = planted(&mut Decoder::new(catalogue()), false);
+    let planted = all.iter().find(|planted| planted.name == "DescribeDelegationTokenResponse v1").unwrap();
+    let mut frame = planted.frame.clone();
+    // With this byte in its length, the start of the HMAC is a plausible timestamp.
+    frame[67] = 1;
+    let input = [&planted.before[..], &frame].concat();
+    let shown = kdissect(["--repair=guess", "--view", "page", "-"]).run_with(&input).bytes;
+    assert_eq!(planted.needles().find(&shown), None);
+    assert!(String::from_utf8_lossy(&shown).contains("PrincipalName string = \"shown-1\""));
+}
+
+#[test]
 fn a_token_after_a_stray_byte_is_no_batch() {
     let request =
         b"\0\0\0\x35\0\x24\0\0\x02\0\0\0\x05\0\x03app\0\x25n,,\x01auth=Bearer Hn4tRw8ZpcKd2Vx6Qs\x01\x01\0";

@@ -1,6 +1,6 @@
 //! The result of a repair, and its tree with a note at each changed field.
 
-use super::difference::{Cause, Difference, Unpacked};
+use super::difference::{Cause, Difference, Shifts, Unpacked};
 use super::rewrite::{Mark, Output};
 use super::walk::{Root, Subject};
 use crate::protocol::decode::{Decoder, Frame, Heading};
@@ -126,18 +126,16 @@ impl Repaired {
         if let Some(secret) = first_secret {
             // The repair reads the bytes as other fields, and may have moved a part of a secret into any of them.
             if faulty.root_layout().is_none_or(|layout| layout.is_sensitive) || faulty.sensitive_records > 0 {
-                let first_change = self.marks.iter().map(|mark| mark.at).filter(|at| *at > 0).min();
-                let start = first_change.unwrap_or(usize::MAX).min(secret.start() as usize);
-                let start = if secret.is_in_frame() { start } else { first_change.unwrap_or(0) };
-                tree.conceal_ranges(std::slice::from_ref(&(start..self.bytes.len())));
+                if secret.is_in_frame() {
+                    self.conceal_from(secret.start() as usize, tree);
+                } else {
+                    self.conceal_from(self.first_change().unwrap_or(0), tree);
+                }
             }
             tree.conceal_named(&self.bytes);
         }
         if let Some(suspected) = self.suspected_from {
-            let changes = self.marks.iter().map(|mark| mark.at).filter(|at| *at > 0);
-            tree.conceal_ranges(std::slice::from_ref(
-                &(changes.fold(suspected, usize::min)..self.bytes.len()),
-            ));
+            self.conceal_from(suspected, tree);
         }
         let hides_bytes =
             !shows_secrets && (first_secret.is_some() || tree.nodes.iter().any(Node::is_secret));
@@ -152,6 +150,21 @@ impl Repaired {
         }
         tree.insert(notes);
         heading
+    }
+
+    /// Conceals all that can have come from the faulty bytes at `offset` or after it.
+    fn conceal_from(&self, offset: usize, tree: &mut Tree) {
+        let shifted = Shifts::forward(&self.differences).floor(offset);
+        let start = offset.min(shifted).min(self.first_change().unwrap_or(offset));
+        tree.conceal_ranges(std::slice::from_ref(&(start..self.bytes.len())));
+    }
+
+    /// The offset of the first change after the size field. A moved field also changes the place that it has left,
+    /// which has no mark.
+    fn first_change(&self) -> Option<usize> {
+        let extents = self.differences.iter().flat_map(|difference| [difference.written, difference.meant]);
+        let starts = extents.map(|extent| extent.packed_at.unwrap_or(extent.start));
+        starts.chain(self.marks.iter().map(|mark| mark.at)).filter(|at| *at > 0).min()
     }
 }
 
