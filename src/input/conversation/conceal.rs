@@ -64,12 +64,25 @@ impl Exposed<'_> {
             && super::begins_with_frame(&self.following[self.frame.bytes.len()..])
     }
 
+    /// Whether it is a captured request that is truncated within a readable client id, as by a short snap length.
+    fn ends_in_client_id(&self) -> bool {
+        const CLIENT_ID_AT: usize = 8;
+        let Some([high, low, text @ ..]) = self.frame.content().get(CLIENT_ID_AT..) else { return false };
+        let len = usize::from(u16::from_be_bytes([*high, *low]));
+        self.sender == Some(Direction::Request)
+            && self.frame.has_plausible_size()
+            && self.frame.size().is_some_and(|size| CLIENT_ID_AT + 2 + len <= size as usize)
+            && text.len() < len
+            && text.iter().all(|byte| matches!(byte, b' '..=b'~'))
+    }
+
     /// Whether a correlation id, the user, or a credible request header says which API it belongs to.
     fn is_named(&self, heading: &Heading, tree: &Tree) -> bool {
         match self.basis {
             Basis::Paired | Basis::Token => true,
             Basis::Stated if heading.header_version.is_none() => false,
             Basis::Stated if heading.direction == Direction::Response || has_batch(tree) => true,
+            Basis::Stated if self.ends_in_client_id() => true,
             Basis::Stated => {
                 self.frame.is_whole()
                     && (self.sender.is_some() || self.is_in_step())
@@ -240,6 +253,7 @@ impl Concealer {
             Basis::Token | Basis::Paired => return false,
             Basis::Unknown([_, ..]) => return self.is_suspicious(),
             Basis::InTurn | Basis::Guess(_) | Basis::Unknown(_) => true,
+            Basis::Stated if heading.header_version.is_some() && message.ends_in_client_id() => return false,
             Basis::Stated => heading.api_key.is_none(),
         };
         // A run of zeros is a Produce request without a client id.

@@ -339,3 +339,18 @@ fn a_login_after_a_truncated_request_stays_hidden() {
         }
     }
 }
+
+#[test]
+fn requests_that_a_snap_length_cuts_in_their_client_id_stay_visible_after_a_login() {
+    let login = b"\0\0\0\x20\0\x24\0\x01\0\0\0\x02\0\x02me\0\0\0\x10\0dana\0Hn4tRw8Zpc";
+    let client = "billing-afceee83-4c25-45a0-ba9a-e0d4e00a72f1-StreamThread-1-consumer";
+    for (key, version) in [(12, 4), (0, 9)] {
+        // The correlation id could be the length of a key.
+        let request = valid_frame((Direction::Request, key, version), 26, client, 0);
+        let sent =
+            [(&login[..], 32), (&request, 62)].map(|(bytes, kept)| Sent { by_client: true, bytes, kept });
+        let shown = visible_in_capture(&capture(&sent, true));
+        assert_eq!(super::Needles::new([&b"Hn4tRw8Zpc"[..]]).find(&shown), None);
+        assert!(shown.windows(62).any(|bytes| bytes == &request[..62]), "{}", shown.escape_ascii());
+    }
+}
