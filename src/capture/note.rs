@@ -223,6 +223,13 @@ pub enum CaptureNote {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct CaptureNoteKind(Discriminant<CaptureNote>, Option<Detail>);
 
+impl CaptureNoteKind {
+    /// Whether each note of this kind is a result of its own, such as the offset of one host's clock.
+    pub fn is_measurement(self) -> bool {
+        matches!(self.1, Some(Detail::Points(_)))
+    }
+}
+
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Detail {
     File(Discriminant<FileNoteKind>),

@@ -63,8 +63,8 @@ pub(super) fn keep(note: &Note) -> bool {
     if note.failed_input.is_some() {
         return false;
     }
-    let is_alike =
-        |first: &&mut Note| first.kind == note.kind && (note.kind.is_some() || first.text == note.text);
+    let is_foldable = note.kind.is_some_and(|kind| !kind.is_measurement());
+    let is_alike = |first: &&mut Note| first.kind == note.kind && (is_foldable || first.text == note.text);
     if let Some(first) = notes.iter_mut().find(is_alike) {
         first.count += note.count;
     } else if notes.len() < MAX_HELD {
