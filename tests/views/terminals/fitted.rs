@@ -56,6 +56,41 @@ fn with_locations_last(letters: &str) -> String {
     others + &locations
 }
 
+/// Rewrites a line of a pipe as a terminal has it, if it is a key or a value of text.
+fn with_text_first(line: &str) -> Option<String> {
+    let (name, value) = line.split_once(" bytes = ")?;
+    let (digits, quoted) = value.split_once('"')?;
+    let size = Vec::from_iter(digits.split(' ').take(2)).join(" ");
+    let (text, after) = quoted.rsplit_once("\" (").filter(|(_, after)| after.contains("varint len="))?;
+    if after.starts_with("JSON") {
+        Some(format!("{name} bytes = {} ({size}, {after}", text.replace("\\\"", "\"")))
+    } else {
+        Some(format!("{name} bytes = \"{text}\" ({size}) ({after}"))
+    }
+}
+
+/// Checks that a terminal shows the letters of a pipe, and more only where the pipe has shortened a doc.
+fn assert_same_letters(shown: &str, piped: &str, arguments: &[&str]) {
+    let lines = piped.lines().map(|line| with_text_first(line).unwrap_or_else(|| line.to_owned()));
+    const SHORTENED: char = '\0';
+    let lines = lines.map(|line| match line.strip_suffix("...") {
+        Some(start) if line.contains("+-- ") => format!("{start}{SHORTENED}"),
+        _ => line,
+    });
+    let piped = with_locations_last(&letters(&Vec::from_iter(lines).join("\n")));
+    let shown = with_locations_last(&letters(shown));
+    let mut rest = &shown[..];
+    for (index, piece) in piped.split(SHORTENED).enumerate() {
+        let Some((end_of_doc, after)) = rest.split_once(piece) else {
+            panic!("{arguments:?}:\n{rest:.1000}\n{piece:.1000}");
+        };
+        assert_eq!(end_of_doc.is_empty(), index == 0, "{arguments:?}: {piece:.100}");
+        assert!(!end_of_doc.contains("+--"), "{arguments:?}: {end_of_doc:.1000}");
+        rest = after;
+    }
+    assert_eq!(rest, "", "{arguments:?}");
+}
+
 #[test]
 #[ignore = "needs script"]
 fn lines_fit_the_terminal() {
@@ -89,11 +124,7 @@ fn nothing_is_lost() {
         // Only a terminal gets the hint, and only for a capture.
         let after_hint = shown.strip_prefix("hint: for an overview").and_then(|rest| rest.split_once('\n'));
         assert_eq!(after_hint.is_some(), arguments.iter().any(|argument| argument.ends_with(".pcap")));
-        let (shown, piped) = (letters(after_hint.map_or(&shown, |(_, rest)| rest)), letters(&piped));
-        let (shown, piped) = (with_locations_last(&shown), with_locations_last(&piped));
-        let equal = shown.chars().zip(piped.chars()).take_while(|(a, b)| a == b).count();
-        let near = |text: &str| text.chars().skip(equal.saturating_sub(40)).take(100).collect::<String>();
-        assert!(shown == piped, "{arguments:?}:\n{}\n{}", near(&shown), near(&piped));
+        assert_same_letters(after_hint.map_or(&shown, |(_, rest)| rest), &piped, &arguments);
     }
 }
 
