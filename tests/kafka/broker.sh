@@ -150,7 +150,8 @@ start() {
     until grep -q 'Kafka Server started' "$dir/broker.log" && answers "$PLAINTEXT_PORT" && answers "$SASL_PORT"; do
         if ! alive "$(cat "$dir/pid")" || [ $SECONDS -gt $deadline ]; then
             echo "broker.sh: the broker did not start:" >&2
-            tail -n 30 "$dir/broker.log" >&2
+            # The end of the log has only the shutdown that follows an error.
+            grep -m 3 -A 10 ' ERROR ' "$dir/broker.log" >&2 || tail -n 30 "$dir/broker.log" >&2
             stop
             exit 1
         fi

@@ -76,8 +76,9 @@ fn the_issuer_the_date_and_the_name_are_checked() {
 #[ignore = "needs Java, Maven and Kafka"]
 fn the_issuer_the_date_and_the_name_of_a_real_broker_are_checked() {
     let names = ["v1", "v1_other_name", "v1_expired", "cn", "cn_other_name", "cn_expired"];
-    let sockets: [TcpListener; 9] = std::array::from_fn(|_| TcpListener::bind("127.0.0.1:0").unwrap());
-    let [plain, sasl, controller, ports @ ..] = sockets.map(|socket| socket.local_addr().unwrap().port());
+    // While the broker starts, another test could be given any ephemeral port, and `broker.sh` picks those below 30000.
+    let mut free = (30_000..32_768).filter(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok());
+    let [plain, sasl, controller, ports @ ..]: [u16; 9] = std::array::from_fn(|_| free.next().unwrap());
     let mut listeners = format!("PLAINTEXT://localhost:{plain},SASL_PLAINTEXT://localhost:{sasl}");
     let mut protocols = "PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT".to_owned();
     let mut settings = String::new();
