@@ -407,9 +407,13 @@ impl Conversation {
             Identity::Guess(candidates) => Basis::Guess(candidates),
             Identity::Unknown(candidates) => Basis::Unknown(candidates),
         };
+        let is_in_step = || begins_with_frame(&window[frame.bytes.len()..]);
         let awaits_secret = &|| match identity {
-            // A broker answers in order, so the responses to earlier requests cannot follow.
-            Identity::Answer(request) if request.number > self.pairing.last_sensitive => false,
+            // A broker answers in order, so the responses to earlier requests cannot follow. But if the size leads
+            // nowhere, the correlation id may be other bytes of such a response.
+            Identity::Answer(request) if request.number > self.pairing.last_sensitive && is_in_step() => {
+                false
+            }
             _ => self.pairing.pending.awaits_secret(catalogue),
         };
         let exposed = Exposed { frame, following: window, len, basis, sender: None, awaits_secret };

@@ -354,3 +354,14 @@ fn requests_that_a_snap_length_cuts_in_their_client_id_stay_visible_after_a_logi
         assert!(shown.windows(62).any(|bytes| bytes == &request[..62]), "{}", shown.escape_ascii());
     }
 }
+
+#[test]
+fn a_response_without_a_size_stays_hidden_if_its_body_begins_like_a_later_correlation_id() {
+    let mut decoder = Decoder::new(catalogue());
+    let all = planted(&mut decoder, false);
+    let planted = all.iter().find(|planted| planted.name == "CreateDelegationTokenResponse v2").unwrap();
+    let script = conversation(planted, SizeBug::Missing, 4, |id| id == 7);
+    let shown = visible(&mut decoder, Wanted::Any, &script.file());
+    assert_eq!(planted.needles().find(&shown), None);
+    assert!(shown.starts_with(&script.sent[0].bytes));
+}
