@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::VecDeque;
 
 use super::Time;
-use crate::input::conversation::conceal::{Basis, Concealed, Concealer, Exposed};
+use crate::input::conversation::conceal::{Awaited, Basis, Concealed, Concealer, Exposed};
 use crate::input::conversation::{Pending, PendingRequests, response_id};
 use crate::inspect::matching::guess::decode_response;
 use crate::inspect::matching::{Candidate, Grade, response, responses};
@@ -309,9 +309,15 @@ impl<T: Default> Exchange<T> {
             Identity::Unidentified => Basis::Unknown(&[]),
         };
         let catalogue = decoder.catalogue();
-        let awaits_secret = &|| sender == Direction::Response && self.pending.awaits_secret(catalogue);
+        let awaited = &|| {
+            if sender == Direction::Response && self.pending.awaits_secret(catalogue) {
+                Awaited::Secret
+            } else {
+                Awaited::NoSecret
+            }
+        };
         let message =
-            Exposed { frame, following: sent, len: sent.len(), basis, sender: Some(sender), awaits_secret };
+            Exposed { frame, following: sent, len: sent.len(), basis, sender: Some(sender), awaited };
         let concealed = self.concealers[sender as usize].message(decoder, &message, heading, tree);
         // A request that has been taken must still be released.
         if concealed == Concealed::Everything && !matches!(identity, Identity::Response(_)) {

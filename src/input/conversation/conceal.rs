@@ -8,6 +8,7 @@ use std::ops::Range;
 
 use super::identify::has_batch;
 use crate::inspect::matching::evidence::End;
+use crate::inspect::matching::judge::ends_in_client_id;
 use crate::inspect::matching::keys::key_ranges;
 use crate::inspect::matching::ranking::{MAX_LEN, Scope, bodies};
 use crate::inspect::matching::{Candidate, Grade, names_client, responses, suspected_secrets};
@@ -52,8 +53,16 @@ pub(crate) struct Exposed<'e> {
     pub basis: Basis<'e>,
     /// Its direction, if a capture shows that.
     pub sender: Option<Direction>,
-    /// Whether a request waits for a response that can carry a secret.
-    pub awaits_secret: &'e dyn Fn() -> bool,
+    pub awaited: &'e dyn Fn() -> Awaited,
+}
+
+/// Whether a request waits for a response that can carry a secret.
+#[derive(Clone, Copy)]
+pub(crate) enum Awaited {
+    NoSecret,
+    /// The message answers a later request. A broker answers in order, so the secret should no longer come.
+    OvertakenSecret,
+    Secret,
 }
 
 impl Exposed<'_> {
@@ -66,14 +75,17 @@ impl Exposed<'_> {
 
     /// Whether it is a captured request that is truncated within a readable client id, as by a short snap length.
     fn ends_in_client_id(&self) -> bool {
-        const CLIENT_ID_AT: usize = 8;
-        let Some([high, low, text @ ..]) = self.frame.content().get(CLIENT_ID_AT..) else { return false };
-        let len = usize::from(u16::from_be_bytes([*high, *low]));
-        self.sender == Some(Direction::Request)
-            && self.frame.has_plausible_size()
-            && self.frame.size().is_some_and(|size| CLIENT_ID_AT + 2 + len <= size as usize)
-            && text.len() < len
-            && text.iter().all(|byte| matches!(byte, b' '..=b'~'))
+        self.sender == Some(Direction::Request) && ends_in_client_id(self.frame)
+    }
+
+    /// Whether a response with a secret can be among these bytes, or follow them.
+    fn awaits_secret(&self) -> bool {
+        match (self.awaited)() {
+            Awaited::NoSecret => false,
+            // If the size leads nowhere, the correlation id may be other bytes of the response with the secret.
+            Awaited::OvertakenSecret => !self.is_in_step(),
+            Awaited::Secret => true,
+        }
     }
 
     /// Whether a correlation id, the user, or a credible request header says which API it belongs to.
@@ -194,7 +206,7 @@ impl Concealer {
         conceal_other_layouts(decoder, message, tree);
         let is_sensitive = |found: &Candidate| catalogue.is_sensitive_api(Some(found.api_key));
         let is_near_secret = catalogue.is_sensitive_api(heading.api_key)
-            || (message.awaits_secret)()
+            || message.awaits_secret()
             || matches!(self, Concealer::Rest | Concealer::Overrun) && !heading.placement.is_delimited
             || match basis {
                 Basis::Token => true,
@@ -221,7 +233,7 @@ impl Concealer {
         // Captures have many truncated Fetch responses, whose compressed records are as random as a key.
         let may_be_anything =
             !is_named && (is_searched || *self != Concealer::Clear || !tree.is_sound() && !has_batch(tree));
-        let may_hold_response = !tree.is_sound() && (message.awaits_secret)();
+        let may_hold_response = !tree.is_sound() && message.awaits_secret();
         if may_be_anything || may_hold_response {
             overruns |= conceal_keys(message, tree);
         }
@@ -281,7 +293,7 @@ impl Concealer {
                 true
             }
             _ if tree.is_sound() => false,
-            Concealer::Clear | Concealer::AfterSecret => is_guess && (message.awaits_secret)(),
+            Concealer::Clear | Concealer::AfterSecret => is_guess && message.awaits_secret(),
             Concealer::Tokens => is_guess || heading.header_version.is_none(),
             Concealer::Rest | Concealer::Overrun => !has_header,
         }
@@ -426,7 +438,7 @@ fn needs_search(message: &Exposed<'_>, tree: &Tree) -> bool {
             is_flawed
                 && (is_sensitive
                     || tree.root_layout().is_none()
-                    || (message.awaits_secret)()
+                    || message.awaits_secret()
                     || message.sender.is_none() && names_client(frame))
         }
         Basis::Guess([best, ..]) if !is_flawed => {

@@ -27,7 +27,7 @@ use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
 use crate::support::budget::Budget;
 use alone::lacks_size;
-use conceal::{Basis, Concealed, Concealer, Exposed};
+use conceal::{Awaited, Basis, Concealed, Concealer, Exposed};
 use identify::{Allowance, Delimited, Identifier, Identity};
 use pair::Pairing;
 pub use split::Framing;
@@ -407,16 +407,14 @@ impl Conversation {
             Identity::Guess(candidates) => Basis::Guess(candidates),
             Identity::Unknown(candidates) => Basis::Unknown(candidates),
         };
-        let is_in_step = || begins_with_frame(&window[frame.bytes.len()..]);
-        let awaits_secret = &|| match identity {
-            // A broker answers in order, so the responses to earlier requests cannot follow. But if the size leads
-            // nowhere, the correlation id may be other bytes of such a response.
-            Identity::Answer(request) if request.number > self.pairing.last_sensitive && is_in_step() => {
-                false
+        let awaited = &|| match identity {
+            _ if !self.pairing.pending.awaits_secret(catalogue) => Awaited::NoSecret,
+            Identity::Answer(request) if request.number > self.pairing.last_sensitive => {
+                Awaited::OvertakenSecret
             }
-            _ => self.pairing.pending.awaits_secret(catalogue),
+            _ => Awaited::Secret,
         };
-        let exposed = Exposed { frame, following: window, len, basis, sender: None, awaits_secret };
+        let exposed = Exposed { frame, following: window, len, basis, sender: None, awaited };
         if self.concealer.message(decoder, &exposed, &mut heading, tree) == Concealed::Everything {
             identity = Identity::Unknown(Vec::new());
         }
