@@ -318,8 +318,9 @@ fn header_end(tree: &Tree, batch: usize) -> usize {
 
 /// Removes the values that are concealed in the tree from a heading.
 pub(crate) fn forget_hidden(frame: Frame<'_>, heading: &mut Heading, tree: &Tree) {
-    let is_hidden =
-        |stop: usize| tree.nodes.iter().any(|node| node.is_secret() && node.stop() as usize == stop);
+    // The diagnostic about the next field has no bytes, and so it ends at the same offset.
+    let hidden = tree.nodes.iter().filter(|node| node.is_secret() && node.start() < node.stop());
+    let is_hidden = |stop: usize| hidden.clone().any(|node| node.stop() as usize == stop);
     if heading.client_id.as_ref().is_some_and(|client_id| is_hidden(client_id.end)) {
         heading.client_id = None;
     }

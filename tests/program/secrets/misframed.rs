@@ -364,4 +364,25 @@ fn a_response_without_a_size_stays_hidden_if_its_body_begins_like_a_later_correl
     let shown = visible(&mut decoder, Wanted::Any, &script.file());
     assert_eq!(planted.needles().find(&shown), None);
     assert!(shown.starts_with(&script.sent[0].bytes));
+
+    let file = script.file();
+    let (mut frames, mut tree, mut rest) = (Frames::new(Wanted::Any), Tree::new(), &file[..]);
+    for sent in &script.sent {
+        let found = frames.split(&mut rest, &mut decoder, &mut tree).unwrap();
+        assert_eq!(found.frame.bytes, sent.bytes, "{:?}", sent.message);
+    }
+}
+
+#[test]
+fn a_login_that_a_snap_length_cuts_in_its_client_id_is_paired() {
+    let request = valid_frame((Direction::Request, 36, 1), 26, "billing-afceee83-4c25-45a0", 0);
+    let response = b"\0\0\0\x20\0\0\0\x1a\0\0\xff\xff\0\0\0\x0cv=Hn4tRw8Zpc\0\0\0\0\0\0\0\0";
+    let sent = [(true, &request[..]), (false, response)].map(|(by_client, bytes)| Sent {
+        by_client,
+        bytes,
+        kept: 30,
+    });
+    let ran = crate::common::kdissect(["-"]).run_with(&capture(&sent, true));
+    assert!(ran.text().contains("SaslAuthenticate response v1, correlation id 26"), "{ran:?}");
+    assert_eq!(super::Needles::new([&b"Hn4tRw8Zpc"[..]]).find(&ran.bytes), None);
 }

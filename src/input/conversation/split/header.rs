@@ -99,13 +99,15 @@ impl<'c> Outlook<'c> {
         let bare = Frame::unsized_bytes(bytes);
         let response = self.answer(sized).or_else(|| self.unknown(sized));
         let lacks_sizes = self.context.guesses && self.habits.of(Direction::Response) == Framing::Missing;
-        // Sooner or later, the size of a response equals an awaited id. A body hardly ever begins with one.
+        // Sooner or later, the size of a response equals an awaited id. A body hardly ever begins with one. But a broker
+        // answers in order, so the id that is due stays a candidate.
         let has_size_and_id = sized.has_plausible_size()
             && self.habits.of(Direction::Response) == Framing::Correct
             && response.is_some_and(|header| header.role == Role::Answer && header.id > MAX_USUAL_COUNT);
+        let is_due = |bare: &Header<'_>| response.is_some_and(|sized| bare.id < sized.id);
         let bare_response = self
             .answer(bare)
-            .filter(|_| !has_size_and_id)
+            .filter(|bare| !has_size_and_id || is_due(bare))
             .or_else(|| self.unknown(bare).filter(|header| lacks_sizes && header.evidence > 0));
         [self.request(sized), response, self.request(bare), bare_response].into_iter().flatten()
     }
