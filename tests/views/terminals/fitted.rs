@@ -69,8 +69,10 @@ fn with_text_first(line: &str) -> Option<String> {
     }
 }
 
-/// Checks that a terminal shows the letters of a pipe, and more only where the pipe has shortened a doc.
-fn assert_same_letters(shown: &str, piped: &str, arguments: &[&str]) {
+/// Checks that a terminal shows the letters of a pipe, and more only where the pipe has shortened a doc. That must
+/// continue as it does in `with_full_docs`.
+fn assert_same_letters(shown: &str, piped: &str, with_full_docs: &str, arguments: &[&str]) {
+    let with_full_docs = with_locations_last(&letters(with_full_docs));
     let lines = piped.lines().map(|line| with_text_first(line).unwrap_or_else(|| line.to_owned()));
     const SHORTENED: char = '\0';
     let lines = lines.map(|line| match line.strip_suffix("...") {
@@ -86,6 +88,12 @@ fn assert_same_letters(shown: &str, piped: &str, arguments: &[&str]) {
         };
         assert_eq!(end_of_doc.is_empty(), index == 0, "{arguments:?}: {piece:.100}");
         assert!(!end_of_doc.contains("+--"), "{arguments:?}: {end_of_doc:.1000}");
+        let before = &shown[..shown.len() - rest.len()];
+        let start_of_doc = before.char_indices().rev().nth(19).map_or(before, |(at, _)| &before[at..]);
+        assert!(
+            with_full_docs.contains(&format!("{start_of_doc}{end_of_doc}")),
+            "{arguments:?}: {end_of_doc:.1000}"
+        );
         rest = after;
     }
     assert_eq!(rest, "", "{arguments:?}");
@@ -124,7 +132,9 @@ fn nothing_is_lost() {
         // Only a terminal gets the hint, and only for a capture.
         let after_hint = shown.strip_prefix("hint: for an overview").and_then(|rest| rest.split_once('\n'));
         assert_eq!(after_hint.is_some(), arguments.iter().any(|argument| argument.ends_with(".pcap")));
-        assert_same_letters(after_hint.map_or(&shown, |(_, rest)| rest), &piped, &arguments);
+        let with_full_docs = kdissect(&samples).args(&arguments).args(["--docs", "full"]).output().unwrap();
+        let with_full_docs = String::from_utf8_lossy(&with_full_docs.stdout);
+        assert_same_letters(after_hint.map_or(&shown, |(_, rest)| rest), &piped, &with_full_docs, &arguments);
     }
 }
 
