@@ -40,6 +40,15 @@ pub(super) fn counted(count: impl Display, noun: &str) -> String {
     format!("{count} {noun}{}", if count == "1" { "" } else { "s" })
 }
 
+/// A phrase of ours as the start of a sentence. It must not begin with a name from the input.
+pub(super) fn capitalized(phrase: impl Into<String>) -> String {
+    let mut phrase = phrase.into();
+    if let Some(first) = phrase.get_mut(..1) {
+        first.make_ascii_uppercase();
+    }
+    phrase
+}
+
 /// The words of a name in lower case.
 fn words(name: &str) -> Vec<String> {
     name.split(|letter: char| !letter.is_alphanumeric())

@@ -168,6 +168,9 @@ impl<'c, L: Listener> Check<'c, L> {
             start: cluster.start().or(cluster.times().map(|times| times.start)),
         };
         advice::refer_to_causes(&mut findings.list);
+        for finding in &mut findings.list {
+            finding.complete();
+        }
         (findings, result)
     }
 }

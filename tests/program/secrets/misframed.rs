@@ -20,6 +20,7 @@ use kdissect::{MessageRef, Note, Reader, Sink, TopicNames};
 
 use super::captured::{Sent, capture};
 use super::messages::{Leaks, Planted, oldest_and_newest, planted};
+use crate::common::program::{Run, kdissect};
 
 const HEARTBEAT: &[u8] = b"\0\0\0\x1d\0\x0c\0\0\0\0\0\x06\0\x02me\0\x06orders\0\0\0\x07\0\x03m-1";
 const HEARTBEAT_RESPONSE: &[u8] = b"\0\0\0\x06\0\0\0\x06\0\0";
@@ -382,7 +383,7 @@ fn a_login_that_a_snap_length_cuts_in_its_client_id_is_paired() {
         bytes,
         kept: 30,
     });
-    let ran = crate::common::kdissect(["-"]).run_with(&capture(&sent, true));
+    let ran = kdissect(["-"]).run_with(&capture(&sent, true));
     assert!(ran.text().contains("SaslAuthenticate response v1, correlation id 26"), "{ran:?}");
     assert_eq!(super::Needles::new([&b"Hn4tRw8Zpc"[..]]).find(&ran.bytes), None);
 }

@@ -29,7 +29,7 @@ pub(super) fn fold(findings: &mut [Finding], roots: &mut [usize]) -> Vec<usize> 
         }
     }
     for (worst, count) in groups.into_values().filter(|(_, count)| *count > 1) {
-        findings[worst].and(format!("this is the worst of {count} episodes")).fact("episodes", count);
+        findings[worst].and(format!("This is the worst of {count} episodes.")).fact("episodes", count);
     }
     kept
 }

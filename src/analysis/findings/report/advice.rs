@@ -11,13 +11,13 @@ use crate::analysis::findings::{Finding, Subject};
 use crate::analysis::settings::{ClientLibrary, Config, Library, Setting};
 
 impl Finding {
-    /// States a cause that the views show, and its remedy.
+    /// States the likely cause, and its remedy. The evidence for it belongs to the observations.
     pub(in crate::analysis) fn because(
         &mut self,
-        clause: impl AsRef<str>,
+        cause: impl Into<String>,
         remedy: impl Into<String>,
     ) -> &mut Finding {
-        self.and(clause).advise(remedy)
+        self.infer(cause).advise(remedy)
     }
 
     /// States that the rule sees no cause, and where to look for one. If another finding turns out to be the cause,
@@ -36,7 +36,7 @@ pub fn refer_to_causes(findings: &mut [Finding]) {
             && findings[index].is_unexplained
         {
             let id = findings[cause].kind.id;
-            findings[index].advise(format!("Deal with its cause first: see {id}."));
+            findings[index].advise(format!("Fix the cause first: see {id}."));
         }
     }
 }

@@ -112,7 +112,7 @@ pub fn add(findings: &mut [Finding], cohorts: &Cohorts, cluster: &Cluster) {
         let differences = differences(&shown, others);
         if !differences.is_empty() {
             finding.and(format!(
-                "connections that work at this listener differ in {}",
+                "Working connections to this listener differ in {}.",
                 differences.join(" and in ")
             ));
             finding.fact("differences", differences);
@@ -154,7 +154,7 @@ mod tests {
             talk.produce(50001, 1, 0);
             talk.findings().remove(0).detail
         };
-        assert!(detail("GSSAPI", 9092).ends_with("differ in SASL mechanism (GSSAPI instead of PLAIN)"));
+        assert!(detail("GSSAPI", 9092).contains("differ in SASL mechanism (GSSAPI instead of PLAIN)."));
         assert!(!detail("PLAIN", 9092).contains("differ") && !detail("GSSAPI", 9093).contains("differ"));
     }
 }

@@ -70,8 +70,12 @@ pub struct Finding {
     pub severity: Severity,
     /// The client, broker, group or topic that it is about.
     pub subject: Subject,
-    /// What happened.
+    /// The observations and the likely cause as one paragraph.
     pub detail: String,
+    /// What the input shows, as sentences with one fact each. The first one states the symptom.
+    pub observations: Vec<String>,
+    /// What is inferred from the observations. `None` if they do not favor one cause.
+    pub likely_cause: Option<String>,
     /// The addresses, offsets and settings behind the detail, by name.
     pub facts: Vec<(&'static str, Fact)>,
     /// What to do in this case, with the config names of the client's library.
@@ -80,6 +84,8 @@ pub struct Finding {
     pub evidence: Evidence,
     /// The index of its root cause in [`Findings::list`], if it is a consequence.
     pub cause: Option<usize>,
+    /// The few words that stand for it in a list of consequences, if they say more than its title.
+    pub(in crate::analysis) brief: Option<String>,
     /// A value over time that shows it, and the name of the value.
     pub(crate) series: Option<(&'static str, Vec<(Time, i64)>)>,
     /// The offset of the record in the first message that it is about.
@@ -97,13 +103,16 @@ impl Finding {
         kind: &'static Kind,
         subject: Subject,
         evidence: Evidence,
-        detail: String,
+        symptom: String,
     ) -> Finding {
         Finding {
             kind,
             severity: kind.severity,
             subject,
-            detail,
+            detail: String::new(),
+            observations: vec![symptom],
+            likely_cause: None,
+            brief: None,
             facts: Vec::new(),
             action: kind.action.to_owned(),
             evidence,
@@ -132,16 +141,39 @@ impl Finding {
         self
     }
 
-    /// Continues the detail with a clause.
-    pub(in crate::analysis) fn and(&mut self, clause: impl AsRef<str>) -> &mut Finding {
-        self.detail.push_str("; ");
-        self.detail.push_str(clause.as_ref());
+    /// Adds an observation: a whole sentence that anyone can verify in the input.
+    pub(in crate::analysis) fn and(&mut self, sentence: impl Into<String>) -> &mut Finding {
+        self.observations.push(sentence.into());
         self
     }
 
-    /// Continues the detail with the explanation of a broker.
+    /// Adds the explanation of a broker.
     pub(in crate::analysis) fn quote(&mut self, message: &str) -> &mut Finding {
-        self.and(format!("the broker says: \"{message}\"")).fact("errorMessage", message)
+        self.and(format!("The broker's error message is \"{message}\".")).fact("errorMessage", message)
+    }
+
+    /// Adds sentences to the likely cause.
+    pub(in crate::analysis) fn infer(&mut self, sentences: impl Into<String>) -> &mut Finding {
+        self.likely_cause = Some(match self.likely_cause.take() {
+            Some(earlier) => format!("{earlier} {}", sentences.into()),
+            None => sentences.into(),
+        });
+        self
+    }
+
+    /// Sets the words for a list of consequences: "56 records redelivered". They repeat figures of the observations.
+    pub(in crate::analysis) fn in_brief(&mut self, words: impl Into<String>) -> &mut Finding {
+        self.brief = Some(words.into());
+        self
+    }
+
+    /// Writes the detail, once nothing more is added.
+    pub(in crate::analysis) fn complete(&mut self) {
+        self.detail = self.observations.join(" ");
+        if let Some(cause) = &self.likely_cause {
+            self.detail.push_str(" Likely cause: ");
+            self.detail.push_str(cause);
+        }
     }
 
     /// Replaces the general advice.

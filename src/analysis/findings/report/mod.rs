@@ -61,10 +61,10 @@ impl Report<'_> {
         kind: &'static Kind,
         about: impl About,
         evidence: &Evidence,
-        detail: impl Into<String>,
+        symptom: impl Into<String>,
     ) -> &mut Finding {
         let (subject, keys) = about.describe(self.cluster);
-        let mut finding = Finding::new(kind, subject, evidence.clone(), detail.into());
+        let mut finding = Finding::new(kind, subject, evidence.clone(), symptom.into());
         finding.involves(keys);
         if !self.account.take(FINDING_SIZE) {
             return self.dropped.insert(finding);
@@ -145,10 +145,13 @@ fn qualify(finding: &mut Finding, cluster: &Cluster) {
     if let Some(label) =
         scopes.first().filter(|_| scopes.len() == 1).and_then(|only| cluster.cluster_label(*only))
     {
-        finding.and(format!("the cluster is {label}")).fact("cluster", label);
+        finding.and(format!("The cluster is {label}.")).fact("cluster", label);
     }
     if !inferred.is_empty() {
-        finding.and(format!("the topic name is inferred for {}", listed(inferred.iter())));
+        finding.and(format!(
+            "The topic name is a guess for {}, because the messages carry only a topic id.",
+            listed(inferred.iter())
+        ));
         finding.fact("inferredTopics", Vec::from_iter(inferred));
     }
 }
@@ -223,7 +226,7 @@ mod tests {
             (talk.broker, talk.client_host) = ((3, 9092), 9);
             talk.metadata(50001, "10.0.0.3", &[text("ClusterId", other)]);
             assert_eq!(
-                talk.details().iter().any(|(_, detail)| detail.ends_with("the cluster is west")),
+                talk.details().iter().any(|(_, detail)| detail.contains("The cluster is west.")),
                 is_named
             );
         }
@@ -239,7 +242,7 @@ mod tests {
                 [id("Responses.TopicId"), ("Responses.Partitions.Records", records(1, size, |_| {}))];
             talk.exchange(50001, ("Fetch", 13), 1, &[int("ReplicaId", -1), id("Topics.TopicId")], &response);
             talk.produce(50000, 1, 87);
-            assert_eq!(talk.details()[0].1.ends_with("inferred for orders"), is_marked);
+            assert_eq!(talk.details()[0].1.contains("is a guess for orders,"), is_marked);
         }
     }
 }

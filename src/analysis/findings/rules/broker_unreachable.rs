@@ -84,7 +84,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         };
         match cut_off {
             Some(host) if is_one_way(&host) => {
-                finding.detail = "connection attempts fail".to_owned();
+                finding.observations[0] = "connection attempts fail".to_owned();
                 finding
                     .and(format!("the capture lacks the packets to {host}, which would show why"))
                     .rate(Info, true)

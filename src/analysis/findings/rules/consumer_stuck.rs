@@ -202,15 +202,16 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let end = cluster.high_watermark(account.partition);
         let partition = report.named(account.partition);
         let group = report.ledger.reader_of(account).group();
-        let place = if is_rounded { "batch, at offset" } else { "offset," };
-        let detail =
-            format!("keeps going back to the same {place} {offset} of {}", cluster.partition_name(partition));
+        let place = if is_rounded { "the batch at offset" } else { "offset" };
+        let (name, count) = (cluster.partition_name(partition), episode.evidence.count);
+        let detail = format!("The consumer went back {count} times to {place} {offset} of {name}.");
         // The first attempt precedes the first return by a round, and the restart before it by up to another.
         let round = episode.evidence.duration() / (episode.evidence.count as i64 - 1);
         let novelty = report.profiles.novelty_at(client, partition, offset);
         let setback = report.failures_of(client).iter().find(|failure| sets_back(failure, &episode.evidence));
         let finding = report
             .add(&KIND, client, &episode.evidence, detail)
+            .in_brief(format!("Consumer stuck at offset {offset} of {name}"))
             .may_begin_at(episode.evidence.first().map(|first| first - round * 2))
             .involves([Key::Partition(partition)])
             .involves(group.map(Key::Group))

@@ -144,7 +144,7 @@ mod prelude {
     pub(super) use crate::analysis::ledger::{
         AccountKey, Commit, Delivery, Ledger, LedgerEntry, Move, Reader, ReaderAccount, StartReason,
     };
-    pub(super) use crate::analysis::names::{counted, listed, short};
+    pub(super) use crate::analysis::names::{capitalized, counted, listed, short};
     pub(super) use crate::capture::{
         CaptureNote, Duration, Endpoint, Period, SECOND, Segment, Side, Time, elapsed,
     };

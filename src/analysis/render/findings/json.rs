@@ -50,6 +50,8 @@ impl Serialize for Entries<'_> {
             title: finding.kind.title,
             subject: subject(&finding.subject),
             detail: &finding.detail,
+            evidence: &finding.observations,
+            likely_cause: finding.likely_cause.as_deref(),
             count: finding.evidence.count,
             example_messages: &finding.evidence.messages,
             first_time: finding.evidence.times.and_then(|times| rfc3339(times.start)),
@@ -73,6 +75,8 @@ struct JsonFinding<'f> {
     #[serde(serialize_with = "object")]
     subject: Vec<(&'f str, Option<String>)>,
     detail: &'f str,
+    evidence: &'f [String],
+    likely_cause: Option<&'f str>,
     count: u64,
     example_messages: &'f [u64],
     first_time: Option<String>,
