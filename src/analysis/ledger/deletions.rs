@@ -17,7 +17,7 @@ pub struct Deletion {
 impl Deletion {
     /// A clause that names it.
     pub fn describe(&self, cluster: &Cluster) -> String {
-        format!("{} deleted records of the topic with DeleteRecords", cluster.client_name(self.client))
+        format!("{} deleted records from the topic with DeleteRecords", cluster.client_name(self.client))
     }
 }
 

@@ -85,10 +85,10 @@ impl Rounds {
         let is_doubtful =
             !self.round_trip.is_exact && self.round_trip.client_leg() > Some(Duration::from_millis(1));
         let bound = if self.round_trip.is_exact { "" } else { "up to " };
-        let doubt = if is_doubtful { " (by ACKs, which can include its own work)" } else { "" };
-        let trip = self.round_trip.total().map(|trip| format!(" with a round trip of {bound}{trip}{doubt}"));
+        let doubt = if is_doubtful { ", may include client time" } else { "" };
+        let trip = self.round_trip.total().map(|trip| format!(" (round trip {bound}{trip}{doubt})"));
         format!(
-            "each takes {}{}, which limits it to {:.0} records per second",
+            "each request took {}{}, which limited the client to {:.0} records per second",
             self.wait_each(),
             trip.unwrap_or_default(),
             self.per_second() * self.records_each()

@@ -25,6 +25,9 @@ const LARGER: u32 = 4;
 /// Consumers fetch ahead, so they can get more records for this long after one that stops them.
 const PREFETCH: Duration = Duration::from_secs(2);
 
+const NOT_JSON: &str = "not valid JSON";
+const NOT_JSON_WITH_MARK: &str = "not valid JSON (it starts with a byte order mark)";
+
 /// A way in which records differ from all that a client got from their topic before.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(in crate::analysis) enum Change {
@@ -138,7 +141,7 @@ impl TopicRead {
                 let is_new = self.formats.len() < FORMATS && !self.formats.contains(&format);
                 if is_new && push(&mut self.formats, format, account) && self.sampled >= FAMILIAR {
                     self.note(
-                        format,
+                        with_byte_order_mark(format, record.value),
                         &batch,
                         batch.base_offset.saturating_add(record.offset_delta.into()),
                         account,
@@ -195,8 +198,16 @@ fn format_of(value: Option<&[u8]>) -> Change {
         [] => "empty",
         _ if !is_text => "binary without a schema id",
         [b'{', .., b'}'] | [b'[', .., b']'] => "JSON",
-        _ => "text other than JSON",
+        _ => NOT_JSON,
     })
+}
+
+/// Names the byte order mark of a value. A mark alone does not make a format new.
+fn with_byte_order_mark(format: Change, value: Option<&[u8]>) -> Change {
+    match (format, value) {
+        (Change::Format(NOT_JSON), Some([0xef, 0xbb, 0xbf, ..])) => Change::Format(NOT_JSON_WITH_MARK),
+        _ => format,
+    }
 }
 
 /// A noun that can follow "the first".
@@ -211,7 +222,7 @@ impl fmt::Display for Change {
                 )
             }
             Change::Magic(magic) => write!(f, "batch in message format v{magic}"),
-            Change::Size(size) => write!(f, "record with a size as large as {size} bytes"),
+            Change::Size(size) => write!(f, "record as large as {size} bytes"),
             Change::Tombstone => f.write_str("tombstone (a null value)"),
             Change::SchemaId(id) => write!(f, "value with schema id {id}"),
             Change::Format(format) => write!(f, "value that is {format}"),

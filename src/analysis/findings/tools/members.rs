@@ -21,19 +21,20 @@ impl Presence {
 /// The advice for a member that has ended without leaving.
 pub fn advice_on_leaving(member: &Presence, cluster: &Cluster) -> &'static str {
     if member.is_static() {
-        "A static member does not leave when it is closed. Start it again with the same group.instance.id, or \
+        "A static member stays in the group when it is closed. Restart it with the same group.instance.id, or \
          remove it with an admin client if it is gone for good."
     } else if StreamsId::of(cluster.client(member.client)).is_some() {
-        "Close an instance of Kafka Streams with the option to leave its group, if it is gone for good."
+        "When you retire a Kafka Streams instance, close it with the option to leave the group."
     } else {
-        "Close consumers on exit, so that they leave the group."
+        "Close consumers on shutdown so that they leave the group."
     }
 }
 
 /// The other way to shorten the wait for such a member.
 pub fn advice_on_timeout(member: &Presence) -> String {
     format!(
-        "Or reduce {}, which also removes members that only pause, so that their records are processed twice.",
+        "You can also reduce {}, but then members that only pause are removed too, and their records are processed \
+         twice.",
         session_timeout_config(member.protocol)
     )
 }

@@ -4,6 +4,7 @@ use crate::analysis::cluster::{ClientKey, PartitionKey, TopicKey};
 use crate::analysis::findings::diagnosis::Key;
 use crate::analysis::findings::report::Report;
 use crate::analysis::findings::{Evidence, Finding, Kind};
+use crate::analysis::names::capitalized;
 use crate::analysis::profiles::{Marked, Rounds, TopicWritten};
 use crate::capture::Duration;
 
@@ -21,7 +22,7 @@ impl Report<'_> {
         let finding = self.add(kind, client, &evidence, detail).involves(rounds.broker.map(Key::Broker));
         if rounds.is_limiting() {
             finding
-                .and(rounds.cost())
+                .and(format!("{}.", capitalized(rounds.cost())))
                 .fact("recordsPerSecond", (rounds.per_second() * rounds.records_each()).round() as i64)
                 .known("roundTripNanoseconds", rounds.round_trip.total().map(Duration::as_nanos));
         }

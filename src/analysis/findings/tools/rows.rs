@@ -4,7 +4,7 @@ use std::hash::Hash;
 
 use crate::support::budget::{Account, Budget, HeapSize, Share, Table};
 
-pub const MISSING: &str = "findings can be missing";
+pub const MISSING: &str = "findings may be missing";
 
 /// The account for the findings themselves. The tables can be full, but at the end the buffers are free.
 pub fn report_account(budget: &Budget) -> Account {

@@ -87,7 +87,7 @@ impl Availability {
             endpoints: Rows::new(budget),
             routes: Rows::new(budget),
             hosts: Rows::new(budget),
-            outages: budget.account(Share::Tables, "some outages of brokers are missing"),
+            outages: budget.account(Share::Tables, "some broker outages are missing"),
         }
     }
 
@@ -329,9 +329,9 @@ impl Outage {
     /// How the attempts to connect failed.
     pub fn failure(&self) -> &'static str {
         match self.refused {
-            0 => "connection attempts get no answer",
-            refused if refused == self.attempts.count => "connections are refused",
-            _ => "connection attempts are refused or get no answer",
+            0 => "connection attempts went unanswered",
+            refused if refused == self.attempts.count => "connections were refused",
+            _ => "connection attempts were refused or went unanswered",
         }
     }
 }

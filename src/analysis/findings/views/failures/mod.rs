@@ -152,9 +152,7 @@ impl Failures {
             let index = episodes.iter().position(is_it).unwrap_or_else(|| {
                 if episodes.len() == CODES {
                     self.ended.add(episodes.remove(0).failure);
-                    cluster
-                        .budget
-                        .report_fixed_limit("an operation has too many different errors to follow all");
+                    cluster.budget.report_fixed_limit("an operation has too many different errors to track");
                 }
                 episodes.reserve_exact(1);
                 episodes.push(Attempts::new(Failure::new(exchange, error, meaning, is_admin)));

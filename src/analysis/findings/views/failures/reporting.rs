@@ -39,7 +39,11 @@ impl<'r> Report<'r> {
         let names =
             listed(names.iter().filter_map(|(noun, name)| Some(format!("{noun} {}", name.as_ref()?))));
         let error = error_text(failure.code);
-        let detail = if names.is_empty() { error.clone() } else { format!("{error} for {names}") };
+        let detail = if names.is_empty() {
+            format!("Received {error}.")
+        } else {
+            format!("Received {error} for {names}.")
+        };
         let partitions: Vec<i32> = failure.partitions.iter().map(|partition| partition.index).collect();
         // The refusals for other partitions have a finding of their own if they ended differently.
         let is_part_of_topic = self.failures_of(failure.client).iter().any(|other| {
@@ -60,7 +64,8 @@ impl<'r> Report<'r> {
             .known("group", group)
             .known("transactionalId", transaction);
         if is_part_of_topic && !part.is_empty() {
-            finding.and(format!("the count is only that of partition {part}"));
+            let plural = if failure.partitions.len() == 1 { "" } else { "s" };
+            finding.and(format!("The count includes only partition{plural} {part}."));
         }
         finding.severity = failure.severity().min(kind.severity);
         match &failure.message {
@@ -68,7 +73,7 @@ impl<'r> Report<'r> {
                 finding.quote(text);
             }
             Some(Explanation::Hidden) => {
-                finding.and("the broker's message is hidden, since it can quote a secret");
+                finding.and("The broker's error message is hidden because it may contain a secret.");
             }
             None => {}
         }
@@ -99,13 +104,13 @@ fn outcome(failure: &Failure) -> Option<String> {
     Some(match failure.ending {
         Ending::Soon | Ending::Late => match wait {
             Some(wait) if wait > Duration::ZERO => {
-                format!("a request succeeded {wait} after the last refusal")
+                format!("A request succeeded {wait} after the last error.")
             }
-            _ => "a later request succeeded".to_owned(),
+            _ => "A later request succeeded.".to_owned(),
         },
-        Ending::Replaced if failure.api == PRODUCE => "other records were accepted afterwards".to_owned(),
-        Ending::Replaced => "a different request succeeded afterwards".to_owned(),
-        Ending::Unknown => "the capture does not show whether it succeeded later".to_owned(),
+        Ending::Replaced if failure.api == PRODUCE => "Other records were accepted afterwards.".to_owned(),
+        Ending::Replaced => "A different request succeeded afterwards.".to_owned(),
+        Ending::Unknown => "The capture does not show whether a later request succeeded.".to_owned(),
         Ending::Open | Ending::Persists => return None,
     })
 }

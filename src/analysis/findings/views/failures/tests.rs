@@ -190,9 +190,9 @@ fn the_count_of_some_partitions_is_not_that_of_their_topic() {
         recovered.into_iter().for_each(|index| write(&mut talk, index, 0));
         Vec::from_iter(talk.details().into_iter().map(|(_, detail)| detail))
     };
-    assert_eq!(details(None), ["NOT_ENOUGH_REPLICAS for topic orders"]);
+    assert_eq!(details(None), ["Received NOT_ENOUGH_REPLICAS for topic orders."]);
     assert_eq!(
         details(Some(1))[0],
-        "NOT_ENOUGH_REPLICAS for topic orders; the count is only that of partition 0"
+        "Received NOT_ENOUGH_REPLICAS for topic orders. The count includes only partition 0."
     );
 }
