@@ -68,7 +68,7 @@ impl Omissions {
                     "that were sent or fetched are counted under the id, even if other messages use the name"
                         .to_owned()
                 }
-                _ => format!("are left out; add --topic={id} to include those of this id"),
+                _ => format!("are left out; add --topic={id} to include the records with this id"),
             };
             notes
                 .push(format!("the capture has no name for topic id {id}{more}: {records} records {effect}"));

@@ -28,7 +28,7 @@ impl Counts for u64 {
 
 /// An account for the tables of statistics.
 pub(super) fn account(budget: &Budget) -> Account {
-    budget.account(Share::Tables, "the tables lack rows or values")
+    budget.account(Share::Tables, "some table rows or values are missing")
 }
 
 /// The rows of a table.

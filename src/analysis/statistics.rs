@@ -132,7 +132,7 @@ impl<'d> Statistics<'d> {
             // With a filter by topic, the omissions say what was left out.
             for mix_up in cluster.report_mix_ups(filter.topics.is_empty()) {
                 let text =
-                    format!("the tables can be wrong about {}; raise --max-memory", escape::line(&mix_up));
+                    format!("the tables may be wrong about {}; raise --max-memory", escape::line(&mix_up));
                 on_note(&Note::new(text));
             }
         }

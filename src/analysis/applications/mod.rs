@@ -162,16 +162,16 @@ impl Application {
         let kind = if self.is_streams { "Streams application" } else { "application" };
         let mut text = format!("{kind} {name}: reads {}", topics(&self.reads));
         if !self.writes.is_empty() {
-            text += &format!("; writes {}", topics(&self.writes));
+            text += &format!(" and writes {}", topics(&self.writes));
             if !self.transactional_ids.is_empty() {
                 text += " in transactions";
             }
         }
         if !self.restores.is_empty() {
-            text += &format!("; restores {}", topics(&self.restores));
+            text += &format!(", and restores state from {}", topics(&self.restores));
         }
         if self.tie == Tie::Lifetime {
-            text += " (a guess, since its consumer and its producer start and end together)";
+            text += " (a guess, because its consumer and producer start and stop together)";
         }
         text
     }

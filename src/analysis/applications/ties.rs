@@ -8,7 +8,7 @@ use crate::analysis::ledger::Ledger;
 use crate::analysis::settings::streams::{StreamsId, StreamsPart, StreamsProcess};
 use crate::support::budget::{Budget, Table};
 
-const INCOMPLETE: &str = "some applications lack clients";
+const INCOMPLETE: &str = "some clients were not linked to their applications";
 
 /// The reason for counting a client as a part of an application, the strongest first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -43,11 +43,11 @@ impl Tie {
     /// The reason as a clause about a producer or a restore consumer, and the group that was just named.
     pub fn reason(self) -> &'static str {
         match self {
-            Tie::Transaction => "its transactions commit the offsets of that group",
-            Tie::Streams => "its client id is from the same instance of Kafka Streams",
-            Tie::Connection => "it fetches and writes on one connection",
-            Tie::ClientId => "it fetches and writes under one client id",
-            Tie::Lifetime => "it starts and ends together with a consumer of that group",
+            Tie::Transaction => "its transactions commit that group's offsets",
+            Tie::Streams => "its client id is from the same Kafka Streams instance",
+            Tie::Connection => "it consumes and produces on the same connection",
+            Tie::ClientId => "it consumes and produces with the same client id",
+            Tie::Lifetime => "it starts and stops together with a consumer of that group",
         }
     }
 }

@@ -119,5 +119,5 @@ impl Charts {
 }
 
 fn account(budget: &Budget) -> Account {
-    budget.account(Share::Tables, "the charts lack topics, groups or connections")
+    budget.account(Share::Tables, "the charts omit some topics, groups or connections")
 }

@@ -139,7 +139,7 @@ impl Offsets {
             let unread = || Progress {
                 topic: cluster.topic_name(partition.topic).to_owned(),
                 partition: partition.index,
-                name: format!("{name}, no reader in the capture"),
+                name: format!("{name}, no consumer in the capture"),
                 group: None,
                 client_id: None,
                 end: Arc::clone(&end),

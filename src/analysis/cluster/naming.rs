@@ -129,14 +129,15 @@ impl Cluster {
         let topics = self.topics.named.iter().filter(|(_, topic)| topic.mixed_until.is_some());
         let names = listed(topics.map(|(key, _)| short(self.topic_name(TopicKey(key)))));
         if with_topics && !names.is_empty() {
-            phrases.push(format!("the traffic of {names} before the topic id got its name"));
+            phrases.push(format!("the traffic of {names} before its topic id was resolved"));
         }
         if self.clusters.is_any_mixed() {
-            phrases
-                .push("the topics, groups and transactions of brokers whose cluster showed late".to_owned());
+            phrases.push(
+                "the topics, groups and transactions of brokers whose cluster was identified late".to_owned(),
+            );
         }
         if !phrases.is_empty() {
-            self.budget.report("messages could not wait until their topic or cluster was known");
+            self.budget.report("some messages were analyzed before their topic or cluster was known");
         }
         phrases
     }

@@ -171,7 +171,7 @@ fn a_name_that_comes_too_late_joins_the_rows_with_a_note() {
     let [fetch, more] = [3, 5].map(|count| FetchById { host: 11, count });
     let produce = ProduceByName { host: 11, topic: "orders", count: 2 };
     let metadata = Metadata { host: 11 };
-    let note = "the tables can be wrong about the traffic of orders before the topic id got its name; raise --max-memory";
+    let note = "the tables may be wrong about the traffic of orders before its topic id was resolved; raise --max-memory";
     assert_eq!(impatient_topics(&[fetch, produce, metadata, more]), ["orders@ 2 5", note]);
     // Nothing is mixed up if the name was not in use before.
     assert_eq!(impatient_topics(&[fetch, metadata, produce, more]), ["orders@ 2 5"]);
@@ -195,7 +195,7 @@ fn a_stated_name_replaces_an_inferred_one() {
 fn a_cluster_that_shows_too_late_has_a_note() {
     let produce = |host| ProduceByName { host, topic: "orders", count: 1 };
     let rows = impatient_topics(&[produce(11), produce(21), Metadata { host: 11 }, Metadata { host: 21 }]);
-    assert!(rows.last().unwrap().contains("whose cluster showed late"), "{rows:?}");
+    assert!(rows.last().unwrap().contains("whose cluster was identified late"), "{rows:?}");
     let rows = impatient_topics(&[produce(11), produce(12), Metadata { host: 11 }, Metadata { host: 12 }]);
     assert_eq!(rows, ["orders@ 2 0"]);
 }

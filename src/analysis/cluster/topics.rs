@@ -43,7 +43,7 @@ pub(super) struct Topics {
 
 impl Topics {
     pub fn new(budget: &Budget) -> Topics {
-        let named = Named::new(budget, "some topics are not told apart");
+        let named = Named::new(budget, "some topics are counted together");
         Topics { named, ids: table(budget), partitions: table(budget) }
     }
 

@@ -42,7 +42,7 @@ struct Lacks {
     cuts: [Gaps; 2],
 }
 
-const NO_ROOM: &str = "gaps in some connections were taken for gaps in all";
+const NO_ROOM: &str = "capture gaps in some connections were assumed to affect all connections";
 /// The memory for a scope with gaps and for one that was joined midway, in bytes. Tables can be half empty.
 const SCOPE_SIZE: usize = 2 * size_of::<(Scope, Lacks)>() + 4 * Gaps::FREE * size_of::<Period>();
 const MIDWAY_SIZE: usize = 2 * size_of::<Scope>();

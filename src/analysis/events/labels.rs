@@ -57,9 +57,9 @@ pub(in crate::analysis) enum Slot<'e> {
 impl Labels {
     pub fn new(budget: &Budget) -> Labels {
         Labels {
-            topics: budget.table("some topics are not told apart"),
-            groups: budget.table("some groups are not told apart"),
-            transactions: budget.table("some transactional ids are not told apart"),
+            topics: budget.table("some topics are counted together"),
+            groups: budget.table("some groups are counted together"),
+            transactions: budget.table("some transactional ids are counted together"),
             unnamed: 0,
         }
     }

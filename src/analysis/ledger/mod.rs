@@ -66,7 +66,7 @@ pub struct Ledger {
     budget: Budget,
 }
 
-const INCOMPLETE: &str = "the ledger lacks partitions or readers";
+const INCOMPLETE: &str = "the offsets of some partitions or consumers were not tracked";
 
 /// The memory for the ranges and samples of a log or an account. They are bounded, and mostly far from their bounds.
 const BOOKS_MEMORY: usize = 384;

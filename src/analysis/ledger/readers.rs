@@ -268,7 +268,7 @@ impl Ledger {
         }
         let key = self.find(Reader::Client { client, instance: 1 }, partition)?;
         self.accounts.at_mut(key.index()).is_mixed = true;
-        self.budget.report_fixed_limit("some consumers with the same client id are not told apart");
+        self.budget.report_fixed_limit("some consumers with the same client id are counted together");
         Some(key)
     }
 

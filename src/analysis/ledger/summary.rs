@@ -84,7 +84,7 @@ pub(in crate::analysis) fn lines(
         left -= 1;
     }
     if lines.is_empty() {
-        lines.push("the capture shows no records that were written or fetched".to_owned());
+        lines.push("no records were produced or fetched in the capture".to_owned());
     }
     lines
 }
@@ -96,21 +96,21 @@ impl Topic {
         let mut lines =
             vec![format!("{name}{mark}: {}", self.written.as_deref().unwrap_or("no writes in the capture"))];
         if self.lost > 0 {
-            lines[0] += &format!("; {} lost in a truncation", counted(self.lost, "record"));
+            lines[0] += &format!(", {} lost to log truncation", counted(self.lost, "record"));
         }
         let count = self.readers.len();
         self.readers.sort();
         lines.extend(self.readers.into_iter().take(MAX_READERS).map(|(_, line)| line));
         if count > MAX_READERS {
-            lines.push(format!("  and {}", counted(count - MAX_READERS, "more reader")));
+            lines.push(format!("  and {}", counted(count - MAX_READERS, "more consumer")));
         }
         if count == 0 && !self.unread.is_empty() {
-            lines.push("  no reader in the capture".to_owned());
+            lines.push("  no consumer in the capture".to_owned());
         } else if !self.unread.is_empty() {
             let records = counted(self.unread.values().sum::<u64>(), "record");
             let plural = if self.unread.len() > 1 { "s" } else { "" };
             lines.push(format!(
-                "  no reader in the capture for {records} in partition{plural} {}",
+                "  no consumer in the capture for {records} in partition{plural} {}",
                 listed(self.unread.keys())
             ));
         }
@@ -140,11 +140,11 @@ fn written(
         ..=2 => listed(producers.iter().map(|(client, _)| cluster.client_name(*client))),
         count => counted(count, "producer"),
     };
-    let age = timed(" with an average age of ", producers.iter().map(|(_, sending)| &sending.age).sum());
+    let age = timed(", average age ", producers.iter().map(|(_, sending)| &sending.age).sum());
     let answer =
         timed(", acknowledged in ", producers.iter().map(|(_, sending)| &sending.until_acknowledgment).sum());
     let silence = silence(producers, cluster).filter(|_| records >= STEADY);
-    let end = silence.map(|time| format!(", and then none for {time}")).unwrap_or_default();
+    let end = silence.map(|time| format!(", then no writes for {time}")).unwrap_or_default();
     let nulls = null_share
         .filter(|percent| *percent > 50)
         .map(|percent| format!(" ({percent}% with a null value)"))
@@ -169,15 +169,17 @@ fn read(
     cluster: &Cluster,
 ) -> String {
     if !accounts.iter().any(|account| account.has_fetched()) {
-        return "commits offsets, but no fetch in the capture can be attributed to it".to_owned();
+        return "committed offsets, but no captured Fetch could be matched to this group".to_owned();
     }
     if accounts.iter().all(|account| account.is_restoring) {
-        return format!("got {} for its state stores", counted(records, "record"));
+        return format!("received {} to restore its state stores", counted(records, "record"));
     }
     if let Some(node) = accounts.iter().find_map(|account| account.read_replica) {
         let own =
-            if records > 0 { format!("got {}, and ", counted(records, "record")) } else { String::new() };
-        return format!("{own}was sent to a follower (broker {node}); its fetches there were not captured");
+            if records > 0 { format!("received {} and ", counted(records, "record")) } else { String::new() };
+        return format!(
+            "{own}was redirected to a follower (broker {node}), where its fetches were not captured"
+        );
     }
     let sum = |count: &dyn Fn(&ReaderAccount) -> Option<u64>| {
         accounts.iter().filter_map(|one| count(one)).reduce(u64::saturating_add)
@@ -200,35 +202,49 @@ fn read(
         // The partitions that a group leaves out of its commits must not look finished.
         None => (commits && cluster.coverage().is_whole(one.client)).then(|| one.passed.count()),
     };
-    let mut text = format!("{start}got {}", counted(records, "record"));
+    let mut text = format!("{start}received {}", counted(records, "record"));
     text += &match transit.mean() {
-        Some(_) => timed(" with an average delay of ", transit),
-        None => timed(" with an average age of ", accounts.iter().map(|account| &account.age).sum()),
+        Some(_) => timed(", average delay ", transit),
+        None => timed(", average age ", accounts.iter().map(|account| &account.age).sum()),
     };
     match sum(&|one| Some(one.tally.repeated)) {
         None | Some(0) => {}
-        Some(1) => text += "; 1 repeated delivery",
-        Some(count) => text += &format!("; {count} repeated deliveries"),
+        Some(1) => text += ", 1 redelivery",
+        Some(count) => text += &format!(", {count} redeliveries"),
     }
     for (count, fate) in [
         (sum(&|one| Some(one.exceptions().skipped.count())), "skipped"),
         (sum(&|one| Some(one.exceptions().deleted.count())), "deleted before delivery"),
-        (sum(&|one| Some(one.exceptions().unobserved.count())), "read outside the capture"),
+        (sum(&|one| Some(one.exceptions().unobserved.count())), "fetched outside the capture"),
         (sum(&uncommitted), "not committed yet"),
     ] {
         if let Some(count @ 1..) = count {
-            text += &format!("; {} {fate}", counted(count, "offset"));
+            text += &format!(", {} {fate}", counted(count, "offset"));
         }
     }
     let successors = accounts.iter().filter_map(|one| ledger.successor(one));
     let successors = BTreeSet::from_iter(successors.map(|one| cluster.client_name(one.client)));
     if !successors.is_empty() {
-        text += &format!("; {} went on where it stopped", listed(successors));
+        text += &format!(", then {} took over", listed(successors));
     }
     match sum(&|one| ledger.left(one)) {
         None => {}
-        Some(0) => text += "; fetched to the end of the log",
-        Some(left) => text += &format!("; {} not fetched yet", counted(left, "offset")),
+        Some(0) => text += ", fetched to the end of the log",
+        Some(left) => text += &format!(", {} not fetched yet", counted(left, "offset")),
     }
-    text
+    text + &lag(accounts, cluster)
+}
+
+/// A phrase with the distance from the committed offsets to the high watermarks; empty if there is none.
+fn lag(accounts: &[&ReaderAccount], cluster: &Cluster) -> String {
+    let lags: BTreeMap<_, _> = accounts
+        .iter()
+        .filter_map(|one| Some((one.partition, cluster.lag_at(one.partition, one.stored_offset()?)?)))
+        .collect();
+    let is_lower_bound = accounts.iter().any(|one| lags.get(&one.partition).is_none_or(|lag| lag.is_old));
+    match lags.values().map(|lag| lag.records).fold(0, u64::saturating_add) {
+        0 => String::new(),
+        total if is_lower_bound => format!(", lag at least {total}"),
+        total => format!(", lag {total}"),
+    }
 }

@@ -63,7 +63,7 @@ pub fn write_text(
         heading(&mut text, theme, &format!("By interval of {interval}"), &intervals(over_time));
     } else {
         let note =
-            format!("{count} intervals of {interval}: --format json has each, a longer --interval a table");
+            format!("{count} intervals of {interval}: use a longer --interval for a table, or --format json");
         theme.paint(&mut text, Role::Doc, &note);
         text.push(b'\n');
     }

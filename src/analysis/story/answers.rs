@@ -122,7 +122,7 @@ impl Sentences<'_> {
         let mut text = match before {
             None => format!("{name} has {partitions}"),
             Some(before) if before.partitions == count => {
-                format!("{name} has other leaders for its {partitions}")
+                format!("{name} has a leader change in its {partitions}")
             }
             Some(before) => format!("{name} has {partitions} instead of {}", before.partitions),
         };
@@ -161,8 +161,8 @@ impl Sentences<'_> {
 /// A move in words, up to its offset.
 fn moved(step: &Move) -> String {
     let cause = match step {
-        Move { was_out_of_range: true, .. } => "was out of range, and ",
-        Move { lacks_commit: true, .. } => "had no committed offset, and ",
+        Move { was_out_of_range: true, .. } => "was out of range and ",
+        Move { lacks_commit: true, .. } => "had no committed offset and ",
         _ => "",
     };
     let verb = match (step.from, step.reason) {
@@ -178,7 +178,7 @@ fn moved(step: &Move) -> String {
         StartReason::Committed => "the committed offset,",
         StartReason::Beginning => "the beginning,",
         StartReason::End => "the end,",
-        StartReason::Timestamp => "the offset of a timestamp,",
+        StartReason::Timestamp => "the offset for a timestamp,",
         StartReason::Chosen | StartReason::Unknown => "offset",
     };
     format!("{cause}{verb} {place}")

@@ -219,21 +219,21 @@ impl Fold {
                 // Without a response, nobody knows whether the records were written.
                 let (verb, end) = match routine {
                     Routine::Produce => ("wrote", ""),
-                    _ => ("sent", " with acks=0, so without response"),
+                    _ => ("sent", " with acks=0 (no response expected)"),
                 };
                 format!("{verb} {}{}{requests}{end}", counted(records, "record"), about("to"))
             }
             Routine::Commit if count == 1 => format!("committed offsets: {}", event.text),
-            Routine::Commit => format!("committed offsets {count} times, the last: {}", event.text),
+            Routine::Commit => format!("committed offsets {count} times, most recently: {}", event.text),
             Routine::Acknowledge => format!("{}{times}", event.text),
             Routine::Question { question, .. } if count == 1 => format!("{question}: {}", event.text),
             Routine::Question { question, .. } => {
-                format!("{question}{times}, the last answer: {}", event.text)
+                format!("{question}{times}, last response: {}", event.text)
             }
             Routine::Other(text) => format!("{text}{times}"),
         };
         if repeated > 0 {
-            event.text.push_str(&format!("; got {} again", counted(repeated, "record")));
+            event.text.push_str(&format!(" ({} redelivered)", counted(repeated, "record")));
         }
         event
     }

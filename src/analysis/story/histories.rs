@@ -100,7 +100,7 @@ pub(super) fn connection(history: &ConnectionHistory<'_>) -> String {
             _ => tls,
         });
     }
-    if let Some(mut login) = phase("login", history.login_phase) {
+    if let Some(mut login) = phase("authentication", history.login_phase) {
         if let Some(user) = &identity.user {
             login += &format!(" as {user}");
         }
@@ -111,7 +111,7 @@ pub(super) fn connection(history: &ConnectionHistory<'_>) -> String {
     }
     parts.push(counted(history.requests, "request"));
     if history.most_in_flight > 1 {
-        parts.push(format!("up to {} at a time", history.most_in_flight));
+        parts.push(format!("up to {} in flight", history.most_in_flight));
     }
     if let Some(unanswered) = history.unanswered {
         parts.push(format!("{} without a response", unanswered.count));

@@ -102,7 +102,7 @@ struct Teller<'c> {
 }
 
 fn table<K: Hash + Eq + HeapSize, V>(budget: &Budget) -> Table<K, V> {
-    budget.table("the story lacks connections, or confuses clients")
+    budget.table("the timeline may omit connections or mix up clients")
 }
 
 fn has_whole_answer(exchange: &Exchange) -> bool {
@@ -437,7 +437,7 @@ impl Teller<'_> {
                     waited.unwrap_or_default()
                 )
             }
-            Outcome::Unknown => format!("sent {api}, whose response is missing in the capture"),
+            Outcome::Unknown => format!("sent {api}, whose response is missing from the capture"),
             Outcome::Unanswered(None) => format!("got no response to {api}"),
             Outcome::Unanswered(Some(ended)) => {
                 last.time = last.time.map(|sent| sent + Duration::from_nanos(ended.after.unwrap_or(0)));

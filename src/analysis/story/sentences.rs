@@ -220,11 +220,11 @@ impl Sentences<'_> {
                 let began = self
                     .exchange
                     .transactional_id
-                    .map(|key| format!("began to use transactional id {}, with", name(key)));
+                    .map(|key| format!("initialized transactional id {} with", name(key)));
                 format!("{} producer id {id} and epoch {epoch}", began.as_deref().unwrap_or("got"))
             }
             TransactionAction::AddsPartitions => format!("added {partitions} to {whose}"),
-            TransactionAction::Verifies => format!("checked that {whose} has {partitions}"),
+            TransactionAction::Verifies => format!("verified that {whose} includes {partitions}"),
             TransactionAction::AddsOffsets => format!("added the offsets of {} to {whose}", self.group()),
             TransactionAction::Ends if step.is_commit => format!("committed {whose}"),
             TransactionAction::Ends => format!("aborted {whose}"),
@@ -266,11 +266,11 @@ impl Sentences<'_> {
         let list = |names: &[String]| limited(names.iter().map(|name| short(name)));
         match (self.exchange.api, code, &self.exchange.details) {
             (API_VERSIONS, UNSUPPORTED_VERSION, _) => {
-                "asked for the API versions in a version that the broker does not support".to_owned()
+                "sent an ApiVersions version that the broker does not support".to_owned()
             }
             (SASL_AUTHENTICATE, ..) => format!("failed to authenticate: {name}"),
-            (_, MEMBER_ID_REQUIRED, _) => format!("got a member id and must join {group} again: {name}"),
-            (_, REBALANCE_IN_PROGRESS, _) => format!("was asked to join {group} again: {name}"),
+            (_, MEMBER_ID_REQUIRED, _) => format!("got a member id and must rejoin {group}: {name}"),
+            (_, REBALANCE_IN_PROGRESS, _) => format!("was asked to rejoin {group}: {name}"),
             (_, UNKNOWN_MEMBER_ID, _) => format!("is no longer a member of {group}: {name}"),
             (_, INCONSISTENT_GROUP_PROTOCOL, Details::Membership(member)) if !member.assignors.is_empty() => {
                 let known = self.exchange.group().and_then(|key| self.cluster.group(key));
@@ -300,8 +300,8 @@ fn acknowledged(fetch: &Fetch) -> Option<Step> {
 /// Describes an accepted SASL token. Returns `None` if the client has to send another one.
 pub(super) fn authenticated(mechanism: &str, tokens: u32) -> Option<String> {
     match (mechanism, tokens) {
-        ("PLAIN" | "OAUTHBEARER", 1) => Some(format!("authenticated by {mechanism}")),
-        (scram, 2) if scram.starts_with("SCRAM-") => Some(format!("authenticated by {mechanism}")),
+        ("PLAIN" | "OAUTHBEARER", 1) => Some(format!("authenticated with {mechanism}")),
+        (scram, 2) if scram.starts_with("SCRAM-") => Some(format!("authenticated with {mechanism}")),
         (scram, 1) if scram.starts_with("SCRAM-") => None,
         _ => Some("sent a SASL token, which the broker accepted".to_owned()),
     }

@@ -63,7 +63,7 @@ fn producers_are_followed_by_either_of_their_ids() {
         }
     };
     let expected = [
-        "order-service began to use transactional id refunds, with producer id 8 and epoch 3",
+        "order-service initialized transactional id refunds with producer id 8 and epoch 3",
         "order-service wrote 2 records to refunds",
     ];
     let by_name = Selection { transactional_ids: vec!["refunds".to_owned()], ..Selection::default() };

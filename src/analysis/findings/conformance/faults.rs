@@ -1,6 +1,7 @@
 //! Counts the faults that have the same sender and kind, and makes one finding of them.
 
 use super::kinds::{DAMAGED, MALFORMED, PADDED};
+use super::text::FaultText;
 use super::{Conformance, log_repair, payloads};
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::events::error_text;
@@ -55,7 +56,7 @@ pub(super) enum FaultDetail {
 /// Faults of one kind, with the text of the first.
 pub(super) struct Fault {
     kind: &'static Kind,
-    text: String,
+    text: FaultText,
     /// Whether it is in a fetched batch, which the broker only passes on.
     is_in_batch: bool,
     evidence: Evidence,
@@ -89,16 +90,20 @@ impl Conformance<'_> {
     }
 
     /// Counts a fault. `text` is only called for the first of its kind.
-    pub(super) fn add(
+    pub(super) fn add<T: Into<FaultText>>(
         &mut self,
         place: FaultPlace,
         kind: &'static Kind,
         severity: Severity,
         detail: FaultDetail,
-        text: impl FnOnce() -> String,
+        text: impl FnOnce() -> T,
     ) {
-        let new =
-            || Fault { kind, text: text(), is_in_batch: place.is_in_batch, evidence: Evidence::default() };
+        let new = || Fault {
+            kind,
+            text: text().into(),
+            is_in_batch: place.is_in_batch,
+            evidence: Evidence::default(),
+        };
         let FaultPlace { sender, api, direction, .. } = place;
         let key = FaultKey { sender, id: kind.id, severity, detail, api, direction };
         if let Some(Fault { evidence, .. }) = self.faults.at_or(key, new) {
@@ -129,7 +134,7 @@ impl Conformance<'_> {
         if self.foreign_segments > 0 {
             let segments = if self.foreign_segments == 1 { "segment" } else { "segments" };
             report.not_judged(format!(
-                "{} {segments} in the disk format of Redpanda, which kdissect does not read",
+                "{} {segments} in Redpanda's disk format, which kdissect does not read",
                 self.foreign_segments
             ));
         }
@@ -145,27 +150,28 @@ impl Conformance<'_> {
                     let api = self.catalogue.api_name(refusal.api);
                     // Unlike other payloads, this one is read by the broker.
                     report
-                        .add(&MALFORMED, client, evidence, text)
-                        .and(format!(
-                            "{api} gets {}, and a group with the consumer protocol (KIP-848) reads the whole \
-                             subscription",
-                            error_text(refusal.code)
-                        ))
-                        .advise("Upgrade or correct the client. Until then, keep its group on the classic protocol.")
+                        .add(&MALFORMED, client, evidence, text.symptom.as_str())
+                        .and(format!("{api} failed with {}.", error_text(refusal.code)))
+                        .because(
+                            "With the consumer protocol (KIP-848), the coordinator reads the whole subscription \
+                             and cannot parse this one.",
+                            "Upgrade or fix the client. Until then, keep its group on the classic protocol.",
+                        )
                         .involves([Key::Broker(broker), Key::Client(refusal.client)])
                         .standing()
                 }
                 _ if detail == FaultDetail::LaterFields => continue,
                 FaultSender::Client(client, broker) => {
-                    report.add(kind, client, evidence, text).involves([Key::Broker(broker)])
+                    report.add(kind, client, evidence, text.symptom.as_str()).involves([Key::Broker(broker)])
                 }
-                FaultSender::Broker(broker) => report.add(kind, broker, evidence, text),
+                FaultSender::Broker(broker) => report.add(kind, broker, evidence, text.symptom.as_str()),
                 FaultSender::File(index) => {
                     let InputFile { name, log_file } = &self.inputs[index];
-                    let finding = report.add(kind, Subject::File(name.clone()), evidence, text);
+                    let finding =
+                        report.add(kind, Subject::File(name.clone()), evidence, text.symptom.as_str());
                     match log_file {
                         Some(_) if **kind == DAMAGED && severity < Severity::Error => finding.advise(
-                            "The broker can read this file, so delete nothing. Compare it with that of another replica.",
+                            "Delete nothing: the broker can read this file. Compare it with another replica's copy.",
                         ),
                         Some(file) if **kind == DAMAGED => {
                             finding.advise(log_repair::action(file, &segments))
@@ -174,6 +180,10 @@ impl Conformance<'_> {
                     }
                 }
             };
+            finding.observations.splice(1..1, text.details.iter().cloned());
+            if let Some(cause) = &text.likely_cause {
+                finding.infer(cause.as_str());
+            }
             finding
                 .known("rule", rule)
                 .known("api", api.map(|api| self.catalogue.api_name(api).into_owned()));
@@ -184,8 +194,9 @@ impl Conformance<'_> {
             }
             if *is_in_batch {
                 finding.advise(
-                    "Brokers send batches as they are stored. Run `kdissect check` on the directory of the partition; if \
-                     that is intact, look at proxies on the way. A consumer that skips the batch loses its records.",
+                    "Run `kdissect check` on the partition directory, because brokers send batches as stored. If \
+                     the log is intact, check any proxies in between. A consumer that skips the batch loses its \
+                     records.",
                 );
             }
             // What Kafka tolerates is not the cause of a refusal.
@@ -193,7 +204,7 @@ impl Conformance<'_> {
                 finding.rate(severity, true).keys.clear();
             }
             if **kind == PADDED {
-                finding.and("Kafka ignores extra bytes after a request");
+                finding.and("Kafka ignores extra bytes after a request.");
             }
         }
     }

@@ -45,13 +45,13 @@ impl Conformance<'_> {
             let kind = Id::RemovedVersion.kind();
             let name = self.catalogue.api_name(api);
             self.add(place, kind, kind.severity, FaultDetail::None, || {
-                format!("{name} v{version}, at which Kafka 4 closes the connection")
+                format!("The request uses {name} v{version}, which Kafka 4 no longer supports.")
             });
         }
         if is_unknown && tree.is_sound() {
             self.is_malformed = true;
             self.add(place, &MALFORMED, Severity::Error, FaultDetail::None, || {
-                "no known request or response has this layout".to_owned()
+                "The bytes match no known request or response.".to_owned()
             });
         }
         // Its request may just not have been pasted.
@@ -75,7 +75,7 @@ impl Conformance<'_> {
             let (place, number) = (self.place_of_frame(input, frame), self.frames);
             self.is_malformed = true;
             self.add(place, &WRONG_SIZE, WRONG_SIZE.severity, FaultDetail::None, || {
-                format!("response #{number} lacks its size field, and begins with the correlation id")
+                format!("Response #{number} lacks its size field and starts with the correlation id.")
             });
         }
     }
@@ -101,7 +101,7 @@ impl Conformance<'_> {
         let api = self.catalogue.api_name(api);
         self.add(place, Id::RequestRefused.kind(), severity, FaultDetail::ErrorCode(code), || {
             let name = error.name.unwrap_or_else(|| format!("error {code}"));
-            format!("the {api} response has {name} at {}", error.path)
+            format!("The {api} response has {name} at {}.", error.path)
         });
     }
 

@@ -22,16 +22,15 @@ pub static MALFORMED: Kind = Kind {
     title: "Malformed message",
     when: when! {
         any_of: [
-            "A message that was captured completely does not have the layout of its API and version.",
-            "A subscription, an assignment or a record of an internal topic lacks a field.",
+            "A fully captured message does not match the schema of its API version.",
+            "A subscription, assignment or internal topic record lacks a field.",
         ],
-        severity: "It is an error. Extra bytes after a request are info, since Kafka ignores them, unless \
-                   it then misreads the body. A faulty assignment is a warning if its message \
-                   does not state the protocol type.",
+        severity: "Error. Info for extra bytes after a request, unless Kafka misreads the body. Warning for a \
+                   malformed assignment whose message does not state the protocol type.",
     },
-    why: "The receiver gets wrong values, or cannot read it and usually closes the connection. Its values are not used \
-          for other findings, unless only the content of a fetched batch is wrong.",
-    action: "Correct the sender. If it has newer or private messages, pass their definitions with --schemas.",
+    why: "The receiver reads wrong values, or fails and usually disconnects. Other findings ignore this message, \
+          unless only a fetched batch is malformed.",
+    action: "Fix the sender. If it uses newer or custom messages, pass their definitions with --schemas.",
     reference: "Kafka protocol guide",
     explains: &[(Link::Broker, DISCONNECTS), (Link::Client, &[Id::RequestRefused, Id::KeepsFailing])],
     harm: Harm::Own,
@@ -43,23 +42,23 @@ pub static MALFORMED: Kind = Kind {
 pub static PADDED: Kind = Kind {
     severity: Severity::Info,
     why: "Kafka answers as if the extra bytes were not there. Other brokers and proxies may be stricter.",
-    action: "If the fields have the values that the sender meant, nothing needs to change.",
+    action: "Check that the fields have the intended values. If so, nothing needs to change.",
     explains: &[],
     ..MALFORMED
 };
 
 /// A message with extra bytes that may be a sign of another layout.
 pub static OVERLONG: Kind = Kind {
-    why: "Kafka and its Java client ignore the extra bytes. If the sender meant another layout, they get wrong values or \
-          miss some. Other receivers may be stricter. Its values are not used for other findings.",
+    why: "Kafka and its Java client ignore extra bytes, but misread the message if the sender meant another layout. \
+          Other receivers may be stricter. Other findings ignore this message.",
     ..MALFORMED
 };
 
 /// A sound message with a payload that is not.
 pub static MALFORMED_PAYLOAD: Kind = Kind {
-    why: "The broker passes such bytes on without reading them. Other members, and tools such as \
-          kafka-consumer-groups.sh, fail when they do.",
-    action: "Correct the client that wrote them. In a response, that is a member of the group, not the broker.",
+    why: "The broker forwards these bytes without parsing them. Other group members and tools such as \
+          kafka-consumer-groups.sh cannot parse them.",
+    action: "Fix the client that wrote these bytes. In a response, they come from a group member, not the broker.",
     explains: &[],
     ..MALFORMED
 };
@@ -67,15 +66,15 @@ pub static MALFORMED_PAYLOAD: Kind = Kind {
 pub static INVALID: Kind = Kind {
     id: "invalid-message",
     severity: Severity::Error,
-    title: "Message violates a rule of Kafka",
+    title: "Message violates a protocol rule",
     when: when! {
         any_of: [
-            "A well-formed message breaks a rule that does not depend on the state of the broker.",
+            "A well-formed message breaks a rule that does not depend on broker state.",
         ],
-        severity: "It is an error, or a warning if Kafka tolerates it.",
+        severity: "Error. Warning if Kafka tolerates the violation.",
     },
-    why: "Sending it again gives the same result.",
-    action: "Correct the field in the sender.",
+    why: "Retrying the same message does not help.",
+    action: "Fix the field in the sender.",
     reference: "Kafka protocol guide",
     explains: &[(Link::Client, &[Id::RequestRefused, Id::KeepsFailing, Id::NoResponse, Id::SaslExpected])],
     harm: Harm::Own,
@@ -89,13 +88,13 @@ pub static DAMAGED: Kind = Kind {
     title: "Damaged file in a log directory",
     when: when! {
         any_of: [
-            "A segment, an index or another file of a broker is malformed, or contradicts the others.",
+            "A segment, index or other broker file is malformed or contradicts another file.",
         ],
-        severity: "It is an error, or a warning if the broker can still read the file.",
+        severity: "Error. Warning if the broker can still read the file.",
     },
-    why: "Consumers fail at a damaged batch, and a broker that recovers the log truncates it there.",
-    action: "Stop the broker and copy the directory. The finding has the repair for its kind of file; deleting \
-             the wrong one loses records, or shows aborted ones to consumers.",
+    why: "Damaged files can cause data loss: log recovery truncates a segment at its first corrupt batch.",
+    action: "Stop the broker, back up the directory, and follow the finding's advice. Deleting the wrong file loses \
+             records or exposes aborted records.",
     reference: "Kafka documentation, log",
     explains: &[],
     harm: Harm::Own,
@@ -106,17 +105,16 @@ pub static DAMAGED: Kind = Kind {
 pub static UNFINISHED: Kind = Kind {
     id: "log-transaction-open",
     severity: Severity::Info,
-    title: "Transaction without a marker in the log",
+    title: "Open transaction in the log",
     when: when! {
         any_of: [
-            "A partition in a log directory has transactional records that no commit or abort marker \
-             follows.",
+            "Transactional records in a log directory have no commit or abort marker.",
         ],
-        severity: "It is always info.",
+        severity: "Always info.",
     },
-    why: "That is normal while a producer is working. If it stays so, read_committed consumers wait at its first offset.",
+    why: "This is normal for an active producer, but a hanging transaction blocks read_committed consumers.",
     action: "If the records are older than transaction.max.timeout.ms, run kafka-transactions.sh find-hanging. \
-             Abort only what it lists, since read_committed consumers never get the records of an aborted transaction.",
+             Abort only what it lists, because read_committed consumers never receive aborted records.",
     reference: "KIP-664",
     explains: &[],
     harm: Harm::Own,
@@ -131,9 +129,9 @@ pub static RESPONSE_OUT_OF_ORDER: Kind = Kind {
     title: "Responses out of order",
     when: when! {
         any_of: [
-            "A response overtakes that of an earlier request on its connection.",
+            "A broker answers a connection's requests out of order.",
         ],
-        severity: "It is always an error.",
+        severity: "Always an error.",
     },
     explains: &[(Link::Broker, DISCONNECTS)],
     proof: OUT_OF_STEP,
@@ -144,10 +142,9 @@ pub static WRONG_CORRELATION_ID: Kind = Kind {
     title: "Response with a wrong correlation id",
     when: when! {
         any_of: [
-            "A response has a correlation id that no unanswered request of its connection has.",
+            "A response's correlation id matches no pending request on its connection.",
         ],
-        severity: "It is an error in a capture. Among frames it is a warning, since the request may just be \
-                   missing.",
+        severity: "Error. Warning outside a capture, where the request may just be missing.",
     },
     explains: &[(Link::Broker, DISCONNECTS)],
     proof: OUT_OF_STEP,
@@ -160,7 +157,7 @@ pub static RESPONSE_TO_ACKS_0: Kind = Kind {
         any_of: [
             "A broker answers a Produce request with acks=0.",
         ],
-        severity: "It is always an error.",
+        severity: "Always an error.",
     },
     explains: &[],
     proof: OUT_OF_STEP,
@@ -168,13 +165,13 @@ pub static RESPONSE_TO_ACKS_0: Kind = Kind {
 };
 
 pub static PARTITIONS_DIFFER: Kind = Kind {
-    title: "Response about other partitions",
+    title: "Response does not match the requested partitions",
     when: when! {
         any_of: [
-            "A response leaves out a topic or partition of its request.",
+            "A response omits a requested topic or partition.",
             "A response has a topic or partition that was not requested.",
         ],
-        severity: "It is always an error.",
+        severity: "Always an error.",
     },
     explains: &[],
     proof: Proof::EXCHANGE,
@@ -182,12 +179,12 @@ pub static PARTITIONS_DIFFER: Kind = Kind {
 };
 
 pub static VERSION_NOT_OFFERED: Kind = Kind {
-    title: "Version that the broker did not offer",
+    title: "Client uses an API version the broker did not offer",
     when: when! {
         any_of: [
-            "A request has a version that the ApiVersions response of the broker does not list.",
+            "A request uses a version that the broker's ApiVersions response does not list.",
         ],
-        severity: "It is always an error.",
+        severity: "Always an error.",
     },
     explains: &[(Link::Broker, DISCONNECTS)],
     proof: Proof::fields("request_api_version,request_api_key").with("pair"),
@@ -195,12 +192,12 @@ pub static VERSION_NOT_OFFERED: Kind = Kind {
 };
 
 pub static REQUEST_ABANDONED: Kind = Kind {
-    title: "Request inside an unfinished one",
+    title: "New request after a partial write",
     when: when! {
         any_of: [
-            "A request begins before the one before it has ended.",
+            "A request starts before the previous request is complete.",
         ],
-        severity: "It is always an error.",
+        severity: "Always an error.",
     },
     explains: &[(Link::Broker, DISCONNECTS), (Link::Broker, &[Id::MalformedMessage])],
     proof: OUT_OF_STEP,
@@ -211,13 +208,12 @@ pub static WRONG_SIZE: Kind = Kind {
     title: "Wrong size field",
     when: when! {
         any_of: [
-            "The size field of a message is missing. Among frames, this counts only for a response whose \
-             request has one.",
+            "A size field is missing. Outside a capture, this applies only to responses whose request has a size \
+             field.",
             "A size field is little-endian.",
-            "A size field is smaller than its message, or larger than a message of which nothing is \
-             missing.",
+            "A size field is too small, or too large for a complete message.",
         ],
-        severity: "It is always an error.",
+        severity: "Always an error.",
     },
     explains: &[(Link::Broker, DISCONNECTS), (Link::Broker, &[Id::MalformedMessage])],
     proof: OUT_OF_STEP,

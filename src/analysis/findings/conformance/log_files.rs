@@ -43,7 +43,7 @@ impl Conformance<'_> {
                 }
                 Found::Open(open) => self.add(place, &UNFINISHED, Severity::Info, FaultDetail::None, || {
                     format!(
-                        "producer {} has an open transaction from offset {}",
+                        "Producer {} has an open transaction that starts at offset {}.",
                         open.producer_id, open.first_offset
                     )
                 }),

@@ -20,9 +20,9 @@ pub(super) fn action(file: &LogFile, segments: &[&LogFile]) -> String {
         LogFileKind::MetadataSnapshot => METADATA,
         LogFileKind::Segment if file.topic.as_deref() == Some("__cluster_metadata") => METADATA,
         LogFileKind::Segment => {
-            "If another broker leads the partition and its replica is intact, move this partition's directory out of \
-             log.dirs to have it copied again; without such a replica, that loses all its records. Do not delete the \
-             indexes of this segment: the recovery loses all its records from the damaged batch on."
+            "If another broker leads the partition and has an intact replica, move this partition's directory out \
+             of log.dirs so that it is replicated again. Without such a replica, that loses all its records. Do not \
+             delete this segment's indexes: log recovery loses all records from the damaged batch on."
         }
         LogFileKind::OffsetIndex | LogFileKind::TimeIndex | LogFileKind::TransactionIndex
             if segments.iter().any(is_of_index) =>
@@ -31,44 +31,44 @@ pub(super) fn action(file: &LogFile, segments: &[&LogFile]) -> String {
              the damaged batch on. Follow the advice for the segment."
         }
         LogFileKind::Text(TextKind::Offsets | TextKind::CleanShutdown) if segments.iter().any(is_below) => {
-            "Follow the advice for the damaged segments first. Without this file, the broker recovers them, and \
-             loses the records from a damaged batch on."
+            "Follow the advice for the damaged segments first. Without this file, the broker runs log recovery, \
+             which loses the records from a damaged batch on."
         }
         LogFileKind::OffsetIndex | LogFileKind::TimeIndex | LogFileKind::TransactionIndex => {
-            "Delete the .index, .timeindex and .txnindex files of the segment together, but only if its .log file is \
-             intact: the broker rebuilds them, and loses the records from a damaged batch on. Never delete only the \
-             .txnindex file: it is not rebuilt, and read_committed consumers get aborted records."
+            "Delete the .index, .timeindex and .txnindex files of the segment together, but only if its .log file \
+             is intact: rebuilding the indexes loses the records from a damaged batch on. Never delete only the \
+             .txnindex file: it is not rebuilt, and read_committed consumers would receive aborted records."
         }
         LogFileKind::ProducerSnapshot => {
-            return "Leave the file to the broker, which discards a damaged snapshot and reads the state of producers \
-                    from the log. If you delete the snapshots, it can forget open transactions, and read_committed \
-                    consumers get their records."
+            return "Leave the file in place. The broker discards a damaged snapshot and rebuilds the producer state \
+                    from the log. If you delete the snapshots, the broker can forget open transactions and expose \
+                    their records to read_committed consumers."
                 .to_owned();
         }
         LogFileKind::Text(TextKind::Offsets) => {
-            "Correct the line, or remove the file, which the broker writes again; without it, deleted records can \
-             reappear, and a recovery reads all segments and loses the records from a damaged batch on."
+            "Fix the line, or remove the file so that the broker recreates it. Without the file, deleted records \
+             can reappear, and log recovery reads all segments and loses the records from a damaged batch on."
         }
         LogFileKind::Text(TextKind::CleanShutdown) => {
-            "Remove the file, but only if the segments are intact: the broker then recovers its logs, and loses the \
+            "Remove the file, but only if the segments are intact: the broker then runs log recovery, which loses the \
              records from a damaged batch on."
         }
         LogFileKind::Text(TextKind::LeaderEpochs) => {
-            "Compare the file with that of another replica. Do not delete it: without the epochs, replicas can diverge."
+            "Compare the file with another replica's copy. Do not delete it: without the epochs, replicas can diverge."
         }
         LogFileKind::Text(TextKind::PartitionMetadata) => {
-            "Write the topic id that kafka-topics.sh --describe shows; with any other id, the broker sets the \
+            "Write the topic id that kafka-topics.sh --describe shows. With any other id, the broker sets the \
              partition and its records aside."
         }
         LogFileKind::Text(TextKind::MetaProperties) => {
-            "Restore the ids that this directory had. Do not empty it to format it again, which loses its records."
+            "Restore the original ids. Do not wipe and reformat the directory, which loses its records."
         }
         LogFileKind::Text(TextKind::QuorumState) => {
             "Compare the file with kafka-metadata-quorum.sh describe --status. Do not delete it on a controller, which \
              could then vote twice in an election."
         }
     };
-    format!("Stop the broker and copy the directory. {repair}")
+    format!("Stop the broker and back up the directory. {repair}")
 }
 
 const METADATA: &str = "Delete nothing until kafka-metadata-quorum.sh describe --replication shows that a majority of \

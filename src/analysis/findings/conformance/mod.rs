@@ -6,7 +6,7 @@
 //! | `captures`, `frames`, `log_files` | Take the three sorts of input. |
 //! | `trees`, `payloads`, `fetched_records`, `frame_pairs` | Find the faults in a message, and word them. |
 //! | `faults` | Counts equal faults, and makes findings of them. |
-//! | `kinds`, `log_repair` | Explain the findings. |
+//! | `kinds`, `log_repair`, `text` | Explain the findings. |
 //!
 //! Payloads are judged as Kafka reads them:
 //!
@@ -28,6 +28,7 @@ pub(super) mod kinds;
 mod log_files;
 mod log_repair;
 mod payloads;
+mod text;
 mod trees;
 
 use std::collections::HashMap;

@@ -2,6 +2,7 @@
 
 use super::faults::{FaultDetail, FaultPlace, FaultSender};
 use super::kinds::{INVALID, MALFORMED, MALFORMED_PAYLOAD, OVERLONG, PADDED};
+use super::text::FaultText;
 use super::{Conformance, payloads};
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::findings::{Kind, Severity};
@@ -79,15 +80,11 @@ impl Conformance<'_> {
         let mut unhinted = frame;
         let mut with_hint = |node: usize| {
             hints += usize::from(unhinted.is_some());
-            match unhinted.take() {
-                Some(frame) if hints <= HINTS => {
-                    text(node)
-                        + &(wording.hint)(catalogue, frame, tree)
-                            .map(|hint| format!("; {hint}"))
-                            .unwrap_or_default()
-                }
-                _ => text(node),
-            }
+            let hint = match unhinted.take() {
+                Some(frame) if hints <= HINTS => (wording.hint)(catalogue, frame, tree),
+                _ => None,
+            };
+            FaultText::new(&text(node), hint.as_deref())
         };
         if let Some(first) = tree.diagnostics.iter().find(|one| one.severity() == tree::Severity::Malformed) {
             let is_request = frame.is_some_and(|frame| frame.heading.direction == Direction::Request);
@@ -128,7 +125,7 @@ impl Conformance<'_> {
         {
             let severity = if violation.rule.is_tolerated { Severity::Warning } else { Severity::Error };
             let is_flaw = violation.rule.is_of_encoding;
-            let text = || if is_flaw { with_hint(node) } else { text(node) };
+            let text = || if is_flaw { with_hint(node) } else { FaultText::from(text(node)) };
             self.add(place, invalid, severity, FaultDetail::Rule(&violation.rule.id), text);
         }
         self.hints = hints;

@@ -226,7 +226,7 @@ mod tests {
             (Librdkafka, "fetch.wait.max.ms"),
             (Aiokafka, "fetch_max_wait_ms"),
             (Sarama, "Consumer.MaxWaitTime"),
-            (Other, "the maximum wait of a fetch (fetch.max.wait.ms in Java)"),
+            (Other, "the maximum fetch wait (fetch.max.wait.ms in Java)"),
             (Unknown, "fetch.max.wait.ms (librdkafka: fetch.wait.max.ms)"),
         ] {
             assert_eq!(translate("Set fetch.max.wait.ms.", library), format!("Set {name}."));

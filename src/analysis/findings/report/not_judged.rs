@@ -28,7 +28,7 @@ pub struct NotJudged {
 }
 
 impl Report<'_> {
-    /// Adds a phrase to "Not judged".
+    /// Adds a phrase to "not checked".
     pub fn not_judged(&mut self, phrase: impl Into<String>) {
         self.not_judged.others.insert(phrase.into());
     }
@@ -67,12 +67,12 @@ impl NotJudged {
         } else if self.has_key_log {
             "with TLS and no data after the handshake"
         } else {
-            "with TLS (--keylog decrypts them)"
+            "with TLS (decrypt with --keylog)"
         };
         let counts = [
             (self.encrypted, encrypted),
-            (self.one_direction, "of which only one direction was captured"),
-            (self.with_gaps, "in part, since packets are missing or truncated"),
+            (self.one_direction, "captured in only one direction"),
+            (self.with_gaps, "where packets are missing or truncated (partly checked)"),
         ];
         let counts = counts.iter().filter(|(count, _)| *count > 0);
         let mut phrases: Vec<_> =
@@ -88,7 +88,7 @@ impl NotJudged {
         let unreachable = report.availability.unreachable().map(|(endpoint, _)| endpoint);
         let failed = listed(unreachable.filter(|endpoint| !judged.contains(endpoint)));
         if !failed.is_empty() {
-            phrases.push(format!("failed connections to {failed} (use --port if it is a broker's)"));
+            phrases.push(format!("failed connections to {failed} (use --port if that is a broker)"));
         }
         for mix_up in report.cluster.report_mix_ups(true) {
             phrases.push(format!("{mix_up} (raise --max-memory)"));
@@ -99,15 +99,15 @@ impl NotJudged {
         }
         let length = report.cluster.times().map(Period::duration);
         let trends = match Vec::from_iter(self.trends.iter().copied()).split_last() {
-            _ if length.is_none_or(|length| length < SHORT) => "lag, stalls and lasting errors".to_owned(),
+            _ if length.is_none_or(|length| length < SHORT) => "lag, stalls and persistent errors".to_owned(),
             Some((only, [])) => (*only).to_owned(),
             Some((last, others)) => format!("{} and {last}", others.join(", ")),
             None => return phrases,
         };
         if messages > 0 {
             phrases.push(match length {
-                Some(length) => format!("{trends}, since the capture is too short ({length})"),
-                None => format!("{trends}, since the input has no times"),
+                Some(length) => format!("{trends}, because the capture is too short ({length})"),
+                None => format!("{trends}, because the input has no timestamps"),
             });
         }
         phrases
@@ -120,7 +120,9 @@ mod tests {
 
     #[test]
     fn an_input_without_times_is_not_called_short() {
-        for (has_times, reason) in [(true, "the capture is too short"), (false, "the input has no times")] {
+        for (has_times, reason) in
+            [(true, "the capture is too short"), (false, "the input has no timestamps")]
+        {
             let mut talk = checked();
             talk.has_times = has_times;
             talk.ping(50000);

@@ -19,7 +19,7 @@ fn pair(consumer: &'static str, producer: &'static str, port: u16, output: &str)
     talk
 }
 
-const LINE: &str = "application billing: reads orders; writes invoices";
+const LINE: &str = "application billing: reads orders and writes invoices";
 
 #[test]
 fn each_tie_makes_an_application() {
@@ -103,7 +103,7 @@ fn a_handover_leaves_nothing_but_another_reader_does() {
     assert!(followed_by("kcat", 4).contains("15 offsets not fetched yet"));
     let handover = followed_at(4);
     assert!(
-        handover.contains("store-3 went on where") && !handover.contains("15 offsets not fetched yet"),
+        handover.contains("store-3 took over") && !handover.contains("15 offsets not fetched yet"),
         "{handover}"
     );
     assert!(

@@ -18,7 +18,20 @@ fn the_summary_counts_partitions_without_any_commit() {
     ];
     talk.exchange(50100, ("Fetch", 11), 1, &request, &response);
     let summary = talk.finish().findings().summary;
-    assert!(summary[1].contains("; 7 offsets not committed yet"), "{summary:?}");
+    assert!(summary[1].contains(", 7 offsets not committed yet"), "{summary:?}");
+}
+
+#[test]
+fn the_lag_in_the_summary_counts_from_the_committed_offset() {
+    let line = |committed| {
+        let mut talk = checked();
+        talk.heartbeat(0);
+        talk.fetch(0, 5, 5, &[]);
+        talk.commit(committed);
+        talk.finish().findings().summary[1].clone()
+    };
+    assert!(line(2).ends_with(", lag 3"), "{}", line(2));
+    assert!(!line(5).contains("lag"));
 }
 
 #[test]
@@ -27,7 +40,7 @@ fn the_summary_says_that_writes_have_stopped() {
         let mut talk = checked().repeat(25, interval, |talk, _| talk.produce(50000, 1, 0));
         talk.wait(silence);
         talk.ping(50000);
-        talk.finish().findings().summary[0].contains("then none for")
+        talk.finish().findings().summary[0].contains("then no writes for")
     };
     assert_eq!([says_so(100, 20_000), says_so(100, 2000), says_so(15_000, 5000)], [true, false, false]);
 }

@@ -44,17 +44,15 @@ impl<'t> Described<'t> {
                     traffic::client(row, client, counts, catalogue);
                 })
             }
-            Statistics::Profiles(rows) => {
-                Self::new("Profiles of clients", "profiles", rows, profiles::profile)
-            }
+            Statistics::Profiles(rows) => Self::new("Client profiles", "profiles", rows, profiles::profile),
             Statistics::Brokers(rows) => Self::new("By broker", "brokers", rows, traffic::broker),
             Statistics::Topics(rows) => Self::new("By topic", "topics", rows, records::topic),
             Statistics::Partitions(rows) => Self::new("By partition", "partitions", rows, records::partition),
             Statistics::Ledger(rows) => {
-                Self::new("Offsets by partition and reader", "ledger", rows, ledger::reading)
+                Self::new("Offsets by partition and consumer", "ledger", rows, ledger::reading)
             }
             Statistics::Flows(rows) => {
-                Self::new("Average times from producer to reader", "flows", rows, ledger::flow)
+                Self::new("Average times from producer to consumer", "flows", rows, ledger::flow)
             }
             Statistics::Leaders(rows) => {
                 Self::new("Leaders and replicas over time", "leaders", rows, history::leader)

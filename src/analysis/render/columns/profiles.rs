@@ -146,7 +146,7 @@ fn content(spread: &KeySpread) -> String {
     let counts = [
         ("null value", spread.records_without_value),
         ("equal to an earlier record", spread.equal_records),
-        ("older than the last of its key", spread.backdated_records),
+        ("older than the previous record with its key", spread.backdated_records),
     ];
     joined(counts.map(|(name, records)| {
         let share = percent(records, spread.sampled_records);

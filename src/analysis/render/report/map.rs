@@ -74,23 +74,23 @@ pub fn section(charts: &ChartData) -> Markup {
         producers.lines.iter().chain(&readers.lines).filter_map(|line| line.records).max().unwrap_or(0);
     let rows = flows.len().max(producers.names.len()).max(readers.names.len());
     let map = html! {
-        svg.map role="img" aria-label="map from producers over topics to readers" width=(left(2) + BOX_WIDTH + 1) height=(TOP + rows * ROW) {
-            @for (column, title) in ["producers", "topics", "groups and other readers"].iter().enumerate() {
+        svg.map role="img" aria-label="data flow from producers through topics to consumers" width=(left(2) + BOX_WIDTH + 1) height=(TOP + rows * ROW) {
+            @for (column, title) in ["producers", "topics", "groups and other consumers"].iter().enumerate() {
                 text.about x=(left(column)) y="14" { (title) }
             }
             @for line in &producers.lines { (link(0, [line.party, line.topic], line.records, most, "wrote")) }
-            @for line in &readers.lines { (link(1, [line.topic, line.party], line.records, most, "got")) }
+            @for line in &readers.lines { (link(1, [line.topic, line.party], line.records, most, "fetched")) }
             (producers.boxes(0, "wrote"))
             @for (row, flow) in flows.iter().enumerate() { (node(1, row, &flow.topic, &written(flow))) }
-            (readers.boxes(2, "got"))
+            (readers.boxes(2, "fetched"))
         }
     };
     let is_partial = producers.omitted + readers.omitted > 0 || flows.len() < charts.flows.len();
     html! {
-        h3 id="map" { "From producers to readers" }
+        h3 id="map" { "From producers to consumers" }
         (scrolled("map", map))
-        @if is_partial { p.when { "Only " (charts.top) " of each column are shown; select others with --topic." } }
-        (details("map-data", "Data", &table(flows, [("wrote", &producers), ("got", &readers)])))
+        @if is_partial { p.when { "Only " (charts.top) " entries per column are shown. Select others with --topic." } }
+        (details("map-data", "Data", &table(flows, [("wrote", &producers), ("fetched", &readers)])))
     }
 }
 
@@ -100,7 +100,7 @@ fn left(column: usize) -> usize {
 
 fn amount(verb: &str, records: Option<u64>) -> String {
     match records {
-        None => "no fetches are known to be its own".to_owned(),
+        None => "no matching fetches seen".to_owned(),
         Some(1) => format!("{verb} 1 record"),
         Some(count) => format!("{verb} {count} records"),
     }

@@ -32,7 +32,7 @@ pub fn section(report: &Report<'_>) -> Markup {
     html! {
         h3 { "Offsets by partition" }
         (folded(&ranked, OPEN, "Other partitions", charts))
-        @if all.len() > top { p.when { (all.len() - top) " more are not shown; select them with --topic." } }
+        @if all.len() > top { p.when { (all.len() - top) " more are not shown. Select them with --topic." } }
     }
 }
 

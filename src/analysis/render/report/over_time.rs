@@ -49,8 +49,8 @@ pub fn around(charts: &ChartData, times: Period, clock: Timescale) -> Markup {
     for bar in bars.iter_mut().filter(|bar| (column(times.start)..=column(times.end)).contains(&bar.column)) {
         bar.class = "errors";
     }
-    let latency = plain(&axis, clock, bars, "longest latency", duration_of(most));
-    html! { div.multiples { (messages(&columns, &axis, clock)) (latency.figure("longest latency, red during the finding")) } }
+    let latency = plain(&axis, clock, bars, "maximum latency", duration_of(most));
+    html! { div.multiples { (messages(&columns, &axis, clock)) (latency.figure("maximum latency, red during the finding")) } }
 }
 
 fn messages(columns: &[IntervalCounts], axis: &Axis, clock: Timescale) -> Markup {
@@ -141,8 +141,8 @@ fn latencies(charts: &ChartData, axis: &Axis, clock: Timescale, catalogue: &Cata
     html! {
         h3 { "Latency by API" }
         p.prose {
-            "Over time, a bar reaches from the median to the 99th percentile. "
-            "The histogram shows how many responses took how long."
+            "Each bar in the time chart spans the median to the 99th percentile. "
+            "The histogram shows the distribution of latencies."
         }
         (folded(&apis.collect::<Vec<_>>(), OPEN, "Other APIs", charts))
     }
