@@ -94,7 +94,7 @@ fn impatient_topics(steps: &[Step]) -> Vec<String> {
             .on_note(|note| notes.push(note.to_string()));
     statistics.limit_backlog(0);
     let rows = topics_of(Conversation::new(statistics), steps);
-    let is_wrong = notes.iter().any(|note| note.contains("can be wrong"));
+    let is_wrong = notes.iter().any(|note| note.contains("may be wrong"));
     assert_eq!(budget.incomplete().len(), usize::from(is_wrong), "{notes:?}");
     [rows, notes].concat()
 }
