@@ -6,18 +6,17 @@ use crate::analysis::findings::tools::imbalances::Imbalance;
 pub(super) static KIND: Kind = Kind {
     id: "aborted-records",
     severity: Info,
-    title: "Consumer is sent aborted records",
+    title: "Consumer fetches records of aborted transactions",
     when: when! {
         any_of: [
-            "A consumer with read_uncommitted gets records that a marker then aborts.",
-            "A consumer with read_committed fetches at least 5 records of a topic, and gets none of them \
-             since all are aborted.",
+            "A read_uncommitted consumer receives records whose transaction is aborted.",
+            "A read_committed consumer fetches at least 5 records of a topic, all of them aborted.",
         ],
-        severity: "It is always info.",
+        severity: "Always info.",
     },
-    why: "Aborted records stay in the log. With read_uncommitted they are processed, and again as duplicates if the \
-          producer retries.",
-    action: "Set isolation.level=read_committed. Records then arrive only when their transaction ends.",
+    why: "Aborted records stay in the log. Consumers skip them with read_committed, but process them with \
+          read_uncommitted.",
+    action: "Set isolation.level=read_committed. Records then arrive only after their transaction commits.",
     reference: "KIP-98, isolation.level",
     explains: &[],
     harm: Harm::Records,
@@ -61,7 +60,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
 fn report_delivered(found: &Imbalance<'_, &Evidence>, report: &mut Report<'_>) {
     let records = found.sum(|one, _| one.tally.aborted_delivered);
     let place = found.place(report.cluster);
-    let detail = format!("got {} of {place} with read_uncommitted", counted(records, "aborted record"));
+    let detail =
+        format!("Received {} from {place} with read_uncommitted.", counted(records, "aborted record"));
     let evidence = found.evidence(|evidence| (*evidence).clone());
     let finding = report.add_imbalance(&KIND, found, &evidence, detail).fact("records", records as i64);
     // After one abort, the incident is whatever has caused that. The isolation level was always so.
@@ -77,11 +77,12 @@ fn report_withheld(found: &Imbalance<'_, &Evidence>, report: &mut Report<'_>) {
         return;
     }
     let place = found.place(report.cluster);
-    let detail =
-        format!("gets nothing from {place} with read_committed, since all {records} records were aborted");
+    let detail = format!("All {records} records fetched from {place} were aborted.");
     let evidence = found.evidence(|evidence| (*evidence).clone());
     report
         .add_imbalance(&KIND, found, &evidence, detail)
+        .and("The consumer uses read_committed, which skips aborted records.")
+        .fact("abortedRecords", records as i64)
         .advise("Find out why the producer does not commit its transactions.");
 }
 
@@ -104,7 +105,7 @@ mod tests {
                 talk.exchange(50100, ("Fetch", 11), 1, &request, &response);
             })
         };
-        talk(false).assert_cause("aborted-records", Info, "got 3 aborted records");
+        talk(false).assert_cause("aborted-records", Info, "Received 3 aborted records");
         assert_eq!(talk(true).found(), []);
     }
 }

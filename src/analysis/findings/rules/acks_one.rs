@@ -8,13 +8,13 @@ pub(super) static KIND: Kind = Kind {
     title: "Records acknowledged by the leader only",
     when: when! {
         any_of: [
-            "A producer without idempotence sends at least 100 Produce requests with acks=1.",
+            "A non-idempotent producer sends at least 100 Produce requests with acks=1.",
         ],
-        severity: "It is always info.",
+        severity: "Always info.",
     },
-    why: "Records are lost if the leader fails before another replica has them.",
-    action: "Set acks=all with enable.idempotence=true, since retries without idempotence can duplicate and \
-             reorder records. Each write then waits for the replicas.",
+    why: "Acknowledged records are lost if the leader fails before they are replicated.",
+    action: "Set acks=all, which waits for replication. Also set enable.idempotence=true, or retries can \
+             duplicate and reorder records.",
     reference: "KIP-679",
     explains: &[],
     harm: Harm::Own,
@@ -42,7 +42,12 @@ impl Observer for State {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (client, evidence) in state.0.iter().filter(|(_, evidence)| evidence.count >= COUNT) {
         let action = super::acks_zero::action(report.library(client));
-        report.add(&KIND, client, evidence, "Produce requests with acks=1").advise(action);
+        let detail = format!("Sent {} Produce requests with acks=1.", evidence.count);
+        report
+            .add(&KIND, client, evidence, detail)
+            .in_brief(format!("{} Produce requests with acks=1", evidence.count))
+            .fact("acks", 1)
+            .advise(action);
     }
 }
 

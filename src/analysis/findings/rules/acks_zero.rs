@@ -11,11 +11,11 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A producer sends a Produce request with acks=0.",
         ],
-        severity: "It is always a warning.",
+        severity: "Always a warning.",
     },
-    why: "The broker sends no response. Records are lost without notice if it fails or rejects them.",
-    action: "Set acks=all with enable.idempotence=true, since retries without idempotence can duplicate and \
-             reorder records. Each write then waits for the replicas.",
+    why: "Records are silently lost if the broker fails or rejects them.",
+    action: "Set acks=all, which waits for replication. Also set enable.idempotence=true, or retries can \
+             duplicate and reorder records.",
     reference: "KIP-679",
     explains: &[],
     harm: Harm::Risk,
@@ -40,7 +40,8 @@ impl Observer for State {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (client, evidence) in state.0.iter() {
         let action = action(report.library(client));
-        report.add(&KIND, client, evidence, "Produce requests with acks=0").advise(action);
+        let detail = format!("Sent {} with acks=0.", counted(evidence.count, "Produce request"));
+        report.add(&KIND, client, evidence, detail).fact("acks", 0).advise(action);
     }
 }
 
@@ -49,8 +50,8 @@ pub(super) fn action(library: Library) -> &'static str {
     if library.has("enable.idempotence") {
         return KIND.action;
     }
-    "Set acks=all if consumers tolerate duplicates: this library has no idempotence, so a retry can write \
-     records twice. Each write then waits for the replicas."
+    "Set acks=all, which waits for replication, if consumers tolerate duplicates. This library has no \
+     idempotence, so a retry can write records twice."
 }
 
 #[cfg(test)]

@@ -9,20 +9,19 @@ use crate::analysis::events::Node;
 pub(super) static KIND: Kind = Kind {
     id: "advertised-differently",
     severity: Warning,
-    title: "Responses disagree on the address of a broker",
+    title: "Broker is advertised at conflicting addresses",
     when: when! {
         any_of: [
-            "A host gets one address for a broker from Metadata, and another one from FindCoordinator or \
-             NodeEndpoints that Metadata never has. Both go to the same client, or connections to the \
-             second address fail.",
+            "FindCoordinator or NodeEndpoints gives a host a broker address that Metadata never lists. One \
+             client receives both addresses, or connections to the unlisted address fail.",
         ],
-        severity: "It is an error if those connections fail. It is info if the address works, or if one \
-                   address follows the other, as when a broker moves. Otherwise it is a warning.",
+        severity: "Error if those connections fail. Info if the address works or the broker may have moved. \
+                   Otherwise a warning.",
     },
-    why: "Clients use the address that they were given last. A proxy that rewrites only Metadata lets the \
-          internal addresses through.",
-    action: "Let the proxy rewrite the addresses in FindCoordinator and NodeEndpoints too, or put its addresses \
-             into advertised.listeners.",
+    why: "Clients use the latest address they received. A proxy that rewrites only Metadata leaks internal \
+          addresses.",
+    action: "If there is a proxy, make it rewrite FindCoordinator and NodeEndpoints too, or put its \
+             addresses in advertised.listeners.",
     reference: "KIP-951",
     explains: &[(
         Link::Route,
@@ -114,12 +113,13 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let source = source.name();
         let other = address(&told.node);
         let listed = address(&usual.node);
-        let detail = format!("{source} advertises broker {} as {other}, and Metadata as {listed}", node.id);
+        let detail = format!("{source} advertised broker {} as {other}.", node.id);
         let works = told.node.endpoint().is_some_and(|endpoint| availability.has_worked((host, endpoint)));
         let may_have_moved =
             usual.evidence.last() < told.evidence.first() || told.evidence.last() < usual.evidence.first();
         let finding = report
             .add(&KIND, told.client, &told.evidence, detail)
+            .and(format!("Metadata advertised the same broker as {listed}."))
             .configured()
             .rate(Info, works || may_have_moved)
             .fact("nodeId", node.id)
@@ -128,7 +128,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .fact("inMetadata", listed);
         if let Some(endpoint) = failed {
             finding
-                .and(format!("connections to {endpoint} fail"))
+                .and(format!("Connections to {endpoint} failed."))
                 .involves([Key::Broker(endpoint)])
                 .rate(Error, true);
         }
@@ -153,7 +153,7 @@ mod tests {
         refused.assert_cause(
             "advertised-differently",
             Error,
-            "as 10.0.0.3:9092, and Metadata as 10.0.0.2:9092",
+            "as 10.0.0.3:9092. Metadata advertised the same broker as 10.0.0.2:9092",
         );
         let then_listed = |host| talk("10.0.0.3").repeat(1, 0, |talk, _| talk.metadata(50000, host, &[]));
         assert_eq!(then_listed("10.0.0.2").causes(), [("advertised-differently", Warning)]);

@@ -8,15 +8,13 @@ pub(super) static KIND: Kind = Kind {
     title: "Broker advertises a loopback address",
     when: when! {
         any_of: [
-            "Metadata tells a client on another host that a broker is at localhost, or at a loopback or \
-             wildcard address. No client on its host produces, fetches or joins a group, and the capture \
-             goes on for at least 1 s.",
+            "Metadata advertises localhost, a loopback or a wildcard address to a remote client. No client \
+             on that host produces, fetches or joins a group, and the capture continues for at least 1 s.",
         ],
-        severity: "It is always an error.",
+        severity: "Always an error.",
     },
-    why: "After the bootstrap, clients connect to the advertised address, which on their host is not the \
-          broker.",
-    action: "Set advertised.listeners of the broker to a name or address that the clients can reach.",
+    why: "After bootstrapping, clients connect to the advertised address, which points to their own host.",
+    action: "Set the broker's advertised.listeners to an address that clients can reach.",
     reference: "Kafka documentation, advertised.listeners",
     explains: &[
         (Link::Client, &[Id::MetadataStorm, Id::ConnectionChurn, Id::AdvertisedUnused]),
@@ -60,13 +58,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         if !report.availability.is_working(cluster.client(client).address, node.cluster, cluster)
             && cluster.coverage().longest_observed(client, evidence.first(), report.end()) >= SECOND
         {
-            let detail = format!(
-                "reached the cluster at {broker}, which advertises broker {} as {advertised}",
-                node.id
-            );
+            let detail = format!("Metadata from {broker} advertised broker {} as {advertised}.", node.id);
             report
                 .add(&KIND, client, evidence, detail)
-                .and("the client got no further")
+                .and("No client on this client's host produced, fetched or joined a group.")
                 .involves([Key::Node(*node)])
                 .configured()
                 .fact("nodeId", node.id)

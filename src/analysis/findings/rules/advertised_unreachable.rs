@@ -7,18 +7,17 @@ use crate::analysis::findings::views::availability::Outage;
 pub(super) static KIND: Kind = Kind {
     id: "advertised-unreachable",
     severity: Error,
-    title: "Advertised address cannot be reached",
+    title: "Advertised address is unreachable",
     when: when! {
         any_of: [
-            "Attempts to connect to an address from Metadata, FindCoordinator or NodeEndpoints fail. That \
-             address never answers in the capture, and its broker has not left the cluster.",
+            "Connections to an address from Metadata, FindCoordinator or NodeEndpoints fail. The address \
+             never responds, and its broker has not left the cluster.",
         ],
-        severity: "It is always an error.",
+        severity: "Always an error.",
     },
-    why: "The bootstrap works, but clients must send records and fetches to the advertised address of the \
-          leader.",
-    action: "Check that advertised.listeners has an address that clients can reach. If it is right, the broker \
-             is down or a firewall blocks it: try the port on its host.",
+    why: "After bootstrapping, clients must produce and fetch at the leader's advertised address.",
+    action: "Check that clients can reach the address in advertised.listeners. If the address is correct, \
+             check that the broker is running and no firewall blocks it.",
     reference: "Kafka documentation, advertised.listeners",
     explains: &[
         (Link::Broker, &[Id::ReconnectLoop]),
@@ -70,9 +69,13 @@ pub(super) fn report(report: &mut Report<'_>) {
         let source = known.source.name();
         let answering = availability.iter().map(|(at, _)| at).filter(|at| availability.has_answered(*at));
         let answering = listed(answering.filter(|at| cluster.cluster_at(*at) == Some(known.cluster)));
-        let detail = format!("{source} advertises broker {id} as {advertised}, where {}", outage.failure());
+        let attempts = counted(outage.attempts.count, "attempt");
+        let detail = format!("{attempts} to connect to broker {id} ({endpoint}) failed.");
         let finding = report
             .add(&KIND, endpoint, &evidence, detail)
+            .and(format!("The {}.", outage.failure()))
+            .and(format!("{source} advertised broker {id} as {advertised}."))
+            .in_brief(format!("Broker {id} unreachable at {advertised}"))
             .involves(outage.callers.iter().copied().map(Key::Host))
             .involves([Key::Node(known.key())])
             .configured()
@@ -80,7 +83,7 @@ pub(super) fn report(report: &mut Report<'_>) {
             .fact("advertised", advertised)
             .fact("source", source);
         if !answering.is_empty() {
-            finding.and(format!("the cluster answers at {answering}"));
+            finding.and(format!("The cluster responded at {answering}."));
         }
     }
 }
@@ -100,7 +103,7 @@ mod tests {
         talk("10.0.0.3").assert_cause(
             "advertised-unreachable",
             Error,
-            "10.0.0.3:9092, where connections are refused",
+            "refused. Metadata advertised broker 1 as 10.0.0.3:9092",
         );
         assert_eq!(talk("10.0.0.2").causes(), [("broker-unreachable", Info)]);
     }

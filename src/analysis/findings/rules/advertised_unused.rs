@@ -8,16 +8,16 @@ pub(super) static KIND: Kind = Kind {
     title: "Client never gets past the bootstrap server",
     when: when! {
         any_of: [
-            "A client gets at least 5 Metadata responses without errors over 3 s or more, on average one \
-             every 2 s or faster. They advertise only other addresses than the one that it asks, and no \
-             client on its host produces, fetches or joins a group.",
+            "A client receives at least 5 successful Metadata responses over 3 s or more, averaging one \
+             every 2 s or faster. None advertises the bootstrap address, and no client on that host \
+             produces, fetches or joins a group.",
         ],
-        severity: "It is always a warning.",
+        severity: "Always a warning.",
     },
-    why: "Clients do this if they cannot resolve or reach the advertised address. A tool that only polls \
+    why: "The client may be unable to resolve or reach the advertised address. A tool that only polls \
           metadata looks the same.",
-    action: "Resolve the advertised name on the host of the client, and connect to its port. If that fails, \
-             correct DNS or advertised.listeners.",
+    action: "From the client's host, resolve the advertised name and connect to its port. If that fails, \
+             fix DNS or advertised.listeners.",
     reference: "Kafka documentation, advertised.listeners",
     explains: &[(Link::Client, &[Id::MetadataStorm, Id::ConnectionChurn])],
     harm: Harm::Own,
@@ -61,11 +61,14 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         if observed >= evidence.duration() / 2
             && !report.availability.is_working(cluster.client(client).address, scope, cluster)
         {
-            let detail =
-                format!("keeps asking for metadata, and sends nothing else to the advertised {advertised}");
+            let detail = format!(
+                "Requested metadata {} times, but never produced, fetched or joined a group.",
+                evidence.count
+            );
             // The first requests are those of any bootstrap.
             report
                 .add(&KIND, client, evidence, detail)
+                .and(format!("The cluster advertised {advertised}."))
                 .may_begin_at(evidence.last())
                 .fact("advertised", &**advertised);
         }

@@ -10,16 +10,14 @@ pub(super) static KIND: Kind = Kind {
     title: "Authentication failed",
     when: when! {
         any_of: [
-            "A broker refuses the SASL mechanism or the credentials, or does not expect SASL at that point.",
-            "A broker closes the connection after a SASL token without a header, which is how it refuses \
-             such a token.",
+            "A broker rejects the SASL mechanism or credentials, or does not expect SASL.",
+            "A broker closes the connection after a raw (headerless) SASL token.",
         ],
-        severity: "It is an error if the client does not log in afterwards, and info if it does within \
-                   10 s. It is a warning if the login comes later, if such refusals recur over 10 s, or if \
-                   the capture does not show their outcome.",
+        severity: "Error if the client never authenticates afterwards. Info if it does within 10 s. Warning \
+                   if it takes longer, failures recur over 10 s, or the outcome is not captured.",
     },
-    why: "The broker closes the connection, and the client cannot send any other request.",
-    action: "Compare sasl.mechanism and the credentials of the client with those that the broker knows.",
+    why: "The client cannot produce or consume until it authenticates.",
+    action: "Check the client's sasl.mechanism and credentials against the broker's configuration.",
     reference: "KIP-152",
     explains: &[(Link::Client, &[Id::ConnectionChurn, Id::ReconnectLoop, Id::NoResponse])],
     harm: Harm::Own,
@@ -59,22 +57,29 @@ fn report_refusals(report: &mut Report<'_>) {
         let offered = &cohort.offered;
         match failure.code {
             UNSUPPORTED_SASL_MECHANISM => finding
-                .and(format!("the client asks for {asked}, and {broker} offers {offered}"))
+                .and(format!("The client requested the SASL mechanism {asked}."))
+                .and(format!("The broker at {broker} offered {offered}."))
                 .advise(
-                    "Set sasl.mechanism to one that the broker offers (PLAIN without TLS exposes the \
-                     password), or add the client's to sasl.enabled.mechanisms.",
+                    "Set sasl.mechanism to a mechanism that the broker offers (PLAIN without TLS exposes \
+                     the password), or add the client's mechanism to sasl.enabled.mechanisms.",
                 )
                 .fact("offered", &**offered),
-            ILLEGAL_SASL_STATE if failure.api == SASL_HANDSHAKE => {
-                finding.and(format!("the client asks for {asked}, and {broker} does not expect SASL")).advise(
-                    "Connect to a listener with SASL. Or remove SASL from security.protocol, but then \
-                     the client has no user name, and without TLS its data is unencrypted.",
-                )
-            }
+            ILLEGAL_SASL_STATE if failure.api == SASL_HANDSHAKE => finding
+                .and(format!(
+                    "The client requested {asked}, but the broker at {broker} did not expect a SASL \
+                     handshake."
+                ))
+                .because(
+                    "The listener is not configured for SASL.",
+                    "Connect to a SASL listener, or remove SASL from security.protocol. Without SASL the \
+                     client has no user name, and without TLS its data is unencrypted.",
+                ),
             ILLEGAL_SASL_STATE => finding
-                .and(format!("{broker} does not expect a token for {asked} at this point"))
-                .advise("Send SaslHandshake once, and then SaslAuthenticate until the login is complete."),
-            _ => finding.and(format!("{broker} refuses the credentials for {asked}")).advise(advice(asked)),
+                .and(format!("The broker at {broker} did not expect the {asked} token at this point."))
+                .advise("Send SaslHandshake once, then SaslAuthenticate until authentication completes."),
+            _ => finding
+                .and(format!("The broker at {broker} rejected the {asked} credentials."))
+                .advise(advice(asked)),
         };
         finding.fact("mechanism", &**asked);
     }
@@ -83,19 +88,20 @@ fn report_refusals(report: &mut Report<'_>) {
 /// A broker that checks the nonce does so before it looks at the password. Its answer is the same for both.
 fn explain_nonce(finding: &mut Finding, nonce: WrongNonce) {
     match nonce {
-        WrongNonce::Prefixed => finding
-            .and("the last SCRAM message of the client has more text before the nonce of the broker")
-            .advise(
-                "Upgrade the client: librdkafka before 2.6.1 repeats its own nonce there, which brokers refuse since \
-                 Kafka 4.0, whatever the password. Older ones accept it, so with those, check the user name and the \
-                 password.",
-            ),
-        WrongNonce::Different => finding
-            .and("the last SCRAM message of the client does not repeat the nonce of the broker")
-            .advise(
-                "Correct the client, or a proxy that changes its messages (RFC 5802). Brokers before Kafka 3.7.2 do not \
-                 check the nonce, so with those, check the user name and the password.",
-            ),
+        WrongNonce::Prefixed => {
+            finding.and("The client's final SCRAM message had extra text before the broker's nonce.").because(
+                "A bug in librdkafka before 2.6.1, which sends its own nonce twice. Since Kafka 4.0, \
+                 brokers reject this even if the password is correct.",
+                "Upgrade the client to librdkafka 2.6.1 or later. Brokers before Kafka 4.0 accept this \
+                 nonce, so with those, check the user name and the password.",
+            )
+        }
+        WrongNonce::Different => {
+            finding.and("The client's final SCRAM message did not echo the broker's nonce.").advise(
+                "Fix the client, or any proxy that alters its SCRAM messages (RFC 5802). Brokers before \
+                 Kafka 3.7.2 ignore the nonce, so with those, check the user name and the password.",
+            )
+        }
     };
 }
 
@@ -120,15 +126,21 @@ fn report_raw_tokens(report: &mut Report<'_>) {
         let login = login.filter(|login| Some(*login) > evidence.last());
         let may_be_older = report.may_lack_earlier(client, evidence);
         let end = report.end();
+        let connections = counted(evidence.count, "connection");
+        let detail = format!("The broker closed {connections} right after a SASL token.");
         let finding = report
-            .add(&KIND, client, evidence, "connections closed by the broker after a SASL token")
+            .add(&KIND, client, evidence, detail)
+            .infer("The broker rejected the token. Raw SASL tokens get no error response.")
             .contrasted()
             .involves([Key::Broker(broker)])
             .lasts_until(login.or(end))
             .advise(advice(first.identity.mechanism.as_deref().unwrap_or_default()));
         if login.is_some() {
             let is_soon = elapsed(evidence.first(), login).is_none_or(|wait| wait < SOON);
-            finding.and("a later login succeeded").rate(Warning, true).rate(Info, is_soon);
+            finding
+                .and("The client later authenticated successfully.")
+                .rate(Warning, true)
+                .rate(Info, is_soon);
         } else if may_be_older {
             finding.standing();
         }
@@ -144,12 +156,12 @@ fn advice(mechanism: &str) -> &'static str {
              for this mechanism (kafka-configs.sh --describe --entity-type users)."
         }
         "OAUTHBEARER" => {
-            "Compare the expiry, issuer, audience, scope and signature of the token with what the broker \
-             expects, and check the clocks."
+            "Check the token's expiry, issuer, audience, scope and signature against what the broker \
+             expects, and check for clock skew."
         }
         "GSSAPI" => {
-            "Check the Kerberos principal and keytab, the service name and host name of the broker, and the \
-             clocks."
+            "Check the Kerberos principal and keytab, and the broker's service name and host name. Also \
+             check for clock skew."
         }
         "AWS_MSK_IAM" => {
             "Check the AWS credentials, their IAM policy, and the region and host name that the client signs."
@@ -169,9 +181,10 @@ mod tests {
 
     #[test]
     fn the_settings_of_both_sides() {
-        for (code, detail) in
-            [(33, "asks for PLAIN, and 10.0.0.2:9092 offers GSSAPI"), (34, "does not expect SASL")]
-        {
+        for (code, detail) in [
+            (33, "PLAIN. The broker at 10.0.0.2:9092 offered GSSAPI"),
+            (34, "did not expect a SASL handshake"),
+        ] {
             let mut talk = checked();
             let response = [int("ErrorCode", code), ("Mechanisms", Value::Array(vec!["GSSAPI".into()]))];
             talk.exchange(50000, ("SaslHandshake", 1), 1, &[text("Mechanism", "PLAIN")], &response);
@@ -204,8 +217,8 @@ mod tests {
             talk.findings().remove(0).action
         };
         assert!(action("abcXYZ").starts_with("Check the user name and the password"));
-        assert!(action("abcabcXYZ").contains("Older ones accept it"));
-        assert!(action("abcabcXYZ").contains("2.6.1") && action("abc").starts_with("Correct the client"));
+        assert!(action("abcabcXYZ").contains("Brokers before Kafka 4.0 accept"));
+        assert!(action("abcabcXYZ").contains("2.6.1") && action("abc").starts_with("Fix the client"));
     }
 
     #[test]

@@ -8,15 +8,14 @@ pub(super) static KIND: Kind = Kind {
     title: "Head-of-line blocking behind a Fetch request",
     when: when! {
         any_of: [
-            "Three requests of a client each wait at least 100 ms behind a Fetch request on their \
-             connection, and are answered within 5 ms after it. They are at most 2 minutes apart. Metadata, \
-             ApiVersions and telemetry do not count.",
+            "Three requests, at most 2 minutes apart, each wait at least 100 ms behind a Fetch and complete \
+             within 5 ms after it. Metadata, ApiVersions and telemetry do not count.",
         ],
-        severity: "It is always info.",
+        severity: "Always info.",
     },
-    why: "Brokers answer the requests of a connection in order. Fetch waits up to fetch.max.wait.ms for \
+    why: "Brokers answer a connection's requests in order, and a Fetch waits up to fetch.max.wait.ms for \
           records.",
-    action: "Use a separate connection for requests that cannot wait, or reduce fetch.max.wait.ms.",
+    action: "Use a separate connection for latency-sensitive requests, or reduce fetch.max.wait.ms.",
     reference: "Kafka protocol guide, network",
     explains: &[],
     harm: Harm::Own,
@@ -84,12 +83,8 @@ impl Observer for State {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (client, episodes) in state.found.iter() {
         let Some(Episode { evidence, facts: longest, .. }) = episodes.worst() else { continue };
-        report.add(
-            &KIND,
-            client,
-            evidence,
-            format!("responses up to {longest} late, right after that of a Fetch request"),
-        );
+        let detail = format!("Requests were blocked for up to {longest} behind a long-polling Fetch.");
+        report.add(&KIND, client, evidence, detail).fact("longestMs", longest.as_millis());
     }
 }
 

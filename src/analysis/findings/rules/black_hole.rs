@@ -7,19 +7,17 @@ use crate::analysis::intervals::Periods;
 pub(super) static KIND: Kind = Kind {
     id: "black-hole",
     severity: Warning,
-    title: "Data never arrives",
+    title: "Packets are silently dropped",
     when: when! {
         any_of: [
-            "One side retransmits the last data of a connection at least three times, and the other side \
-             never acknowledges it. If the link has been losing packets and the broker keeps answering, it \
-             takes seven retransmissions in all.",
+            "A connection's last data is retransmitted at least three times and never acknowledged. On a \
+             lossy link to a responsive broker, it takes seven retransmissions in total.",
         ],
-        severity: "It is an error if this happens on two or more connections, only to messages of at least \
-                   1200 bytes, while the broker answers other requests. Otherwise it is a warning.",
+        severity: "Error if several connections lose only messages of at least 1200 bytes while the broker \
+                   answers other requests. Otherwise a warning.",
     },
-    why: "The network drops the packets without notice, so the sender waits until it times out. The load of \
-          the broker plays no part.",
-    action: "Check that the other host is up, and look at firewalls and routes on the way.",
+    why: "The sender gets no error, so it waits until it times out.",
+    action: "Check that the other host is up, and check firewalls and routes along the path.",
     reference: "RFC 2923",
     explains: &[
         (
@@ -134,7 +132,7 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for ((route, side), Episode { evidence, facts: lost, .. }) in state.found.iter() {
-        let noun = if side == Side::Client.word() { "requests" } else { "responses" };
+        let noun = if side == Side::Client.word() { "Requests" } else { "Responses" };
         // An MTU that is too small lets no full packet through.
         let passed = state.passed.get(route).zip(evidence.times);
         let has_room = side == Side::Client.word()
@@ -152,29 +150,36 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         if is_chance && lost.retransmissions <= BY_CHANCE {
             continue;
         }
+        let connections = counted(evidence.count, "connection");
+        let detail = format!("{noun} on {connections} were retransmitted but never got a TCP ACK.");
         let finding = report
-            .add(&KIND, route, evidence, format!("{noun} are retransmitted and never acknowledged"))
+            .add(&KIND, route, evidence, detail)
+            .in_brief(format!("{noun} unacknowledged on {connections}"))
+            .fact("retransmissions", i64::from(lost.retransmissions))
             .may_begin_at(lost.certain)
             .lasts_until(lost.end)
             .episode((side, large.is_some()), evidence.duration().as_nanos());
         if let Some(smallest) = large {
             finding
-                .and(format!("all have {smallest} bytes or more"))
+                .and(format!("Every affected message was {smallest} bytes or larger."))
                 .fact("smallestBytes", i64::from(smallest))
                 .rate(Error, is_up && evidence.count > 1);
             if is_up {
-                finding.and("the broker answers other requests");
+                finding
+                    .and("The broker answered other requests during that time.")
+                    .infer("An MTU black hole. The network path drops large packets.");
             }
             let payload = if route.0.is_ipv4() { 1472 } else { 1452 };
-            let otherwise = if is_up { "" } else { " If none pass, the host or the route is down." };
+            let otherwise =
+                if is_up { "" } else { " If no packets get through, check the host and the route." };
             finding.advise(format!(
-                "Try `ping -M do -s {payload}` to the other host. If only smaller packets pass, the MTU of \
-                 the path is too small: lower the MTU of the interface, or clamp the MSS.{otherwise}"
+                "Run `ping -M do -s {payload}` against the other host. If only smaller packets get through, \
+                 lower the interface MTU or clamp the TCP MSS.{otherwise}"
             ));
         } else if is_up && side == Side::Client.word() {
-            finding.because(
-                "the broker answers other requests",
-                "Look for a firewall, a NAT or a route on the way that drops the packets of these connections.",
+            finding.and("The broker answered other requests during that time.").because(
+                "A network device is dropping packets between the client and the broker.",
+                "Check firewalls, NAT gateways and routes along the path.",
             );
         }
     }
@@ -218,7 +223,7 @@ mod tests {
                 talk.reset(port, true);
             })
         };
-        talk(false).assert_cause("black-hole", Error, "bytes or more; the broker answers other requests");
+        talk(false).assert_cause("black-hole", Error, "bytes or larger. The broker answered other requests");
         assert_eq!(talk(true).found(), []);
     }
 

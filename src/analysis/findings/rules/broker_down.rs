@@ -7,23 +7,22 @@ use crate::analysis::findings::views::availability::{Outage, Uptime};
 pub(super) static KIND: Kind = Kind {
     id: "broker-down",
     severity: Error,
-    title: "Broker down",
+    title: "Broker is down or not accepting connections",
     when: when! {
         any_of: [
-            "Attempts to connect to a broker get no answer, or are refused for at least 20 ms. The broker \
-             answers at another time of the capture, or disappears from the metadata. Each outage is judged \
-             separately. A single attempt does not count if the broker answers within a second.",
+            "Connection attempts go unanswered, or are refused for at least 20 ms. The broker responds at \
+             another time or disappears from the metadata. A single attempt is ignored if the broker \
+             responds within a second.",
         ],
-        severity: "It is an error if clients lack a leader for 3 s or more, and still try the broker in \
-                   vain when the capture ends. It is info if they lack one for less than 3 s, and the \
-                   broker returns, leaves the cluster, has shut down in order, is no longer tried, or can \
-                   have returned unseen. Otherwise it is a warning, also if established connections still \
-                   work.",
+        severity: "Rated per outage. Error if clients lack a leader for 3 s or more and still cannot \
+                   connect when the capture ends. Info below 3 s if the broker returns (possibly unseen), \
+                   leaves the cluster, had a controlled shutdown or is no longer tried. Otherwise, or if \
+                   established connections still work, a warning.",
     },
-    why: "Its partitions are unavailable until other brokers lead them. After a crash, that takes \
-          broker.session.timeout.ms.",
-    action: "If it was not a planned restart, look at the log of the broker and at its host. Stop brokers \
-             with SIGTERM, so that they hand over their partitions first.",
+    why: "Clients that cannot connect lose access to the broker's partitions until leadership moves. After \
+          a crash, that takes broker.session.timeout.ms.",
+    action: "Unless this was a planned restart, check the broker log and host. Stop brokers with SIGTERM to \
+             allow a controlled shutdown.",
     reference: "Kafka documentation, graceful shutdown",
     explains: &[
         (Link::Topic, &[Id::RecordsLate]),
@@ -128,20 +127,23 @@ fn describe(down: &Down<'_>, report: &mut Report<'_>) {
     let cluster = report.cluster;
     let impact = Impact::of(down, report);
     let length = down.attempts.duration();
-    let name = node.map_or(String::new(), |node| format!("it is broker {}, and ", node.id));
-    let time = if length > Duration::ZERO { format!(" for {length}") } else { String::new() };
+    let name = node.map_or_else(|| endpoint.to_string(), |node| format!("broker {} ({endpoint})", node.id));
+    let time = if length > Duration::ZERO { format!(" over {length}") } else { String::new() };
+    let detail = format!("{} to connect to {name} failed{time}.", counted(outage.attempts.count, "attempt"));
     let mut evidence = outage.attempts.clone();
     evidence.extend_to(outage.back);
     let until = outage.back.or(report.end());
     let finding = report
-        .add(&KIND, endpoint, &evidence, format!("{name}{}{time}", outage.failure()))
+        .add(&KIND, endpoint, &evidence, detail)
+        .and(format!("The {}.", outage.failure()))
         .involves(outage.callers.iter().copied().map(Key::Host))
         .episode((outage.is_partial, outage.back.is_some()), length.as_nanos())
-        .known("nodeId", node.map(|node| node.id));
+        .known("nodeId", node.map(|node| node.id))
+        .fact("durationMs", length.as_millis());
     if outage.is_partial {
-        finding.and("established connections still work").rate(Warning, true);
+        finding.and("Established connections still worked.").rate(Warning, true);
         finding
-            .advise("Look at max.connections and the open files of the broker, and at firewalls on the way.");
+            .advise("Check the broker's max.connections and open file limit, and firewalls along the path.");
         return;
     }
     finding.involves(node.map(Key::Node)).may_begin_at(uptime.first_sign(outage)).lasts_until(until);
@@ -187,25 +189,30 @@ fn explain_impact(finding: &mut Finding, down: &Down<'_>, impact: &Impact, clust
     let Impact { led, is_controlled, has_unseen_peers, is_total } = *impact;
     let was_fenced =
         down.has_left || down.node.is_some_and(|node| cluster.has_returned_since(node, down.attempts.start));
+    if led >= OUTAGE {
+        finding
+            .and(format!("The broker was still listed as a leader {led} into the outage."))
+            .fact("stillLeaderMs", led.as_millis());
+    }
     if led >= FENCED && !was_fenced && !is_total {
         finding.because(
-            format!(
-                "it was still named as leader after {led}, so the controller hears from it or does not act"
-            ),
-            "If the broker runs, look at its listener, and at firewalls and routes on the way to this \
-             address. If it has crashed, check that the controllers have a leader, and how long its session \
-             with them or ZooKeeper lasts.",
+            "Either the broker is running but unreachable for clients, or the controller has failed to \
+             fence it.",
+            "If the broker is running, check its listener, and firewalls and routes to this address. If it \
+             has crashed, check that there is an active controller, and check the broker's KRaft or \
+             ZooKeeper session timeout.",
         );
     } else if led >= OUTAGE {
-        finding.and(format!("it was still named as leader after {led}, as after a crash"));
+        finding.infer("The broker crashed, was killed or lost its network.");
     } else if is_total && has_unseen_peers {
-        finding.and("the other brokers are not in the capture");
+        finding.and("The other brokers are not in the capture.");
     } else if is_total {
-        finding.and("no other broker answered meanwhile");
+        finding.and("No other broker responded during the outage.");
     } else if is_controlled {
-        finding.and("it had handed over its partitions, as in a controlled shutdown");
-        finding
-            .advise("If it was not a planned restart, look at the log of the broker to see what stopped it.");
+        finding.and("The broker had handed over leadership before the outage.").because(
+            "A controlled shutdown.",
+            "Unless this was a planned restart, check the broker log for what stopped it.",
+        );
     }
 }
 
@@ -227,11 +234,15 @@ fn rate_by_outcome(
     // Clients stop connecting to a broker that leads nothing, and then would not notice its return.
     let is_given_up = untried >= attempts.duration().max(OUTAGE);
     match outage.back {
-        Some(back) => finding.and(format!("it answered again after {}", back - start)),
-        None if has_left => finding.and("it left the cluster, and leads no partitions any more"),
-        None if is_open => finding.and("the capture does not show whether it answered again"),
-        None if is_given_up => finding.and(format!("no client tried it again in the last {untried}")),
-        None => finding.and("it did not answer again"),
+        Some(back) => finding
+            .and(format!("The broker responded again after {}.", back - start))
+            .fact("backAfterMs", (back - start).as_millis()),
+        None if has_left => finding.and("The broker left the cluster and no longer leads any partitions."),
+        None if is_open => finding.and("The capture does not show whether the broker came back."),
+        None if is_given_up => finding
+            .and(format!("No client tried to reconnect in the last {untried} of the capture."))
+            .fact("untriedMs", untried.as_millis()),
+        None => finding.and("The broker did not respond again before the capture ended."),
     };
     let is_planned = is_short && impact.is_controlled;
     let is_settled = outage.back.is_some() || has_left || is_open || is_given_up || is_planned;
@@ -276,22 +287,22 @@ mod tests {
             });
             talk.findings().remove(0).detail
         };
-        assert!(detail(&[]).contains("the controller hears from it"));
-        assert!(detail(&[2, 2, 1]).contains("as after a crash"));
+        assert!(detail(&[]).contains("running but unreachable"));
+        assert!(detail(&[2, 2, 1]).contains("The broker crashed"));
     }
 
     #[test]
     fn a_crash_differs_from_a_restart() {
-        stopped(1).assert_cause("broker-down", Error, "did not answer again");
+        stopped(1).assert_cause("broker-down", Error, "did not respond again");
         stopped(1).repeat(1, 0, |talk, _| talk.ping(50200)).assert_cause(
             "broker-down",
             Warning,
-            "still named as leader",
+            "still listed as a leader",
         );
         stopped(2).repeat(1, 0, |talk, _| talk.ping(50200)).assert_cause(
             "broker-down",
             Info,
-            "answered again",
+            "responded again",
         );
     }
 
@@ -303,8 +314,8 @@ mod tests {
                 talk.ping(50100);
             })
         };
-        after(2).assert_cause("broker-down", Error, "did not answer again");
-        after(12).assert_cause("broker-down", Warning, "no client tried it again in the last");
+        after(2).assert_cause("broker-down", Error, "did not respond again");
+        after(12).assert_cause("broker-down", Warning, "No client tried to reconnect in the last");
     }
 
     #[test]

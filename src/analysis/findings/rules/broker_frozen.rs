@@ -13,23 +13,21 @@ use crate::support::sort::IndexSort;
 pub(super) static KIND: Kind = Kind {
     id: "broker-frozen",
     severity: Warning,
-    title: "Broker stops answering",
+    title: "Broker stops responding",
     when: when! {
         any_of: [
-            "A broker that is prompt at other times sends no response on any connection for 2 s, and then \
-             answers a request that was due meanwhile. Requests that can wait for other brokers do not \
-             count: writes with acks=all, commits, transactions, rebalances, and heartbeats while another \
-             broker pauses. Three such silences without a prompt response in between are slow-responses \
-             instead.",
-            "Such a silence lasts for 1 s, and the requests that it holds up are late by 3 s in total.",
-            "A broker sends no response on any connection for 2 s, and never answers two or more requests \
-             that were due meanwhile.",
+            "A normally fast broker is silent on all connections for 2 s, then answers an overdue request. \
+             Requests that can wait for other brokers do not count: acks=all writes, commits, transactions, \
+             rebalances, and heartbeats during another broker's pause. Three consecutive silences are \
+             reported as slow-responses.",
+            "Such a silence lasts 1 s and delays requests by 3 s in total.",
+            "A broker is silent for 2 s and never answers two or more overdue requests.",
         ],
-        severity: "It is info below 3 s, unless the broker pauses again within a minute. It is an error if \
-                   the broker is silent for 10 s and does not answer again. Otherwise it is a warning.",
+        severity: "Info below 3 s, unless it recurs within a minute. Error after 10 s if the broker never \
+                   responds again. Otherwise a warning.",
     },
-    why: "Its clients wait, and so do acks=all writes to every partition that it follows.",
-    action: "Look for a pause of the broker or of a proxy at that time: garbage collection, swapping, a stalled disk.",
+    why: "A stalled broker blocks its clients, and acks=all writes to the partitions that it replicates.",
+    action: "Check the broker and any proxy for a GC pause, swapping or a stalled disk at that time.",
     reference: "Kafka documentation, broker.session.timeout.ms",
     explains: &[
         (Link::Topic, &[Id::RecordsLate]),
@@ -348,10 +346,11 @@ fn describe(pause: &Silence, context: &Context<'_>, report: &mut Report<'_>) {
         Some((uptime, back)) => Some(end_of_freeze(uptime, back)),
         None => report.end(),
     };
-    let name = node.map_or(String::new(), |node| format!(" from broker {}", node.id));
-    let detail = format!("no response of any kind{name} for at least {length}");
+    let name = node.map_or_else(|| "The broker".to_owned(), |node| format!("Broker {} ({broker})", node.id));
+    let detail = format!("{name} did not respond to any request for at least {length}.");
     let finding = report
         .add(&KIND, broker, &pause.evidence, detail)
+        .in_brief(format!("Broker unresponsive for at least {length}"))
         .involves(node.map(Key::Node))
         .involves(pause.clients.iter().copied().map(Key::Client))
         .may_begin_at(uptime.and_then(|uptime| uptime.answers.previous(start)))
@@ -368,12 +367,14 @@ fn describe(pause: &Silence, context: &Context<'_>, report: &mut Report<'_>) {
     let hosts: Vec<_> = pause.clients.iter().map(|client| cluster.client(*client).address).collect();
     let middle = Period::new(start + SECOND / 2, end - SECOND / 2);
     if availability.peers(broker, &hosts, cluster).iter().any(|peer| peer.answers.overlaps(middle)) {
-        finding.and("other brokers answered meanwhile");
+        finding.and("Other brokers kept responding.");
     }
     explain(finding, pause, context);
     add_waiting_writes(finding, pause, context.writes, &hosts, cluster);
     if back.is_none() && cluster.coverage().has_all_messages(responses, end, None) {
-        finding.and("it did not answer again").rate(Error, length >= ENDLESS);
+        finding
+            .and("The broker did not respond again before the capture ended.")
+            .rate(Error, length >= ENDLESS);
     }
 }
 
@@ -388,15 +389,15 @@ fn end_of_freeze(uptime: &Uptime, back: Time) -> Time {
 
 /// Adds the signs that the broker is not the one that pauses.
 fn explain(finding: &mut Finding, pause: &Silence, context: &Context<'_>) {
-    const NETWORK: &str = "Look at the network and at the host of the broker at that time. A host whose broker only \
-                           pauses still acknowledges data.";
+    const CAUSE: &str = "A network or host problem. A paused broker's host would still send TCP ACKs.";
+    const NETWORK: &str = "Check the network and the broker's host at that time.";
     if context.is_retransmitted {
-        finding.because("TCP retransmits requests meanwhile", NETWORK);
+        finding.and("TCP retransmitted requests during the silence.").because(CAUSE, NETWORK);
     } else if pause.is_unacknowledged {
-        finding.because("TCP acknowledges requests just as late", NETWORK);
+        finding.and("TCP ACKs for the requests were delayed too.").because(CAUSE, NETWORK);
     } else if context.is_shared {
-        finding.and("another broker was silent until the same moment").lacks_cause(
-            "Look at what they share: a host, a storage, a proxy, or the network to the client.",
+        finding.and("Another broker was silent until the same moment.").lacks_cause(
+            "Check what the brokers share: a host, storage, a proxy or the network to the client.",
         );
     }
 }
@@ -423,7 +424,7 @@ fn add_waiting_writes(
     topics.sort_unstable();
     topics.dedup();
     if !topics.is_empty() {
-        finding.and(format!("acks=all writes to {} waited", listed(topics)));
+        finding.and(format!("Writes to {} with acks=all were delayed at the same time.", listed(topics)));
     }
 }
 
@@ -468,8 +469,8 @@ mod tests {
             talk.response(50000, "Metadata", 9, &[], id);
             talk.action("broker-frozen")
         };
-        assert!(action(3900).starts_with("Look at the network"));
-        assert!(action(40).starts_with("Look for a pause of the broker"));
+        assert!(action(3900).starts_with("Check the network"));
+        assert!(action(40).starts_with("Check the broker and any proxy"));
     }
 
     #[test]
@@ -488,7 +489,7 @@ mod tests {
             talk.action("broker-frozen")
         };
         assert!(action(3990).starts_with("The capture does not show the cause"));
-        assert!(action(1).starts_with("Look for a pause of the broker"));
+        assert!(action(1).starts_with("Check the broker and any proxy"));
     }
 
     #[test]
@@ -557,8 +558,8 @@ mod tests {
             talk.response(50000, "Metadata", 9, &[], id);
             talk.action("broker-frozen")
         };
-        assert!(action(3).starts_with("Look at the network"));
-        assert!(action(0).starts_with("Look for a pause of the broker"));
+        assert!(action(3).starts_with("Check the network"));
+        assert!(action(0).starts_with("Check the broker and any proxy"));
     }
 
     #[test]

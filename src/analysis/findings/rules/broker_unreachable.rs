@@ -7,20 +7,19 @@ use super::prelude::*;
 pub(super) static KIND: Kind = Kind {
     id: "broker-unreachable",
     severity: Error,
-    title: "Broker cannot be reached",
+    title: "Broker is unreachable",
     when: when! {
         any_of: [
-            "Attempts to connect to a Kafka port fail, and the address neither answers nor is advertised in \
-             the capture.",
+            "Connections to a Kafka port fail, and the address never responds and is not advertised.",
         ],
-        severity: "It is an error if no other broker answers the host either. If others do, or the capture \
-                   does not show that, it is info, or a warning after 5 attempts over 20 s. It is always \
-                   info if the capture has only the packets that the host sends.",
+        severity: "Error if no other broker responds to the host. If others respond, or that is unknown: \
+                   info, or a warning after 5 attempts over 20 s. Always info if only outgoing packets were \
+                   captured.",
     },
-    why: "Refused means that nothing listens there. No answer means that the host is down, or that a \
-          firewall or a route drops the packets.",
-    action: "Check that the broker runs and listens there. If it listens elsewhere, correct \
-             bootstrap.servers of the client or advertised.listeners of the broker.",
+    why: "A refused connection usually means that nothing is listening. No answer suggests a dead host, a \
+          firewall or a bad route.",
+    action: "Check that the broker is listening at this address. If it listens elsewhere, fix \
+             bootstrap.servers or the broker's advertised.listeners.",
     reference: "Kafka documentation, bootstrap.servers",
     explains: &[
         (Link::Broker, &[Id::ReconnectLoop]),
@@ -71,10 +70,15 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .copied()
             .filter(|host| availability.reached_by(*host).next().is_none())
             .min_by_key(is_one_way);
+        let detail = format!("{} to connect to {endpoint} failed.", counted(attempts.count, "attempt"));
         let finding = report
-            .add(&KIND, endpoint, attempts, outage.failure())
+            .add(&KIND, endpoint, attempts, detail)
+            .in_brief(format!("Broker at {endpoint} unreachable"))
             .involves(outage.callers.iter().copied().map(Key::Host))
             .known("from", cut_off.as_ref().or(outage.callers.first()).map(|host| host.to_string()));
+        if !cut_off.as_ref().is_some_and(is_one_way) {
+            finding.and(format!("The {}.", outage.failure()));
+        }
         let is_insistent = attempts.count >= INSISTENT_ATTEMPTS && attempts.duration() >= INSISTENT_TIME;
         let is_unseen = |host| {
             let coverage = cluster.coverage();
@@ -83,19 +87,16 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 && coverage.observed(view, attempts.first(), attempts.last()) <= attempts.duration() / 2
         };
         match cut_off {
-            Some(host) if is_one_way(&host) => {
-                finding.observations[0] = "connection attempts fail".to_owned();
-                finding
-                    .and(format!("the capture lacks the packets to {host}, which would show why"))
-                    .rate(Info, true)
-            }
+            Some(host) if is_one_way(&host) => finding
+                .and(format!("The capture is missing the packets to {host}, so it does not show why."))
+                .rate(Info, true),
             Some(host) if is_unseen(host) => finding
-                .and("the capture does not show whether other brokers answer")
+                .and("The capture does not show whether other brokers responded.")
                 .rate(Info, true)
                 .rate(Warning, is_insistent),
-            Some(_) if is_silent => finding.and("no broker answers in the capture"),
-            Some(host) => finding.and(format!("no broker answers {host} in the capture")),
-            None => finding.and("other brokers answer").rate(Info, true).rate(Warning, is_insistent),
+            Some(_) if is_silent => finding.and("No broker responded anywhere in the capture."),
+            Some(host) => finding.and(format!("No broker responded to {host} in the capture.")),
+            None => finding.and("Other brokers responded.").rate(Info, true).rate(Warning, is_insistent),
         };
     }
 }
@@ -111,7 +112,7 @@ mod tests {
             talk.broker = (2, port);
             talk.repeat(3, 500, |talk, number| talk.refused(50000 + number))
         };
-        talk(9092).assert_cause("broker-unreachable", Error, "connections are refused");
+        talk(9092).assert_cause("broker-unreachable", Error, "connections were refused");
         let findings = talk(5432).finish().findings();
         assert!(findings.list.is_empty() && findings.not_judged[0].contains("10.0.0.2:5432"));
     }

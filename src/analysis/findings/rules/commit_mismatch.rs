@@ -10,20 +10,18 @@ pub(super) static KIND: Kind = Kind {
     title: "Committed offsets do not match the fetched records",
     when: when! {
         any_of: [
-            "Three commits for a partition are ahead of the records that the group has received.",
-            "Three commits for a partition are lower than the one before, although the consumer did not go \
-             back. One is enough if a member made it and the group then continues there.",
-            "A consumer commits the offset of its last record, and never the next offset as it should. It \
-             does so ten times without a commit that is further behind, or it does so three times and twice \
-             gets its last record again.",
+            "Three commits for a partition are ahead of the records received.",
+            "Three commits for a partition go backward without a seek. One member's commit suffices if the \
+             group resumes there.",
+            "A consumer commits its last record's offset, never the next offset: ten times with no commit \
+             further behind, or three times with two redeliveries.",
         ],
-        severity: "It is a warning, except that commits which are one too low are info until a record is \
-                   repeated.",
+        severity: "Warning. Off-by-one commits are info until a record is redelivered.",
     },
-    why: "After a restart or a rebalance, the group continues at its commit. A commit that is too high loses \
-          records, and one that is too low repeats them.",
-    action: "Commit the offset of the last processed record plus one, for each partition. A higher offset loses \
-             records at the next start.",
+    why: "After a restart or rebalance, the group resumes at its committed offset. Committing too high \
+          loses records, and committing too low redelivers them.",
+    action: "For each partition, commit the last processed offset plus one. A higher offset loses records \
+             on restart.",
     reference: "Kafka documentation, consumer position",
     explains: &[(Link::Group, &[Id::RecordsRepeated, Id::RecordsSkipped, Id::ManyCommits])],
     harm: Harm::Records,
@@ -180,9 +178,11 @@ fn report_commits_ahead(state: &State, report: &mut Report<'_>) {
         let partition = report.cluster.partition_name(account.partition);
         let last = expected - 1;
         let detail = format!(
-            "commits ahead of what it got: {committed} for {partition}, where it had read up to {last}"
+            "Committed offset {committed} for {partition} after receiving records only up to offset {last}."
         );
-        add_mismatch(&found, committed, detail, report);
+        add_mismatch(&found, committed, detail, report)
+            .in_brief(format!("Offset {committed} committed before it was fetched"))
+            .fact("lastReceived", last);
     }
 }
 
@@ -194,11 +194,15 @@ fn report_backward_commits(state: &State, report: &mut Report<'_>) {
         }
         let (account, (&Mismatch { committed, expected, .. }, _)) = found.parts[0];
         let partition = report.cluster.partition_name(account.partition);
-        let detail = format!("its commits go backward: {committed} after {expected} for {partition}");
-        add_mismatch(&found, committed, detail, report).advise(
-            "Unless the application means to rewind, commit from one thread, and only up to the first unfinished \
-             record, since a higher offset can lose it. Do not retry a commit after a later one.",
-        );
+        let detail =
+            format!("The committed offset of {partition} went backward from {expected} to {committed}.");
+        add_mismatch(&found, committed, detail, report)
+            .in_brief(format!("Commit went backward from {expected} to {committed}"))
+            .fact("previousCommitted", expected)
+            .advise(
+                "Unless the rewind is intended, commit from one thread, and never retry a commit after a \
+                 newer one. Do not commit past an unfinished record, or the record can be lost.",
+            );
     }
 }
 
@@ -275,32 +279,40 @@ fn report_short_commits(state: &State, report: &mut Report<'_>) {
             continue;
         };
         let Mismatch { committed, expected, .. } = short.by_one;
-        let offsets = format!(
-            "{committed} of {}, instead of the next offset, {expected}",
-            cluster.partition_name(account.partition)
-        );
-        let detail = if is_proven {
-            format!("its commits are off by one: it commits the offset of the last record, {offsets}")
-        } else if is_beyond_chance {
-            format!("each of its commits leaves out the last record that it got, such as {offsets}")
-        } else {
+        if !is_proven && !is_beyond_chance {
             continue;
-        };
-        let finding =
-            report.add_imbalance(&KIND, &found, &evidence, detail).fact("committed", committed).standing();
+        }
+        let partition = cluster.partition_name(account.partition);
+        let detail = format!("{} commits left out the last record received.", evidence.count);
+        let finding = report
+            .add_imbalance(&KIND, &found, &evidence, detail)
+            .and(format!(
+                "For {partition}, the consumer committed {committed} when the next offset was {expected}."
+            ))
+            .in_brief(format!("{} commits left out the last record", evidence.count))
+            .fact("committed", committed)
+            .fact("nextOffset", expected)
+            .standing();
+        if is_proven {
+            finding.infer(
+                "The commits are off by one. The application commits the last record's offset instead of \
+                 the next offset.",
+            );
+        }
         if is_proven && let Some((_, short)) = repeats {
             let occasion = if short.is_by_same_member {
-                "when it went back to that commit"
+                "when the consumer rewound to its committed offset"
             } else {
                 "after a restart or a rebalance"
             };
-            finding.and(format!("it got that record again {occasion}"));
+            finding.and(format!("The last record was redelivered {occasion}."));
         } else if is_proven {
-            finding.and("it gets that record again after each restart").rate(Info, true);
+            finding.infer("Each restart will redeliver that record.").rate(Info, true);
         } else {
             finding.rate(Info, true).lacks_cause(
-                "That is right if the record is still being processed. Check whether the application commits the offset \
-                 of a finished record without adding one. Adding one to a correct commit loses records.",
+                "Such a commit is correct if the record is still being processed. Check whether the \
+                 application commits a finished record's offset without adding one. Adding one to a correct \
+                 commit loses records.",
             );
         }
     }
@@ -365,7 +377,8 @@ mod tests {
         at_rest(behind(&[1; 12]), 120).assert_cause(
             "commit-mismatch",
             Info,
-            "off by one: it commits the offset of the last record, 119 of orders-0, instead of the next offset, 120",
+            "orders-0, the consumer committed 119 when the next offset was 120. Likely cause: The commits \
+             are off by one.",
         );
         // The consumer can be busy with that record each time.
         assert_eq!([behind(&[1; 4]).found(), at_rest(behind(&[1; 4]), 40).found()], [[], []]);
@@ -433,8 +446,8 @@ mod tests {
 
     #[test]
     fn commits_are_compared_with_deliveries() {
-        talk(&[5]).assert_cause("commit-mismatch", Warning, "ahead of what it got: 35");
-        talk(&[0, -4]).assert_cause("commit-mismatch", Warning, "36 after 40");
+        talk(&[5]).assert_cause("commit-mismatch", Warning, "offset 35 for orders-0 after receiving");
+        talk(&[0, -4]).assert_cause("commit-mismatch", Warning, "backward from 40 to 36");
         assert_eq!([talk(&[0]).found(), talk(&[-1, 0]).found(), talk(&[-4]).found()], [[], [], []]);
     }
 }

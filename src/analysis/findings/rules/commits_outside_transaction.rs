@@ -11,18 +11,18 @@ use crate::analysis::profiles::ClientRole;
 pub(super) static KIND: Kind = Kind {
     id: "commits-outside-transaction",
     severity: Warning,
-    title: "Offsets are committed outside of the transaction",
+    title: "Offsets are committed outside the transaction",
     when: when! {
         any_of: [
-            "An application writes in transactions, and commits its offsets only with OffsetCommit. It gets \
-             records, commits a transaction with later writes, and ends. Its group then gets those records again.",
-            "Such an application commits the offsets of records that it got after the last write of its \
-             last committed transaction. It then starts again, and leaves the next transaction unfinished.",
+            "A transactional application commits offsets only with OffsetCommit. It receives records, \
+             commits a transaction and stops, and the records are redelivered.",
+            "Such an application commits offsets for records received after its last committed write, then \
+             restarts with a transaction unfinished.",
         ],
-        severity: "It is always a warning.",
+        severity: "Always a warning.",
     },
-    why: "The output and the offsets do not take effect together, so a crash between them duplicates or loses output.",
-    action: "Commit the offsets only as a part of each transaction, with sendOffsetsToTransaction().",
+    why: "Output and offsets are not committed atomically, so a crash can duplicate or lose output.",
+    action: "Commit offsets only inside the transaction, with sendOffsetsToTransaction().",
     reference: "KIP-98 and KIP-447",
     explains: &[(Link::Group, &[Id::RecordsRepeated])],
     harm: Harm::Records,
@@ -295,12 +295,13 @@ impl State {
 fn describe(group: GroupKey, application: &Application, damage: &Damage, report: &mut Report<'_>) {
     let cluster = report.cluster;
     let clients = listed(damage.clients.iter().map(|client| cluster.client_name(*client)));
+    let noun = if damage.clients.len() == 1 { "client" } else { "clients" };
     let outputs = listed(application.writes.iter().map(|topic| cluster.topic_name(*topic)));
-    let detail = format!(
-        "it writes to {outputs} in transactions, but commits its offsets outside of them; its clients are {clients}"
-    );
+    let detail =
+        format!("Wrote to {outputs} in transactions, but committed offsets outside the transactions.");
     let finding = report
         .add(&KIND, group, &damage.evidence, detail)
+        .and(format!("The application ran as {noun} {clients}."))
         .involves(damage.clients.iter().copied().map(Key::Client))
         .involves(damage.repeated.keys().copied().map(Key::Partition))
         .involves(application.writes.iter().copied().map(Key::Topic))
@@ -312,19 +313,27 @@ fn describe(group: GroupKey, application: &Application, damage: &Damage, report:
             BTreeSet::from_iter(damage.repeated.keys().map(|partition| cluster.topic_name(partition.topic)));
         finding
             .and(format!(
-                "the group got {} of {} again, although a transaction was committed after their first delivery, so \
-                 the output probably has duplicates",
+                "The group received {} from {} again, although a transaction had committed since the first \
+                 delivery.",
                 counted(repeated, "record"),
                 listed(inputs)
             ))
+            .infer(
+                "The application stopped between committing a transaction and committing its offsets, so \
+                 the output probably has duplicates.",
+            )
             .fact("repeated", repeated as i64);
     }
-    if application.tie == Tie::Lifetime {
-        finding.and("it is a guess that the consumer and the producer are one process, since they start and end together");
-    }
     if damage.has_loss {
-        finding.and(
-            "it committed offsets during a transaction that it never finished, so the output probably lacks records",
+        finding.and("Offsets were committed during a transaction that was never finished.").infer(
+            "The application stopped after committing offsets but before committing the transaction, so the \
+             output is probably missing records.",
+        );
+    }
+    if application.tie == Tie::Lifetime {
+        finding.infer(
+            "This assumes that the consumer and the producer are one process, since they started and \
+             stopped together.",
         );
     }
 }
@@ -382,7 +391,9 @@ mod tests {
             write(talk);
             end(talk);
         });
-        assert!(found[0].contains("writes to prices") && found[0].contains("got 5 records of orders again"));
+        assert!(
+            found[0].contains("Wrote to prices") && found[0].contains("received 5 records from orders again")
+        );
         // The first output is aborted.
         assert!(crash(5, write).is_empty());
     }
@@ -393,7 +404,7 @@ mod tests {
             write(talk);
             talk.commit(10);
         });
-        assert!(found[0].ends_with("lacks records") && !found[0].contains("duplicates"), "{found:?}");
+        assert!(found[0].ends_with("missing records.") && !found[0].contains("duplicates"), "{found:?}");
     }
 
     #[test]

@@ -8,16 +8,16 @@ pub(super) static KIND: Kind = Kind {
     title: "Consumer keeps fetching but has stopped committing",
     when: when! {
         any_of: [
-            "A member of a group that has committed at least twice gets 20 more records, and commits none \
-             of them although it keeps fetching. This lasts until the capture ends: for at least 12 s, and \
-             three times as long as any earlier wait for a commit in its group.",
+            "After at least two commits, a group member fetches 20 more records and keeps fetching without \
+             committing until the capture ends. The gap is at least 12 s, and three times the group's \
+             longest earlier commit delay.",
         ],
-        severity: "It is always info.",
+        severity: "Always info.",
     },
-    why: "Clients fetch and send heartbeats in the background, so an application that hangs keeps its partitions and \
-          shows no error.",
-    action: "Unless it commits this rarely on purpose, look for a blocked thread in the application. A \
-             restart repeats the records since the last commit.",
+    why: "Clients can fetch and heartbeat in the background, so a hung application keeps its partitions \
+          without any error.",
+    action: "Unless infrequent commits are intended, look for a blocked application thread. A restart \
+             redelivers all uncommitted records.",
     reference: "KIP-62",
     explains: &[],
     harm: Harm::Own,
@@ -114,14 +114,17 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let (_, (_, _, silence, usual)) = &found.parts[0];
         if records >= RECORDS {
             let detail = format!(
-                "{} got {records} records of {} and has committed none for {silence}; other commits came within {usual}",
+                "Client {} received {records} records from {} but committed nothing for {silence}.",
                 cluster.client_name(client),
                 listed(found.parts.iter().map(|(account, _)| cluster.partition_name(account.partition)))
             );
             report
                 .add_imbalance(&KIND, &found, &found.evidence(|(evidence, ..)| evidence.clone()), detail)
+                .and(format!("The group's other commits came within {usual} of receiving records."))
+                .in_brief(format!("No commits for {silence}"))
                 .fact("records", records as i64)
-                .fact("silenceMs", silence.as_millis());
+                .fact("silenceMs", silence.as_millis())
+                .fact("usualMs", usual.as_millis());
         }
     }
 }
@@ -145,7 +148,7 @@ mod tests {
         talk(|second| second <= 30 && second % 5 == 0).assert_cause(
             "commits-stopped",
             Info,
-            "got 145 records of orders-0",
+            "received 145 records from orders-0",
         );
         assert_eq!(talk(|second| second % 5 == 0).found(), []);
         assert_eq!(talk(|second| second % 20 == 0).found(), []);

@@ -9,12 +9,12 @@ pub(super) static KIND: Kind = Kind {
     title: "Connection churn",
     when: when! {
         any_of: [
-            "A client has 30 connections within a minute that each last for at most 5 s.",
+            "A client opens 30 connections within a minute, each lasting at most 5 s.",
         ],
-        severity: "It is always a warning.",
+        severity: "Always a warning.",
     },
-    why: "Each connection costs handshakes and metadata requests, and brokers limit the rate of new ones.",
-    action: "Create the client once and reuse it, instead of one for each record or web request.",
+    why: "Each connection costs handshakes and metadata requests, and brokers can throttle new connections.",
+    action: "Create the client once and reuse it across records and web requests.",
     reference: "KIP-612",
     explains: &[],
     harm: Harm::Passing,
@@ -70,15 +70,18 @@ impl Observer for State {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (client, Episode { evidence, facts: short, .. }) in state.0.iter() {
         let is_by_broker = short.by_broker > evidence.count / 2;
+        let detail = format!("Opened {} connections that each lasted 5 s or less.", evidence.count);
         let finding = report
-            .add(&KIND, client, evidence, "connections of less than 5 s")
+            .add(&KIND, client, evidence, detail)
+            .in_brief(format!("Connection churn, {} short connections", evidence.count))
             .involves(short.brokers.iter().copied().map(Key::Broker))
             .may_begin_at(short.onset)
             .episode(is_by_broker, evidence.duration().as_nanos());
         if is_by_broker {
             finding
-                .and("the broker ended most of them")
-                .advise("Look at the logs of the broker and of proxies on the way.");
+                .and(format!("The broker side closed {} of these connections.", short.by_broker))
+                .fact("closedByBroker", short.by_broker as i64)
+                .advise("Check the broker log and any proxy logs for why the connections were closed.");
         }
     }
 }

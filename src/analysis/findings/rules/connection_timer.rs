@@ -8,21 +8,20 @@ use crate::analysis::findings::views::timers::{Clock, ConnectionEnding, EqualEnd
 pub(super) static KIND: Kind = Kind {
     id: "connection-timer",
     severity: Warning,
-    title: "Connections ended by a timer",
+    title: "Connections are closed after a fixed time",
     when: when! {
         any_of: [
-            "The side of the broker closes a connection at the first request after its SASL login has \
-             expired.",
-            "The side of the broker ends three connections at about the same age, or two at exactly the \
-             same. The age is at least 2 s, they end at different moments, and no other connection between \
-             the same hosts gets older.",
-            "The side of the broker ends connections in the same way after the same idle time. An idle time \
-             of 9 minutes or more counts only if a request is lost.",
+            "The broker side closes a connection at the first request after its SASL session expires.",
+            "The broker side closes three connections at about the same age (2 s or more), or two at \
+             exactly the same age. They close at different times, and no connection between those hosts \
+             lives longer.",
+            "The same happens after a fixed idle time. From 9 minutes on, this counts only if a request is \
+             lost.",
         ],
-        severity: "It is a warning if a login expires or a request is lost, and otherwise info.",
+        severity: "Warning if a SASL session expires or a request is lost. Otherwise info.",
     },
-    why: "Requests in flight fail, so a producer can write them twice or lose them, and the client must connect again.",
-    action: "Look for this time in the settings of the broker, and of each load balancer, proxy and firewall on the way.",
+    why: "The client must reconnect. Any in-flight requests fail, which can duplicate or lose records.",
+    action: "Look for a matching timeout in the broker and any load balancer, proxy or firewall.",
     reference: "KIP-368",
     explains: &[
         (Link::Route, &[Id::NoResponse, Id::ReconnectLoop, Id::IdleConnectionDropped]),
@@ -100,15 +99,19 @@ fn report_expired_logins(report: &mut Report<'_>, ends: &[&ConnectionEnding]) {
     let mut evidence = Evidence::default();
     evidence.cite(response.number);
     add_evidence(&mut evidence, ends);
-    let detail = format!(
-        "its SASL login expires after {} (SessionLifetimeMs), it does not log in again, and the broker closes the \
-         connection at the next request",
-        Duration::from_millis(lifetime)
-    );
-    let finding = report.add(&KIND, client, &evidence, detail).fact("sessionLifetimeMs", lifetime).advise(
-        "Use a release of the client that re-authenticates. Or raise connections.max.reauth.ms of the broker and the \
-         lifetime of tokens, which lets revoked credentials work for longer.",
-    );
+    let connections = counted(ends.len(), "connection");
+    let detail =
+        format!("The broker closed {connections} at the first request after the SASL session expired.");
+    let finding = report
+        .add(&KIND, client, &evidence, detail)
+        .and(format!("The session lifetime was {} (SessionLifetimeMs).", Duration::from_millis(lifetime)))
+        .and("The client did not re-authenticate in time.")
+        .fact("sessionLifetimeMs", lifetime)
+        .advise(
+            "Upgrade to a client release that re-authenticates. Alternatively, raise the broker's \
+             connections.max.reauth.ms and the token lifetime, but revoked credentials then work for \
+             longer.",
+        );
     involve(finding, ends);
 }
 
@@ -122,37 +125,43 @@ fn report_timer(report: &mut Report<'_>, EqualEnds { clock, time, ends }: &Equal
     let mut evidence = Evidence::default();
     add_evidence(&mut evidence, ends);
     let verb = if ends.iter().all(|end| end.is_reset) { "reset" } else { "closed" };
-    let when = if *clock == Clock::Age { "at the age of" } else { "after an idle time of" };
+    let when = if *clock == Clock::Age { "open" } else { "idle" };
     let numbers = listed(ends.iter().map(|end| end.number).collect::<std::collections::BTreeSet<_>>());
-    let detail = format!("connections {numbers} are {verb} from the side of the broker {when} {time}");
+    let detail = format!("The broker side {verb} connections {numbers} after each was {when} for {time}.");
     let waiting = lost.first().map(|request| report.catalogue.api_name(request.api).into_owned());
     let finding = report.add(&KIND, ends[0].route, &evidence, detail).rate(Info, is_harmless);
     finding.fact(if *clock == Clock::Age { "ageMs" } else { "idleMs" }, time.as_millis());
     involve(finding, ends);
     if let Some(api) = &waiting {
         let count: u64 = lost.iter().map(|requests| requests.count).sum();
-        finding.and(format!("that leaves {} without a response, first {api}", counted(count, "request")));
+        let which = if count == 1 { "" } else { "the first was " };
+        finding
+            .and(format!("{} got no response ({which}{api}).", counted(count, "request")))
+            .fact("unanswered", count as i64);
     }
     let is_it =
         |milliseconds: i32| (Duration::from_millis(milliseconds.into()) - *time).abs() <= tolerance(*time);
     match ends.iter().flat_map(|end| &end.timers).find(|timer| is_it(timer.milliseconds)) {
-        Some(timer) => finding.and(format!("their requests state the same time as {}", timer.name)),
-        None => finding.and("no message on them states that time"),
+        Some(timer) => finding.and(format!("This duration matches {} in the client's requests.", timer.name)),
+        None => finding.and("No timeout in the client's requests matches this duration."),
     };
-    finding.advise(match (clock, waiting) {
-        (Clock::Age, _) => {
-            "A broker limits the age of a connection only by the lifetime of a login. Look for a maximum age or a \
-             session timeout in each load balancer, proxy and firewall on the way."
-        }
-        (Clock::Idle, Some(_)) => {
-            "The idle timeout is shorter than the broker holds a request. Look for that time in each load balancer or \
-             proxy on the way and in the broker's connections.max.idle.ms, and raise it there."
-        }
-        (Clock::Idle, None) => {
-            "Look for that time in the broker's connections.max.idle.ms and in each load balancer or proxy on the way, \
-             and raise it there. Or set connections.max.idle.ms of the client below that time."
-        }
-    });
+    match (clock, waiting) {
+        (Clock::Age, _) => finding.because(
+            "A network device limits the connection age. Brokers do that only when a SASL session expires.",
+            "Look for a maximum connection age or session timeout in any load balancer, proxy or firewall \
+             along the path.",
+        ),
+        (Clock::Idle, Some(_)) => finding.because(
+            "An idle timeout expires while the client is still waiting for a response.",
+            "Find the matching timeout and raise it. Check any load balancer or proxy, and the broker's \
+             connections.max.idle.ms.",
+        ),
+        (Clock::Idle, None) => finding.because(
+            "An idle timeout in the broker, a load balancer or a proxy.",
+            "Raise the broker's connections.max.idle.ms or the idle timeout of the load balancer or proxy. \
+             Alternatively, set connections.max.idle.ms on the client below that timeout.",
+        ),
+    };
     if *clock == Clock::Idle && lost.iter().any(|requests| requests.api == FETCH) {
         finding.action += " For Fetch, a lower fetch.max.wait.ms helps too.";
     }
@@ -202,7 +211,7 @@ mod tests {
         busy(&[7, 7, 7]).assert_cause(
             "connection-timer",
             Warning,
-            "at the age of 7.31 s; that leaves 3 requests",
+            "open for 7.31 s. 3 requests got no response",
         );
         assert!(!has_timer(busy(&[7, 4, 9])));
         assert!(!has_timer(busy(&[7, 7, 7, 12])), "a connection has outlived the timer");
@@ -229,7 +238,7 @@ mod tests {
                 talk.close(50000 + number, false);
             })
         };
-        talk(5000).assert_cause("connection-timer", Info, "after an idle time of 5.00 s");
+        talk(5000).assert_cause("connection-timer", Info, "idle for 5.00 s");
         assert_eq!(talk(600_000).found(), []);
     }
 

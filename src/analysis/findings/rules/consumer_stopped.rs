@@ -12,19 +12,19 @@ pub(super) static KIND: Kind = Kind {
     title: "Consumer stops before the end of the log",
     when: when! {
         any_of: [
-            "A consumer stops right after a record that is new to it in some way: a codec, a format, a \
-             schema id, a null value or a large size. It neither fetches nor commits for the last 5 s or \
-             more of the capture.",
-            "A consumer stops in the same way right after any records, has not committed them, and more are \
-             waiting. No error explains that, and no other member takes over. Without a group, this counts \
-             only if its first records were compressed. The restore consumers of Kafka Streams stop on purpose.",
+            "A consumer stops right after a new kind of record (codec, format, schema id, tombstone or \
+             large size). It neither fetches nor commits in the capture's last 5 s.",
+            "A consumer stops likewise with uncommitted records and more to fetch, without an error or a \
+             takeover by another member. Without a group, this counts only if its first records were \
+             compressed. Kafka Streams restore consumers are exempt.",
         ],
-        severity: "It is a warning if it stops at a new kind of record and has committed before. Otherwise \
-                   it is info.",
+        severity: "Warning if a consumer that has committed before stops at a new kind of record. Otherwise \
+                   info.",
     },
-    why: "The remaining records are not processed. If a record is the reason, a restart stops at it again.",
-    action: "Unless it was stopped on purpose, look in the application's log for an error or a blocked thread at \
-             that time.",
+    why: "The remaining records are not processed. A poison pill would stop the consumer again after a \
+          restart.",
+    action: "Unless the consumer was stopped deliberately, check the application log for an error or a \
+             blocked thread.",
     reference: "KIP-334",
     explains: &[(Link::Client, &[Id::GrowingLag, Id::MemberVanished]), (Link::Topic, &[Id::RecordsUnread])],
     harm: Harm::Own,
@@ -124,14 +124,12 @@ fn add(client: ClientKey, life: &Life, read: &TopicRead, novelty: Option<&Novelt
     let last = (read.last.partition, read.last.next_offset, read.last.response);
     let (partition, offset, response) = novelty.map_or(last, |one| (one.partition, one.offset, one.response));
     let left = cluster.lag_at(partition, offset).map_or(0, |lag| lag.records);
-    let mut detail = format!("stopped fetching at offset {offset} of {}", cluster.partition_name(partition));
+    let detail = format!("Stopped consuming {} at offset {offset}.", cluster.partition_name(partition));
     let change = novelty.map(|one| one.change).or(first_codec(read, life));
-    if let Some(change) = change {
-        detail += &format!(", after its first {change}");
-    }
+
     let finding = report
         .add(&KIND, client, &Evidence::of(response), detail)
-        .and(format!("it {}, with at least {} left", life.end().name(), counted(left, "record")))
+        .in_brief(format!("Consumer stopped at offset {offset}"))
         .rate(Info, novelty.is_none() || life.committed.requests == 0)
         .lasts_until(end)
         .involves([Key::Partition(partition)])
@@ -139,10 +137,30 @@ fn add(client: ClientKey, life: &Life, read: &TopicRead, novelty: Option<&Novelt
         .fact("topic", cluster.topic_name(partition.topic))
         .fact("partition", partition.index)
         .fact("offset", offset)
+        .fact("remaining", left as i64)
         .known("group", life.group.map(|group| short(cluster.group_name(group))));
     finding.record = novelty.map(|one| one.offset);
     if let Some(change) = change {
+        finding.and(format!("The consumer had just received its first {change}."));
         finding.advise(format!("{} {}", KIND.action, remedy(change)));
+    }
+    finding.and(format!("The consumer {}.", life.end().name()));
+    if left > 0 {
+        finding.and(format!("The partition had at least {} from that offset on.", counted(left, "record")));
+    }
+    if let Some(novelty) = novelty
+        && life.committed.requests > 0
+    {
+        finding.infer(poison_pill(novelty.change));
+    }
+}
+
+/// The likely cause if a consumer does not get past a change.
+pub(super) fn poison_pill(change: Change) -> &'static str {
+    match change {
+        Change::Codec(_) => "A poison pill. The consumer cannot decompress this batch.",
+        Change::Magic(_) => "A poison pill. The consumer cannot read this message format.",
+        _ => "A poison pill. The application fails on this record.",
     }
 }
 
@@ -150,13 +168,15 @@ fn add(client: ClientKey, life: &Life, read: &TopicRead, novelty: Option<&Novelt
 pub(super) fn remedy(change: Change) -> &'static str {
     match change {
         Change::Codec(_) => {
-            "If it lacks that codec, install it. Another `compression.type` in the producer helps only for later batches."
+            "If the consumer lacks that codec, install it. Changing the producer's `compression.type` only \
+             helps for new batches."
         }
-        Change::Magic(_) => "If its library cannot read that format, upgrade it.",
-        Change::Size(_) => "Check its memory and its limits on size, such as max.partition.fetch.bytes.",
-        Change::Tombstone => "Let it handle null values, which delete their key.",
+        Change::Magic(_) => "If the client library cannot read that message format, upgrade it.",
+        Change::Size(_) => "Check the consumer's memory and size limits, such as max.partition.fetch.bytes.",
+        Change::Tombstone => "Make sure that the application handles tombstones (null values).",
         Change::SchemaId(_) | Change::Format(_) => {
-            "Let its deserializer read that value, or set the record aside: skipping it without a copy loses it."
+            "Make the deserializer handle that value, or move the record to a dead letter topic. Skipping \
+             the record without a copy loses it."
         }
     }
 }
@@ -195,7 +215,7 @@ mod tests {
             (Some(&b"{}"[..]), 2, "snappy"),
             (None, 0, "tombstone"),
             (Some(b"\0\0\0\0\x07a"), 0, "schema id 7"),
-            (Some(b"{\"a"), 0, "other than JSON"),
+            (Some(b"{\"a"), 0, "not valid JSON"),
             (Some(large.as_bytes()), 0, "size"),
         ] {
             after(value, codec, |_| {}).assert_cause("consumer-stopped", Warning, text);

@@ -1,6 +1,8 @@
 //! Consumer is stuck at one offset.
 
+use super::consumer_stopped::poison_pill;
 use super::prelude::*;
+use crate::analysis::findings::Finding;
 use crate::analysis::findings::views::failures::Failure;
 
 pub(super) static KIND: Kind = Kind {
@@ -9,16 +11,16 @@ pub(super) static KIND: Kind = Kind {
     title: "Consumer is stuck at one offset",
     when: when! {
         any_of: [
-            "A consumer goes back to the same offset four times over at least 2 s, although the broker \
-             sends it data there each time.",
+            "A consumer goes back to the same offset four times over at least 2 s, although it receives \
+             data each time.",
         ],
-        severity: "It is an error. It is info if the consumer then commits past the offset or reads on, or \
-                   if the capture can lack that.",
+        severity: "Error. Info if the consumer then moves past the offset, or the capture may have missed \
+                   that.",
     },
-    why: "Later records in the partition are blocked. A common cause is a poison pill: a record that the \
-          application fails on every time.",
-    action: "Look in the application's log for an error at that record, and handle it. Moving the stopped group's \
-             offset past the record loses it, so copy it first.",
+    why: "Later records are blocked. A common cause is a poison pill: a record that the application always \
+          fails on.",
+    action: "Check the application log for an error at this record. If you skip the record by moving the \
+             stopped group's offset, save a copy first.",
     reference: "KIP-334",
     explains: &[
         (Link::Client, &[Id::RecordsRepeated, Id::RecordsSkipped, Id::NoCommits, Id::RecordsLate]),
@@ -153,7 +155,7 @@ impl Returns {
         self.beyond = None;
     }
 
-    /// A clause about the end of a loop. `None` if the consumer has not got past the offset.
+    /// A sentence about the end of a loop. `None` if the consumer has not got past the offset.
     fn outcome(
         &self,
         episode: &Episode<Loop>,
@@ -172,11 +174,11 @@ impl Returns {
         let reads_on = elapsed(returns.last(), self.beyond)
             .is_some_and(|time| time / MISSED_ROUNDS > interval.max(SECOND));
         if episode.has_recovered() || has_committed || reads_on {
-            return Some("then it moved on");
+            return Some("The consumer later moved on.");
         }
         let is_unknown =
             has_stopped && !report.cluster.coverage().is_complete(facts.client, returns.last(), report.end());
-        is_unknown.then_some("the capture lacks packets that would show whether it then moved on")
+        is_unknown.then_some("The capture is missing packets that would show whether the consumer moved on.")
     }
 }
 
@@ -218,14 +220,9 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .fact("topic", cluster.topic_name(partition.topic))
             .fact("partition", partition.index)
             .fact("offset", offset);
+        add_lag(finding, account.claimed.map(|claim| claim.offset), end.map(|end| end.value));
         if let Some(novelty) = novelty {
-            finding.and(format!("at offset {} it gets its first {}", novelty.offset, novelty.change));
-        }
-        if let Some(committed) = account.claimed.map(|claim| claim.offset) {
-            finding.and(format!("the committed offset is {committed}")).fact("committed", committed);
-        }
-        if let Some(end) = end {
-            finding.and(format!("the high watermark is {}", end.value)).fact("highWatermark", end.value);
+            finding.and(format!("Offset {} has the first {}.", novelty.offset, novelty.change));
         }
         match obstacle {
             Obstacle::Record => {
@@ -233,30 +230,63 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                     finding.record = Some(offset);
                 }
                 match (novelty, setback) {
+                    (Some(novelty), _) if outcome.is_none() => finding.infer(poison_pill(novelty.change)),
                     (Some(_), _) => &mut *finding,
-                    (None, Some(failure)) => finding.because(
-                        format!("it keeps getting {} meanwhile", error_text(failure.code)),
-                        "Correct the cause of that error. Until a commit succeeds, the consumer starts again at the same offset.",
-                    ).involves(failure.group.map(Key::Group)),
+                    (None, Some(failure)) => finding
+                        .and(format!(
+                            "The consumer kept getting {} during that time.",
+                            error_text(failure.code)
+                        ))
+                        .because(
+                            "That error prevents commits, so the consumer resumes at the same offset.",
+                            "Fix the cause of that error.",
+                        )
+                        .fact("recurringError", error_text(failure.code))
+                        .involves(failure.group.map(Key::Group)),
                     (None, None) => finding.lacks_cause(KIND.action),
                 };
             }
             Obstacle::EmptyBatch => {
-                finding.and("the response has no whole record from that offset on").advise(
-                    "The client does not skip a compacted or aborted batch. Upgrade it, or move its offset \
-                     to the end of that batch and no further, since later records would be lost.",
+                finding.and("The response had no deliverable record at or after that offset.").because(
+                    "The client fails to skip a compacted or aborted batch.",
+                    "Upgrade the client, or move its offset to the end of that batch. Moving the offset any \
+                     further loses records.",
                 );
             }
             Obstacle::OversizedBatch(size) => {
-                finding.and(format!("the response has only a part of a batch of {size} bytes"));
-                finding.advise(format!("Increase max.partition.fetch.bytes to at least {size}."));
+                finding.and(format!("The response had only part of a {size}-byte batch."));
+                finding.because(
+                    "The batch is larger than the consumer's fetch limit.",
+                    format!("Increase max.partition.fetch.bytes to at least {size}."),
+                );
             }
         }
         if let Some(outcome) = outcome {
-            finding.and(outcome).rate(Info, true).advise(
-                "Check in the application's log whether the record was processed in the end or skipped.",
-            );
+            finding
+                .and(outcome)
+                .rate(Info, true)
+                .advise("Check the application log to see whether the record was processed or skipped.");
         }
+    }
+}
+
+/// Adds the committed offset and the high watermark as far as they are known, and the lag between them.
+fn add_lag(finding: &mut Finding, committed: Option<i64>, high_watermark: Option<i64>) {
+    finding.known("committed", committed).known("highWatermark", high_watermark);
+    if let Some((committed, end)) = committed.zip(high_watermark)
+        && (0..=end).contains(&committed)
+    {
+        let lag = end - committed;
+        finding.fact("lag", lag).and(format!(
+            "The committed offset is {committed} and the high watermark is {end}, so the lag is {lag}."
+        ));
+        return;
+    }
+    if let Some(committed) = committed {
+        finding.and(format!("The committed offset is {committed}."));
+    }
+    if let Some(end) = high_watermark {
+        finding.and(format!("The high watermark is {end}."));
     }
 }
 
@@ -293,6 +323,7 @@ mod tests {
         };
         talk(37, 38).assert_cause("consumer-stuck", Info, "moved on");
         talk(37, 37).assert_cause("consumer-stuck", Error, "37 of orders-0");
+        talk(37, 37).assert_cause("consumer-stuck", Error, "high watermark is 43, so the lag is 6.");
         talk(38, 38).assert_cause("consumer-stuck", Error, "37 of orders-0");
     }
 
@@ -342,9 +373,9 @@ mod tests {
         };
         // FENCED_INSTANCE_ID and OFFSET_METADATA_TOO_LARGE.
         for error in [82, 12] {
-            assert!(talk(error).action("consumer-stuck").starts_with("Correct the cause of that error"));
+            assert!(talk(error).action("consumer-stuck").starts_with("Fix the cause of that error"));
         }
         assert_eq!(talk(82).causes(), [("instance-fenced", Error)]);
-        assert!(talk(0).action("consumer-stuck").contains("an error at that record"));
+        assert!(talk(0).action("consumer-stuck").contains("an error at this record"));
     }
 }

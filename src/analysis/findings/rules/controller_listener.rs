@@ -5,18 +5,18 @@ use super::prelude::*;
 pub(super) static KIND: Kind = Kind {
     id: "controller-listener",
     severity: Error,
-    title: "Client connects to a controller",
+    title: "Client connects to a controller listener",
     when: when! {
         any_of: [
-            "A listener offers the APIs of a KRaft controller to a client, and serves it nothing but \
-             ApiVersions, Metadata and a login. The voters of the quorum do not count.",
+            "A listener offers KRaft controller APIs, and a client gets no further than ApiVersions, \
+             Metadata and authentication. Quorum voters do not count.",
         ],
-        severity: "It is always an error.",
+        severity: "Always an error.",
     },
     why: "Controllers serve neither metadata nor records, so the client reports an unsupported API or times \
           out.",
-    action: "Use the port of a broker listener in bootstrap.servers and advertised.listeners, not one of \
-             controller.listener.names.",
+    action: "Use a broker listener's port in bootstrap.servers and advertised.listeners, not a listener \
+             from controller.listener.names.",
     reference: "KIP-631 and KIP-919",
     explains: &[(
         Link::Route,
@@ -72,7 +72,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let is_observed = report.cluster.coverage().has_all_messages(client, evidence.last(), None);
         if !is_served && !is_voter && is_observed {
             report
-                .add(&KIND, client, evidence, format!("{listener} is the listener of a controller"))
+                .add(
+                    &KIND,
+                    client,
+                    evidence,
+                    format!("Connected to {listener}, which is a KRaft controller listener."),
+                )
                 .involves([Key::Broker(listener)])
                 .configured()
                 .fact("listener", listener.to_string());

@@ -7,16 +7,17 @@ use crate::analysis::settings::Library;
 pub(super) static KIND: Kind = Kind {
     id: "delayed-ack",
     severity: Info,
-    title: "Data held back until a delayed acknowledgment",
+    title: "Sender waits for delayed TCP ACKs",
     when: when! {
         any_of: [
-            "Ten times on one connection, a side sends data within 1 ms after an acknowledgment that was \
-             delayed by 35 ms or more.",
+            "Ten times on one connection, data is sent within 1 ms after an ACK that was delayed by 35 ms \
+             or more.",
         ],
-        severity: "It is always info.",
+        severity: "Always info.",
     },
-    why: "Nagle's algorithm waits for the acknowledgment of earlier data, which can take 40 ms or more.",
-    action: "Set TCP_NODELAY on the socket of the sender.",
+    why: "Nagle's algorithm holds small writes until earlier data is acknowledged, which can take 40 ms or \
+          more.",
+    action: "Set TCP_NODELAY on the sender's socket.",
     reference: "RFC 1122, sections 4.2.3.2 and 4.2.3.4",
     explains: &[],
     harm: Harm::Own,
@@ -54,24 +55,35 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for ((route, side), evidence) in state.segments.iter() {
         let clients = state.clients.get(route).map_or(&[][..], Vec::as_slice);
         let action = if side == Side::Broker.word() {
-            "Kafka's brokers set TCP_NODELAY, so look for a proxy or a tunnel at this address, and set it there."
+            "Look for a proxy or tunnel at the broker's address, and set TCP_NODELAY there. Kafka brokers \
+             already set it."
         } else {
             advice(report.common_library(clients))
         };
+        let detail =
+            format!("The {side} sent {} TCP segments only after a delayed ACK arrived.", evidence.count);
         report
-            .add(&KIND, route, evidence, format!("segments held back by the {side}"))
+            .add(&KIND, route, evidence, detail)
             .involves(clients.iter().copied().map(Key::Client))
-            .advise(action);
+            .because(
+                "Nagle's algorithm, which holds small writes until earlier data is acknowledged.",
+                action,
+            );
     }
 }
 
 fn advice(library: Library) -> &'static str {
     match library {
-        Library::Unknown => "Disable it with TCP_NODELAY. For librdkafka, set socket.nagle.disable=true.",
+        Library::Unknown => {
+            "Disable Nagle's algorithm with TCP_NODELAY. For librdkafka, set socket.nagle.disable=true."
+        }
         Library::Other => KIND.action,
-        _ if library.has("socket.nagle.disable") => "Disable it with socket.nagle.disable=true.",
+        _ if library.has("socket.nagle.disable") => {
+            "Disable Nagle's algorithm with socket.nagle.disable=true."
+        }
         _ => {
-            "This library sets TCP_NODELAY, so look for a proxy or a tunnel at this address, and set it there."
+            "Look for a proxy or tunnel at the client's address, and set TCP_NODELAY there. This client \
+             library already sets it."
         }
     }
 }

@@ -11,19 +11,16 @@ pub(super) static KIND: Kind = Kind {
     title: "Application writes identical records",
     when: when! {
         any_of: [
-            "A quarter of the sampled records of a producer have the key and the value of a recent record, \
-             and retries do not explain that. At least 20 different values occur two to four times each, \
-             and few occur more often.",
-            "A quarter of its sampled records are such copies, and the producer also reads the topic. At \
-             least 20 records have a value that keeps coming back, and at least 3 different values are \
-             copied.",
+            "A quarter of a producer's sampled records repeat a recent key and value, and retries do not \
+             explain that. At least 20 values occur two to four times, and few more often.",
+            "A quarter are such duplicates, and the producer also consumes the topic. At least 20 records \
+             have a constantly recurring value, and at least 3 values are duplicated.",
         ],
-        severity: "It is always info.",
+        severity: "Always info.",
     },
-    why: "They are separate records to Kafka, so consumers get each copy. Idempotence covers only the retries of the \
-          client library.",
-    action: "Unless that is intended, look for two instances that send the same data, or for a retry in the \
-             application.",
+    why: "Consumers receive every copy. Idempotence only deduplicates the client library's own retries.",
+    action: "Unless duplicates are intended, look for application-level retries or two instances sending \
+             the same data.",
     reference: "Kafka documentation, enable.idempotence",
     explains: &[],
     harm: Harm::Records,
@@ -70,7 +67,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         }
         let name = cluster.topic_name(topic);
         let detail = format!(
-            "{copies} of {} sampled records for {name} have the key and the value of an earlier one",
+            "{copies} of {} sampled records for {name} had the same key and value as an earlier record.",
             written.sampled
         );
         let mut evidence = Evidence::of_marked(&content.copies);
@@ -79,7 +76,8 @@ pub(super) fn report(report: &mut Report<'_>) {
             .add(&KIND, client, &evidence, detail)
             .involves([Key::Topic(topic)])
             .fact("topic", name)
-            .fact("records", copies as i64);
+            .fact("records", copies as i64)
+            .fact("sampled", written.sampled as i64);
         let others = Vec::from_iter(
             producers[&topic]
                 .iter()
@@ -87,18 +85,25 @@ pub(super) fn report(report: &mut Report<'_>) {
                 .map(|other| cluster.client_name(*other)),
         );
         if is_loop {
-            finding.and("it also reads that topic, and the same records keep coming").advise(
-                "If it sends what it reads back to the topic, write to another topic or limit the attempts.",
-            );
+            finding
+                .and("The same records kept recurring.")
+                .and("The client also consumed from that topic.")
+                .because(
+                    "A feedback loop. The application writes records back to the topic that it consumes.",
+                    "If the application republishes records, use another topic or limit the attempts.",
+                );
         } else if 2 * content.copies_of_others > copies {
-            finding.because(
-                format!("another client sent most of them first; the topic is also written by {}", listed(others)),
-                "Unless that is intended, let only one instance send this data, or divide it between the instances.",
-            );
+            finding
+                .and("Another client had sent most of the originals.")
+                .and(format!("The topic was also written to by {}.", listed(others)))
+                .advise(
+                    "Unless duplicates are intended, send this data from only one instance, or split it \
+                     between the instances.",
+                );
         } else {
-            finding.and("it sent most of them itself before").lacks_cause(
-                "Unless that is intended, look for a retry in the application, or for two instances with this client id \
-                 on its host.",
+            finding.and("The same client had sent most of the originals.").lacks_cause(
+                "Unless duplicates are intended, look for a retry in the application, or for two instances \
+                 that share this client id and host.",
             );
         }
     }
@@ -138,7 +143,7 @@ mod tests {
         sent(reader(), |number| number % 5, 0).assert_cause(
             "duplicate-writes",
             Info,
-            "also reads that topic",
+            "also consumed from that topic",
         );
         assert_eq!(sent(reader(), |_| 0, 0).found(), []);
     }

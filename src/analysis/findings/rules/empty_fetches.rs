@@ -9,12 +9,12 @@ pub(super) static KIND: Kind = Kind {
     title: "Many empty Fetch responses",
     when: when! {
         any_of: [
-            "A consumer gets 200 Fetch responses without records on one connection, at 20 or more per \
-             second. They are at least 80 % of its responses in that time.",
+            "A connection carries 200 empty Fetch responses at 20 or more per second, at least 80 % of its \
+             responses in that time.",
         ],
-        severity: "It is always info.",
+        severity: "Always info.",
     },
-    why: "They cost client and broker CPU time, although there are no new records.",
+    why: "Busy polling wastes CPU on the client and the broker.",
     action: "Increase fetch.max.wait.ms.",
     reference: "Kafka documentation, fetch.max.wait.ms",
     explains: &[],
@@ -73,32 +73,37 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (client, longest, evidence) in state.0.clients() {
         let Limits { max_wait_ms, min_bytes, is_throttled, lacks_partitions, is_ahead } = longest.facts;
         let rate = longest.evidence.rate();
-        let detail = format!("{rate:.0} empty responses per second with a maximum wait of {max_wait_ms} ms");
+        let detail = format!("Received {rate:.0} empty Fetch responses per second.");
         let finding = report
             .add(&KIND, client, &evidence, detail)
+            .and(format!("The requests allowed the broker to wait up to {max_wait_ms} ms (MaxWaitMs)."))
             .fact("maxWaitMs", max_wait_ms)
-            .fact("minBytes", min_bytes);
+            .fact("minBytes", min_bytes)
+            .fact("perSecond", rate.round() as i64);
         if min_bytes <= 0 {
-            finding.advise("Set fetch.min.bytes to at least 1. With 0, the broker never waits.");
+            finding.and(format!("The requests had MinBytes set to {min_bytes}.")).because(
+                "Without a minimum fetch size, the broker never waits for records.",
+                "Set fetch.min.bytes to at least 1.",
+            );
         } else if is_throttled {
-            finding.because(
-                "a quota makes the broker answer at once",
-                "Upgrade the client: it should wait for the throttle time before its next request.",
+            finding.and("The broker throttled the client.").because(
+                "The client exceeds a quota and ignores the throttle time. Throttled fetches return empty \
+                 immediately.",
+                "Upgrade to a client release that honors the throttle time.",
             );
         } else if lacks_partitions {
-            finding.because(
-                "the requests name no partition",
-                "Let the client fetch only from brokers that lead its partitions.",
-            );
+            finding
+                .and("The requests listed no partitions.")
+                .advise("Make the client fetch only from brokers that lead its partitions.");
         } else if is_ahead {
-            finding.because(
-                "its offset is above the high watermark, so the broker answers at once",
-                "If that lasts after a change of the leader, check that all in-sync followers fetch from the \
-                 new one.",
+            finding.and("The fetch offset was above the high watermark.").because(
+                "The broker does not wait for records while a consumer is ahead of the high watermark.",
+                "If this persists after a leader change, check that all in-sync followers are fetching from \
+                 the new leader.",
             );
         } else if max_wait_ms >= LONG_WAIT_MS {
             finding
-                .and("the responses come before the wait is over")
+                .and("The responses arrived before that wait was over.")
                 .lacks_cause("Look for a proxy that answers in place of the broker.");
         }
     }

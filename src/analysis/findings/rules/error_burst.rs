@@ -10,17 +10,17 @@ use crate::support::sort::IndexSort;
 pub(super) static KIND: Kind = Kind {
     id: "error-burst",
     severity: Warning,
-    title: "Many errors within a short time",
+    title: "Burst of errors",
     when: when! {
         any_of: [
-            "A client gets 20 responses with an error within 10 s, with at least two different codes. Codes \
-             that are a normal step or answer, such as REBALANCE_IN_PROGRESS, do not count.",
+            "A client receives 20 error responses within 10 s, with at least two different codes. Routine \
+             codes such as REBALANCE_IN_PROGRESS do not count.",
         ],
-        severity: "It is a warning. It is info if all codes are normal while a leader, a coordinator or a \
-                   topic moves, or if each operation soon succeeds.",
+        severity: "Warning. Info if all codes are expected while a leader, coordinator or topic moves, or \
+                   if each operation soon succeeds.",
     },
     why: "Later errors are often consequences of the first one.",
-    action: "Look at the first message with an error, and at what happened before it.",
+    action: "Start with the first error, and check what happened just before it.",
     reference: "Kafka protocol guide, error codes",
     explains: &[],
     harm: Harm::Passing,
@@ -105,9 +105,17 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .iter()
             .filter(|failure| failure.cluster == cluster && failure.overlaps(&burst.evidence))
             .collect();
-        let codes = listed(codes.iter().map(|(code, count)| format!("{} ({count})", error_text(*code))));
+        let names = Vec::from_iter(codes.iter().map(|(code, _)| error_text(*code)));
+        let counts = Vec::from_iter(codes.iter().map(|(_, count)| *count as i64));
+        let codes = listed(names.iter().zip(&counts).map(|(name, count)| format!("{name} ({count})")));
+        let total = burst.evidence.count;
         report
-            .add(&KIND, client, &burst.evidence, format!("the first was {}; {codes}", error_text(first)))
+            .add(&KIND, client, &burst.evidence, format!("Received {total} error responses: {codes}."))
+            .and(format!("The first error was {}.", error_text(first)))
+            .in_brief(format!("Burst of {total} error responses"))
+            .fact("firstError", error_text(first))
+            .fact("errors", names)
+            .fact("errorCounts", counts)
             .may_begin_at(burst.evidence.last())
             .involves(failures.iter().flat_map(|failure| failure.keys()))
             .rate(Info, is_move || failures.iter().all(|failure| failure.severity() == Info));
@@ -129,7 +137,8 @@ mod tests {
             }
             talk.details()
         };
-        let detail = "the first was NOT_COORDINATOR; UNKNOWN_MEMBER_ID (24), NOT_COORDINATOR (1)";
+        let detail = "Received 25 error responses: UNKNOWN_MEMBER_ID (24), NOT_COORDINATOR (1). The first \
+                      error was NOT_COORDINATOR.";
         assert_eq!(burst([16, 25], 25, 100), [("error-burst", detail.to_owned())]);
         assert_eq!(burst([16, 25], 15, 100), []);
         // These are too slow for a burst, but the member never joins again.

@@ -6,18 +6,17 @@ use crate::analysis::profiles::Activity;
 pub(super) static KIND: Kind = Kind {
     id: "fetch-limited",
     severity: Info,
-    title: "Fetch size and round trip limit a consumer",
+    title: "Fetch size limits consumer throughput",
     when: when! {
         any_of: [
-            "At least 40 Fetch responses in a row reach the consumer's size limit and leave records behind. \
-             They take 5 ms or more on average, and the consumer spends at least half of its time waiting \
-             for them to begin.",
+            "At least 40 consecutive Fetch responses hit the size limit with more records available. They \
+             average 5 ms or more, and the consumer spends at least half its time waiting for them.",
         ],
-        severity: "It is always info.",
+        severity: "Always info.",
     },
-    why: "A consumer has one fetch in flight for each broker, so it gets at most its limit for each round trip.",
-    action: "Increase max.partition.fetch.bytes and fetch.max.bytes. The consumer can need that much memory for each \
-             partition and broker.",
+    why: "With one Fetch in flight per broker, a consumer receives at most one full response per round trip.",
+    action: "Increase max.partition.fetch.bytes and fetch.max.bytes. The consumer may need that much memory \
+             per partition and per broker.",
     reference: "KIP-74",
     explains: &[(Link::Client, &[Id::FetchSize])],
     harm: Harm::Own,
@@ -34,7 +33,8 @@ pub(super) fn report(report: &mut Report<'_>) {
         if rounds.count < FETCHES || !rounds.is_limiting() {
             continue;
         }
-        let detail = format!("Fetch responses are cut at its limit of {} bytes", limit.bytes);
+        let detail =
+            format!("{} Fetch responses hit the consumer's limit of {} bytes.", rounds.count, limit.bytes);
         let action = format!("Increase {}. The consumer then needs more memory.", limit.setting);
         report.add_rounds(&KIND, client, &rounds, detail).fact("limit", limit.bytes).advise(action);
     }

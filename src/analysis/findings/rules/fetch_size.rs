@@ -5,17 +5,17 @@ use super::prelude::*;
 pub(super) static KIND: Kind = Kind {
     id: "fetch-size",
     severity: Info,
-    title: "Fetch limit below the size of a batch",
+    title: "Batches are larger than the fetch limit",
     when: when! {
         any_of: [
-            "Ten times within 5 minutes, the first batch in a Fetch response is larger than the consumer's \
-             limit for a partition of that topic.",
+            "Ten times within 5 minutes, the first batch fetched from a topic exceeds the consumer's \
+             per-partition limit.",
         ],
-        severity: "It is always info.",
+        severity: "Always info.",
     },
-    why: "Each response then has a single batch of the partition.",
-    action: "Increase max.partition.fetch.bytes above the size of batches. The consumer can need that much \
-             memory for each partition.",
+    why: "Each Fetch returns at most one batch for the partition.",
+    action: "Increase max.partition.fetch.bytes above the batch size. The consumer may need that much \
+             memory per partition.",
     reference: "KIP-74",
     explains: &[],
     harm: Harm::Own,
@@ -61,8 +61,11 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let Some(Episode { evidence, facts: Largest { size, limit }, .. }) = episodes.worst() else {
             continue;
         };
+        let detail =
+            format!("Batches of up to {size} bytes exceeded the per-partition fetch limit of {limit} bytes.");
         report
-            .add(&KIND, client, evidence, format!("batches of up to {size} bytes with a limit of {limit}"))
+            .add(&KIND, client, evidence, detail)
+            .in_brief(format!("Batches exceed the {limit}-byte fetch limit"))
             .episode((), *size)
             .fact("bytes", *size)
             .fact("limit", *limit);

@@ -8,14 +8,13 @@ pub(super) static KIND: Kind = Kind {
     title: "Record timestamps in the future",
     when: when! {
         any_of: [
-            "A producer sends a batch with a timestamp that is more than a minute after the time of \
-             capture.",
+            "A produced batch is timestamped more than a minute after its capture time.",
         ],
-        severity: "It is always a warning.",
+        severity: "Always a warning.",
     },
-    why: "Segments are kept longer than retention.ms, and brokers can reject the records.",
-    action: "Compare the clocks of the producer and of the capturing host, and check the timestamps that \
-             the application sets.",
+    why: "Segments can outlive retention.ms, and brokers may reject the records.",
+    action: "Compare the clocks of the producer and the capture host, and check any timestamps that the \
+             application sets.",
     reference: "KIP-937",
     explains: &[],
     harm: Harm::Own,
@@ -59,10 +58,17 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (client, ahead) in state.0.iter() {
-        let detail = format!("batches up to {} s ahead of the time of capture", ahead.most_ms / 1000);
-        let finding = report.add(&KIND, client, &ahead.batches, detail).fact("aheadMs", ahead.most_ms);
+        let seconds = ahead.most_ms / 1000;
+        let detail = format!("Record timestamps were up to {seconds} s ahead of the capture time.");
+        let finding = report
+            .add(&KIND, client, &ahead.batches, detail)
+            .in_brief(format!("Timestamps up to {seconds} s in the future"))
+            .fact("aheadMs", ahead.most_ms);
         if ahead.has_wrong_unit {
-            finding.advise("Set timestamps in milliseconds. These look like microseconds or nanoseconds.");
+            finding.because(
+                "The application uses the wrong unit for timestamps.",
+                "Set timestamps in milliseconds, not microseconds or nanoseconds.",
+            );
         }
     }
 }
