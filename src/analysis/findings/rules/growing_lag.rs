@@ -17,17 +17,16 @@ use crate::support::sort::IndexSort;
 pub(super) static KIND: Kind = Kind {
     id: "growing-lag",
     severity: Warning,
-    title: "Consumer lag grows",
+    title: "Growing consumer lag",
     when: when! {
         any_of: [
-            "For at least 8 s, and in both halves of that time, records arrive in a partition 20 % faster \
-             than a group commits them or a consumer fetches them. The lag reaches what the reader consumes \
-             in 3 s, and 20 records in the topic.",
+            "Records arrive in a partition 20 % faster than they are committed or fetched, in both halves \
+             of 8 s or more. The backlog reaches 3 s of consumption, and 20 records in the topic.",
         ],
-        severity: "It is a warning. It is info if the lag then shrinks, or if the consumer is catching up \
-                   in other partitions meanwhile.",
+        severity: "Warning. Info if the backlog then shrinks, or the consumer is catching up in other \
+                   partitions.",
     },
-    why: "Records are processed later and later, and are lost once retention deletes them.",
+    why: "Records are processed ever later, and are lost if retention deletes them first.",
     action: "Make processing faster, or add consumers, up to the number of partitions.",
     reference: "Kafka documentation, monitoring, records-lag-max",
     explains: &[],
@@ -295,7 +294,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     }
     if !unknown.is_empty() {
         report.not_judged(format!(
-            "the lag of {}, since the capture does not show how the ends of all partitions move",
+            "the lag of {}, because the capture shows too few high watermarks for some partitions",
             listed(unknown.iter().map(|name| format!("group {name}")))
         ));
     }
@@ -384,9 +383,10 @@ impl Lagging<'_> {
         let arriving = self.sum(|trend| trend.arriving);
         let consumed = self.consumed();
         let digits = usize::from(arriving < 5.0);
-        let detail = |verb| {
+        let symptom = |verb| {
             format!(
-                "{arriving:.digits$} records per second arrive in {place}, and {consumed:.digits$} are {verb}"
+                "{arriving:.digits$} records per second arrived in {place}, but \
+                            {consumed:.digits$} per second were {verb}."
             )
         };
         let Position { client, consumer, .. } = *read.position;
@@ -402,14 +402,17 @@ impl Lagging<'_> {
             .progress
             .offset()
             .and_then(|offset| report.profiles.novelty_at(consumer, read.partition, offset));
-        let finding = match laggard {
-            Laggard::Group(group) => report.add(&KIND, group, &evidence, detail("committed")),
-            Laggard::Client(client, _) => report.add(&KIND, client, &evidence, detail("fetched")),
-        };
         let series = self.series();
         let most = series.iter().map(|(_, lag)| *lag).max().unwrap_or(0);
+        let (finding, measure) = match laggard {
+            Laggard::Group(group) => (report.add(&KIND, group, &evidence, symptom("committed")), "lag"),
+            Laggard::Client(client, _) => {
+                (report.add(&KIND, client, &evidence, symptom("fetched")), "unfetched backlog")
+            }
+        };
         finding
-            .and(format!("the lag reached about {most}"))
+            .and(format!("The {measure} reached about {most} records."))
+            .in_brief(capitalized(format!("{measure} grew to about {most} records")))
             // The first position is the last healthy one. What happens once the lag shows has not caused it.
             .may_begin_at(longest.noticeable_at().min(evidence.first().map(|first| first + TREND)))
             .involves(self.0.iter().map(|(read, _)| Key::Client(read.position.client)))
@@ -417,6 +420,8 @@ impl Lagging<'_> {
             .involves(partitions().map(Key::Partition))
             .fact("topic", topic)
             .fact("lag", most)
+            .fact("arrivingPerMinute", (arriving * 60.0).round() as i64)
+            .fact("consumedPerMinute", (consumed * 60.0).round() as i64)
             .fact("partitions", partitions().map(|partition| partition.index).collect::<Vec<_>>());
         finding.series = Some(("lag in records", series));
         if most as f64 > arriving * WAITING_SECONDS || consumed * STALLED < arriving {
@@ -425,45 +430,54 @@ impl Lagging<'_> {
         if self.0.iter().all(|(read, _)| read.position.consumer == consumer)
             && all.iter().any(|read| read.position.consumer != consumer)
         {
-            finding.and(format!("the slow member is {}", cluster.client_name(consumer)));
+            let name = cluster.client_name(consumer);
+            finding.and(format!("The member that fell behind is {name}.")).fact("slowMember", name);
         }
         if longest.has_recovered {
             finding
-                .and("then it shrank")
+                .and(format!("The {measure} shrank later."))
                 .rate(Info, true)
                 .advise("If the delay matters, find out what held up the consumer at that time.");
         } else if self.awaits_turn(all, &evidence) {
-            finding.and("the consumer is catching up in other partitions").rate(Info, true);
+            finding.and("The consumer was catching up in other partitions meanwhile.").rate(Info, true);
         } else if let Some(novelty) = novelty
             && consumed * STALLED < arriving
         {
-            finding
-                .and(format!("at offset {} it gets its first {}", novelty.offset, novelty.change))
-                .advise(super::consumer_stopped::remedy(novelty.change));
+            finding.and(format!("Offset {} holds the first {}.", novelty.offset, novelty.change)).because(
+                "A poison pill. The consumer cannot get past this record.",
+                super::consumer_stopped::remedy(novelty.change),
+            );
         } else if let Some(cause) = cause
             && consumed > 0.0
         {
-            finding.and(cause.clause).advise(cause.action);
+            finding.because(cause.inference, cause.action).observations.extend(cause.observations);
         } else if matches!(laggard, Laggard::Group(_))
             && transfers.is_slow(read.position.connection, &evidence)
         {
-            finding.and("its commits spend most of that time on the network").lacks_cause(
-                "If the application waits for each commit, the network limits it. Otherwise look at the time that \
-                 processing takes.",
+            finding.and("Commits were in transit on the network for most of that time.").lacks_cause(
+                "Check whether the application waits for each commit, which would make the network the \
+                 bottleneck. Otherwise, measure the processing time.",
             );
         } else if consumed * STALLED < arriving {
-            finding.lacks_cause("The consumer has stalled. Look for a blocked thread, a paused partition, or a record that it cannot process.");
-        } else if load == Load::Topics && matches!(laggard, Laggard::Group(_)) {
-            finding.and(format!("{} also reads other topics", cluster.client_name(consumer))).advise(
-                "Make processing faster, or spread the topics over more members. Check \
-                 partition.assignment.strategy: the range assignor gives partition 0 of each topic to the same member.",
+            finding.lacks_cause(
+                "Check the stalled consumer for a blocked thread, a paused partition, or a record that it \
+                 cannot process.",
             );
+        } else if load == Load::Topics && matches!(laggard, Laggard::Group(_)) {
+            finding
+                .and(format!("Client {} also consumed other topics.", cluster.client_name(consumer)))
+                .advise(
+                    "Make processing faster, or spread the topics over more members. Check \
+                         partition.assignment.strategy: the range assignor gives partition 0 of each topic \
+                         to the same member.",
+                );
         } else if load == Load::OnePartition
             && (matches!(laggard, Laggard::Group(_)) || partition_count == Some(1))
         {
             finding.advise(
-                "Make processing faster. More consumers cannot help, since only one reads a partition. More \
-                 partitions or other keys spread the load, but reorder the records of each key that moves.",
+                "Make processing faster. More consumers cannot help, because only one reads \
+                            each partition. More partitions or different keys spread the load, but break the \
+                            order of each key that moves.",
             );
         }
     }
@@ -485,7 +499,7 @@ mod tests {
         talk(|second| 10 + 30 * second).assert_cause(
             "growing-lag",
             Warning,
-            "30 records per second arrive in orders, and 10",
+            "30 records per second arrived in orders, but 10",
         );
         // Catching up, keeping pace, and working off one burst.
         assert_eq!(talk(|second| 90_000 + 5 * second).found(), []);
@@ -526,7 +540,7 @@ mod tests {
                     let done = if index == 0 { second.min(healthy.into()) } else { second };
                     (repeats_offsets || done == second).then_some(10 * done - backlog)
                 });
-                talk.assert_cause("growing-lag", Warning, "10 records per second arrive in orders-0, and 0");
+                talk.assert_cause("growing-lag", Warning, "10 records per second arrived in orders-0, but 0");
             }
         }
         assert_eq!(group(8, 30, |_, second| Some(10 * second)).found(), []);
@@ -536,7 +550,7 @@ mod tests {
     fn the_outcome_decides_the_severity() {
         let after_a_stall =
             |lag: i64| group(1, 200, |_, second| Some(if second < 20 { 0 } else { 10 * second - lag }));
-        after_a_stall(0).assert_cause("growing-lag", Info, "then it shrank");
+        after_a_stall(0).assert_cause("growing-lag", Info, "The lag shrank later.");
         after_a_stall(180).assert_cause("growing-lag", Warning, "about 180");
     }
 
@@ -572,7 +586,7 @@ mod tests {
             });
             talk.action("growing-lag")
         };
-        assert!(action(2900).starts_with("The network limits"));
+        assert!(action(2900).starts_with("Check the bandwidth"));
         assert!(action(100).starts_with("Make processing faster"));
     }
 
@@ -647,7 +661,11 @@ mod tests {
 
     #[test]
     fn the_slow_member_is_named() {
-        beside("orders", "fast", 50001).assert_cause("growing-lag", Warning, "the slow member is slow");
-        assert!(!beside("orders", "slow", 50000).details()[0].1.contains("member is"));
+        beside("orders", "fast", 50001).assert_cause(
+            "growing-lag",
+            Warning,
+            "The member that fell behind is slow.",
+        );
+        assert!(!beside("orders", "slow", 50000).details()[0].1.contains("member that fell behind"));
     }
 }

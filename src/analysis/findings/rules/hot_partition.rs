@@ -11,16 +11,15 @@ pub(super) static KIND: Kind = Kind {
     title: "Hot partition",
     when: when! {
         any_of: [
-            "One of several partitions gets 80 % of at least 200 records of a topic, and most of them have \
-             the same key.",
-            "One partition gets 1000 batches, and 80 % of the bytes of a topic with at least three \
-             partitions. Partitions without data count only if their leader is in the capture.",
+            "One of several partitions receives 80 % of a topic's 200 or more records, mostly with one key.",
+            "One of three or more partitions receives 1000 batches and 80 % of a topic's bytes. Idle \
+             partitions count only if their leader is captured.",
         ],
-        severity: "It is always info.",
+        severity: "Always info.",
     },
-    why: "Its leader and its consumer do most of the work.",
-    action: "Use keys with more distinct values, or no key, but only if the order does not matter: records \
-             that share a key today are then consumed in any order.",
+    why: "One broker and one consumer do most of the work.",
+    action: "Only if order does not matter, use more distinct keys or no key: records that share a key \
+             today would be consumed in any order.",
     reference: "KIP-794",
     explains: &[],
     harm: Harm::Own,
@@ -73,8 +72,8 @@ impl Observer for State {
     }
 }
 
-/// A clause on the key behind a skew. `None` unless there is one, and the topic has other partitions.
-pub(super) fn by_key(skew: &Skew<'_>, report: &Report<'_>) -> Option<String> {
+/// Two observations on the key behind a skew. `None` unless there is one, and the topic has other partitions.
+pub(super) fn by_key(skew: &Skew<'_>, report: &Report<'_>) -> Option<[String; 2]> {
     let cluster = report.cluster;
     let hot = skew.partition;
     if skew.records < KEYED_RECORDS {
@@ -89,7 +88,10 @@ pub(super) fn by_key(skew: &Skew<'_>, report: &Report<'_>) -> Option<String> {
     let partition = cluster.partition_name(hot);
     let producer = cluster.client_name(skew.client);
     (has_others || skew.percent < 100).then(|| {
-        format!("{partition} gets {}% of the captured records, since {producer} sends {key}", skew.percent)
+        [
+            format!("Partition {partition} received {}% of the topic's captured records.", skew.percent),
+            format!("Producer {producer} sent {key}."),
+        ]
     })
 }
 
@@ -102,16 +104,17 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (topic, written) in topics {
         let skew = skews.get(&topic);
         match skew.and_then(|skew| Some((skew, by_key(skew, report)?))) {
-            Some((skew, detail)) => report_dominant_key(skew, detail, report),
+            Some((skew, observations)) => report_dominant_key(skew, observations, report),
             None => report_uneven_bytes(topic, &written, skew, report),
         }
     }
 }
 
 /// One key sends most records to a partition.
-fn report_dominant_key(skew: &Skew<'_>, detail: String, report: &mut Report<'_>) {
+fn report_dominant_key(skew: &Skew<'_>, [share, key]: [String; 2], report: &mut Report<'_>) {
     report
-        .add(&KIND, skew.partition.topic, &Evidence::of_batches(skew.written), detail)
+        .add(&KIND, skew.partition.topic, &Evidence::of_batches(skew.written), share)
+        .and(key)
         .involves([Key::Partition(skew.partition), Key::Client(skew.client)])
         .fact("partition", skew.partition.index);
 }
@@ -139,7 +142,7 @@ fn report_uneven_bytes(
         return;
     }
     let detail = format!(
-        "batches for partition {}, which has {:.0}% of the data of {count} partitions",
+        "Of {count} partitions, partition {} received {:.0}% of the bytes.",
         hot.index,
         share * 100.0
     );
@@ -149,13 +152,13 @@ fn report_uneven_bytes(
         .fact("partition", hot.index);
     match skew.map(|skew| skew.written) {
         Some(written) if written.dominant_key().is_some() => finding,
-        Some(written) if 2 * written.keyless > written.sampled => finding.because(
-            "most of its records have no key",
-            "Check whether the application sets the partition, and which partitioner.class it uses.",
-        ),
+        Some(written) if 2 * written.keyless > written.sampled => finding
+            .and("Most records from this partition's main producer had no key.")
+            .advise("Check whether the application sets the partition, and which partitioner.class it uses."),
         _ => finding.lacks_cause(
-            "Look for a partition that the application sets, and at the keys in `kdissect stats --by \
-             profile`. Another partitioning reorders the records of each key that moves.",
+            "Review the keys in `kdissect stats --by profile`, and check whether the \
+                          application sets the partition. Repartitioning breaks the order of each key that \
+                          moves.",
         ),
     };
 }

@@ -11,18 +11,15 @@ pub(super) static KIND: Kind = Kind {
     title: "Idle connections dropped by the network",
     when: when! {
         any_of: [
-            "After at least 5 s of silence on a connection, the next request is answered by a TCP reset, or \
-             is retransmitted and never acknowledged. New connections to the broker work, and busy ones \
-             lose fewer requests.",
-            "After such a silence, the next request gets no response while the broker answers others. This \
-             happens at least twice, 5 s or more apart.",
+            "After at least 5 s of idle time, a request gets a TCP reset, or is retransmitted and never \
+             acknowledged. New connections work, and busy ones lose fewer requests.",
+            "Twice, at least 5 s apart, such a request gets no response while the broker answers others.",
         ],
-        severity: "It is always a warning.",
+        severity: "Always a warning.",
     },
-    why: "A NAT, firewall or load balancer forgets idle connections without telling the client, whose next \
-          request fails or times out.",
-    action: "Set connections.max.idle.ms of the client below the idle timeout of that device, or increase \
-             that timeout.",
+    why: "The client does not notice a dropped connection until its next request fails or times out.",
+    action: "Set connections.max.idle.ms in the client below the network device's idle timeout, or \
+             increase that timeout.",
     reference: "RFC 5382, section 5",
     explains: &[(
         Link::Route,
@@ -103,9 +100,9 @@ impl Observer for State {
         if connection.end.is_some_and(|end| (end.by, end.flag) == (Side::Broker, EndFlag::Reset))
             && lost.end - lost.sent < SECOND
         {
-            lost.sign = Some("is answered by RST");
+            lost.sign = Some("got a TCP reset (RST)");
         } else if flow.trailing_retransmissions >= 2 {
-            lost.sign = Some("is retransmitted and never acknowledged");
+            lost.sign = Some("was retransmitted and never acknowledged");
         }
     }
 }
@@ -143,12 +140,13 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let sign = dropped.iter().rev().find_map(|lost| lost.sign);
         if uptime.answers.last() >= evidence.first() && (sign.is_some() || evidence.duration() >= IDLE) {
             let detail = format!(
-                "after {idle} or more of idle time, the next request {}",
-                sign.unwrap_or("gets no response")
+                "After a connection was idle for {idle} or more, the next request {}.",
+                sign.unwrap_or("got no response")
             );
             report
                 .add(&KIND, route, &evidence, detail)
-                .and("new connections work")
+                .and("The broker still answered on other connections.")
+                .infer("A NAT gateway, firewall or load balancer silently drops idle connections.")
                 .involves(dropped.iter().map(|lost| Key::Client(lost.client)))
                 .lasts_until(dropped.iter().map(|lost| lost.end).max())
                 .fact("idleMs", idle.as_millis());
@@ -192,7 +190,7 @@ mod tests {
             talk.produce(50001, 1, 0);
             talk
         };
-        talk(60_000, false).assert_cause("idle-connection-dropped", Warning, "after 60.00 s");
+        talk(60_000, false).assert_cause("idle-connection-dropped", Warning, "idle for 60.00 s");
         assert_eq!(talk(100, false).found(), [("no-response", 1)]);
         assert_eq!(talk(60_000, true).found(), []);
     }

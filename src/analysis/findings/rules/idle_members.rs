@@ -13,15 +13,15 @@ pub(super) static KIND: Kind = Kind {
     title: "Group members without partitions",
     when: when! {
         any_of: [
-            "The last assignment of a member stays empty for 10 s. A member of a streams group counts only \
-             if the coordinator names a reason, since it can be a standby.",
-            "The last assignment of a member stays empty for 2 s, and the group has more members than \
-             partitions.",
+            "A member's last assignment stays empty for 10 s. In a streams group, which can have standbys, \
+             the coordinator must give a reason.",
+            "The assignment stays empty for 2 s, and members outnumber partitions.",
         ],
-        severity: "It is a warning from 10 s on, and info before.",
+        severity: "Warning after 10 s, otherwise info.",
     },
-    why: "A member without partitions does nothing. That is only useful as a standby.",
-    action: "Compare the members, their subscriptions and their partitions with kafka-consumer-groups.sh --describe --members --verbose.",
+    why: "A member without partitions consumes nothing, and is useful only as a standby.",
+    action: "Compare the members' subscriptions and assignments with kafka-consumer-groups.sh --describe \
+             --members --verbose.",
     reference: "Kafka documentation, partition.assignment.strategy",
     explains: &[],
     harm: Harm::Own,
@@ -129,7 +129,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let mut evidence = Evidence::default();
         all.iter().for_each(|idle| evidence.merge(&idle.evidence));
         let detail = format!(
-            "no partition is assigned to {}",
+            "No partitions were assigned to {}.",
             listed(all.iter().map(|idle| cluster.client_name(idle.client)))
         );
         let refusal = report.failures_of(all[0].client).iter().find_map(|failure| {
@@ -137,13 +137,14 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 return None;
             }
             Some(format!(
-                "it gets {} for {}",
+                "The member's Metadata requests failed with {} for topic {}.",
                 error_text(failure.code),
                 short(cluster.topic_name(failure.topic?))
             ))
         });
         let finding = report
             .add(&KIND, group, &evidence, detail)
+            .fact("clients", listed(all.iter().map(|idle| cluster.client_name(idle.client))))
             .involves(all.iter().map(|idle| Key::Client(idle.client)));
         finding.rate(Info, all.iter().all(|idle| idle.evidence.duration() < IDLE));
         // At first, it is normal for a member to have no partitions.
@@ -151,7 +152,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
 
         if let Idle { members, partitions: Some(partitions), .. } = *all[0] {
             finding.and(format!(
-                "the capture shows {} for {}",
+                "The capture shows {} for {}.",
                 counted(members, "member"),
                 counted(partitions, "partition")
             ));
@@ -161,7 +162,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     }
 }
 
-/// `refusal` is a clause on a topic for which the member gets no metadata.
+/// `refusal` is a sentence on a topic for which the member gets no metadata.
 fn explain(finding: &mut Finding, idle: &Idle, refusal: Option<String>) {
     let config = if idle.protocol == Protocol::Classic {
         "partition.assignment.strategy"
@@ -170,28 +171,32 @@ fn explain(finding: &mut Finding, idle: &Idle, refusal: Option<String>) {
     };
     match (idle.partitions, refusal) {
         _ if !idle.status.is_empty() => finding.quote(&idle.status).advise(
-            "Correct what the coordinator names, such as a missing source topic. It assigns no tasks until then.",
+            "Fix the problem that the coordinator reports, such as a missing source topic. No \
+                     tasks are assigned until then.",
         ),
-        (Some(0), _) if idle.topics == 0 => finding.because(
-            "it subscribes to no topic",
-            "Check its list of topics. A pattern matches only topics that exist and that the client may describe.",
+        (Some(0), _) if idle.topics == 0 => finding.and("The member's subscription was empty.").advise(
+            "Check the consumer's topic list. A pattern matches only topics that exist and that \
+                     the client may describe.",
         ),
-        (Some(partitions @ 1..), _) if idle.members > partitions && idle.protocol != Protocol::Share => finding.advise(
-            "Run fewer members. Or add partitions, which cannot be undone and moves keys, so that their records can be \
-             read out of order.",
-        ),
-        (_, Some(refusal)) => finding.because(
-            refusal,
-            "Correct the cause of that error. A topic that the member cannot look up is not assigned to it.",
+        (Some(partitions @ 1..), _) if idle.members > partitions && idle.protocol != Protocol::Share => {
+            finding.because(
+                "The group has more members than partitions.",
+                "Run fewer members, or add partitions. Adding partitions cannot be undone and moves keys, \
+                 so their records can be consumed out of order.",
+            )
+        }
+        (_, Some(refusal)) => finding.and(refusal).because(
+            "The topic cannot be assigned because its metadata is unavailable.",
+            "Fix the Metadata error first.",
         ),
         _ if idle.protocol == Protocol::Share => finding.lacks_cause(
-            "Members of a share group can share a partition. Check that the topics exist, and that the share \
-             coordinator is available.",
+            "Check that the topics exist and that the share coordinator is available. A share \
+                          group can have more members than partitions.",
         ),
-        (Some(_), _) if idle.topics > 1 && idle.members > 1 && !idle.has_other_assignor => finding.advise(format!(
-            "Check {config}: the range assignor spreads each topic separately, which leaves members out. Change it in a \
-             rolling restart."
-        )),
+        (Some(_), _) if idle.topics > 1 && idle.members > 1 && !idle.has_other_assignor => finding.because(
+            "The range assignor distributes each topic separately, which leaves some members out.",
+            format!("Check {config}. If the group uses the range assignor, replace it in a rolling restart."),
+        ),
         _ => finding.lacks_cause(KIND.action),
     };
 }
@@ -228,7 +233,7 @@ mod tests {
             let talk = checked().repeat(2, 3000, |talk, round| talk.assign(then.filter(|_| round == 1)));
             talk.repeat(4, 3000, |talk, _| talk.heartbeat(0))
         };
-        talk(None).assert_cause("idle-members", Warning, "no partition is assigned to order-service");
+        talk(None).assert_cause("idle-members", Warning, "No partitions were assigned to order-service");
         assert_eq!(talk(Some("orders")).found(), []);
     }
 
@@ -254,7 +259,7 @@ mod tests {
         };
         assert!(action(3, 1, Some(2), false).starts_with("Run fewer members"));
         assert!(action(3, 2, Some(4), false).contains("range assignor"));
-        assert!(action(1, 0, Some(0), false).starts_with("Check its list of topics"));
+        assert!(action(1, 0, Some(0), false).starts_with("Check the consumer's topic list"));
         for unknown in [action(3, 2, Some(4), true), action(1, 2, Some(4), false), action(1, 1, None, false)]
         {
             assert!(unknown.starts_with("The capture does not show the cause"), "{unknown}");
@@ -269,7 +274,7 @@ mod tests {
             talk.assign(None);
             talk.repeat(5, 3000, |talk, _| talk.heartbeat(0)).action("idle-members")
         };
-        assert!(action(29).starts_with("Correct the cause of that error"));
+        assert!(action(29).starts_with("Fix the Metadata error"));
         assert!(action(0).starts_with("The capture does not show the cause"));
     }
 

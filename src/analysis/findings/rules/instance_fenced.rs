@@ -9,16 +9,13 @@ pub(super) static KIND: Kind = Kind {
     title: "Two members with the same group.instance.id",
     when: when! {
         any_of: [
-            "A request of a static member is refused with FENCED_INSTANCE_ID: a newer member has taken its \
-             instance id.",
-            "A request of a static member is refused with UNRELEASED_INSTANCE_ID: an older member still has \
-             that id.",
+            "FENCED_INSTANCE_ID: a newer static member has taken the instance id.",
+            "UNRELEASED_INSTANCE_ID: an older static member still holds the instance id.",
         ],
-        severity: "A fenced member is always an error. An id that is not released is an error if the member \
-                   does not join afterwards, info if it does within 10 s and that does not recur, and \
-                   otherwise a warning.",
+        severity: "Error if the member is fenced or never joins. Info if it joins within 10 s and the \
+                   rejection does not recur. Otherwise a warning.",
     },
-    why: "Only one member can have an instance id at a time. The other one loses its partitions, and its commits fail.",
+    why: "Only one member can hold an instance id. The other gets no partitions and cannot commit.",
     action: "Give each member its own group.instance.id, which stays the same across its restarts.",
     reference: "KIP-345",
     explains: &[
@@ -51,17 +48,20 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for failure in combined(report.refused(&KIND)) {
         let finding = report.add_failure(&KIND, &failure);
         if let Some(id) = failure.group.and_then(|group| state.0.get((failure.client, group))) {
-            finding.and(format!("its instance id is {id}")).fact("instanceId", &**id);
+            finding.and(format!("The member's instance id is {id}.")).fact("instanceId", &**id);
         }
         if failure.code == UNRELEASED_INSTANCE_ID {
-            finding.and("this member is refused, and the older one keeps its partitions");
+            finding.and("An older member still held the instance id, so this member could not join.");
             finding.action.push_str(
-                " If the older one has crashed, its id is free after the broker's \
-                 group.consumer.session.timeout.ms.",
+                " If the older member has crashed, its id is released after the broker's \
+                           group.consumer.session.timeout.ms.",
             );
         } else {
             // A member that joins again only fences the other one in turn.
-            finding.and("a newer member has replaced this one").rate(Error, true).configured();
+            finding
+                .and("A newer member with the same instance id replaced this one.")
+                .rate(Error, true)
+                .configured();
         }
     }
 }
@@ -85,7 +85,7 @@ mod tests {
         refused(("ConsumerGroupHeartbeat", 0), "ErrorCode", 111, 1, 0).assert_cause(
             "instance-fenced",
             Error,
-            "older one keeps",
+            "An older member still held",
         );
     }
 

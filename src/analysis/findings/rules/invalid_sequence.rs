@@ -6,19 +6,18 @@ use crate::analysis::findings::views::failures::{Ending, Failure};
 pub(super) static KIND: Kind = Kind {
     id: "invalid-sequence",
     severity: Error,
-    title: "Batches out of order or duplicated",
+    title: "Batches rejected for their sequence numbers",
     when: when! {
         any_of: [
-            "A broker refuses a batch with OUT_OF_ORDER_SEQUENCE_NUMBER, DUPLICATE_SEQUENCE_NUMBER or \
+            "A batch is rejected with OUT_OF_ORDER_SEQUENCE_NUMBER, DUPLICATE_SEQUENCE_NUMBER or \
              UNKNOWN_PRODUCER_ID.",
         ],
-        severity: "It is an error if the producer does not recover, and a warning if it does. It is info if \
-                   the batch was a duplicate or only followed a refused one, unless the refusals last. A \
-                   recovery within 10 s is also info after UNKNOWN_PRODUCER_ID, or if the capture can lack \
-                   an earlier refusal.",
+        severity: "Error, or a warning if the producer recovers. Info for brief rejections of duplicates \
+                   or of batches behind a rejected one. Also info after recovery within 10 s, if the code \
+                   is UNKNOWN_PRODUCER_ID or the capture may miss an earlier rejection.",
     },
-    why: "The broker rejects the batches of an idempotent producer, since earlier ones are missing, or it \
-          has them already.",
+    why: "The broker expected another sequence number from this idempotent producer. A gap can mean lost \
+          records.",
     action: "Check for an unclean leader election, which loses acknowledged records.",
     reference: "KIP-98 and KIP-360",
     explains: &[],
@@ -49,28 +48,31 @@ pub(super) fn report(report: &mut Report<'_>) {
         let finding = report.add_failure(&KIND, failure);
         match (failure.code, earlier) {
             (DUPLICATE_SEQUENCE_NUMBER, _) => finding.rate(Info, !failure.persists()).advise(
-                "The records are in the log already. Treat this as a success: sending them again duplicates \
-                 them.",
+                "Treat this error as a success. The records are already in the log, and sending \
+                         them again would duplicate them.",
             ),
-            (UNKNOWN_PRODUCER_ID, _) => finding.advise(
-                "The broker has forgotten the producer. Compare the broker's producer.id.expiration.ms \
-                 and the topic's retention.ms with the longest pause between writes.",
+            (UNKNOWN_PRODUCER_ID, _) => finding.because(
+                "The producer's state has expired on the broker.",
+                "Compare the broker's producer.id.expiration.ms and the topic's retention.ms with the \
+                 longest pause between writes.",
             ),
             (_, Some(earlier)) => finding
-                .and(format!("an earlier batch got {}", error_text(earlier.code)))
+                .and(format!("An earlier batch was rejected with {}.", error_text(earlier.code)))
+                .fact("earlierError", error_text(earlier.code))
                 .rate(Info, failure.ending <= Ending::Unknown && !failure.is_lasting())
-                .advise(
-                    "Look at the error of the earlier batch. The broker refuses those behind it to \
-                     keep their order.",
+                .because(
+                    "To preserve the order, the broker also rejects the batches in flight behind a failed \
+                     one.",
+                    "Investigate the earlier batch's error.",
                 ),
             // A gap without a refused batch means that the broker has lost records.
             (_, None) => {
                 if in_flight > REMEMBERED {
-                    finding.because(
-                        format!("it has up to {in_flight} requests in flight"),
+                    finding.and(format!("The producer had up to {in_flight} requests in flight.")).advise(
                         format!(
-                            "Keep max.in.flight.requests.per.connection at {REMEMBERED} or less, since the broker recognizes no \
-                             older retry. {}", KIND.action
+                            "Keep max.in.flight.requests.per.connection at {REMEMBERED} or less, because \
+                             the broker recognizes retries of only that many batches. {}",
+                            KIND.action
                         ),
                     );
                 } else {

@@ -8,12 +8,12 @@ pub(super) static KIND: Kind = Kind {
     title: "Records rejected for their timestamps",
     when: when! {
         any_of: [
-            "A broker refuses a batch with INVALID_TIMESTAMP.",
+            "A batch is rejected with INVALID_TIMESTAMP.",
         ],
-        severity: "It is an error unless the same batch is accepted later. Then it is a warning, or info if \
-                   that takes less than 10 s and does not recur.",
+        severity: "Error. Warning if the batch is accepted later, or info if that takes under 10 s and \
+                   does not recur.",
     },
-    why: "The topic does not accept timestamps that are too far from the clock of the broker.",
+    why: "The topic rejects timestamps that are too far from the broker's clock.",
     action: "Synchronize the clocks, and check that the application sets timestamps in milliseconds.",
     reference: "KIP-937",
     explains: &[(Link::Client, &[Id::FutureTimestamps])],
@@ -32,16 +32,17 @@ pub(super) fn report(report: &mut Report<'_>) {
         };
         let ahead = Time::from_millis(timestamp) - sent;
         if ahead > SECOND {
-            finding.and("the first record is ahead of the capture's clock");
+            finding.and("The first record's timestamp was ahead of the capture's clock.");
             finding.action.push_str(
-                " A higher message.timestamp.after.max.ms accepts such records, but they delay the \
-                 deletion of their segments.",
+                " A higher message.timestamp.after.max.ms accepts such records, but they delay \
+                           the deletion of their segments.",
             );
         } else if ahead.abs() > SECOND {
-            finding.and(format!("the first record is {} old", ahead.abs()));
+            finding
+                .and(format!("The first record's timestamp was {} behind the capture's clock.", ahead.abs()));
             finding.action.push_str(
-                " A higher message.timestamp.before.max.ms accepts old records, but retention can \
-                 delete them before they are read.",
+                " A higher message.timestamp.before.max.ms accepts old records, but retention \
+                           can delete them before they are read.",
             );
         }
     }

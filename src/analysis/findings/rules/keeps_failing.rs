@@ -9,17 +9,17 @@ pub(super) static KIND: Kind = Kind {
     title: "Operation keeps failing",
     when: when! {
         any_of: [
-            "An operation gets a retriable error code that has no rule of its own at least three times over \
-             3 s, and does not succeed afterwards.",
-            "An operation gets such a code for 10 s or more before it succeeds.",
-            "An operation gets a code that is normal once, such as MEMBER_ID_REQUIRED, at least three times \
-             over 15 s, and does not succeed afterwards.",
+            "A retriable error that no other rule covers occurs three times over 3 s, without a later \
+             success.",
+            "Such an error lasts at least 10 s before a success.",
+            "An error that is normal once, such as MEMBER_ID_REQUIRED, occurs three times over 15 s, \
+             without a later success.",
         ],
-        severity: "It is an error if the operation does not succeed. It is a warning if it does, if the \
-                   capture can lack that, or if a member keeps being told to join again.",
+        severity: "Error. Warning if the operation finally succeeds, the outcome is unknown, or a member \
+                   is repeatedly told to rejoin.",
     },
-    why: "Clients retry without telling the application, which only sees a timeout or no progress.",
-    action: "See `kdissect errors` for the meaning of the code.",
+    why: "Clients usually retry silently, so the application sees only a timeout or no progress.",
+    action: "Look up the error code with `kdissect errors`.",
     reference: "Kafka protocol guide, error codes",
     explains: &[(Link::Client, &[Id::MetadataStorm, Id::ConnectionChurn, Id::ErrorBurst])],
     harm: Harm::Own,
@@ -32,7 +32,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         if failure.meaning != Meaning::Final && failure.is_lasting() {
             let finding = super::request_refused::add(report, &KIND, failure);
             if failure.meaning == Meaning::Step {
-                finding.and("this code is normal once, but the client never gets past it");
+                finding.and("This error is normal once, but the client kept receiving it.");
                 // A busy member has until its rebalance timeout to join.
                 finding.rate(Warning, failure.code == REBALANCE_IN_PROGRESS);
             }

@@ -6,17 +6,17 @@ use crate::analysis::settings::KeyHash;
 pub(super) static KIND: Kind = Kind {
     id: "keys-spread",
     severity: Info,
-    title: "Producer spreads a key over partitions",
+    title: "Producer sends the same key to several partitions",
     when: when! {
         any_of: [
-            "One producer sends at least 20 records with keys that each change their partition twice or \
-             more, while the number of partitions stays the same.",
+            "A producer sends at least 20 records whose keys each change partition twice or more, while \
+             the partition count is constant.",
         ],
-        severity: "It is always info.",
+        severity: "Always info.",
     },
-    why: "Kafka keeps the order only within a partition, so the records of a key are consumed out of order.",
-    action: "If the order of a key matters, let partitioner.class hash the key and set no partition. Let consumers \
-             catch up first, since the change moves keys.",
+    why: "Kafka preserves order only within a partition, so a key's records can be consumed out of order.",
+    action: "If order matters, let partitioner.class hash the key, and set no explicit partition. The \
+             change moves keys, so let consumers catch up first.",
     reference: "Kafka documentation, partitioner.class",
     explains: &[],
     harm: Harm::Records,
@@ -35,9 +35,9 @@ pub(super) fn report(report: &mut Report<'_>) {
         let Some(example) = written.spread_keys().next() else { continue };
         let name = report.cluster.topic_name(topic);
         let detail = format!(
-            "sends the same key to different partitions of {name}, as a round-robin or random partitioner does ({} of {} that were followed)",
+            "For {} of {}, records with the same key went to different partitions of {name}.",
             written.spread_keys().count(),
-            counted(written.keys.len(), "key")
+            counted(written.keys.len(), "sampled key")
         );
         let mut evidence = Evidence { messages: Vec::new(), ..Evidence::of_batches(written) };
         example.moved_in.into_iter().for_each(|number| evidence.cite(number));
@@ -49,7 +49,10 @@ pub(super) fn report(report: &mut Report<'_>) {
             .involves([Key::Topic(topic)])
             .fact("topic", name)
             .known("key", example.text.as_deref())
-            .advise(format!("{}{}", KIND.action, way.unwrap_or_default()));
+            .because(
+                "The producer ignores the key, as a round-robin or random partitioner does.",
+                format!("{}{}", KIND.action, way.unwrap_or_default()),
+            );
     }
 }
 

@@ -5,19 +5,18 @@ use super::prelude::*;
 pub(super) static KIND: Kind = Kind {
     id: "late-heartbeats",
     severity: Warning,
-    title: "Heartbeats near the session timeout",
+    title: "Late heartbeats",
     when: when! {
         any_of: [
-            "Two heartbeats of a member, at most 10 minutes apart, each come after more than 75 % of its \
-             session timeout.",
-            "The coordinator sets the interval, as it does since KIP-848, and two such heartbeats each come \
-             after more than three times that interval.",
+            "Twice within 10 minutes, a member's heartbeat gap exceeds 75 % of its session timeout.",
+            "Twice within 10 minutes, the gap exceeds three times the interval that the coordinator sets \
+             (KIP-848).",
         ],
-        severity: "It is a warning if it is measured by the session timeout, and info if by the interval.",
+        severity: "Warning in the first case, info in the second.",
     },
-    why: "If the next one is a little later, the coordinator removes the member and the group rebalances.",
-    action: "Check heartbeat.interval.ms, and look for long pauses of the client. A longer session.timeout.ms leaves \
-             a dead member's partitions unread for longer.",
+    why: "If a gap exceeds the session timeout, the coordinator removes the member and the group rebalances.",
+    action: "Check heartbeat.interval.ms, and look for client pauses. A longer session.timeout.ms leaves a \
+             dead member's partitions unread for longer.",
     reference: "KIP-62 and KIP-735",
     explains: &[],
     harm: Harm::Own,
@@ -79,9 +78,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let Some(episode) = episodes.worst() else { continue };
         let Late { client, coordinator, limit_ms, is_interval } = episode.facts;
         let detail = if is_interval {
-            format!("heartbeats after more than three times the {limit_ms} ms that the coordinator asks for")
+            format!(
+                "Gaps between heartbeats exceeded three times the {limit_ms} ms interval that the \
+                     coordinator set."
+            )
         } else {
-            format!("heartbeats after more than 75% of the session timeout of {limit_ms} ms")
+            format!("Gaps between heartbeats exceeded 75% of the {limit_ms} ms session timeout.")
         };
         report
             .add(&KIND, client, &episode.evidence, detail)

@@ -11,15 +11,14 @@ pub(super) static KIND: Kind = Kind {
     title: "Preferred leaders are not restored",
     when: when! {
         any_of: [
-            "Other brokers lead at least half of the partitions that prefer a broker, although it is in \
-             sync for them. The capture shows no restart of it and no change of those partitions, or that \
-             state has lasted for 10 minutes.",
+            "A broker is in sync but not the leader for at least half of the partitions that prefer it. \
+             After a restart or partition change, this must last 10 minutes.",
         ],
-        severity: "It is a warning if it lasts for 10 minutes, and otherwise info.",
+        severity: "Warning after 10 minutes, otherwise info.",
     },
-    why: "The other brokers carry its share of the load. Controllers move leaders back every 5 minutes, unless that is \
-          turned off.",
-    action: "Start a preferred leader election with `kafka-leader-election.sh --election-type preferred`, and check \
+    why: "Other brokers carry this broker's load. By default, the controller restores preferred leaders \
+          every 5 minutes.",
+    action: "Run `kafka-leader-election.sh --election-type preferred`, and check \
              auto.leader.rebalance.enable.",
     reference: "Kafka documentation, balancing leadership",
     explains: &[],
@@ -73,18 +72,19 @@ pub(super) fn report(report: &mut Report<'_>) {
             continue;
         };
         let detail = format!(
-            "broker {} is in sync and the preferred leader of {}, which other brokers lead; of the partitions in the \
-             capture it leads {}",
+            "Broker {} did not lead {}, although it was the preferred leader and in sync.",
             node.id,
             listed(displaced.iter().map(|partition| cluster.partition_name(*partition))),
-            if led == 0 { "none".to_owned() } else { led.to_string() }
         );
+        let count = if led == 0 { "none".to_owned() } else { led.to_string() };
         report
             .add(&KIND, Subject::Broker(address), &evidence, detail)
+            .and(format!("Broker {} led {count} of the partitions in the capture.", node.id))
             .involves([Key::Node(node)])
             .rate(Warning, is_overdue)
             .fact("nodeId", node.id)
-            .fact("displacedPartitions", displaced.len() as i64);
+            .fact("displacedPartitions", displaced.len() as i64)
+            .fact("ledPartitions", led as i64);
     }
 }
 

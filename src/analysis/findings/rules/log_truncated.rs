@@ -9,19 +9,20 @@ use crate::analysis::findings::Finding;
 pub(super) static KIND: Kind = Kind {
     id: "log-truncated",
     severity: Error,
-    title: "Log truncated, and records lost",
+    title: "Records lost to log truncation",
     when: when! {
         any_of: [
-            "A leader says that an epoch ends before offsets that were acknowledged or committed in it.",
-            "Other records get offsets that were already acknowledged or committed.",
-            "The end of a log falls below such offsets.",
+            "A leader reports that an epoch ends before offsets acknowledged or committed in it.",
+            "Such offsets are reused for other records.",
+            "The log end falls below such offsets.",
         ],
-        severity: "It is an error. It is a warning if the capture shows no client that wrote or read the \
-                   lost records, or if the topic was deleted and created again.",
+        severity: "Error. Warning if no captured client produced or consumed the lost records, or if the \
+                   topic was recreated.",
     },
-    why: "The records are gone, and others get their offsets. Consumers that had read them hold data that the log does not.",
-    action: "The capture does not show the reason. Look in the logs of the brokers for an unclean election, a restart \
-             without data, or a deleted topic.",
+    why: "The records are gone, and their offsets are reused. Consumers may hold data that is no longer in \
+          the log.",
+    action: "Check the broker logs for an unclean leader election, a restart without data, or a deleted \
+             topic.",
     reference: "KIP-101, KIP-320 and KIP-516",
     explains: &[
         (Link::Topic, &[Id::RecordsRepeated, Id::RecordsSkipped, Id::RecordsLate, Id::CommitMismatch]),
@@ -142,7 +143,7 @@ impl Loss<'_> {
     fn leaders(&self) -> [String; 2] {
         let Truncation { old, new, .. } = self.truncation;
         let name = |node: Option<i32>, endpoint: Endpoint| {
-            node.map_or(endpoint.to_string(), |id| format!("broker {id}"))
+            node.map_or(format!("the broker at {endpoint}"), |id| format!("broker {id}"))
         };
         let elected = self.change.and_then(|change| change.new.replicas.leader);
         [name(old.node, old.endpoint), name(elected.or(new.node), new.endpoint)]
@@ -172,7 +173,7 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, reason: Reason, losses: &[Los
             truncation.offset
         )
     });
-    let finding = report.add(&KIND, topic, &evidence, format!("the log was truncated: {}", listed(falls)));
+    let finding = report.add(&KIND, topic, &evidence, format!("The log was truncated in {}.", listed(falls)));
     finding.lasts_until(end).rate(Warning, acknowledged + delivered == 0 || reason == Reason::Recreated);
     let bound = if losses.iter().any(|loss| loss.truncation.has_uncounted) { "at least " } else { "" };
     if acknowledged > 0 {
@@ -192,10 +193,14 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, reason: Reason, losses: &[Los
             (_, false) => "1",
         };
         let lost = counted(acknowledged, "acknowledged record");
-        finding.and(format!("that loses {bound}{lost} of {} (acks={acks})", listed(producers)));
+        let noun = if producers.len() == 1 { "Producer" } else { "Producers" };
+        finding
+            .and(format!("{noun} {} lost {bound}{lost} (acks={acks}).", listed(&producers)))
+            .in_brief(capitalized(format!("{bound}{lost} lost")))
+            .fact("producers", Vec::from_iter(producers));
     }
     if delivered > 0 {
-        finding.and(format!("consumers had already got {bound}{}", counted(delivered, "lost offset")));
+        finding.and(format!("Consumers had already fetched {bound}{delivered} of the truncated offsets."));
     }
     // The leaders are those of the first loss.
     let is_shared = losses.iter().all(|loss| loss.leaders() == first.leaders());
@@ -222,7 +227,10 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, reason: Reason, losses: &[Los
     });
     if let Some(account) = unaware.next() {
         let reader = ledger.reader_of(account).name(cluster);
-        finding.and(format!("{reader} kept its position, so it never gets the new records at these offsets"));
+        finding.and(format!(
+            "The fetch position of {reader} was not reset, so it skipped the new records at \
+                          these offsets."
+        ));
     }
     finding
         .fact("topic", cluster.topic_name(topic))
@@ -232,12 +240,15 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, reason: Reason, losses: &[Los
         .fact("lostRecords", i64::try_from(acknowledged).unwrap_or(i64::MAX))
         .fact("deliveredOffsets", i64::try_from(delivered).unwrap_or(i64::MAX));
     if truncation.sign == Sign::LowerEnd && reason != Reason::Recreated {
-        finding.and("only the end of the log shows it, so the numbers are approximate");
+        finding.and(
+            "These numbers are approximate, because the capture shows only that the log end moved \
+                     back.",
+        );
     }
 }
 
 fn explain(finding: &mut Finding, reason: Reason, loss: &Loss<'_>, place: &str) {
-    const RESEND: &str = "Send the lost records again from their source.";
+    const RESEND: &str = "Resend the lost records from their source.";
     let had_acks_one = loss.truncation.acknowledged.count() > 0 && !loss.truncation.had_acks_all;
     let acks = if had_acks_one {
         " Use acks=all, so that a record is acknowledged only when the ISR has it."
@@ -247,51 +258,69 @@ fn explain(finding: &mut Finding, reason: Reason, loss: &Loss<'_>, place: &str) 
     let listing = loss.change.and_then(|change| change.listing);
     let was_alone = listing.is_some_and(|listing| listing.replicas.in_sync.len() == 1);
     let copies = if was_alone && loss.truncation.had_acks_all {
-        " With min.insync.replicas=2, a leader that is alone in the ISR refuses writes."
+        " With min.insync.replicas=2, a leader that is alone in the ISR rejects writes."
     } else {
         ""
     };
     let [old, new] = loss.leaders();
     let succession = if old == new { "again".to_owned() } else { format!("after {old}") };
-    let (name, clause, action) = match reason {
+    let (name, clause, cause, action) = match reason {
         Reason::Recreated => (
             "recreated",
-            "the partition did not exist in between, so the topic was deleted and created again".to_owned(),
-            "If that was not intended, check auto.create.topics.enable. Check that no group has kept offsets of the old \
-             topic, which would make it skip records."
+            "a broker had earlier reported that the partition did not exist".to_owned(),
+            Some("The topic was deleted and recreated.".to_owned()),
+            "If that was not intended, check auto.create.topics.enable. Check that no group still has \
+             offsets from the old topic, which would make it skip records."
                 .to_owned(),
         ),
         Reason::TwoLeaders => (
             "two-leaders",
-            format!("{old} went on acknowledging records after {new} had become the leader"),
-            format!("{RESEND} Find out what cut the old leader off from the controller.{acks}"),
+            format!("{old} kept acknowledging records after {new} had become leader"),
+            Some("A zombie leader. The old leader did not know that it had been replaced.".to_owned()),
+            format!("{RESEND} Find out why the old leader lost contact with the controller.{acks}"),
         ),
         Reason::Unclean => (
             "unclean-election",
-            format!("in an unclean election, {new} became the leader {succession}, although it was not in sync"),
+            format!("{new} was not in sync when it became leader {succession}"),
+            Some("An unclean leader election.".to_owned()),
             format!("{RESEND} {}{acks}{copies}", super::unclean_election::prevention(loss.change.as_ref())),
         ),
         Reason::CommittedLost => (
             "committed-lost",
-            format!("{new} became the leader after {old}, and lacks records that all in-sync replicas had"),
-            format!("{RESEND} Either the election was unclean, or {new} had lost its data; its log says which."),
+            format!("{new} became leader after {old}, but lacked fully replicated records"),
+            Some(format!("Either the election was unclean, or {new} had lost its data.")),
+            format!("{RESEND} Check the broker log on the new leader for the cause."),
         ),
         Reason::NotReplicated => (
             "not-replicated",
-            format!("{old} acknowledged them before {new} had them, which then became the leader"),
+            format!("leadership moved from {old} to {new}"),
+            Some(capitalized(format!("{new} became leader before it had replicated these records."))),
             format!("{RESEND}{acks}"),
         ),
         Reason::SameLeader => (
             "same-leader",
-            format!("{old} served the partition before and after, so it has lost the data itself"),
+            format!("{old} served the partition both before and after the truncation"),
+            Some("The broker lost its own copy of the data.".to_owned()),
             format!(
-                "{RESEND} Look in the log of the broker for a crash before the data reached the disk, for log.dirs on a \
-                 volume that does not last, or for a deleted topic.{acks}"
+                "{RESEND} Check the broker log for a crash before the data was flushed, log.dirs on an \
+                     ephemeral volume, or a deleted topic.{acks}"
             ),
         ),
-        Reason::Unknown => ("unknown", "the reason is unknown".to_owned(), KIND.action.to_owned()),
+        Reason::Unknown => (
+            "unknown",
+            "the capture does not show why the log was truncated".to_owned(),
+            None,
+            KIND.action.to_owned(),
+        ),
     };
-    finding.and(format!("{place}{clause}")).advise(action).fact("reason", name);
+    finding.likely_cause = cause;
+    let elected = loss.change.and_then(|change| change.new.replicas.leader);
+    finding
+        .and(capitalized(format!("{place}{clause}.")))
+        .advise(action)
+        .fact("reason", name)
+        .known("oldLeader", loss.truncation.old.node)
+        .known("newLeader", elected.or(loss.truncation.new.node));
 }
 
 #[cfg(test)]
@@ -332,16 +361,14 @@ mod tests {
         let first = |talk: Talk| talk.findings().remove(0);
         let lost = first(failover(1, &[1, 2], 6));
         assert_eq!((lost.kind.id, lost.severity), ("log-truncated", Error));
-        assert!(
-            lost.detail.contains(
-                "4 acknowledged records of order-service (acks=1); broker 1 acknowledged them before"
-            )
-        );
+        assert!(lost.detail.contains(
+            "order-service lost 4 acknowledged records (acks=1). Leadership moved from \
+                           broker 1"
+        ));
+        assert!(lost.detail.contains("Broker 2 became leader before it had replicated"));
         assert!(!lost.action.contains("unclean"));
-        assert!(first(failover(-1, &[1], 6)).detail.contains("in an unclean election, broker 2"));
-        assert!(
-            first(failover(-1, &[1, 2], 6)).detail.contains("lacks records that all in-sync replicas had")
-        );
+        assert!(first(failover(-1, &[1], 6)).detail.contains("Broker 2 was not in sync"));
+        assert!(first(failover(-1, &[1, 2], 6)).detail.contains("lacked fully replicated records"));
         assert!(failover(-1, &[1, 2], 10).causes().iter().all(|(_, severity)| *severity == Info));
     }
 
@@ -414,8 +441,8 @@ mod tests {
             write(&mut talk, 50002, -1, 0..1);
             loss(talk).unwrap()
         };
-        assert!(detail(0).contains("deleted and created again"));
-        assert!(detail(1).contains("broker 2 became the leader"));
+        assert!(detail(0).contains("deleted and recreated"));
+        assert!(detail(1).contains("Broker 2 became leader"));
     }
 
     #[test]
@@ -425,7 +452,7 @@ mod tests {
         talk.produce(50001, 1, 3);
         write(&mut talk, 50001, 1, 10..20);
         write(&mut talk, 50002, 1, 15..16);
-        assert!(loss(talk).unwrap().contains("has lost the data itself"));
+        assert!(loss(talk).unwrap().contains("lost its own copy"));
     }
 
     #[test]
@@ -439,10 +466,10 @@ mod tests {
             write(&mut talk, 50002, -1, 5..6);
             loss(talk).unwrap()
         };
-        assert!(detail(&[1], 1, 2).contains("has lost the data itself"));
-        assert!(detail(&[1, 2], 1, 2).contains("the reason is unknown"));
-        assert!(detail(&[1, 2], 2, 1).contains("in an unclean election"));
-        assert!(!detail(&[1, 2], 2, 3).contains("in an unclean election"));
+        assert!(detail(&[1], 1, 2).contains("lost its own copy"));
+        assert!(detail(&[1, 2], 1, 2).contains("does not show why"));
+        assert!(detail(&[1, 2], 2, 1).contains("An unclean leader election"));
+        assert!(!detail(&[1, 2], 2, 3).contains("An unclean leader election"));
     }
 
     #[test]
@@ -506,7 +533,7 @@ mod tests {
             write(&mut talk, 50000 + number, 1, i64::from(number)..i64::from(number) + 1);
         }
         write(&mut talk, 50020, 1, 8..10);
-        assert!(loss(talk).unwrap().contains("loses 1 acknowledged record of late (acks=1)"));
+        assert!(loss(talk).unwrap().contains("Producer late lost 1 acknowledged record (acks=1)"));
     }
 
     #[test]
@@ -518,8 +545,8 @@ mod tests {
             write(&mut talk, 50002, 1, from..from + 2);
             loss(talk).unwrap()
         };
-        assert!(detail(3).contains("loses at least 32 acknowledged"));
-        assert!(detail(81).contains("loses 10 acknowledged"));
+        assert!(detail(3).contains("lost at least 32 acknowledged"));
+        assert!(detail(81).contains("lost 10 acknowledged"));
     }
 
     #[test]
@@ -563,7 +590,7 @@ mod tests {
             write(&mut talk, 50002, -1, 5..6);
             loss(talk).unwrap()
         };
-        assert!(detail(2).contains("in an unclean election, broker 1 became the leader again"));
+        assert!(detail(2).contains("Broker 1 was not in sync when it became leader again"));
         assert!(!detail(1).contains("unclean"));
     }
 }

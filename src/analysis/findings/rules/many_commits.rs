@@ -9,16 +9,14 @@ pub(super) static KIND: Kind = Kind {
     title: "Offsets committed for almost every record",
     when: when! {
         any_of: [
-            "A consumer sends 500 commits at ten or more per second, and its offsets advance by at most two \
-             records for each.",
-            "A consumer sends 60 such commits over at least 2 s, and spends half of its time waiting for \
-             them.",
+            "A consumer sends 500 commits, ten or more per second, averaging at most two records each.",
+            "A consumer spends half its time waiting for 60 such commits, over at least 2 s.",
         ],
-        severity: "It is always info.",
+        severity: "Always info.",
     },
-    why: "Each commit is a request and a record in __consumer_offsets.",
-    action: "Commit every few seconds, after processing; a crash then repeats the records since the last \
-             commit, so processing must tolerate that.",
+    why: "Each commit costs a request and a write to __consumer_offsets.",
+    action: "Commit every few seconds, after processing. A crash then redelivers the records since the \
+             last commit, so processing must tolerate duplicates.",
     reference: "Kafka documentation, auto.commit.interval.ms",
     explains: &[],
     harm: Harm::Own,
@@ -42,8 +40,14 @@ pub(super) fn report(report: &mut Report<'_>) {
         if rounds.records_each() > 2.0 || !is_too_often {
             continue;
         }
-        let detail = format!("OffsetCommit requests, {:.1} records for each commit", rounds.records_each());
-        let finding = report.add_rounds(&KIND, client, &rounds, detail);
+        let detail = format!(
+            "Sent {} OffsetCommit requests, averaging {:.1} records per commit.",
+            rounds.count,
+            rounds.records_each()
+        );
+        let finding = report
+            .add_rounds(&KIND, client, &rounds, detail)
+            .fact("records", i64::try_from(rounds.records).unwrap_or(i64::MAX));
         if rounds.records == 0 {
             finding.advise("Commit only when an offset has changed.");
         }

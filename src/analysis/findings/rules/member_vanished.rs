@@ -16,19 +16,19 @@ use crate::support::sort::IndexSort;
 pub(super) static KIND: Kind = Kind {
     id: "member-vanished",
     severity: Info,
-    title: "Member disappears without leaving its group",
+    title: "Member disconnected without leaving its group",
     when: when! {
         any_of: [
-            "A member closes its connection to the coordinator together with another one, does not leave its \
-             group, and is not heard again in the remaining 3 s or more of the capture. Other members go on, \
-             records wait for the group, or its producer ends with it in an open transaction. It does not \
-             count if it had missed heartbeats before, or if its instance id returns.",
+            "A member closes its coordinator connection and another at once, without leaving, and stays \
+             silent for the rest of the capture (at least 3 s). Other members continue, records are \
+             waiting, or its transaction stays open. Members that had missed heartbeats, or whose instance \
+             id returns, are excluded.",
         ],
-        severity: "It is as serious as its consequences, and info without any.",
+        severity: "As severe as its consequences, otherwise info.",
     },
-    why: "Brokers do not take a closed connection for the end of a process. Its partitions, its locked records and \
-          its open transaction wait for their timeouts.",
-    action: "Unless it was stopped on purpose, look in the application's log and at its exit status for a crash.",
+    why: "Disconnecting does not end a membership. Any partitions, record locks or open transaction are \
+          held until they time out.",
+    action: "Unless the application was stopped on purpose, check its log and exit status for a crash.",
     reference: "Kafka documentation, detecting consumer failures",
     explains: &[
         (Link::Group, &[Id::SlowRebalance]),
@@ -207,10 +207,11 @@ fn describe(vanished: &Vanished<'_>, state: &State, report: &mut Report<'_>) {
     let mut evidence = Evidence::default();
     evidence.cite(member.seen.number);
     evidence.add_time(Some(time));
-    let detail =
-        format!("{name} closed its connections without leaving, and that member was not heard again");
+    let detail = format!("Client {name} closed its connections without leaving the group.");
     let finding = report
         .add(&KIND, key.group, &evidence, detail)
+        .and("The capture has no later request with that member id.")
+        .infer("The process crashed, was killed, or exited without leaving the group.")
         .may_begin_at(member.seen.time)
         .lasts_until(time + SECOND)
         .involves([Key::Client(member.client)])
@@ -219,8 +220,10 @@ fn describe(vanished: &Vanished<'_>, state: &State, report: &mut Report<'_>) {
         .known("sessionTimeoutMs", member.session_timeout_ms);
     // The members of a share group do not own their partitions.
     if member.protocol != Protocol::Share {
-        let timeout = member.session_timeout_ms.map_or(String::new(), |timeout| format!(" of {timeout} ms"));
-        finding.and(format!("the group can wait for it until its session timeout{timeout}")).advise(format!(
+        if let Some(timeout) = member.session_timeout_ms {
+            finding.and(format!("The member had a session timeout of {timeout} ms."));
+        }
+        finding.infer("The group may wait for the member until its session times out.").advise(format!(
             "{} {} {}",
             KIND.action,
             advice_on_leaving(member, cluster),
@@ -235,10 +238,13 @@ fn describe(vanished: &Vanished<'_>, state: &State, report: &mut Report<'_>) {
         state.transactions.has_changed_id(one) && StreamsId::of(cluster.client(one.producer)).is_none()
     });
     if has_new_id {
-        finding.and("its successor has another transactional id").action.push_str(
-            " Give each instance a transactional.id that stays the same after a restart, which then aborts its open \
-             transaction at once.",
-        );
+        finding
+            .and("The client later started a producer with a different transactional id.")
+            .action
+            .push_str(
+                " Give each instance a transactional.id that stays the same across restarts, so that \
+                       a restart aborts the open transaction at once.",
+            );
     }
     finding.known("transactionalId", transactions.first().map(|one| cluster.transactional_id(one.id)));
 }
@@ -281,7 +287,11 @@ mod tests {
 
     #[test]
     fn a_crash_is_one_cause_and_as_serious_as_its_open_transaction() {
-        ended(working(), ALL).assert_cause("member-vanished", Warning, "left a transaction of pricer-1 open");
+        ended(working(), ALL).assert_cause(
+            "member-vanished",
+            Warning,
+            "left a transaction open (transactional id pricer-1",
+        );
         let mut talk = ended(working(), ALL);
         initialize(&mut talk, 51200, "pricer-1");
         talk.assert_cause("member-vanished", Info, "session timeout of 10000 ms");
@@ -351,6 +361,6 @@ mod tests {
         let details = ended(talk, &[ALL, &[50400, 50401]].concat()).details();
         let has_transaction =
             |name| details.iter().find(|(_, text)| text.starts_with(name)).unwrap().1.contains("pricer-1");
-        assert!(has_transaction("pricer") && !has_transaction("neighbor"));
+        assert!(has_transaction("Client pricer") && !has_transaction("Client neighbor"));
     }
 }

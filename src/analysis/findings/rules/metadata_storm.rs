@@ -6,16 +6,16 @@ use crate::analysis::findings::tools::episode_log::EpisodeLog;
 pub(super) static KIND: Kind = Kind {
     id: "metadata-storm",
     severity: Warning,
-    title: "Many Metadata requests",
+    title: "Metadata request storm",
     when: when! {
         any_of: [
             "A client sends 30 Metadata requests within 10 s on one connection.",
         ],
-        severity: "It is always a warning.",
+        severity: "Always a warning.",
     },
-    why: "Metadata is needed at the start, every 5 minutes by default, and after errors.",
-    action: "If the responses have errors, correct their cause. If not, let the application keep the \
-             metadata instead of asking again.",
+    why: "These requests load the brokers. Clients need metadata only at startup, every few minutes, and \
+          after errors.",
+    action: "Fix any errors in the responses. Otherwise, cache the metadata in the application.",
     reference: "KIP-580",
     explains: &[],
     harm: Harm::Passing,
@@ -28,6 +28,8 @@ pub(super) static KIND: Kind = Kind {
 const REQUESTS: Threshold = Threshold::times(30).within(Duration::from_secs(10));
 /// The requests that any client can send at its start.
 const USUAL: u64 = 5;
+/// The likely cause of a storm that comes with errors.
+const REFRESHES: &str = "The client refreshes its metadata after each error.";
 
 /// By connection, since many clients can have the same client id.
 pub(super) struct State(EpisodeLog<u64, Storm>);
@@ -81,8 +83,9 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (_, Episode { evidence, facts: storm, .. }) in state.0.iter() {
         let is_for_all = storm.for_all_topics > evidence.count / 2;
         let error = if storm.refused >= storm.succeeded { storm.last_error.map(error_text) } else { None };
-        let scope = if is_for_all { ", for all topics" } else { "" };
-        let detail = format!("{:.0} Metadata requests per second{scope}", evidence.rate());
+        let scope = if is_for_all { " for all topics" } else { "" };
+        let rate = evidence.rate().round_ties_even() as i64;
+        let requests = format!("{} per second", counted(rate, "Metadata request"));
         // An error explains the requests only if it recurs for most of their time.
         let lasts_as_long = |errors: &Evidence| {
             elapsed(errors.first().max(evidence.first()), errors.last().min(evidence.last()))
@@ -91,30 +94,33 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let mut failures = report.failures_of(storm.client).iter();
         let failure = failures.find(|failure| failure.api != METADATA && lasts_as_long(&failure.evidence));
         let finding = report
-            .add(&KIND, storm.client, evidence, detail)
+            .add(&KIND, storm.client, evidence, format!("Sent {requests}{scope}."))
+            .in_brief(requests)
+            .fact("requestsPerSecond", rate)
             .involves(storm.broker.map(Key::Broker))
             .may_begin_at(storm.onset)
             .episode((is_for_all, &error), evidence.duration().as_nanos());
         if let Some(error) = error {
-            finding.and(format!("responses have {error}"));
             finding
-                .advise(format!("Correct the cause of {error}, after which clients ask for metadata again."));
+                .and(format!("Metadata responses contained {error}."))
+                .because(REFRESHES, format!("Fix the cause of {error}."));
             finding.fact("error", error);
         } else if let Some(failure) = failure {
-            finding.because(
-                format!("its other requests get {}", error_text(failure.code)),
-                "Correct the cause of that error, after which clients ask for metadata again.",
-            );
+            let error = error_text(failure.code);
+            finding
+                .and(format!("The client's other requests failed with {error} meanwhile."))
+                .because(REFRESHES, format!("Fix the cause of {error}."))
+                .fact("otherError", error);
         } else if storm.succeeded > 0 {
             if storm.refused == 0 {
-                finding.and("no response has an error");
+                finding.and("No Metadata response contained an error.");
             }
             finding.lacks_cause(if is_for_all {
-                "Find the code that lists all topics, such as a health check, and let it keep the result or name \
-                 its topics. With a pattern subscription, check metadata.max.age.ms."
+                "Look for code that lists all topics, such as a health check. Cache its result, or request \
+                 only the topics it needs. With a pattern subscription, check metadata.max.age.ms."
             } else {
-                "Look for code that looks up topics or offsets in a \
-                 loop, and let it pause or keep the result. Check metadata.max.age.ms too."
+                "Look for code that queries topics or offsets in a loop, and add a backoff or cache the \
+                 result. Also check metadata.max.age.ms."
             });
         }
     }
@@ -148,8 +154,8 @@ mod tests {
             });
             talk.action("metadata-storm")
         };
-        assert!(action(35).starts_with("Correct the cause of that error"));
-        assert!(!action(2).starts_with("Correct the cause of that error"));
+        assert!(action(35).starts_with("Fix the cause of KAFKA_STORAGE_ERROR"));
+        assert!(!action(2).starts_with("Fix the cause of KAFKA_STORAGE_ERROR"));
     }
 
     #[test]

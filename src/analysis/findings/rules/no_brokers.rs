@@ -8,16 +8,15 @@ pub(super) static KIND: Kind = Kind {
     title: "Metadata lists no brokers",
     when: when! {
         any_of: [
-            "A Metadata response has an empty list of brokers, and no error that explains it.",
+            "A Metadata response lists no brokers, and no error explains why.",
         ],
-        severity: "It is an error if there are several, and the capture shows that no later one has \
-                   brokers. It is a warning if there is only one. If a later one has brokers, or can be \
-                   missing, it is info within 10 s and a warning after that.",
+        severity: "Error, or a warning for a single response. If brokers are listed later or the outcome \
+                   is unknown, info within 10 s and otherwise a warning.",
     },
-    why: "The client has no broker to connect to. Brokers are listed only if they are unfenced and have the \
-          listener that the client uses.",
-    action: "Check that the brokers have registered with the controller, and that advertised.listeners has \
-             this listener. A proxy must pass the list on.",
+    why: "The client has no broker to connect to. Metadata lists only unfenced brokers that have the \
+          client's listener.",
+    action: "Check that the brokers are registered with the controller, advertised.listeners includes this \
+             listener, and any proxy forwards the list.",
     reference: "KIP-631",
     explains: &[(
         Link::Client,
@@ -61,13 +60,13 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let is_final =
             !episode.has_recovered() && report.cluster.coverage().is_complete_since(client, evidence.last());
         let finding = report
-            .add(&KIND, client, evidence, format!("Metadata from {broker} lists no brokers"))
+            .add(&KIND, client, evidence, format!("Metadata from {broker} listed no brokers."))
             .involves([Key::Broker(*broker)])
             .fact("broker", broker.to_string())
             .rate(Warning, !is_final || evidence.count == 1)
             .rate(Info, !is_final && evidence.duration() < STARTUP);
         if episode.has_recovered() {
-            finding.and("a later response has brokers");
+            finding.and("A later Metadata response did list brokers.");
         }
     }
 }
@@ -82,7 +81,7 @@ mod tests {
         let asked = |count| {
             checked().repeat(count, 1000, |talk, _| talk.exchange(50000, ("Metadata", 9), 1, &[], &empty))
         };
-        asked(3).assert_cause("no-brokers", Error, "10.0.0.2:9092 lists no brokers");
+        asked(3).assert_cause("no-brokers", Error, "10.0.0.2:9092 listed no brokers");
         let started = |count| asked(count).repeat(1, 0, |talk, _| talk.metadata(50000, "10.0.0.2", &[]));
         assert_eq!(started(20).causes(), [("no-brokers", Warning)]);
         assert_eq!(started(3).causes(), [("no-brokers", Info)]);

@@ -8,14 +8,15 @@ pub(super) static KIND: Kind = Kind {
     title: "Group consumes without committing",
     when: when! {
         any_of: [
-            "A group gets at least 20 records of a topic, keeps fetching for 15 s, and sends no commit for \
-             that topic. The capture has its coordinator and lacks none of its messages.",
+            "A group receives at least 20 records from a topic, and fetches for 15 s without committing. \
+             The capture includes its coordinator and all its messages.",
         ],
-        severity: "It is always info.",
+        severity: "Always info.",
     },
-    why: "After a restart or a rebalance, it repeats or skips records, unless it stores its offsets elsewhere.",
-    action: "With enable.auto.commit off, the application must commit. Do so after processing; a crash then repeats \
-             only the records since the last commit.",
+    why: "After a restart or rebalance, records are redelivered or skipped, unless offsets are stored \
+          elsewhere.",
+    action: "If enable.auto.commit is off, commit after processing. A crash then redelivers only the \
+             records since the last commit.",
     reference: "Kafka documentation, enable.auto.commit",
     explains: &[],
     harm: Harm::Own,
@@ -48,12 +49,17 @@ pub(super) fn report(report: &mut Report<'_>) {
             let mut evidence = Evidence::of_move(&start);
             evidence.extend_to(last);
             let detail = format!(
-                "got {records} records of {}, and sent no commit in {observed}",
+                "Fetched {records} records from {}, but sent no commit in {observed}.",
                 found.place(cluster)
             );
             // What happens after its first commit was due is not why it sends none.
             let first_due = start.request.time.map(|time| time + SILENCE / 2);
-            report.add_imbalance(&KIND, &found, &evidence, detail).may_begin_at(first_due);
+            report
+                .add_imbalance(&KIND, &found, &evidence, detail)
+                .may_begin_at(first_due)
+                .in_brief(format!("{records} records fetched without a commit"))
+                .fact("records", i64::try_from(records).unwrap_or(i64::MAX))
+                .fact("durationMs", observed.as_millis());
         }
     }
 }

@@ -9,13 +9,12 @@ pub(super) static KIND: Kind = Kind {
     title: "Member shares no assignor with its group",
     when: when! {
         any_of: [
-            "A member is refused with INCONSISTENT_GROUP_PROTOCOL or UNSUPPORTED_ASSIGNOR.",
+            "A member is rejected with INCONSISTENT_GROUP_PROTOCOL or UNSUPPORTED_ASSIGNOR.",
         ],
-        severity: "It is an error if the operation does not succeed afterwards. It is info if it succeeds \
-                   within 10 s, and a warning if it succeeds later, if such refusals recur over 10 s, or if \
-                   the capture does not show their outcome.",
+        severity: "Error if no retry succeeds. Info if one succeeds within 10 s. Warning if it takes \
+                   longer, rejections recur over 10 s, or the outcome is unknown.",
     },
-    why: "It cannot join as long as the other members are in the group.",
+    why: "The member cannot join, so it gets no partitions.",
     action: "Give all members a common partition.assignment.strategy, and change it in two rolling restarts.",
     reference: "KIP-429",
     explains: &[(Link::Client, &[Id::ConnectionChurn, Id::MetadataStorm])],
@@ -25,8 +24,10 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// The advice for applications that share a group by mistake.
-pub(super) const OWN_GROUP: &str = "Give each application its own group.id, and copy its offsets first: a new group skips or repeats \
-     records, as auto.offset.reset says.";
+pub(super) const OWN_GROUP: &str = "Give each application its own group.id, and copy its offsets first: \
+     a new group skips or reprocesses records, depending on auto.offset.reset.";
+
+const SHARED_ID: &str = "Different kinds of application use the same group id.";
 
 pub(super) struct State(Rows<(GroupKey, ClientKey), Mismatch, 512>);
 
@@ -68,22 +69,22 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             continue;
         };
         if !offered.is_empty() {
-            finding.and(format!("it offers {offered}"));
+            finding.and(format!("The member's assignor list was {offered}."));
         }
         finding.fact("offered", &**offered);
         let protocol = cluster.group(group).and_then(|known| known.protocol);
         if failure.code == UNSUPPORTED_ASSIGNOR {
             finding.advise("Set group.remote.assignor to one of the broker's group.consumer.assignors.");
         } else if let Some(other @ (Protocol::Share | Protocol::Streams)) = protocol {
-            finding.and(format!("the group is a {} group", other.name())).advise(OWN_GROUP);
+            finding.and(format!("The group is a {} group.", other.name())).because(SHARED_ID, OWN_GROUP);
         } else if group_type != own_type && !group_type.is_empty() && !own_type.is_empty() {
             finding
-                .and(format!("its protocol type is {own_type}, and that of the group {group_type}"))
-                .advise(OWN_GROUP);
+                .and(format!("The member's protocol type was {own_type}, but the group's was {group_type}."))
+                .because(SHARED_ID, OWN_GROUP);
         } else if assignor.is_empty() {
-            finding.and("the assignor of the group is not in the capture (most clients default to range)");
+            finding.and("The capture does not show the group's assignor (most clients default to range).");
         } else {
-            finding.and(format!("the group uses {assignor}")).fact("assignor", &**assignor);
+            finding.and(format!("The group's assignor was {assignor}.")).fact("assignor", &**assignor);
         }
     }
 }
@@ -105,7 +106,11 @@ mod tests {
             );
             talk
         };
-        talk(23).assert_cause("no-common-assignor", Error, "it offers sticky; the group uses range");
+        talk(23).assert_cause(
+            "no-common-assignor",
+            Error,
+            "assignor list was sticky. The group's assignor was range.",
+        );
         assert_eq!(talk(79).found(), []);
     }
 }

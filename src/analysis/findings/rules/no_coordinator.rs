@@ -6,19 +6,17 @@ use crate::analysis::findings::views::failures::Failure;
 pub(super) static KIND: Kind = Kind {
     id: "no-coordinator",
     severity: Error,
-    title: "No coordinator",
+    title: "Coordinator not available",
     when: when! {
         any_of: [
-            "A client gets COORDINATOR_NOT_AVAILABLE at least twice over 3 s, and does not succeed \
-             afterwards.",
-            "A client gets that code for 10 s or more before it succeeds.",
+            "A client gets COORDINATOR_NOT_AVAILABLE twice over 3 s, without a later success.",
+            "The error lasts at least 10 s before a success.",
         ],
-        severity: "It is an error if the client does not succeed, and a warning if it does or if the \
-                   capture can lack that.",
+        severity: "Error. Warning if the client finally succeeds or the outcome is unknown.",
     },
-    why: "Consumers cannot join their group or commit, and transactional producers cannot start.",
-    action: "Describe the coordinator's internal topic. If it is missing, its replication factor exceeds \
-             the number of brokers. If not, its replicas are down.",
+    why: "Without their coordinator, consumers cannot join or commit, and producers cannot run transactions.",
+    action: "Describe the coordinator's internal topic. If it is missing, compare its replication factor \
+             with the broker count. Otherwise, check its replicas.",
     reference: "KIP-115",
     explains: &[
         (Link::Client, &[Id::MetadataStorm, Id::ConnectionChurn, Id::ErrorBurst, Id::AdvertisedUnused]),
@@ -69,25 +67,31 @@ pub(super) fn report(report: &mut Report<'_>) {
             finding.standing();
         }
         if let Some(count) = brokers {
-            finding.and(format!("the cluster has {}", counted(count, "broker")));
+            finding.and(format!("Metadata listed {} in the cluster.", counted(count, "broker")));
         }
-        finding.advise(if failure.success.is_some() {
-            format!(
-                "The coordinator has returned. Check why a partition of {topic} had no leader or too \
-                 few in-sync replicas."
-            )
+        if failure.success.is_some() {
+            finding.because(
+                format!("A partition of {topic} temporarily had no leader or too few in-sync replicas."),
+                format!("Check the broker logs for leader and ISR changes in {topic} at that time."),
+            );
         } else if matches!(failure.api, FIND_COORDINATOR | SHARE_FETCH) {
-            format!(
-                "Describe {topic}. If it exists, start the brokers with its replicas. If not, \
-                 {replication_factor} exceeds the number of brokers: add brokers, or lower it and \
-                 {min_in_sync}, at the risk of losing the topic with a single disk."
-            )
+            finding.because(
+                format!(
+                    "Either the replicas of {topic} are down, or there are too few brokers to create \
+                         that topic."
+                ),
+                format!(
+                    "Describe {topic}. If it exists, start the brokers that host its replicas. If it \
+                         is missing, add brokers, or lower {replication_factor} and {min_in_sync}. With \
+                         lower values, a single disk failure can lose the topic."
+                ),
+            );
         } else {
-            format!(
-                "The coordinator cannot write to {topic}. Bring as many of its replicas in sync as \
-                 {min_in_sync} requires."
-            )
-        });
+            finding.because(
+                format!("The coordinator cannot write to {topic}."),
+                format!("Bring enough replicas of {topic} back in sync to satisfy {min_in_sync}."),
+            );
+        }
     }
 }
 

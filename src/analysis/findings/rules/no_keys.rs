@@ -10,13 +10,13 @@ pub(super) static KIND: Kind = Kind {
     title: "Records without keys arrive out of order",
     when: when! {
         any_of: [
-            "A producer sends at least 100 records, all without a key, to several partitions of a topic. \
-             Three times, a consumer gets records of that topic after newer ones from another partition.",
+            "A producer sends at least 100 records, all keyless, to several partitions. Three times, a \
+             consumer receives records after newer ones from another partition.",
         ],
-        severity: "It is always info.",
+        severity: "Always info.",
     },
-    why: "Kafka keeps the order only within a partition, and records without a key go to any of them.",
-    action: "If the order matters, give the same key to records that belong together.",
+    why: "Kafka preserves order only within a partition, and keyless records can go to any partition.",
+    action: "If order matters, give related records the same key.",
     reference: "KIP-794",
     explains: &[],
     harm: Harm::Own,
@@ -39,15 +39,18 @@ pub(super) fn report(report: &mut Report<'_>) {
         }
         let Some(reader) = readers.get(&topic) else { continue };
         let name = cluster.topic_name(topic);
-        let detail = format!(
-            "sends records with no key to {} partitions of {name}; {} gets them out of order",
-            written.partitions.len(),
-            cluster.client_name(*reader)
-        );
+        let detail =
+            format!("Sent records with no key to {} partitions of {name}.", written.partitions.len());
         report
             .add(&KIND, client, &Evidence::of_batches(written), detail)
+            .and(format!(
+                "Consumer {} received the topic's records out of order.",
+                cluster.client_name(*reader)
+            ))
             .involves([Key::Topic(topic)])
-            .fact("topic", name);
+            .fact("topic", name)
+            .fact("partitionCount", written.partitions.len() as i64)
+            .fact("consumer", cluster.client_name(*reader));
     }
 }
 

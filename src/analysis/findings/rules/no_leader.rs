@@ -8,16 +8,14 @@ pub(super) static KIND: Kind = Kind {
     title: "Partition without a leader",
     when: when! {
         any_of: [
-            "A client gets LEADER_NOT_AVAILABLE at least three times over 3 s, and does not succeed \
-             afterwards.",
-            "A client gets that code for 10 s or more before it succeeds.",
+            "A client gets LEADER_NOT_AVAILABLE three times over 3 s, without a later success.",
+            "The error lasts at least 10 s before a success.",
         ],
-        severity: "It is an error if the client does not succeed, and a warning if it does or if the \
-                   capture can lack that.",
+        severity: "Error. Warning if the client finally succeeds or the outcome is unknown.",
     },
-    why: "Nobody can write to the partition or read from it.",
-    action: "Start the brokers with its replicas, the last in sync first. An unclean election is the last \
-             resort: it loses the records that the new leader lacks.",
+    why: "Clients cannot produce to or consume from an offline partition.",
+    action: "Start the partition's brokers, beginning with the last in-sync replica. An unclean leader \
+             election is a last resort: it loses records the new leader lacks.",
     reference: "Kafka documentation, replication",
     explains: &[(Link::Client, &[Id::MetadataStorm, Id::ErrorBurst]), (Link::Topic, &[Id::WrongBroker])],
     harm: Harm::Own,
@@ -31,13 +29,14 @@ pub(super) fn report(report: &mut Report<'_>) {
     for failure in report.refused(&KIND).filter(|failure| failure.is_lasting()) {
         let finding = report.add_failure(&KIND, failure);
         if failure.partitions.is_empty() {
-            finding.advise(
-                "The topic has no partitions yet. Look in the controller's log for why its creation \
-                 takes so long.",
+            finding.because(
+                "The topic was still being created and had no partitions yet.",
+                "Check the controller log for what delayed the topic's creation.",
             );
         } else if failure.success.is_some() {
-            finding.advise(
-                "The partition has a leader again. Check why all its in-sync replicas were down at once.",
+            finding.because(
+                "All in-sync replicas were unavailable at the same time.",
+                "Check the broker logs for the cause of the outage. The partition has a leader again.",
             );
         }
         if let Some(&partition) = failure.partitions.first()
@@ -45,7 +44,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         {
             let nodes =
                 listed(replicas.all.iter().map(|id| node_name(cluster, cluster.node_of(partition, *id))));
-            finding.and(format!("{} has its replicas on {nodes}", cluster.partition_name(partition)));
+            finding.and(format!("Partition {} was hosted on {nodes}.", cluster.partition_name(partition)));
             finding.fact("replicas", replicas.all.clone()).fact("offline", replicas.offline.clone());
             let listings =
                 cluster.history(partition).into_iter().flat_map(|history| history.listings().rev());
@@ -53,12 +52,16 @@ pub(super) fn report(report: &mut Report<'_>) {
             if let Some(in_sync) = in_sync
                 && replicas.all.len() > 1
             {
-                finding.and(format!("the last known ISR was {}", listed(in_sync)));
+                finding
+                    .and(format!("The last known ISR was {}.", listed(in_sync)))
+                    .fact("inSync", in_sync.clone());
             }
             if replicas.all.len() == 1 {
-                let start = if failure.success.is_none() { "Start that broker with its data. " } else { "" };
+                let start =
+                    if failure.success.is_none() { "Start that broker with its data intact. " } else { "" };
                 finding.advise(format!(
-                    "{start}Add replicas: with a replication factor of 1, every stop of a broker has this effect."
+                    "{start}Add replicas: with a replication factor of 1, the partition goes offline \
+                     whenever its broker stops."
                 ));
             }
         }

@@ -9,21 +9,18 @@ use crate::support::sort::IndexSort;
 pub(super) static KIND: Kind = Kind {
     id: "no-response",
     severity: Error,
-    title: "Broker closes the connection instead of answering",
+    title: "Broker closed the connection without responding",
     when: when! {
         any_of: [
-            "A broker closes a connection on which a request has no response. Requests that brokers hold on \
-             purpose do not count: Fetch, ShareFetch, JoinGroup and SyncGroup. Nor does a request that is \
-             answered in another protocol.",
+            "A broker closes a connection with a request unanswered. Long polls (Fetch, ShareFetch, \
+             JoinGroup, SyncGroup) and replies in another protocol do not count.",
         ],
-        severity: "It is an error if the client gets no later answer for that API. If it gets one, or the \
-                   capture can lack one, it is info if the connections all end within 2 s, and a warning if \
-                   that recurs within 2 minutes. It is also info if they all end within 2 s and the broker \
-                   had just handed over its partitions.",
+        severity: "Error if the client gets no later response for that API. Otherwise, or if that is \
+                   unknown, info if all connections close within 2 s, and a warning if this recurs within 2 \
+                   minutes. Also info if they close within 2 s in a controlled shutdown.",
     },
-    why: "Brokers do so if they cannot read a request, do not support its version, have too many \
-          connections, or shut down.",
-    action: "Look at the logs of the broker and of proxies on the way at that time.",
+    why: "The client gets no error code, and cannot tell whether its request was processed.",
+    action: "Check the broker log and any proxy logs for that time.",
     reference: "Kafka protocol guide, network",
     explains: &[(Link::Route, &[Id::ReconnectLoop, Id::ConnectionChurn])],
     harm: Harm::PassingEvenAsError,
@@ -167,12 +164,16 @@ fn judge(report: &mut Report<'_>, parts: &[Part<'_>], is_once: bool) {
     };
     let api = report.catalogue.api_name(main.api).into_owned();
     let size = main.facts.request.size;
-    let detail = format!(
-        "requests without a response, most often {api} v{} of up to {size} bytes",
-        main.facts.version
-    );
+    let version = main.facts.version;
+    let detail = format!("The broker disconnected with {} unanswered.", counted(evidence.count, "request"));
+    let requests = if evidence.count == 1 {
+        format!("The request was {api} v{version} ({size} bytes).")
+    } else {
+        format!("The most common request was {api} v{version} (up to {size} bytes).")
+    };
     let finding = report
         .add(&KIND, route, &evidence, detail)
+        .and(requests)
         .contrasted()
         .lacks_cause(KIND.action)
         .involves([main].into_iter().chain(parts).map(|part| Key::Client(part.client)))
@@ -182,14 +183,14 @@ fn judge(report: &mut Report<'_>, parts: &[Part<'_>], is_once: bool) {
         .fact("api", api)
         .fact("bytes", i64::from(size));
     let relief = if failed.is_empty() {
-        Some("later ones were answered")
+        Some("Later requests were answered.")
     } else if has_handed_over && is_once {
-        Some("the broker had handed over its partitions, as in a controlled shutdown")
+        Some("The broker had handed over its partitions, as in a controlled shutdown.")
     } else {
         failed
             .iter()
             .all(may_have_recovered)
-            .then_some("the capture does not show whether later ones were answered")
+            .then_some("The capture does not show whether later requests were answered.")
     };
     if let Some(relief) = relief {
         finding.and(relief).rate(Warning, true).rate(Info, is_once);
@@ -202,25 +203,28 @@ fn explain(finding: &mut Finding, part: &Part<'_>, cluster: &Cluster) {
     let Unanswered { request, version, .. } = *part.facts;
     let never_worked = part.answered.is_none();
     if never_worked && request.has_error {
-        finding
-            .and("the request is malformed")
-            .advise("Correct the client, or a proxy that changes its requests.");
+        finding.and("The request was malformed.").because(
+            "The broker could not parse the request.",
+            "Fix the client, or any proxy that modifies its requests.",
+        );
     } else if never_worked && is_removed(part.api, version) {
-        finding.and("Kafka 4 removed this version").advise(super::removed_version::REFUSED);
+        finding
+            .and("Kafka 4 removed this API version.")
+            .because("The broker no longer supports this version.", super::removed_version::REFUSED);
     } else if request.size >= SMALL && part.accepted < request.size {
         finding.lacks_cause(
-            "Look at the log of the broker at that time, and compare socket.request.max.bytes with the size.",
+            "Check the broker log for that time, and compare the request size with \
+                             socket.request.max.bytes.",
         );
     } else if part.api == API_VERSIONS {
         finding.lacks_cause(
-            "The connection is closed at once. The broker may have reached max.connections.per.ip, which it logs, \
-             or a proxy or a forwarded port cannot reach the broker behind it.",
+            "Check the broker log for connections rejected by max.connections.per.ip. If \
+                             there is a proxy or a forwarded port, check that it can reach the broker.",
         );
     }
     if never_worked && request.is_whole && cluster.client(part.client).id.is_none() {
-        finding.and("they have a null client id");
-        finding.action +=
-            " Also try with a client.id: a null one is valid, but not every implementation reads it.";
+        finding.and("The client sent a null client id.");
+        finding.action += " Also try setting a client.id: null is valid, but not every server accepts it.";
     }
 }
 

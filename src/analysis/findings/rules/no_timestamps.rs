@@ -8,15 +8,14 @@ pub(super) static KIND: Kind = Kind {
     title: "Records without timestamps",
     when: when! {
         any_of: [
-            "A producer sends a batch in which both the base timestamp and the maximum timestamp are -1. A \
-             missing maximum alone does not count, since brokers compute it.",
+            "A produced batch has -1 as both its base and maximum timestamp.",
         ],
-        severity: "It is always a warning.",
+        severity: "Always a warning.",
     },
-    why: "Searches by time do not find its records, and retention uses the time at which the segment was \
-          last modified.",
-    action: "Let the producer set timestamps. The topic's message.timestamp.type=LogAppendTime also helps, \
-             but overwrites the timestamps of all its producers.",
+    why: "Lookups by time miss these records, and retention can fall back to the segment's modification \
+          time.",
+    action: "Set timestamps in the producer. The topic's message.timestamp.type=LogAppendTime also works, \
+             but overwrites every producer's timestamps.",
     reference: "KIP-32",
     explains: &[],
     harm: Harm::Own,
@@ -42,7 +41,7 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (client, evidence) in state.0.iter() {
-        report.add(&KIND, client, evidence, "batches without a timestamp");
+        report.add(&KIND, client, evidence, "Sent records without a timestamp.");
     }
 }
 

@@ -10,13 +10,12 @@ pub(super) static KIND: Kind = Kind {
     title: "Access denied",
     when: when! {
         any_of: [
-            "A broker refuses a request with an authorization error, such as TOPIC_AUTHORIZATION_FAILED.",
+            "A request fails with an authorization error, such as TOPIC_AUTHORIZATION_FAILED.",
         ],
-        severity: "It is an error if the operation does not succeed afterwards. It is info if it succeeds \
-                   within 10 s, and a warning if it succeeds later, if such refusals recur over 10 s, or if \
-                   the capture does not show their outcome.",
+        severity: "Error if no retry succeeds. Info if one succeeds within 10 s. Warning if it takes \
+                   longer, rejections recur over 10 s, or the outcome is unknown.",
     },
-    why: "The principal of the client has no ACL for the operation, so its requests fail.",
+    why: "Requests fail until the client's principal is authorized for the operation.",
     action: "If the client should have this access, add an ACL with kafka-acls.sh. The broker's authorizer \
              log names the operation.",
     reference: "KIP-11",
@@ -38,18 +37,19 @@ pub(super) fn report(report: &mut Report<'_>) {
     let denied: foldhash::HashMap<_, _> = denied.iter().map(|found| (found.key, found)).collect();
     for failure in report.refused(&KIND) {
         let principal = cluster.principal(failure.client);
-        let user = principal.map_or(String::new(), |name| format!(" as {name}"));
+        let user = principal.map_or(String::new(), |name| format!(", sent as principal {name}"));
         let api = catalogue.api_name(failure.api);
         let may_be_older = report.may_lack_earlier(failure.client, &failure.evidence);
         let finding = report
             .add_failure(&KIND, failure)
             .contrasted()
-            .and(format!("it sent {api}{user}"))
+            .and(format!("The denied request was {api}{user}."))
             .known("principal", principal);
         if failure.success.is_some() {
-            finding.advise(
-                "Access was granted later. Create ACLs before their clients start, and check that the \
-                 application repeated what was refused.",
+            finding.because(
+                "Access was granted only after the client had started.",
+                "Create ACLs before starting their clients. Check that the application retried the \
+                 rejected requests.",
             );
             continue;
         }
@@ -60,34 +60,36 @@ pub(super) fn report(report: &mut Report<'_>) {
             denied.get(&failure.client).filter(|found| found.all(|identity| identity.is_anonymous()));
         if let Some(found) = anonymous {
             // An ACL for that principal would give the access to everybody.
-            let (lack, action) = if found
-                .all(|identity| identity.certificate == Some(ClientCertificate::Missing))
-            {
-                (
-                    "the broker asks for a client certificate, and it shows none",
-                    "Set ssl.keystore.location of the client. If it has a certificate, the broker does not list its \
-                     issuer as trusted, so the client keeps it back.",
-                )
-            } else if found.all(|identity| identity.has_tls == Some(true)) {
-                (
-                    "the listener asks neither for a client certificate nor for a login",
-                    "Use a listener that authenticates clients, or set ssl.client.auth of the broker to required, \
-                     which shuts out all clients without a certificate.",
-                )
-            } else {
-                (
-                    "it uses neither TLS nor a login",
-                    "Use a listener that authenticates clients, with SASL or TLS.",
-                )
-            };
+            let (lack, action) =
+                if found.all(|identity| identity.certificate == Some(ClientCertificate::Missing)) {
+                    (
+                        "The broker requested a client certificate, but the client sent none.",
+                        "Set ssl.keystore.location in the client. If the client already has a certificate, \
+                         check that the broker trusts its issuer, because clients withhold it otherwise.",
+                    )
+                } else if found.all(|identity| identity.has_tls == Some(true)) {
+                    (
+                        "The listener required neither a client certificate nor SASL authentication.",
+                        "Use a listener that authenticates clients, or set the broker's ssl.client.auth to \
+                         required, which locks out all clients without a certificate.",
+                    )
+                } else {
+                    (
+                        "The client used neither TLS nor SASL.",
+                        "Use a listener that authenticates clients, with SASL or TLS.",
+                    )
+                };
             finding
-                .and(format!("{lack}, so its principal is ANONYMOUS"))
-                .advise(format!("{action} Do not add an ACL for ANONYMOUS, which would allow everybody."))
+                .and(lack)
+                .infer("The client is not authenticated, so its principal is ANONYMOUS.")
+                .advise(format!(
+                    "{action} Do not add an ACL for ANONYMOUS, which would give everyone access."
+                ))
                 .fact("principal", "ANONYMOUS");
         } else if let Some(access) = needed(failure, &api) {
             finding.advise(format!(
-                "If the name is right and the client should have access, add an ACL for {access} with \
-                 kafka-acls.sh."
+                "If the resource name is correct and the client should have access, add an ACL for \
+                 {access} with kafka-acls.sh."
             ));
         }
     }

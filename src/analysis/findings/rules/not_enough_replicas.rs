@@ -10,15 +10,14 @@ pub(super) static KIND: Kind = Kind {
     title: "Too few in-sync replicas to write",
     when: when! {
         any_of: [
-            "A broker refuses a request with NOT_ENOUGH_REPLICAS or NOT_ENOUGH_REPLICAS_AFTER_APPEND.",
+            "A request is rejected with NOT_ENOUGH_REPLICAS or NOT_ENOUGH_REPLICAS_AFTER_APPEND.",
         ],
-        severity: "It is an error if the capture shows that no later attempt succeeds. If one does, or the \
-                   capture can lack it, it is a warning after at least three refusals over 10 s, and \
-                   otherwise info.",
+        severity: "Error if no retry succeeds. If one does or the outcome is unknown, a warning after \
+                   three rejections over 10 s, and otherwise info.",
     },
-    why: "Producers with acks=all cannot write to the partition until more replicas are in sync.",
-    action: "Bring the replicas of the partition back in sync. A lower min.insync.replicas lets writes \
-             through, but can lose acknowledged records.",
+    why: "Writes with acks=all fail while a partition has fewer in-sync replicas than min.insync.replicas.",
+    action: "Bring the replicas back in sync. A lower min.insync.replicas lets writes through, but can \
+             lose acknowledged records.",
     reference: "Kafka documentation, min.insync.replicas",
     explains: &[(Link::Client, &[Id::MetadataStorm, Id::ErrorBurst]), (Link::Topic, &[Id::InvalidSequence])],
     harm: Harm::Own,
@@ -34,17 +33,22 @@ pub(super) fn report(report: &mut Report<'_>) {
         // Since KIP-890, a leader also uses this code to make a transactional producer try again.
         if failure.says("verify the partition") {
             finding.because(
-                "the leader could not check the transaction with its coordinator",
-                "Look at the coordinator of the transaction, not at the replicas of this partition.",
+                "The leader could not verify the transaction with its coordinator.",
+                "Check the transaction coordinator rather than this partition's replicas.",
             );
             continue;
         }
         if failure.code == NOT_ENOUGH_REPLICAS_AFTER_APPEND {
-            finding.and("the leader has the records, so a retry without idempotence duplicates them");
+            finding.and(
+                "The leader had already appended the records, so a retry without idempotence \
+                         duplicates them.",
+            );
         }
         if failure.success.is_some() {
-            finding
-                .advise("Writes succeed again. Check why the replicas were out of sync, such as a restart.");
+            finding.advise(
+                "Find out why the replicas fell out of sync, for example in a broker restart. \
+                            Writes have since recovered.",
+            );
         }
         let Some(&partition) = failure.partitions.first() else { continue };
         let Some(Replicas { all, in_sync, offline, .. }) =
@@ -53,19 +57,24 @@ pub(super) fn report(report: &mut Report<'_>) {
             continue;
         };
         let nodes = listed(all.iter().map(|id| format!("broker {id}")));
-        finding.and(format!("{} has its replicas on {nodes}", cluster.partition_name(partition)));
+        finding.and(format!("Partition {} was hosted on {nodes}.", cluster.partition_name(partition)));
         let missing = listed(all.iter().filter(|id| !in_sync.contains(id)).map(|id| {
             format!(
-                "{} is {}",
+                "{} was {}",
                 node_name(cluster, cluster.node_of(partition, *id)),
                 if offline.contains(id) { "offline" } else { "not in sync" }
             )
         }));
-        finding.and(if missing.is_empty() { "all were in sync in the last metadata" } else { &missing });
+        finding.and(if missing.is_empty() {
+            "The last Metadata response showed all replicas in sync.".to_owned()
+        } else {
+            format!("The partition was under-replicated: {missing}.")
+        });
         if missing.is_empty() && failure.success.is_none() {
             finding.advise(format!(
-                "If min.insync.replicas exceeds the replication factor of {}, add replicas; lowering \
-                 it instead can lose acknowledged records. If not, a replica has fallen behind since.",
+                "If min.insync.replicas exceeds the replication factor of {}, add replicas. Lowering the \
+                 setting instead can lose acknowledged records. If the setting is not too high, look for a \
+                 replica that has since fallen behind.",
                 all.len()
             ));
         }
@@ -111,10 +120,10 @@ mod tests {
             // The metadata does not list broker 3, which is a finding of its own.
             let (absent, refused): (Vec<_>, Vec<_>) =
                 talk.findings().into_iter().partition(|found| found.kind.id == "replica-behind");
-            assert!(matches!(&absent[..], [found] if found.detail.contains("so it is down")));
+            assert!(matches!(&absent[..], [found] if found.detail.contains("down")));
             let [refused] = &refused[..] else { panic!("expected one finding about the refusal") };
             assert_eq!((refused.kind.id, refused.severity), ("not-enough-replicas", severity));
-            assert!(refused.detail.contains("broker 3 is not in sync"));
+            assert!(refused.detail.contains("broker 3 was not in sync"));
         }
     }
 
@@ -130,7 +139,7 @@ mod tests {
             talk.replicas((1, 0), &[1, 2], &[1], &[]);
             talk.details()
                 .iter()
-                .any(|(id, detail)| *id == "not-enough-replicas" && detail.contains("is not in sync"))
+                .any(|(id, detail)| *id == "not-enough-replicas" && detail.contains("was not in sync"))
         };
         assert!(is_named(&[1], 60_000) && is_named(&[1, 2], 100));
         assert!(!is_named(&[1, 2], 60_000));
@@ -158,7 +167,7 @@ mod tests {
             );
             talk.action("not-enough-replicas")
         };
-        assert!(action("Unable to verify the partition").starts_with("Look at the coordinator"));
+        assert!(action("Unable to verify the partition").starts_with("Check the transaction coordinator"));
         assert!(action("The ISR is too small").starts_with("Bring the replicas"));
     }
 }

@@ -10,14 +10,13 @@ pub(super) static KIND: Kind = Kind {
     title: "Fetch offset out of range",
     when: when! {
         any_of: [
-            "A broker refuses a Fetch request with OFFSET_OUT_OF_RANGE. The next fetch, if it is captured, \
-             shows how many offsets are skipped or read again.",
+            "A Fetch request is rejected with OFFSET_OUT_OF_RANGE.",
         ],
-        severity: "It is a warning. It is an error if at least three refusals go on for 3 s and no fetch \
-                   succeeds afterwards, and info if the same offset is served within 10 s.",
+        severity: "Warning. Error after three rejections over 3 s without a later success. Info if the \
+                   same offset is served within 10 s.",
     },
-    why: "The consumer continues where auto.offset.reset says, and therefore skips or repeats records.",
-    action: "Check whether the consumer lags behind retention.ms and retention.bytes, or whether the topic \
+    why: "Depending on auto.offset.reset, a consumer skips records, reprocesses them, or fails.",
+    action: "Check whether retention.ms or retention.bytes deleted unread records, or whether the topic \
              was recreated.",
     reference: "Kafka documentation, auto.offset.reset",
     explains: &[
@@ -28,6 +27,9 @@ pub(super) static KIND: Kind = Kind {
     codes: Codes::Retriable(&[OFFSET_OUT_OF_RANGE]),
     proof: Proof::fields("FetchOffset,Timestamp,Offset").with("pair,next:ListOffsets"),
 };
+
+/// The number of partitions that get an observation of their own.
+const DESCRIBED: usize = 6;
 
 pub(super) struct State(Rows<(ClientKey, PartitionKey), Resets, 128>);
 
@@ -76,12 +78,14 @@ impl Reset {
         let from = self.from;
         match self.offset() {
             Some(to) if to > from => format!(
-                "{partition} was reset from offset {from} to {to}, which skips {}",
+                "The position in {partition} was reset from offset {from} to {to}, which skipped {}.",
                 counted(to.abs_diff(from), "record")
             ),
-            Some(to) if to < from => format!("{partition} was reset from offset {from} back to {to}"),
-            Some(_) => format!("{partition} had offset {from} at a later attempt"),
-            None => format!("{partition} has no offset {from}"),
+            Some(to) if to < from => {
+                format!("The position in {partition} was reset from offset {from} back to {to}.")
+            }
+            Some(_) => format!("A later fetch of {partition} at offset {from} succeeded."),
+            None => format!("Offset {from} was out of range for {partition}."),
         }
     }
 }
@@ -166,9 +170,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         finding.severity = if ending == Ending::Persists { Error } else { Warning };
         finding.lacks_cause(KIND.action);
         if failure.request.is_follower {
-            finding.and("the fetch has a replica id").advise(
-                "A follower drops what the leader lacks, and copies the rest. Check for an unclean election, \
-                 or whether it was down for longer than the topic's retention.ms.",
+            finding.and("The Fetch request came from a follower (it had a replica id).").advise(
+                "Check for an unclean leader election, or whether the follower was down for longer \
+                         than the topic's retention.ms. The follower discards records that the leader lacks \
+                         and replicates the rest.",
             );
         }
         let resets: Vec<_> = failure
@@ -177,8 +182,15 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .filter_map(|key| Some((*key, state.0.get((failure.client, *key))?)))
             .collect();
         let Some(first) = resets.first().map(|(_, all)| all.first()) else { continue };
-        finding
-            .and(listed(resets.iter().map(|(key, all)| all.first().describe(&cluster.partition_name(*key)))));
+        for (key, all) in resets.iter().take(DESCRIBED) {
+            finding.and(all.first().describe(&short(&cluster.partition_name(*key))));
+        }
+        if resets.len() > DESCRIBED {
+            finding.and(format!(
+                "The error also affected {}.",
+                counted(resets.len() - DESCRIBED, "other partition")
+            ));
+        }
         let moves =
             || resets.iter().map(|(_, all)| Some(all.first().offset()?.saturating_sub(all.first().from)));
         let total = resets.iter().map(|(_, all)| all.all_skipped().count()).fold(0, u64::saturating_add);
@@ -189,7 +201,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             let is_open = resets.iter().any(|(_, all)| all.lacks_target || all.latest.offset().is_none());
             let bound = if is_open { "at least " } else { "" };
             finding.and(format!(
-                "with {}, it skips {bound}{} in all",
+                "Including {}, the consumer skipped {bound}{} in total.",
                 counted(further, "later reset"),
                 counted(total, "record")
             ));
@@ -201,24 +213,29 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let is_before = is_target_unknown && logs().any(|(log, from)| log.start > Some(from));
         let is_beyond = is_target_unknown && logs().any(|(log, from)| log.end.is_some_and(|end| end < from));
         if skipped > Some(0) || is_before {
-            let reset = "With auto.offset.reset=earliest the consumer skips only the deleted records, with latest also \
-                         all that remain.";
+            let reset = "With auto.offset.reset=earliest, the consumer skips only the deleted records. \
+                         With latest, it also skips all remaining records.";
             match failure.topic.and_then(|topic| ledger.deletion(topic)) {
                 Some(deletion) if deletion.first.time <= first.time => {
-                    finding.because(deletion.describe(cluster), format!("{} {reset}", super::records_deleted::ON_REQUEST))
+                    finding.and(format!("Client {}.", deletion.describe(cluster))).because(
+                        "DeleteRecords removed the records before the consumer had fetched them.",
+                        format!("{} {reset}", super::records_deleted::ON_REQUEST),
+                    )
                 }
-                _ => finding.advise(format!(
-                    "Records were deleted before the consumer read them: check retention.ms and retention.bytes. {reset}"
-                )),
+                _ => finding.because(
+                    "The records were deleted before the consumer had fetched them.",
+                    format!("Check retention.ms and retention.bytes. {reset}"),
+                ),
             };
         } else if moves().flatten().any(|distance| distance < 0) || is_beyond {
-            finding.and("the offset was beyond the end of the log").lacks_cause(
-                "Check whether the topic was created again or truncated, or whether the offset comes from another cluster.",
+            finding.and("The requested offset was beyond the end of the log.").lacks_cause(
+                "Check whether the topic was recreated or truncated, or whether the offset comes from \
+                 another cluster.",
             );
         } else if moves().all(|distance| distance == Some(0)) {
             finding.rate(Info, ending == Ending::Soon).advise(
-                "The consumer kept its offset. If it reads from a follower, check why that replica \
-                 was behind.",
+                "If the consumer fetches from a follower, check why that replica was lagging. The \
+                         offset was not reset.",
             );
         }
     }
@@ -245,7 +262,7 @@ mod tests {
         talk(1).assert_cause(
             "offset-out-of-range",
             Warning,
-            "from offset 40 to 500, which skips 460 records",
+            "from offset 40 to 500, which skipped 460 records",
         );
         assert_eq!(talk(0).found(), [("records-skipped", 1)]);
     }
@@ -258,7 +275,7 @@ mod tests {
         talk.repeat(3, 10, |talk, _| talk.fetch(505, 0, 505, &[])).assert_cause(
             "offset-out-of-range",
             Warning,
-            "has no offset 40",
+            "Offset 40 was out of range",
         );
     }
 
@@ -273,7 +290,11 @@ mod tests {
             talk.findings().into_iter().find(|found| found.kind.id == "offset-out-of-range").unwrap()
         };
         let whole = talk(Some(400));
-        assert!(whole.detail.contains("2 later resets, it skips 340 records"), "{}", whole.detail);
+        assert!(
+            whole.detail.contains("2 later resets, the consumer skipped 340 records"),
+            "{}",
+            whole.detail
+        );
         assert!(whole.facts.contains(&("skipped", 340.into())));
         assert!(talk(None).detail.contains("at least 250 records"));
     }
@@ -289,10 +310,7 @@ mod tests {
             talk.list_offset(-2, beginning);
             talk.action("offset-out-of-range")
         };
-        assert!(
-            action(false, 100)
-                .starts_with("Records were deleted before the consumer read them: check retention")
-        );
+        assert!(action(false, 100).starts_with("Check retention"));
         assert!(!action(true, 100).contains("retention"));
         assert!(action(false, 0).starts_with("The capture does not show the cause"));
     }

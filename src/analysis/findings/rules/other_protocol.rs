@@ -6,16 +6,16 @@ use crate::analysis::events::ForeignAnswer;
 pub(super) static KIND: Kind = Kind {
     id: "other-protocol",
     severity: Error,
-    title: "Something other than a broker answers",
+    title: "Server is not a Kafka broker",
     when: when! {
         any_of: [
-            "A Kafka request is answered in another protocol, such as HTTP. A TLS alert is tls-expected \
-             instead.",
+            "A Kafka request is answered in another protocol, such as HTTP. For TLS alerts, see \
+             tls-expected.",
         ],
-        severity: "It is always an error.",
+        severity: "Always an error.",
     },
-    why: "The client reads the answer as the size of a huge response, and fails or runs out of memory.",
-    action: "Compare the port in bootstrap.servers and advertised.listeners with the listeners of the broker.",
+    why: "Clients misread the first bytes as a huge response size, and fail or run out of memory.",
+    action: "Compare the port in bootstrap.servers and advertised.listeners with the broker's listeners.",
     reference: "Kafka documentation, listeners",
     explains: &[(Link::Route, &[Id::ReconnectLoop, Id::ConnectionChurn, Id::RequestTimeout])],
     harm: Harm::Own,
@@ -31,15 +31,15 @@ pub(super) fn report(report: &mut Report<'_>) {
     for found in answers {
         let (route, protocol) = found.key;
         let finding = report
-            .add(&KIND, route, &found.evidence, format!("a Kafka request is answered with {protocol}"))
+            .add(&KIND, route, &found.evidence, format!("A Kafka request was answered with {protocol}."))
             .involves(found.clients().map(Key::Client))
             .standing()
             .fact("protocol", protocol);
         if found.all(|identity| identity.has_tls == Some(true)) {
-            finding.because(
-                "that server has also completed the TLS handshake",
-                "If it is an ingress or a load balancer, let it pass TLS through to the broker, or forward plain TCP. \
-                 Otherwise correct the address in bootstrap.servers or advertised.listeners.",
+            finding.and("The same server had completed the TLS handshake.").advise(
+                "If the server is an ingress or a load balancer, configure TLS passthrough or \
+                         plain TCP forwarding. Otherwise, correct the address in bootstrap.servers or \
+                         advertised.listeners.",
             );
         }
     }

@@ -5,7 +5,8 @@ use super::super::{fetch_limited, hot_partition, many_commits, producer_waits, s
 use crate::analysis::profiles::{Activity, Skew};
 
 pub(super) struct Cause {
-    pub clause: String,
+    pub observations: Vec<String>,
+    pub inference: &'static str,
     pub action: String,
 }
 
@@ -25,25 +26,46 @@ pub(super) fn waiting(client: ClientKey, lag: &Evidence, report: &Report<'_>) ->
         } else {
             format!("every {:.0} records", rounds.records_each())
         };
-        let (request, kind) = match activity {
-            Activity::Committing => (format!("a commit after {records}"), &many_commits::KIND),
-            Activity::Transacting => (format!("a transaction for {records}"), &small_transactions::KIND),
-            Activity::Producing => (format!("a Produce response after {records}"), &producer_waits::KIND),
-            Activity::Fetching => {
-                (format!("fetches that are cut at {} bytes", rounds.limit?.bytes), &fetch_limited::KIND)
-            }
+        let (request, inference, kind) = match activity {
+            Activity::Committing => (
+                format!("a commit after {records}"),
+                "Synchronous commits limit the consumer's throughput.",
+                &many_commits::KIND,
+            ),
+            Activity::Transacting => (
+                format!("one transaction for {records}"),
+                "Small transactions limit the application's throughput.",
+                &small_transactions::KIND,
+            ),
+            Activity::Producing => (
+                format!("a Produce response after {records}"),
+                "Synchronous sends limit the application's throughput.",
+                &producer_waits::KIND,
+            ),
+            Activity::Fetching => (
+                format!("Fetch responses that were capped at {} bytes", rounds.limit?.bytes),
+                "The fetch size limits the consumer's throughput.",
+                &fetch_limited::KIND,
+            ),
         };
-        let clause = format!("{} waits for {request}; {}", report.cluster.client_name(client), rounds.cost());
-        Some(Cause { clause, action: kind.action.to_owned() })
+        let observations = vec![
+            format!("Client {} waited for {request}.", report.cluster.client_name(client)),
+            format!("{}.", capitalized(rounds.cost())),
+        ];
+        Some(Cause { observations, inference, action: kind.action.to_owned() })
     })
 }
 
 /// The key that sends most records to the lagging partition.
 pub(super) fn skewed(skew: &Skew<'_>, report: &Report<'_>) -> Option<Cause> {
-    let clause = hot_partition::by_key(skew, report)?;
+    let observations = hot_partition::by_key(skew, report)?.into();
     let action = format!(
-        "More consumers cannot help, since only one reads a partition. {}",
+        "{} More consumers cannot help, because only one reads each partition.",
         hot_partition::KIND.action
     );
-    Some(Cause { clause, action })
+    Some(Cause {
+        observations,
+        inference: "A hot partition. One key sends most of the load to a single consumer.",
+        action,
+    })
 }

@@ -65,13 +65,14 @@ impl Transfers {
         let megabits = (bytes.at(end) - bytes.at(start)) * 8.0 / 1e6;
         let rate = busy.per_second(megabits);
         Some(Cause {
-            clause: format!(
-                "the transfer of its Fetch responses takes {:.0}% of that time, at {rate:.2} Mbit/s",
+            observations: vec![format!(
+                "Transferring Fetch responses took {:.0}% of that time, at {rate:.2} Mbit/s.",
                 share.min(1.0) * 100.0
-            ),
-            action: "The network limits the consumer, so faster processing cannot help, and neither can more consumers on \
-                     a link that is full. Look at the bandwidth, the delay and the loss on the way from the broker, or let \
-                     producers compress their records."
+            )],
+            inference: "The network is the bottleneck.",
+            action: "Check the bandwidth, latency and packet loss between broker and consumer, or enable \
+                     compression in the producers. Faster processing cannot help, nor can more consumers on \
+                     a saturated link."
                 .to_owned(),
         })
     }

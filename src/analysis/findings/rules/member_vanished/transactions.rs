@@ -113,11 +113,11 @@ impl Transactions {
 impl Abandoned {
     pub fn add_to(&self, finding: &mut Finding, cluster: &Cluster) {
         let timeout_ms = cluster.transaction(self.id).and_then(|known| known.timeout_ms);
-        let timeout = timeout_ms.map_or(String::new(), |timeout| format!(", with a timeout of {timeout} ms"));
+        let timeout = timeout_ms.map_or(String::new(), |timeout| format!(", timeout {timeout} ms"));
         finding.evidence.cite(self.first.number);
         finding
             .and(format!(
-                "it left a transaction of {} open{timeout}",
+                "The application left a transaction open (transactional id {}{timeout}).",
                 short(cluster.transactional_id(self.id))
             ))
             .involves([Key::Client(self.producer)]);
@@ -125,9 +125,9 @@ impl Abandoned {
             let places = self
                 .first_offsets
                 .iter()
-                .map(|(key, offset)| format!("{offset} of {}", cluster.partition_name(*key)));
+                .map(|(key, offset)| format!("offset {offset} of {}", cluster.partition_name(*key)));
             finding.and(format!(
-                "until that ends, read_committed consumers get no further than offset {}",
+                "While open, the transaction blocks read_committed consumers at {}.",
                 listed(places)
             ));
         }
