@@ -10,18 +10,18 @@ use crate::capture::{Crossing, PointsNote};
 pub(super) static KIND: Kind = Kind {
     id: "packet-loss",
     severity: Warning,
-    title: "Lost TCP segments",
+    title: "Packet loss",
     when: when! {
         any_of: [
-            "One side of a connection retransmits at least ten segments, which are 1 % or more of those \
-             that it sends in that time. Segments that the receiver reports as duplicates do not count, nor \
-             do packets that only the capture lacks or has twice.",
-            "In captures from both ends, at least ten segments that one host sends to the other are lost \
-             between the two capture points, and they are 1 % or more of its segments.",
+            "One side of a connection retransmits at least ten segments, and at least 1 % of those sent \
+             meanwhile. Spurious retransmissions and packets that only the capture missed or duplicated do \
+             not count.",
+            "Captures from both ends show that at least ten segments, and at least 1 %, are lost in one \
+             direction.",
         ],
-        severity: "It is always a warning.",
+        severity: "Always a warning.",
     },
-    why: "The lost data, and everything after it, is delayed by a round trip, or by 200 ms or more.",
+    why: "Each lost segment delays all data behind it by a round trip, or by 200 ms or more.",
     action: "Look for congestion or faulty hardware between client and broker.",
     reference: "RFC 6298",
     explains: &[(Link::Route, &[Id::SlowResponses, Id::SlowFollower, Id::SlowConnect, Id::RequestTimeout])],
@@ -120,7 +120,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
 
 fn report_retransmissions(state: &State, report: &mut Report<'_>) {
     for ((route, side), evidence) in state.lost.iter() {
-        let finding = report.add(&KIND, route, evidence, format!("retransmissions by the {side}"));
+        let detail = format!("The {side} retransmitted {}.", counted(evidence.count, "TCP segment"));
+        let finding = report.add(&KIND, route, evidence, detail);
         describe(finding, route, side, state.crossings.get(hosts(route, side)));
     }
 }
@@ -134,7 +135,8 @@ fn report_crossings(state: &State, report: &mut Report<'_>) {
         if is_lossy && !state.lost.iter().any(|((route, side), _)| hosts(route, side) == pair) {
             let evidence =
                 Evidence { count: crossing.lost, times: crossing.loss_times, messages: Vec::new() };
-            let finding = report.add(&KIND, route, &evidence, format!("retransmissions by the {side}"));
+            let detail = format!("{} TCP segments from the {side} were lost in transit.", crossing.lost);
+            let finding = report.add(&KIND, route, &evidence, detail);
             describe(finding, route, side, Some(crossing));
         }
     }
@@ -143,7 +145,7 @@ fn report_crossings(state: &State, report: &mut Report<'_>) {
 fn describe(finding: &mut Finding, route: Route, side: &'static str, crossing: Option<&Crossing>) {
     let receiver = if side == "client" { "broker" } else { "client" };
     finding.fact("sender", side).advise(format!(
-        "Look for congestion or faulty hardware on the way from the {side} to the {receiver}."
+        "Look for congestion or faulty hardware on the path from the {side} to the {receiver}."
     ));
     let Some(crossing) = crossing else { return };
     let [from, to] = hosts(route, side);
@@ -151,15 +153,17 @@ fn describe(finding: &mut Finding, route: Route, side: &'static str, crossing: O
     let is_covered = crossing.times.zip(finding.evidence.times).is_some_and(|(compared, retransmitted)| {
         compared.start <= retransmitted.start && retransmitted.end <= compared.end
     });
-    let when = if is_covered { "" } else { ", while both were recorded" };
+    let captures =
+        if is_covered { "The two captures show" } else { "Where the two captures overlap, they show" };
     finding
-        .and(format!("between the two captures, from {from} to {to}{when}: {crossing}"))
+        .and(format!("{captures} {crossing} from {from} to {to}."))
         .fact("segmentsBetweenCaptures", crossing.segments as i64)
         .fact("lostBetweenCaptures", crossing.lost as i64);
     if crossing.lost == 0 && is_covered {
-        finding.advise(
-            "This data was not lost between the two capture points. Look for drops in the hosts themselves, such as \
-             by a firewall or a full queue, on any part of the way beyond the captures, and for lost acknowledgments.",
+        finding.because(
+            "The data was not lost between the two capture points, so the loss is elsewhere.",
+            "Look for drops inside the hosts, such as by a firewall or a full queue. Also check the path \
+             beyond the capture points, and look for lost ACKs.",
         );
     }
 }

@@ -8,14 +8,14 @@ pub(super) static KIND: Kind = Kind {
     title: "Consumer stops fetching a partition",
     when: when! {
         any_of: [
-            "A member has committed all that it got of a partition, and then leaves at least 10 records \
-             there for 10 s. Meanwhile it keeps the assignment, and gets records of other partitions on the \
-             same connection.",
+            "A member has committed everything it received from an assigned partition, then leaves at least 10 \
+             records unfetched for 10 s. It keeps receiving other partitions on the same connection.",
         ],
-        severity: "It is always a warning.",
+        severity: "Always a warning.",
     },
-    why: "These records are not processed, and no other member takes them over.",
-    action: "Look for a pause without a resume in the application, or for a partition that it no longer assigns itself.",
+    why: "The partition's records are not processed, and no other member takes over.",
+    action: "Check whether the application pauses the partition and never resumes it, or drops it from a manual \
+             assignment.",
     reference: "Kafka documentation, consumption flow control",
     explains: &[(Link::Partition, &[Id::GrowingLag])],
     harm: Harm::Own,
@@ -62,11 +62,10 @@ pub(super) fn report(report: &mut Report<'_>) {
     for ((), found) in report.imbalances(paused) {
         let left = found.sum(|account, _| ledger.left(account).unwrap_or(0));
         let names = listed(found.parts.iter().map(|(account, _)| cluster.partition_name(account.partition)));
-        let detail = format!(
-            "has stopped fetching {names}, where {left} offsets are unread, and goes on with other partitions"
-        );
+        let detail = format!("Stopped fetching {names}, with {left} offsets not fetched yet.");
         report
             .add_imbalance(&KIND, &found, &found.evidence(Evidence::clone), detail)
+            .and("The consumer kept receiving other partitions on the same connection.")
             .fact("offsets", left as i64)
             .standing();
     }

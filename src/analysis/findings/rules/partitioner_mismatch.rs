@@ -16,17 +16,16 @@ pub(super) static KIND: Kind = Kind {
     title: "The same key goes to different partitions",
     when: when! {
         any_of: [
-            "Two producers each send a key to a fixed partition, but not to the same one, and this holds \
-             for at least three keys. The first 256 keys that each sends to a topic are compared, and 256 \
-             more when another producer connects (up to 32 times for a topic).",
-            "An application reads two topics, and at least three keys are in different partitions of them, \
-             since their producers have different partitioners.",
+            "Two producers consistently send at least three common keys to different partitions. Each producer's \
+             first 256 keys per topic are compared, and 256 more whenever another producer connects (up to 32 \
+             times).",
+            "An application consumes two topics whose producers put at least three common keys in different \
+             partitions.",
         ],
-        severity: "It is a warning. It is info if the only difference is the number of partitions, as after \
-                   some were added. For two topics it is info, unless Kafka Streams reads them and \
-                   repartitions nothing.",
+        severity: "Warning. Info if only the partition count differs. For two topics, info unless Kafka Streams \
+                   consumes them without repartitioning.",
     },
-    why: "The records of a key lose their order, and compaction and joins no longer see them together.",
+    why: "Ordering, compaction and joins all rely on a key always mapping to the same partition.",
     action: "Use the same partitioner everywhere, but let consumers catch up first: the change moves keys, so new \
              records can overtake older ones.",
     reference: "Kafka documentation, partitioner.class",
@@ -316,19 +315,28 @@ fn add(conflicts: &[Conflict<'_>], report: &mut Report<'_>) {
     let names = pair.map(|one| report.cluster.client_name(one.sender.client));
     let [first, second] = [0, 1].map(|side| {
         let hash = pair[side].partitioner.map_or(String::new(), |one| format!(" ({})", one.hash.name()));
-        format!("to partition {} by {}{hash}", places[side].partition, names[side])
+        format!("to partition {} by client {}{hash}", places[side].partition, names[side])
     });
     let changes = changes(pair, report);
-    let detail = format!("{} keys are in two partitions; one is sent {first}, and {second}", evidence.count);
-    let finding = report.add(&KIND, pair[0].sender.topic, &evidence, detail);
+    let detail = format!("{} keys were each sent to two different partitions.", evidence.count);
+    let finding = report
+        .add(&KIND, pair[0].sender.topic, &evidence, detail)
+        .and(format!("For example, one key was sent {first} and {second}."))
+        .fact("keys", evidence.count as i64);
     finding.fact("clientIds", names.to_vec()).involves(pair.map(|one| Key::Client(one.sender.client)));
     if let Some([before, now]) = resized {
-        finding.and(format!("the number of partitions changed from {before} to {now}")).rate(Info, true).advise(
-            "Adding partitions moves keys. Where their order matters, let consumers catch up first, or copy to a new \
-             topic.",
-        );
+        finding
+            .and(format!("The partition count in use changed from {before} to {now}."))
+            .rate(Info, true)
+            .because(
+                "The new partition count changed the mapping of keys to partitions.",
+                "If per-key ordering matters, let consumers catch up before you add partitions, or migrate to a \
+                 new topic instead.",
+            );
     } else {
-        finding.advise(KIND.action.to_owned() + &changes).configured();
+        finding
+            .because("The producers use different partitioners.", KIND.action.to_owned() + &changes)
+            .configured();
     }
 }
 
@@ -351,7 +359,7 @@ fn change(producer: &KeyedProducer, library: Library) -> String {
     if ways.is_empty() || hash == Some(KeyHash::Murmur2) {
         return String::new();
     }
-    format!(" For murmur2, the default of Java, use {}.", ways.join(", or "))
+    format!(" To get murmur2, the Java default, use {}.", ways.join(", or "))
 }
 
 #[cfg(test)]
@@ -399,7 +407,7 @@ mod tests {
         talk(|number| number % 3 + number / 6).assert_cause(
             ID,
             Warning,
-            "partition 0 by web, and to partition 1 by batch",
+            "partition 0 by client web and to partition 1 by client batch",
         );
         assert_eq!(talk(|number| number % 3).found(), []);
         assert_eq!(talk(|number| number % 4).found(), []);

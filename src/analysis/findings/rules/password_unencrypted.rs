@@ -10,11 +10,10 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A broker accepts the SASL mechanism PLAIN or OAUTHBEARER on a connection without TLS.",
         ],
-        severity: "It is always a warning.",
+        severity: "Always a warning.",
     },
-    why: "Everybody who can capture the traffic can read the password or the token.",
-    action: "Connect to a listener with TLS and set security.protocol=SASL_SSL. Then replace the \
-             credentials that were exposed.",
+    why: "Anyone who can capture the traffic can read the password or token.",
+    action: "Connect to a TLS listener and set security.protocol=SASL_SSL. Then rotate the exposed credentials.",
     reference: "Kafka documentation, SASL/PLAIN",
     explains: &[],
     harm: Harm::Risk,
@@ -54,11 +53,11 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     if state.has_unjudged {
-        report.not_judged("whether credentials are encrypted, since the log does not show if there is TLS");
+        report.not_judged("whether credentials are encrypted (the log does not show whether TLS is used)");
     }
     for ((client, mechanism), evidence) in state.logins.iter() {
         report
-            .add(&KIND, client, evidence, format!("authentication by {mechanism}"))
+            .add(&KIND, client, evidence, format!("Used SASL/{mechanism} on a connection without TLS."))
             .fact("mechanism", mechanism);
     }
 }

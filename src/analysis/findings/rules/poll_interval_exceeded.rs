@@ -11,16 +11,16 @@ pub(super) static KIND: Kind = Kind {
     title: "Poll interval exceeded",
     when: when! {
         any_of: [
-            "A member leaves its group, and names the poll timeout as its reason.",
-            "A member leaves without a reason, no sooner than its poll interval after it joined. It then \
-             joins again with the same topics, or stays connected for 5 s. This does not count if its \
-             commits show that it kept working, or if its library has no poll timer.",
+            "A member leaves its group, giving the poll timeout as the reason.",
+            "A member leaves without a reason, at least one poll interval after joining. It then rejoins with the \
+             same topics or stays connected for 5 s. Members whose commits kept advancing, or whose library has no \
+             poll timer, do not count.",
         ],
-        severity: "It is always a warning.",
+        severity: "Always a warning.",
     },
-    why: "The member leaves the group, and other members process its last records again.",
-    action: "Poll more often, or increase max.poll.interval.ms, which also lets a hung member hold its \
-             partitions for longer.",
+    why: "The member loses its partitions, and any uncommitted records are redelivered.",
+    action: "Poll more often, or increase max.poll.interval.ms, which also lets a hung member hold its partitions \
+             longer.",
     reference: "KIP-62",
     explains: &[
         (Link::Group, &[Id::RecordsRepeated, Id::RecordsSkipped, Id::NoCommits, Id::RecordsLate]),
@@ -218,34 +218,38 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             continue;
         }
         let name = cluster.group_name(group);
-        let reason = if found.is_stated {
-            "because of the poll timeout"
+        let (detail, cause) = if found.is_stated {
+            (
+                format!("Left group {name}, giving the poll timeout as the reason."),
+                "Slow processing or a blocked thread kept the application from polling in time.",
+            )
         } else {
-            "but keeps running, as after a poll timeout"
+            (
+                format!("Left group {name} without giving a reason, but kept running."),
+                "The application did not poll in time. If the client log shows no poll timeout, the application \
+                 unsubscribed instead.",
+            )
         };
-        let finding = report.add(&KIND, client, &found.evidence, format!("leaves group {name} {reason}"));
+        let finding = report.add(&KIND, client, &found.evidence, detail).infer(cause);
         finding
             .involves([Key::Group(group)])
             .lasts_until(found.returned.or(end))
             .fact("group", name)
             .known("rebalanceTimeoutMs", found.interval_ms);
         if !found.has_polled_again {
-            finding.advise(
-                "It does not join again within the capture. If it never does, look for a blocked thread. If its \
-                 processing only takes long, compare that time with max.poll.interval.ms, and poll more often.",
+            finding.and("The consumer did not rejoin before the capture ended.").advise(
+                "If the consumer never rejoins, look for a blocked thread. If processing is just slow, \
+                         compare the processing time with max.poll.interval.ms and poll more often.",
             );
         }
         if library.has("max.poll.records") {
-            finding.action.push_str(" A lower max.poll.records shortens the time between two polls.");
+            finding.action.push_str(" A lower max.poll.records shortens the time between polls.");
         }
         if let Some(interval) = found.interval_ms {
             finding.may_begin_at(
                 found.evidence.first().map(|left| left - Duration::from_millis(interval.into())),
             );
-            finding.and(format!("its rebalance timeout, usually max.poll.interval.ms, is {interval} ms"));
-        }
-        if !found.is_stated {
-            finding.and("if its log has no such timeout, the application unsubscribed");
+            finding.and(format!("The rebalance timeout (usually max.poll.interval.ms) is {interval} ms."));
         }
     }
 }

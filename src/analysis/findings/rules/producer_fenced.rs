@@ -12,18 +12,17 @@ pub(super) static KIND: Kind = Kind {
     title: "Producer fenced",
     when: when! {
         any_of: [
-            "A broker refuses a request with PRODUCER_FENCED or INVALID_PRODUCER_EPOCH.",
-            "A broker refuses a request with INVALID_TXN_STATE or TRANSACTION_ABORTABLE, after another \
-             producer has taken the transactional id or the transaction has outlasted its timeout.",
+            "A broker returns PRODUCER_FENCED or INVALID_PRODUCER_EPOCH.",
+            "A broker returns INVALID_TXN_STATE or TRANSACTION_ABORTABLE after another producer took over the \
+             transactional id or the transaction timed out.",
         ],
-        severity: "It is an error if another producer has taken the id, or if the refused one does not \
-                   recover. It is a warning if it commits again or otherwise succeeds later. Only a \
-                   producer without transactions that soon recovers is info.",
+        severity: "Error if another producer took over the id or the fenced producer does not recover. Warning if \
+                   it succeeds later. Info if a non-transactional producer recovers quickly.",
     },
-    why: "Brokers reject writes with an outdated epoch. If a transaction is open, it is aborted, and read_committed \
-          consumers never see its records.",
-    action: "Give each instance its own transactional.id, which stays the same across its restarts, and \
-             commit within transaction.timeout.ms.",
+    why: "Brokers reject writes with a stale producer epoch. If a transaction is open, it is aborted, and \
+          read_committed consumers never see its records.",
+    action: "Give each transactional producer its own transactional.id that is stable across restarts, and commit \
+             within transaction.timeout.ms.",
     reference: "KIP-98 and KIP-588",
     explains: &[(
         Link::Transaction,
@@ -196,16 +195,19 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         match fencing {
             Fencing::TakenOver(start) => {
                 let other = if start.client == failure.client {
-                    "another producer".to_owned()
+                    "Another producer".to_owned()
                 } else {
-                    cluster.client_name(start.client)
+                    format!("Client {}", cluster.client_name(start.client))
                 };
                 finding
-                    .and(format!("{other} initialized the same id again, so this one must stop"))
+                    .and(format!("{other} initialized the same transactional id."))
+                    .infer(
+                        "Two instances share one transactional id. The newer instance fenced this one, which is \
+                         now a zombie and must stop.",
+                    )
                     .advise(
-                        "Give each instance that runs at the same time its own transactional.id. Keep \
-                         it across restarts, or open transactions block consumers until they time \
-                         out.",
+                        "Give each concurrent instance its own transactional.id. Keep the id stable across \
+                         restarts, or open transactions block consumers until they time out.",
                     )
                     .involves([Key::Client(start.client)])
                     .may_begin_at(start.time)
@@ -213,32 +215,33 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             }
             Fencing::TimedOut { began, age, timeout_ms } => {
                 let records = if committed > failure.evidence.last() {
-                    "Check that the application has repeated the aborted records; sending them once more \
+                    "Check that the application has resent the aborted records. If it has, sending them again \
                      would duplicate them."
                 } else {
                     "Send the aborted records again in a new transaction."
                 };
                 finding
-                    .and(format!("the transaction was {age} old, and its timeout is {timeout_ms} ms"))
+                    .and(format!("The transaction had been open for {age}, and its timeout is {timeout_ms} ms.")).infer("The transaction timed out, so the coordinator aborted it.")
                     .advise(format!(
                         "{records} Commit sooner, or increase transaction.timeout.ms up to the broker's \
                          transaction.max.timeout.ms, which lets a crashed producer block read_committed consumers \
                          for longer."
                     ))
-                    .fact("timeoutMs", timeout_ms)
+                    .fact("timeoutMs", timeout_ms).fact("ageMs", age.as_millis())
                     .may_begin_at(began);
                 rate_recovery(finding, &failure, committed);
             }
             Fencing::Unknown if failure.transaction.is_none() && failure.api == PRODUCE => {
-                finding.advise(
-                    "The producer has no transactions, and the batch has an outdated epoch. Look at \
-                     the error after which the producer changed its epoch.",
+                finding.and("The Produce request had no transactional id.").because(
+                    "The producer bumped its epoch after an earlier error, and this batch still had the old \
+                     epoch.",
+                    "Check the producer log for the error that preceded the epoch bump.",
                 );
             }
             Fencing::Unknown => {
                 if finding.kind.id == KIND.id {
                     finding.lacks_cause(
-                        "Look for another instance with the same transactional.id, and for a transaction that outlasted \
+                        "Look for another instance with the same transactional.id, or a transaction that exceeded \
                          transaction.timeout.ms.",
                     );
                 }
@@ -253,7 +256,7 @@ fn rate_recovery(finding: &mut Finding, failure: &Failure, committed: Option<Tim
     finding.severity = finding.severity.max(Warning);
     // After PRODUCER_FENCED, the commit can be that of the successor.
     if committed > failure.evidence.last() && failure.code != PRODUCER_FENCED {
-        finding.and("a later transaction was committed").rate(Warning, true);
+        finding.and("A later transaction was committed.").rate(Warning, true);
     }
 }
 
@@ -264,7 +267,8 @@ mod tests {
     #[test]
     fn a_timeout_differs_from_a_second_instance() {
         assert_reported(("EndTxn", 3), "ErrorCode", 90, "producer-fenced");
-        for (starts, detail) in [(1, "its timeout is 5000 ms"), (2, "initialized the same id again")] {
+        for (starts, detail) in [(1, "its timeout is 5000 ms"), (2, "initialized the same transactional id")]
+        {
             let id = text("TransactionalId", "payments-1");
             let mut talk = checked().repeat(starts, 6000, |talk, epoch| {
                 talk.exchange(
@@ -308,7 +312,7 @@ mod tests {
         talk(4000, &[48]).assert_cause("producer-fenced", Error, "its timeout is 1500 ms");
         talk(4000, &[47, 0]).assert_cause("producer-fenced", Warning, "later transaction was committed");
         assert!(
-            talk(4000, &[47, 0]).findings()[0].action.starts_with("Check that the application has repeated")
+            talk(4000, &[47, 0]).findings()[0].action.starts_with("Check that the application has resent")
         );
         assert_eq!(talk(1000, &[48]).causes(), [("request-refused", Error)]);
     }
@@ -348,7 +352,7 @@ mod tests {
                 &producer(7, 1)[..2],
             );
             talk.exchange(50001, ("AddOffsetsToTxn", 3), 1, &producer(7, 0), &[int("ErrorCode", 47)]);
-            talk.details()[0].1.contains("another producer")
+            talk.details()[0].1.contains("Another producer")
         };
         assert_eq!([-1, 7].map(is_blamed), [true, false]);
     }

@@ -9,16 +9,16 @@ pub(super) static KIND: Kind = Kind {
     title: "Producer waits for each response",
     when: when! {
         any_of: [
-            "A producer has one Produce request in flight at a time, and responses take 5 ms or more. It \
-             spends half of its time waiting, over 60 requests with at most two records on average.",
-            "A producer sends more records in each such request, and spends 90 % of its time waiting. It \
-             does so over 60 requests of at least 8 KiB on average, or over 500 smaller ones.",
+            "A producer keeps one request in flight, and responses take at least 5 ms. It waits half of the time, \
+             over 60 requests averaging at most two records.",
+            "With more records per request, it waits 90 % of the time, over 60 requests averaging at least 8 KiB, \
+             or 500 smaller ones.",
         ],
-        severity: "It is always info.",
+        severity: "Always info.",
     },
-    why: "The round trip and the latency of the broker limit the throughput.",
-    action: "Send without waiting for each record, but check each result and wait for flush() before exiting, or \
-             records are lost.",
+    why: "Round-trip time and broker latency limit the throughput.",
+    action: "Send asynchronously, but check each result and wait for flush() before exiting, or records can be \
+             lost.",
     reference: "Kafka documentation, max.in.flight.requests.per.connection",
     explains: &[],
     harm: Harm::Own,
@@ -31,10 +31,9 @@ const REQUESTS: u64 = 60;
 const BATCHED_REQUESTS: u64 = 500;
 const FULL_REQUEST: u64 = 8 << 10;
 /// The advice for a producer that does not wait for single records. Only full requests point to their size.
-const MORE_IN_FLIGHT: &str = "Allow more requests in flight. If the application waits for each group of records, make \
-    the groups larger.";
-const LARGER_BATCHES: &str = "Increase batch.size, or allow more requests in flight. If the application waits for each \
-    group of records, make the groups larger.";
+const MORE_IN_FLIGHT: &str = "Allow more requests in flight. If the application flushes after each group of records, flush less often.";
+const LARGER_BATCHES: &str = "Increase batch.size, or allow more requests in flight. If the application flushes after each group of \
+     records, flush less often.";
 
 pub(super) fn report(report: &mut Report<'_>) {
     for (client, rounds) in report.profiles.paced_by(Activity::Producing) {
@@ -42,15 +41,19 @@ pub(super) fn report(report: &mut Report<'_>) {
         if !rounds.is_limiting() || rounds.count < if can_grow { BATCHED_REQUESTS } else { REQUESTS } {
             continue;
         }
-        let detail =
-            format!("Produce requests with {:.1} records, one in flight at a time", rounds.records_each());
+        let detail = format!(
+            "Sent {} Produce requests one at a time, averaging {:.1} records each.",
+            rounds.count,
+            rounds.records_each()
+        );
         let order = if rounds.is_idempotent {
             "The producer is idempotent, so its records keep their order."
         } else if report.library(client).has("enable.idempotence") {
-            "First set enable.idempotence=true and acks=all: without idempotence, a retry reorders records as soon \
-             as max.in.flight.requests.per.connection is above 1."
+            "Set enable.idempotence=true and acks=all first: without idempotence, a retry reorders records if \
+             max.in.flight.requests.per.connection is above 1."
         } else {
-            "Its library has no idempotence, so a retry reorders records if several requests are in flight."
+            "This client library does not support idempotence, so a retry reorders records if several requests \
+             are in flight."
         };
         let remedy = if can_grow {
             MORE_IN_FLIGHT

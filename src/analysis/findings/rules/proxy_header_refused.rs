@@ -8,12 +8,12 @@ pub(super) static KIND: Kind = Kind {
     title: "Broker does not accept the PROXY protocol",
     when: when! {
         any_of: [
-            "A broker closes a connection that begins with a PROXY header without sending anything, and it \
-             answers no such connection from that host.",
+            "A broker closes a connection that starts with a PROXY header, and never responds on any such \
+             connection from that host.",
         ],
-        severity: "It is always an error.",
+        severity: "Always an error.",
     },
-    why: "Kafka reads the header as the size of a huge request, and closes the connection.",
+    why: "Kafka mistakes the header for an oversized request and closes the connection.",
     action: "Turn off the PROXY protocol in the load balancer, such as send-proxy in HAProxy.",
     reference: "HAProxy documentation, the PROXY protocol",
     explains: &[(
@@ -30,8 +30,13 @@ pub(super) fn report(report: &mut Report<'_>) {
         let mut refused = Evidence::default();
         found.cohorts.iter().for_each(|(_, cohort)| refused.merge(&cohort.dropped));
         if refused.count > 0 && !found.cohorts.iter().any(|(_, cohort)| cohort.has_answer) {
+            let detail = format!(
+                "The broker closed {} that started with a PROXY header, without responding.",
+                counted(refused.count, "connection")
+            );
             report
-                .add(&KIND, found.key, &refused, "closed by the broker after a PROXY header")
+                .add(&KIND, found.key, &refused, detail)
+                .infer("A load balancer uses the PROXY protocol, which Kafka does not support.")
                 .contrasted()
                 .configured();
         }

@@ -9,19 +9,19 @@ use crate::support::budget::Table;
 pub(super) static KIND: Kind = Kind {
     id: "rack-mismatch",
     severity: Warning,
-    title: "Racks have no effect",
+    title: "Rack awareness has no effect",
     when: when! {
         any_of: [
-            "A consumer states a rack that no broker has, although the brokers have racks, and it is never \
-             sent to a follower.",
-            "A leader in another rack sends a consumer 5 responses with records, although the consumer's \
-             rack has an in-sync replica.",
-            "A partition has several replicas, and all are in one rack, although the cluster has more racks.",
+            "A consumer's rack matches none of the brokers' racks, and the consumer is never redirected to a \
+             follower.",
+            "A consumer receives 5 responses with records from a leader in another rack, despite an in-sync \
+             replica in its own.",
+            "A replicated partition is entirely in one of several racks.",
         ],
-        severity: "An unknown rack is a warning. The other two are info.",
+        severity: "Warning for an unknown rack, otherwise info.",
     },
-    why: "Records cross racks or zones, which costs time and often money, or one rack holds all copies.",
-    action: "Set client.rack to exactly the broker.rack of the brokers next to the consumer.",
+    why: "Cross-rack fetches add latency and often cost money. Replicas in one rack can fail together.",
+    action: "Set client.rack to the exact broker.rack of the brokers nearest to the consumer.",
     reference: "KIP-392",
     explains: &[],
     harm: Harm::Own,
@@ -117,23 +117,26 @@ fn add_unknown_rack<'r>(
     racks: &BTreeSet<&str>,
     report: &'r mut Report<'_>,
 ) -> &'r mut Finding {
-    let detail = format!(
-        "it states the rack {}, but the brokers are in {}, so it reads from the leaders",
-        reads.rack,
-        listed(racks)
-    );
-    report.add(&KIND, client, &Evidence::of(reads.first), detail)
+    let detail = format!("The consumer's rack is {}, but the brokers are in {}.", reads.rack, listed(racks));
+    report
+        .add(&KIND, client, &Evidence::of(reads.first), detail)
+        .and("The consumer was never redirected to a follower.")
+        .infer("The rack name matches no broker, so the consumer fetches from the leaders.")
 }
 
 /// A consumer reads from a leader in another rack, although its own has a replica.
 fn add_distant_reads<'r>(client: ClientKey, reads: &Reads, report: &'r mut Report<'_>) -> &'r mut Finding {
     let name = report.cluster.partition_name(reads.example);
-    let detail =
-        format!("it reads {name} from the leader, although its rack {} has an in-sync replica", reads.rack);
-    report.add(&KIND, client, &reads.distant, detail).rate(Info, true).advise(
-        "To let it read from the follower, set replica.selector.class of the brokers to RackAwareReplicaSelector. \
-         Records then reach it a little later.",
-    )
+    let detail = format!("Fetched {name} from the leader, which is in another rack.");
+    report
+        .add(&KIND, client, &reads.distant, detail)
+        .and(format!("The consumer's own rack, {}, has an in-sync replica.", reads.rack))
+        .infer("Follower fetching is not enabled on the brokers.")
+        .rate(Info, true)
+        .advise(
+            "To enable follower fetching, set the broker's replica.selector.class to \
+                 RackAwareReplicaSelector. Records then reach the consumer slightly later.",
+        )
 }
 
 /// The clusters with a replica on a broker that no Metadata response has listed.
@@ -178,9 +181,13 @@ fn report_placements(report: &mut Report<'_>) {
     for ((topic, rack), (partitions, evidence)) in topics {
         let names = listed(partitions.iter().map(|partition| cluster.partition_name(*partition)));
         report
-            .add(&KIND, topic, &evidence, format!("all replicas of {names} are in the rack {rack}"))
+            .add(&KIND, topic, &evidence, format!("All replicas of {names} are in rack {rack}."))
+            .and("The cluster also has brokers in at least one other rack.")
             .rate(Info, true)
-            .advise("Move a replica to another rack with kafka-reassign-partitions.sh, which copies the whole partition.")
+            .advise(
+                "Move a replica to another rack with kafka-reassign-partitions.sh. This copies the whole \
+                     partition.",
+            )
             .fact("rack", rack);
     }
 }
@@ -220,7 +227,11 @@ mod tests {
     fn the_rack_of_a_consumer_is_held_against_the_brokers() {
         let racks = ["a", "b", "c"];
         reading("B", racks, -1).assert_cause("rack-mismatch", Warning, "the brokers are in a, b, c");
-        reading("b", racks, -1).assert_cause("rack-mismatch", Info, "from the leader, although its rack b");
+        reading("b", racks, -1).assert_cause(
+            "rack-mismatch",
+            Info,
+            "in another rack. The consumer's own rack, b,",
+        );
         for (rack, read_replica) in [("a", -1), ("c", -1), ("", -1), ("b", 2)] {
             assert_eq!(reading(rack, racks, read_replica).found(), [], "{rack}");
         }
@@ -254,7 +265,7 @@ mod tests {
         reading("", ["a", "a", "c"], -1).assert_cause(
             "rack-mismatch",
             Info,
-            "all replicas of orders-0 are in the rack a",
+            "All replicas of orders-0 are in rack a",
         );
         assert_eq!(reading("", ["a"; 3], -1).found(), []);
     }

@@ -8,13 +8,13 @@ pub(super) static KIND: Kind = Kind {
     title: "Rebalance storm",
     when: when! {
         any_of: [
-            "A group has ten rebalances within 10 minutes. Those for a member that starts or stops do not \
-             count.",
+            "A group rebalances ten times within 10 minutes, excluding rebalances for members that start or \
+             stop.",
         ],
-        severity: "It is always a warning.",
+        severity: "Always a warning.",
     },
     why: "During a rebalance, members stop consuming, at least from the partitions that move.",
-    action: "Look for the reason of each rebalance in the coordinator's log.",
+    action: "Check the coordinator log for each rebalance's reason.",
     reference: "KIP-345 and KIP-848",
     explains: &[
         (Link::Group, &[Id::RecordsRepeated, Id::RecordsSkipped, Id::NoCommits, Id::RecordsLate]),
@@ -50,32 +50,38 @@ enum Cause {
 
 struct Reason {
     cause: Cause,
+    /// What preceded a rebalance.
     text: &'static str,
+    likely_cause: Option<&'static str>,
     action: &'static str,
 }
 
 const REASONS: [Reason; 4] = [
     Reason {
         cause: Cause::Returned,
-        text: "a member left and joined again",
+        text: "a member left and rejoined",
+        likely_cause: Some("Members exceed their poll interval, or unsubscribe and resubscribe."),
         action: "Keep members subscribed, and process records within max.poll.interval.ms.",
     },
     Reason {
         cause: Cause::TimedOut,
-        text: "the session of a member timed out",
-        action: "Look for pauses of the members or their network, and for processing that blocks heartbeats.",
+        text: "a member's session timed out",
+        likely_cause: None,
+        action: "Look for process pauses, network outages, and processing that blocks heartbeats.",
     },
     Reason {
         cause: Cause::Removed,
-        text: "the coordinator had removed a member",
-        action: "Look for the reason of each removal in the coordinator's log. A member that does not join in time is \
-                 removed, whatever its heartbeats.",
+        text: "the coordinator removed a member",
+        likely_cause: None,
+        action: "Check the coordinator log for why each member was removed. A member that does not rejoin in time \
+                 is removed even if it sends heartbeats.",
     },
     Reason {
         cause: Cause::Rejoined,
-        text: "a member joined again, for example since its topics changed",
-        action: "Subscribe only once, and look for topics that come and go under a subscribed pattern. The \
-                 coordinator's log has the reason for each rebalance.",
+        text: "an existing member rejoined",
+        likely_cause: None,
+        action: "Check the coordinator log for each rebalance's reason. Subscribe only once, and check whether \
+                 topics that match a subscribed pattern keep being created and deleted.",
     },
 ];
 
@@ -163,15 +169,23 @@ impl Observer for State {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (key, group) in state.groups.iter() {
         let Some(episode) = group.rebalances.worst() else { continue };
+        let rebalances = episode.evidence.count;
+        let detail = format!("Rebalanced {rebalances} times and reached generation {}.", group.generation);
         let finding = report
-            .add(&KIND, key, &episode.evidence, format!("rebalances, up to generation {}", group.generation))
+            .add(&KIND, key, &episode.evidence, detail)
+            .in_brief(format!("Rebalance storm, {rebalances} rebalances"))
             .lacks_cause(KIND.action)
             .may_begin_at(episode.evidence.last())
             .involves(group.coordinator.map(Key::Broker))
             .fact("generation", group.generation);
         let count = |reason: &&Reason| episode.facts[reason.cause as usize];
         if let Some(reason) = REASONS.iter().max_by_key(count).filter(|reason| count(reason) > 0) {
-            finding.and(format!("most often because {}", reason.text)).advise(reason.action);
+            finding
+                .and(format!("In {} of these rebalances, {}.", count(&reason), reason.text))
+                .advise(reason.action);
+            if let Some(cause) = reason.likely_cause {
+                finding.infer(cause);
+            }
         }
     }
 }
@@ -194,15 +208,15 @@ mod tests {
             }
             talk.details()
         };
-        let timed_out =
-            "rebalances, up to generation 12; most often because the session of a member timed out";
+        let timed_out = "Rebalanced 11 times and reached generation 12. In 11 of these rebalances, a member's \
+                         session timed out.";
         assert_eq!(found(12, 25, 11_000), [("rebalance-loop", timed_out.to_owned())]);
         // Its session lasts for 10 s.
-        let removed =
-            "rebalances, up to generation 12; most often because the coordinator had removed a member";
+        let removed = "Rebalanced 11 times and reached generation 12. In 11 of these rebalances, the coordinator \
+                       removed a member.";
         assert_eq!(found(12, 25, 6000), [("rebalance-loop", removed.to_owned())]);
-        let rejoined = "rebalances, up to generation 12; most often because a member joined again, for example \
-                        since its topics changed";
+        let rejoined = "Rebalanced 10 times and reached generation 12. In 10 of these rebalances, an existing \
+                        member rejoined.";
         assert_eq!(found(12, 0, 6000), [("rebalance-loop", rejoined.to_owned())]);
         assert_eq!(found(8, 25, 6000), []);
         assert_eq!(found(12, 25, 100_000), []);

@@ -7,18 +7,17 @@ use crate::capture::ConnectFailure;
 pub(super) static KIND: Kind = Kind {
     id: "reconnect-loop",
     severity: Warning,
-    title: "Connections that end without any response",
+    title: "Client is in a reconnect loop",
     when: when! {
         any_of: [
-            "Five connections in a row from a client to a broker end without any response, at most 2 \
-             minutes apart.",
-            "Five attempts in a row from a host to connect to a known broker are refused, at most 2 minutes \
+            "Five consecutive connections from a client to a broker end without a response, at most 2 minutes \
              apart.",
+            "A known broker refuses five consecutive connection attempts from a host, at most 2 minutes apart.",
         ],
-        severity: "It is always a warning.",
+        severity: "Always a warning.",
     },
-    why: "The client connects again and again, and none of its requests succeeds.",
-    action: "Compare security.protocol with that of the listener, and look at the log of the broker.",
+    why: "The client keeps reconnecting, but gets no response from this broker.",
+    action: "Check that security.protocol matches the listener, and look for errors in the broker log.",
     reference: "Kafka documentation, reconnect.backoff.max.ms",
     explains: &[(Link::Route, &[Id::ConnectionChurn])],
     harm: Harm::Passing,
@@ -78,13 +77,18 @@ impl State {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for ((route, client), Episode { evidence, facts: first_end, .. }) in state.0.iter() {
         let is_plaintext = report.availability.at(route.1).is_some_and(|uptime| uptime.is_plaintext);
+        let outcome = if client.is_some() { "ended without a response" } else { "were refused" };
         let finding = report
-            .add(&KIND, route, evidence, "connections in a row without a response")
+            .add(&KIND, route, evidence, format!("{} consecutive connections {outcome}.", evidence.count))
+            .in_brief(format!("{} connections {outcome}", evidence.count))
             .involves(client.map(Key::Client))
             .may_begin_at(*first_end)
             .episode(client.is_some(), evidence.duration().as_nanos());
         if client.is_none() {
-            finding.and("all were refused").advise("Check that the broker runs and listens at this address.");
+            finding.because(
+                "Nothing was listening on this port.",
+                "Check that the broker is running and listening on this address.",
+            );
         } else if is_plaintext {
             finding.advise(super::no_response::KIND.action);
         }

@@ -8,21 +8,20 @@ use crate::analysis::findings::tools::imbalances::Imbalance;
 pub(super) static KIND: Kind = Kind {
     id: "records-deleted",
     severity: Warning,
-    title: "Records deleted before they were read",
+    title: "Records deleted before they were consumed",
     when: when! {
         any_of: [
-            "The log start offset moves past at least 5 offsets of a topic that were written during the \
-             capture, and that nobody in it has read. A reader that runs into the new start is left to \
-             offset-out-of-range, unless the records were an hour old when they were sent.",
-            "A reader starts at the beginning of a topic and gets nothing, since all of its offsets, at \
-             least 5, were deleted.",
+            "The log start offset passes at least 5 offsets that were produced but not consumed during the \
+             capture. If a consumer requests them, offset-out-of-range applies instead, unless they were an hour \
+             old when produced.",
+            "A consumer starts at the beginning of a topic whose offsets, at least 5, were all deleted.",
         ],
-        severity: "It is a warning if the records were an hour old when they were sent and a reader in the \
-                   capture came too late for them. Otherwise it is info.",
+        severity: "Warning if the records were an hour old when produced and a captured consumer missed them. \
+                   Otherwise info.",
     },
-    why: "Retention and DeleteRecords remove records whether or not they were read.",
-    action: "Compare retention.ms and retention.bytes of the topic with the absence of its consumers. If they are \
-             sufficient, look for a client that deletes records.",
+    why: "Retention and DeleteRecords remove records whether or not they were consumed.",
+    action: "Check that the topic's retention.ms and retention.bytes cover the consumers' downtime. If they do, \
+             look for a client that deletes records.",
     reference: "Kafka documentation, retention.ms",
     explains: &[(Link::Topic, &[Id::OffsetOutOfRange, Id::RecordsSkipped])],
     harm: Harm::Records,
@@ -31,8 +30,8 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// The advice if DeleteRecords is the cause.
-pub(super) const ON_REQUEST: &str = "Let the client that deletes records wait until all groups have committed them. The \
-    limits of the topic on age and size play no part.";
+pub(super) const ON_REQUEST: &str = "Delete records only after all groups have committed past them. The topic's time and size limits are not the \
+     cause.";
 
 const DELETED: u64 = 5;
 /// Records of this age have timestamps that the application has set.
@@ -103,9 +102,9 @@ fn report_unread(topic: TopicKey, lost: &Lost, report: &mut Report<'_>) {
     let producer = lost.producer.unwrap_or_default();
     let producers = ledger.producers().remove(&topic).unwrap_or_default();
     let writers =
-        if producers.len() > 1 { "its producers".to_owned() } else { cluster.client_name(producer) };
+        if producers.len() > 1 { "the topic's producers".to_owned() } else { cluster.client_name(producer) };
     let detail = format!(
-        "{} records that {writers} wrote were deleted before anybody in the capture read them",
+        "{} records from {writers} were deleted before any consumer in the capture fetched them.",
         lost.offsets
     );
     let finding = report
@@ -119,14 +118,20 @@ fn report_unread(topic: TopicKey, lost: &Lost, report: &mut Report<'_>) {
     if let Some(deletion) =
         ledger.deletion(topic).filter(|deletion| deletion.last.time >= lost.evidence.first())
     {
-        finding.because(deletion.describe(cluster), ON_REQUEST).evidence.cite(deletion.last.number);
+        finding
+            .and(format!("Client {}.", deletion.describe(cluster)))
+            .advise(ON_REQUEST)
+            .evidence
+            .cite(deletion.last.number);
     } else if let Some(age) =
         ledger.sending(topic, producer).and_then(|sending| sending.age.max()).filter(|age| is_backdated(*age))
     {
-        finding.and(format!("their timestamps were up to {:.1} days old when they were sent", age as f64 / DAY.as_nanos() as f64)).advise(
-                "Check the timestamps that the producer sets, which are in milliseconds. If they are right, increase \
-                 retention.ms of the topic beyond their age.",
-            );
+        let days = age as f64 / DAY.as_nanos() as f64;
+        finding.and(format!("The record timestamps were up to {days:.1} days old when produced.")).because(
+            "Retention is based on record timestamps, so the records expired early.",
+            "Check the timestamps that the producer sets, which must be in milliseconds. If they are correct, \
+             increase the topic's retention.ms beyond the age of the records.",
+        );
     }
 }
 
@@ -144,12 +149,12 @@ fn report_emptied(found: &Imbalance<'_, ()>, report: &mut Report<'_>) {
         && found.parts.iter().all(|(one, ())| is_emptied(one))
     {
         let detail = format!(
-            "starts at the beginning of {} and gets nothing, since all {gone} offsets were deleted",
+            "Started at the beginning of {}, but all {gone} offsets had already been deleted.",
             found.place(cluster)
         );
         let finding = report.add_imbalance(&KIND, found, &Evidence::of_move(&start), detail).rate(Info, true);
         if let Some(deletion) = ledger.deletion(found.topic) {
-            finding.because(deletion.describe(cluster), ON_REQUEST);
+            finding.and(format!("Client {}.", deletion.describe(cluster))).advise(ON_REQUEST);
         }
     }
 }
@@ -176,9 +181,9 @@ mod tests {
         talk(30, true).assert_cause(
             "records-deleted",
             Warning,
-            "read them; their timestamps were up to 20454.0 days old",
+            "fetched them. The record timestamps were up to 20454.0 days old",
         );
-        talk(30, false).assert_cause("records-deleted", Info, "all 30 offsets were deleted");
+        talk(30, false).assert_cause("records-deleted", Info, "all 30 offsets had already been deleted");
         assert_eq!([talk(0, true).found(), talk(10, false).found()], [[], []]);
     }
 

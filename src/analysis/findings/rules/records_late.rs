@@ -10,22 +10,19 @@ pub(super) static KIND: Kind = Kind {
     title: "Records are delayed between producer and consumer",
     when: when! {
         any_of: [
-            "Records are between 0.8 s and 5 minutes old when a producer sends them, and its requests come as \
-             rarely as that or queue. This happens three times over 2 s, and to half of the batches of a \
-             partition. An application that also reads is left out, since it can pass on timestamps.",
-            "The broker holds a Fetch request with records for 0.8 s or more, because it asks for a minimum \
-             of bytes. This happens twice, and to 30 % of the responses with records.",
-            "Records wait for 0.8 s or more until their transaction commits, and only then reach a \
-             read_committed consumer. This happens three times over 2 s, and to half of the responses with \
-             records.",
-            "Records wait for 0.8 s or more because the consumer pauses between its fetches. This happens \
-             three times over 2 s, and to half of the responses with records.",
-            "A librdkafka consumer pauses for a second between its fetches, although records are waiting. \
-             This happens three times over 2 s, and before half of the responses with records.",
+            "Records are 0.8 s to 5 minutes old when sent, and requests are equally far apart or queued. This \
+             affects half of a partition's batches, at least three over 2 s. Applications that also consume are \
+             excluded, since they can forward timestamps.",
+            "The broker holds records for at least 0.8 s to reach fetch.min.bytes. This affects 30 % of non-empty \
+             responses, and at least two.",
+            "A read_committed consumer waits at least 0.8 s for transactions to commit. This affects half of the \
+             non-empty responses, at least three over 2 s.",
+            "Equally often, records wait at least 0.8 s because the consumer pauses between fetches.",
+            "Equally often, a librdkafka consumer pauses for a second although records are available.",
         ],
-        severity: "It is always info.",
+        severity: "Always info.",
     },
-    why: "They reach the application late, and no error points to the stage at which they wait.",
+    why: "End-to-end latency rises, and no error shows where the records wait.",
     action: "See where the time goes with `kdissect stats --by flow`.",
     reference: "Kafka documentation, linger.ms and fetch.min.bytes",
     explains: &[(Link::Partition, &[Id::GrowingLag])],
@@ -240,30 +237,33 @@ fn report_late_sending(state: &State, report: &mut Report<'_>) {
         }
         let topic = cluster.topic_name(partition.topic);
         let detail = format!(
-            "records for {topic} are up to {} old when they are sent, by their timestamps",
+            "Records for {topic} were up to {} old when sent, according to their timestamps.",
             facts.longest
         );
         let written = report.profiles.written_by(client, partition.topic);
         let finding = report
             .add(&KIND, client, evidence, detail)
+            .in_brief(format!("Records up to {} old when sent", facts.longest))
             .involves([Key::Topic(partition.topic)])
             .fact("topic", topic)
             .fact("delayMs", facts.longest.as_millis());
         match holdup {
-            Holdup::Linger => finding.because(
-                "each batch is sent the same time after its first record, so it waits in the producer to fill up",
-                "Reduce linger.ms.",
-            ),
-            Holdup::FullBatches => finding.because(
-                "their age grows while full batches follow each other without a pause, so they queue in the producer",
-                if written.is_some_and(|written| written.is_compressed) {
-                    "Send more in each request: increase batch.size."
-                } else {
-                    "Send more in each request: increase batch.size, and set compression.type."
-                },
-            ),
+            Holdup::Linger => finding
+                .and("Most batches were sent a fixed time after their first record.")
+                .because("The producer lingers, waiting for each batch to fill.", "Reduce linger.ms."),
+            Holdup::FullBatches => {
+                finding.and("The delay grew while batches of similar size were sent back to back.").because(
+                    "The batches are full, and records queue in the producer faster than it can send them.",
+                    if written.is_some_and(|written| written.is_compressed) {
+                        "Send more in each request: increase batch.size."
+                    } else {
+                        "Send more in each request: increase batch.size, and set compression.type."
+                    },
+                )
+            }
             Holdup::Unknown => finding.lacks_cause(
-                "Compare that age with linger.ms. Timestamps can also be those of an input, or of a clock that is behind.",
+                "Compare the age of the records with linger.ms. Also check whether the timestamps come from \
+                 upstream data or from a clock that is behind.",
             ),
         };
     }
@@ -289,36 +289,54 @@ fn report_late_delivery(state: &State, report: &mut Report<'_>) {
             }
             Stage::Prefetch => {
                 let left = found.sum(|account, _| report.ledger.left(account).unwrap_or(0));
-                let backlog = if left > 0 { format!(" ({left} at the end)") } else { String::new() };
+                let backlog =
+                    if left > 0 { format!(" ({left} not fetched yet at the end)") } else { String::new() };
                 format!(
-                    "{client} pauses for a second between fetches, although records of {place} wait{backlog}"
+                    "Client {client} paused for 1 s between fetches, although {place} had more \
+                         records{backlog}."
                 )
             }
-            _ => format!("records of {place} wait up to {longest} at the broker for {client}"),
+            _ => {
+                format!(
+                    "Records in {place} waited on the broker for up to {longest} before {client} received \
+                         them."
+                )
+            }
         };
-        let finding =
-            report.add_imbalance(&KIND, &found, evidence, detail).fact("delayMs", longest.as_millis());
+        let finding = report
+            .add_imbalance(&KIND, &found, evidence, detail)
+            .in_brief(format!("Records delayed by up to {longest}"))
+            .fact("delayMs", longest.as_millis())
+            .fact("clientId", client);
         // A consumer that pauses between fetches may just be too slow for its records.
         if stage != Stage::Held {
             finding.explains_nothing();
         }
         match stage {
             Stage::Held => finding
-                .and(format!("the consumer asks it to hold them for {max_wait_ms} ms unless there are {min_bytes} bytes"))
+                .and(format!(
+                    "The Fetch requests asked the broker to wait up to {max_wait_ms} ms for {min_bytes} bytes."
+                ))
                 .fact("minBytes", min_bytes)
                 .fact("maxWaitMs", max_wait_ms)
-                .advise("Reduce fetch.min.bytes or fetch.max.wait.ms."),
+                .because(
+                    "Too little data arrives to reach the minimum fetch size quickly.",
+                    "Reduce fetch.min.bytes or fetch.max.wait.ms.",
+                ),
             Stage::Transaction => finding
                 .standing()
-                .and("with read_committed, they are delivered when their transaction commits")
-                .advise("If the delay matters, let the producer commit more often."),
-            Stage::Prefetch => finding.and("librdkafka does so when its queue is full").advise(
-                "If the application runs out of records meanwhile, reduce fetch.queue.backoff.ms or increase \
-                 queued.min.messages and queued.max.messages.kbytes.",
+                .and("The records are transactional, and the consumer uses read_committed.")
+                .infer("The broker withholds the records until their transaction commits.")
+                .advise("If the delay matters, commit the producer's transactions more often."),
+            Stage::Prefetch => finding.because(
+                "The prefetch queue is full, so librdkafka backs off before fetching again.",
+                "If the application runs out of records during these pauses, reduce fetch.queue.backoff.ms or \
+                 increase queued.min.messages and queued.max.messages.kbytes.",
             ),
             Stage::Consumer => finding
-                .and("the consumer pauses between its fetches, and then gets all that has arrived")
-                .advise("Look at what the application does between two polls: processing, a sleep, or a wait for a commit or a write."),
+                .and("The consumer paused between fetches, then received all available records.")
+                .advise("Check what the application does between polls, such as processing, sleeping, or waiting \
+                         for a commit or a write."),
         };
     }
 }
@@ -416,8 +434,8 @@ mod tests {
                 talk.exchange(50100, ("Fetch", 11), latency, &request, &response);
             })
         };
-        talk(9000, 0, 3000).assert_cause("records-late", Info, "3000 ms unless there are 9000 bytes");
-        talk(1, 3000, 1).assert_cause("records-late", Info, "pauses between its fetches");
+        talk(9000, 0, 3000).assert_cause("records-late", Info, "3000 ms for 9000 bytes");
+        talk(1, 3000, 1).assert_cause("records-late", Info, "paused between fetches");
         assert_eq!(talk(9000, 100, 100).found(), []);
     }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::prelude::*;
 use crate::analysis::findings::Finding;
+use crate::analysis::findings::tools::imbalances::Imbalance;
 
 pub(super) static KIND: Kind = Kind {
     id: "records-repeated",
@@ -11,19 +12,17 @@ pub(super) static KIND: Kind = Kind {
     title: "Records are redelivered",
     when: when! {
         any_of: [
-            "A reader gets at least 20 records of a topic again.",
-            "A reader goes back to its commit, or to the beginning because it has none, and the records that \
-             it gets again are at least half as many as its new ones.",
-            "A member of a share group holds records for longer than their lock, and the group gets records \
-             again.",
+            "At least 20 records of a topic are redelivered to a consumer.",
+            "A consumer rewinds to its committed offset, or to the beginning if it has none. At least one record \
+             is redelivered for every two new ones.",
+            "Records are redelivered after a share consumer holds them beyond the lock duration.",
         ],
-        severity: "It is a warning if the group never commits, if two consumers keep reading one partition, \
-                   if a reader keeps seeking back and fetches each record three times or more, or if a lock \
-                   expires. Otherwise it is info, as after going back to a commit.",
+        severity: "Warning if the group never commits, two consumers keep fetching one partition, repeated seeks \
+                   fetch each record at least three times, or a lock expires. Otherwise info.",
     },
-    why: "The application processes them twice, unless the client had only fetched them ahead.",
-    action: "Commit after processing, also before closing and when partitions are revoked. A crash still repeats the \
-             records since the last commit.",
+    why: "The application processes these records twice, unless the client had only prefetched them.",
+    action: "Commit after processing, before closing, and when partitions are revoked. After a crash, uncommitted \
+             records are still redelivered.",
     reference: "Kafka documentation, message delivery semantics",
     explains: &[
         (Link::Group, &[Id::NoCommits, Id::RequestRefused]),
@@ -272,24 +271,25 @@ fn report_expired_locks(state: &State, report: &mut Report<'_>) {
             && locks.longest >= timeout
             && elapsed(locks.held_since, locks.again.last()).is_some_and(|held| held >= timeout)
         {
-            let detail = format!(
-                "got {} again; {} takes {} to acknowledge records, and their lock expires after {timeout_ms} ms",
-                counted(repeated, "record"),
-                report.cluster.client_name(locks.client),
-                locks.longest
-            );
+            let records = counted(repeated, "record");
+            let client = report.cluster.client_name(locks.client);
             report
-                .add(&KIND, group, &locks.again, detail)
+                .add(&KIND, group, &locks.again, format!("The broker redelivered {records}."))
+                .and(format!("Client {client} took up to {} to acknowledge records.", locks.longest))
+                .and(format!("The acquisition lock expires after {timeout_ms} ms."))
+                .infer("The locks expired before the consumer had finished processing.")
+                .in_brief(format!("{records} redelivered"))
                 // The first lock was taken at least its duration before the first record came again.
                 .may_begin_at(locks.again.first().map(|first| first - timeout).min(locks.held_since))
                 .lasts_until(locks.held_since.map(|since| since + locks.longest))
                 .involves([Key::Client(locks.client)])
                 .fact("repeated", repeated as i64)
                 .fact("lockTimeoutMs", timeout_ms)
-                .advise(
-                    "Acknowledge sooner, such as with a lower max.poll.records. Or raise the group's lock duration, whose \
-                     default is group.share.record.lock.duration.ms, which delays the records of a member that dies.",
-                );
+                .fact("clientId", client)
+                .fact("longestMs", locks.longest.as_millis())
+                .advise("Acknowledge sooner, for example with a lower max.poll.records. Or raise the group's lock \
+                         duration, which defaults to group.share.record.lock.duration.ms. A longer lock delays \
+                         redelivery when a member dies.");
         }
     }
 }
@@ -307,80 +307,107 @@ fn report_returns(state: &State, report: &mut Report<'_>) {
         if records < REPEATED && !(is_half && has_resumed) {
             continue;
         }
-        let (account, first) = found.parts[0];
-        let detail = format!("got {} of {} again", counted(records, "record"), found.place(cluster));
-        let finding = report.add_imbalance(&KIND, &found, &evidence, detail).fact("repeated", records as i64);
-        let new = found.sum(|_, repeats| repeats.new).max(1);
-        let is_discarded = found.sum(|_, repeats| repeats.advances) >= RETURNS
-            && records >= DISCARDED.max(DISCARDED_EACH * new);
-        let occasion = match first.occasion {
-            Occasion::RestartOrRebalance => "after a restart or a rebalance ",
-            Occasion::Rebalance => "after a rebalance ",
-            Occasion::Unknown => "",
-        };
-        match cause {
-            Cause::NoCommit if found.parts.iter().any(|(one, _)| one.has_tried_to_commit) => {
-                finding.and("it had no committed offset yet, so it started from the beginning again").rate(Info, true)
-            }
-            Cause::NoCommit => finding
-                .and(format!(
-                    "it does not commit offsets for {}, so it starts from the beginning after a restart or a rebalance",
-                    listed(found.parts.iter().map(|(one, _)| cluster.partition_name(one.partition)))
-                ))
-                .rate(Info, !cluster.coverage().is_whole(account.client))
-                .advise(format!("With enable.auto.commit off, the application must commit. {}", KIND.action)),
-            Cause::IgnoresCommit => finding
-                .and("it seeks to the beginning although its group has a committed offset")
-                .rate(Info, true)
-                .advise("Unless it rebuilds its state that way, remove the seek that follows each assignment."),
-            Cause::OldCommit => finding
-                .and(format!("{occasion}it went back to its committed offset, {} in partition {}", first.offset, account.partition.index))
-                .rate(Info, true),
-            Cause::Rival => {
-                let names = BTreeSet::from_iter([account.client].into_iter().chain(account.exceptions().rival));
-                finding
-                    .and(format!("two consumers ({}) read the same partition at the same time", listed(names.iter().map(|one| cluster.client_name(*one)))))
-                    .rate(Info, evidence.duration() < Duration::from_secs(5) || evidence.count < RETURNS || names.len() == 1)
-                    .advise("Subscribe instead of assigning partitions by hand, so that the group gives each to one member.")
-            }
-            Cause::Reassigned => finding
-                .and(format!("right after an assignment it went back, last to offset {} of partition {}", first.offset, account.partition.index))
-                .rate(Info, true)
-                .advise("Some clients then drop what they have fetched ahead, so the application may have seen these only once. Otherwise look for a seek in its rebalance callback."),
-            Cause::Seek if is_discarded => {
-                let distinct = found.sum(|one, _| one.exceptions().repeated.count()).max(1);
-                finding
-                    .and(format!("it keeps going back and discards what it has fetched, so it gets each about {} times", records / distinct + 1))
-                    .advise(
-                        "Do not seek, pause or assign between polls, since that discards the records fetched ahead. If it \
-                         must, reduce max.partition.fetch.bytes.",
-                    )
-            }
-            Cause::Reconnect | Cause::Seek | Cause::Other => {
-                let verb = if cause == Cause::Seek { "seeks back" } else { "connects again and goes back" };
-                finding
-                    .and(format!("it {verb}, last to offset {} of partition {}", first.offset, account.partition.index))
-                    .rate(Info, true)
-                    .advise("If that is not intended, look for a seek, a pause or a retry, or for a start at a fixed offset.")
-            }
-        };
-        if let Some(newcomer) = first.newcomer {
+        let amount = counted(records, "record");
+        let detail = format!("The broker redelivered {amount} from {}.", found.place(cluster));
+        let finding = report
+            .add_imbalance(&KIND, &found, &evidence, detail)
+            .in_brief(format!("{amount} redelivered"))
+            .fact("repeated", records as i64);
+        explain_return(finding, cause, &found, &evidence, cluster);
+        if let Some(newcomer) = found.parts[0].1.newcomer {
             explain_rebalance(finding, newcomer, found.topic, cluster);
         }
     }
 }
 
+fn explain_return(
+    finding: &mut Finding,
+    cause: Cause,
+    found: &Imbalance<'_, &Repeats>,
+    evidence: &Evidence,
+    cluster: &Cluster,
+) {
+    let (account, first) = found.parts[0];
+    let records = found.sum(|_, repeats| repeats.records);
+    let new = found.sum(|_, repeats| repeats.new).max(1);
+    let is_discarded =
+        found.sum(|_, repeats| repeats.advances) >= RETURNS && records >= DISCARDED.max(DISCARDED_EACH * new);
+    let opening = match first.occasion {
+        Occasion::RestartOrRebalance => "After a restart or rebalance, the consumer",
+        Occasion::Rebalance => "After a rebalance, the consumer",
+        Occasion::Unknown => "The consumer",
+    };
+    let target = format!("offset {} of partition {}", first.offset, account.partition.index);
+    if cause != Cause::Rival {
+        finding.fact("offset", first.offset).fact("examplePartition", account.partition.index);
+    }
+    match cause {
+        Cause::NoCommit if found.parts.iter().any(|(one, _)| one.has_tried_to_commit) => finding
+            .and("With no committed offset yet, the consumer started over from the beginning.")
+            .rate(Info, true),
+        Cause::NoCommit => {
+            let names = listed(found.parts.iter().map(|(one, _)| cluster.partition_name(one.partition)));
+            finding
+                .and(format!("The capture shows no offset commit for {names}."))
+                .and("With no committed offset, the consumer started over from the beginning.")
+                .infer("The application never commits, so each restart or rebalance replays everything.")
+                .rate(Info, !cluster.coverage().is_whole(account.client))
+                .advise(format!("With enable.auto.commit off, the application must commit. {}", KIND.action))
+        }
+        Cause::IgnoresCommit => finding
+            .and("The consumer rewound to the beginning despite having a committed offset.")
+            .infer("The application seeks to the beginning when it is assigned partitions.")
+            .rate(Info, true)
+            .advise("Remove the seek, unless the application needs it to rebuild its state."),
+        Cause::OldCommit => finding.and(format!("{opening} rewound to committed {target}.")).rate(Info, true),
+        Cause::Rival => {
+            let clients = BTreeSet::from_iter([account.client].into_iter().chain(account.exceptions().rival));
+            let names = Vec::from_iter(clients.iter().map(|one| cluster.client_name(*one)));
+            let is_short = evidence.duration() < Duration::from_secs(5) || evidence.count < RETURNS;
+            finding
+                .and(format!("Two consumers ({}) fetched the same partition concurrently.", listed(&names)))
+                .fact("clientIds", names)
+                .rate(Info, is_short || clients.len() == 1)
+                .advise("Subscribe instead of assigning partitions manually, so that the group gives each \
+                         partition to one member.")
+        }
+        Cause::Reassigned => finding
+            .and(format!("Right after an assignment, the consumer rewound to {target}."))
+            .infer("Some clients discard prefetched records when their assignment changes, so the application may \
+                    have seen these records only once.")
+            .rate(Info, true)
+            .advise("If the application saw duplicates, look for a seek in its rebalance callback."),
+        Cause::Seek if is_discarded => {
+            let distinct = found.sum(|one, _| one.exceptions().repeated.count()).max(1);
+            let times = records / distinct + 1;
+            finding
+                .and(format!("The consumer kept rewinding and fetched each record about {times} times."))
+                .because(
+                    "The application seeks, pauses or assigns partitions between polls, which discards prefetched \
+                     records.",
+                    "Avoid seek, pause and assign calls between polls. If you need them, reduce \
+                     max.partition.fetch.bytes.",
+                )
+        }
+        Cause::Reconnect | Cause::Seek | Cause::Other => {
+            let verb = if cause == Cause::Seek { "rewound" } else { "reconnected and rewound" };
+            finding
+                .and(format!("The consumer {verb}, most recently to {target}."))
+                .rate(Info, true)
+                .advise("If this is not intended, check the application for a seek, a pause, a retry or a \
+                         hard-coded start offset.")
+        }
+    };
+}
+
 fn explain_rebalance(finding: &mut Finding, newcomer: Newcomer, topic: TopicKey, cluster: &Cluster) {
     let name = cluster.client_name(newcomer.client);
-    match newcomer.only_topic {
-        Some(other) if cluster.canonical(other) != topic => {
-            let other = short(cluster.topic_name(other));
-            finding.and(format!(
-                "the rebalance came when another member ({name}) joined, which subscribes only to {other}"
-            ));
-            finding.action = format!("{} {}", finding.action, super::no_common_assignor::OWN_GROUP);
-        }
-        _ => _ = finding.and(format!("the rebalance came when another member ({name}) joined")),
+    finding
+        .and(format!("The rebalance began when another member ({name}) joined."))
+        .fact("joinedClientId", name);
+    if let Some(other) = newcomer.only_topic.filter(|other| cluster.canonical(*other) != topic) {
+        finding.and(format!("The new member subscribes only to {}.", short(cluster.topic_name(other))));
+        finding.action = format!("{} {}", finding.action, super::no_common_assignor::OWN_GROUP);
     }
 }
 
@@ -404,7 +431,7 @@ mod tests {
         talk(-1).assert_cause(
             "records-repeated",
             Warning,
-            "50 records of orders-0 again; it does not commit",
+            "redelivered 50 records from orders-0. The capture shows no offset commit",
         );
         talk(10).assert_cause("records-repeated", Info, "40 records");
         assert_eq!(talk(50).found(), []);
@@ -444,7 +471,8 @@ mod tests {
         };
         let [(_, detail)] = &one_again(0, 50000, second_joins)[..] else { panic!("not one finding") };
         assert!(
-            detail.contains("after a rebalance it went back") && detail.ends_with("only to refunds"),
+            detail.contains("After a rebalance, the consumer rewound")
+                && detail.ends_with("only to refunds."),
             "{detail}"
         );
         // Much later, it is the application that goes back.
@@ -470,7 +498,7 @@ mod tests {
             talk.group(50001, ("JoinGroup", 5), &[text("MemberId", "")], &[text("MemberId", "member-2")]);
         });
         assert!(
-            found[0].1.contains("after a restart or") && !found[0].1.contains("another member"),
+            found[0].1.contains("After a restart or") && !found[0].1.contains("another member"),
             "{found:?}"
         );
     }
@@ -486,7 +514,10 @@ mod tests {
             talk.fetch(10, 40, 50, &[]);
             talk.details().remove(0).1
         };
-        assert!(detail(500).contains("right after an assignment") && detail(5000).contains("seeks back"));
+        assert!(
+            detail(500).contains("Right after an assignment")
+                && detail(5000).contains("The consumer rewound, most recently")
+        );
     }
 
     #[test]
@@ -511,7 +542,7 @@ mod tests {
         talk(20_000).assert_cause(
             "records-repeated",
             Warning,
-            "got 10 records again; order-service takes 20.00 s",
+            "redelivered 10 records. Client order-service took up to 20.00 s",
         );
         assert_eq!(talk(1000).found(), []);
     }
@@ -521,7 +552,7 @@ mod tests {
         let talk = |step: i64| {
             checked().repeat(12, 10, |talk, round| talk.fetch(i64::from(round) * step, 100, 1200, &[]))
         };
-        talk(10).assert_cause("records-repeated", Warning, "discards what it has fetched");
+        talk(10).assert_cause("records-repeated", Warning, "discards prefetched records");
         assert_eq!(talk(100).found(), []);
     }
 }

@@ -8,18 +8,17 @@ pub(super) static KIND: Kind = Kind {
     title: "Consumer skips records",
     when: when! {
         any_of: [
-            "A reader jumps over at least 5 offsets of a topic, and does not come back to them. A reset \
-             after OFFSET_OUT_OF_RANGE is left to offset-out-of-range.",
-            "A group without a commit starts at the end of a topic, and leaves out at least 5 offsets. They \
-             must be 100, or half as many as it then reads.",
+            "A consumer skips at least 5 offsets of a topic and never returns to them. Resets after \
+             OFFSET_OUT_OF_RANGE are reported as offset-out-of-range.",
+            "A group without committed offsets starts at the end, skipping 100 offsets, or at least 5 and half as \
+             many as it then consumes.",
         ],
-        severity: "It is info if that can be on purpose: a new group, or a seek. It is a warning if a group \
-                   starts again without a commit, continues at a commit beyond what it has read, or jumps \
-                   to the high watermark without asking for it.",
+        severity: "Warning if a group restarts without committed offsets, resumes beyond what it fetched, or \
+                   jumps to the high watermark without looking it up. Info for a new group or a seek.",
     },
-    why: "The application never sees these records, and no error or lag shows it.",
-    action: "Look for a seek in the application. To get the records, stop the group and reset its offsets, which \
-             repeats all that it has read since.",
+    why: "The application never sees these records, and neither errors nor lag reveal the gap.",
+    action: "Look for a seek in the application. To recover the records, stop the group and reset its offsets, \
+             which redelivers everything consumed since.",
     reference: "Kafka documentation, auto.offset.reset",
     explains: &[(Link::Group, &[Id::NoCommits])],
     harm: Harm::Records,
@@ -96,43 +95,57 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let place = found.place(cluster);
         let (account, (step, is_high_watermark)) = found.parts[0];
         let how = match cause {
-            Cause::NewGroup => format!("had no committed offset, and started at the end of {place}"),
+            Cause::NewGroup => {
+                "The group had no committed offset and started at the end of the log.".to_owned()
+            }
             Cause::RestartWithoutCommit => {
-                format!("had no committed offset when it started again, and went to the end of {place}")
+                "The consumer restarted at the end of the log, with no committed offset.".to_owned()
             }
             Cause::CommitAhead => {
-                format!("continued in {place} at an offset that it had committed without reading that far")
+                "The consumer resumed at a committed offset beyond what it had fetched.".to_owned()
             }
-            Cause::SeekToEnd => format!("seeks to the end of {place}"),
-            Cause::Seek if step.reason == StartReason::Timestamp => format!("seeks by time in {place}"),
-            Cause::Seek => format!("jumps ahead in {place}, to offset {}", step.to),
+            Cause::SeekToEnd => "The consumer looked up the end of the log and jumped there.".to_owned(),
+            Cause::Seek if step.reason == StartReason::Timestamp => {
+                "The consumer looked up an offset by timestamp and jumped there.".to_owned()
+            }
+            Cause::Seek => format!("The consumer jumped ahead to offset {}.", step.to),
         };
         let ranges = found
             .parts
             .iter()
             .map(|(one, _)| format!("{} of partition {}", offsets(one), one.partition.index));
-        let detail = format!("{how}, which skips {} ({})", counted(skipped, "offset"), listed(ranges));
+        let detail = format!("Skipped {skipped} offsets in {place} ({}).", listed(ranges));
         let finding =
             report.add_imbalance(&KIND, &found, &found.evidence(|(step, _)| Evidence::of_move(step)), detail);
-        finding.fact("skipped", skipped as i64).fact("offset", step.to);
+        finding
+            .and(how)
+            .in_brief(format!("{skipped} offsets skipped"))
+            .fact("skipped", skipped as i64)
+            .fact("offset", step.to);
         match cause {
-            Cause::NewGroup => finding.rate(Info, true).advise(
-                "To let a new group read the existing records, set auto.offset.reset=earliest. Once it has \
-                 committed, stop it and reset its offsets, which repeats all that it has read since.",
+            Cause::NewGroup => finding.rate(Info, true).because(
+                "The consumer's offset reset policy is \"latest\".",
+                "Set auto.offset.reset=earliest if new groups should consume existing records. If this group has \
+                 already committed, stop it and reset its offsets, which redelivers everything consumed since.",
             ),
-            Cause::RestartWithoutCommit => finding.advise(
-                "Commit offsets after processing. Until the first commit, auto.offset.reset=earliest loses nothing, \
-                 but repeats the whole topic.",
-            ),
-            Cause::CommitAhead => finding.advise("Commit the offset after the last record that was processed, and no higher."),
+            Cause::RestartWithoutCommit => finding
+                .advise("Commit offsets after processing. Before the first commit, auto.offset.reset=earliest \
+                         prevents such gaps, but redelivers the whole topic."),
+            Cause::CommitAhead => {
+                finding.advise("Commit the offset of the last processed record plus one, and no higher.")
+            }
             Cause::Seek if step.reason == StartReason::Chosen && *is_high_watermark => {
                 // It can have asked before the capture began, but not for each of several jumps.
                 let is_midstream = account.start.is_some_and(|start| start.reason == StartReason::Unknown);
                 finding.rate(Info, is_midstream && offsets(account).ranges().len() < 2);
-                finding.and("that is the high watermark, although no request for it was captured").advise(
-                    "Unless the application seeks, the client mistakes that for its next offset: upgrade it. \
-                     A reset of its offsets brings the records back, and repeats all that it has read since.",
-                )
+                finding
+                    .and("That offset was the high watermark, but the capture shows no lookup of it.")
+                    .because(
+                        "Either the application seeks, or the client library mistakes the high watermark for its \
+                         next offset.",
+                        "Unless the application seeks, upgrade the client library. To recover the records, reset \
+                         the offsets, which redelivers everything consumed since.",
+                    )
             }
             Cause::SeekToEnd | Cause::Seek => finding.rate(Info, true),
         };
@@ -156,7 +169,8 @@ mod tests {
         talk(-1, 600).assert_cause(
             "records-skipped",
             Info,
-            "started at the end of orders-0, which skips 600 offsets",
+            "Skipped 600 offsets in orders-0 (0-599 of partition 0). The group had no committed offset and \
+             started at the end",
         );
         assert_eq!(talk(-2, 0).found(), []);
     }
@@ -169,7 +183,7 @@ mod tests {
         talk.list_offset(-1, 500);
         talk.fetch(10, 10, 500, &[]);
         talk.fetch(500, 0, 500, &[]);
-        talk.assert_cause("records-skipped", Info, "seeks to the end");
+        talk.assert_cause("records-skipped", Info, "looked up the end of the log");
     }
 
     #[test]
@@ -208,7 +222,7 @@ mod tests {
         talk(500, false).assert_cause(
             "records-skipped",
             Warning,
-            "skips 480 offsets (20-499 of partition 0)",
+            "Skipped 480 offsets in orders-0 (20-499 of partition 0)",
         );
         assert_eq!(talk(100, false).causes(), [("records-skipped", Info)]);
         assert_eq!([talk(20, false).found(), talk(500, true).found()], [[], []]);
@@ -235,7 +249,7 @@ mod tests {
         for next in [10, 22] {
             let found = after_a_cut_batch(next).finish().findings();
             assert!(found.list.is_empty(), "{:?}", found.list);
-            assert!(found.summary.concat().contains("got 30 records"), "{:?}", found.summary);
+            assert!(found.summary.concat().contains("received 30 records"), "{:?}", found.summary);
         }
         after_a_cut_batch(28).assert_cause("records-skipped", Info, "to offset 28");
     }

@@ -15,14 +15,13 @@ pub(super) static KIND: Kind = Kind {
     title: "Records too large for the topic",
     when: when! {
         any_of: [
-            "A broker refuses a batch with MESSAGE_TOO_LARGE or RECORD_LIST_TOO_LARGE.",
+            "A broker rejects a batch with MESSAGE_TOO_LARGE or RECORD_LIST_TOO_LARGE.",
         ],
-        severity: "It is an error. It is a warning if the batch is then accepted, whole or split.",
+        severity: "Error. Warning if the batch is later accepted, whole or split.",
     },
-    why: "The broker rejects the batch. A batch with a single record is lost unless the application handles \
-          the error.",
-    action: "Make the records smaller, or increase max.message.bytes of the topic, which can stall \
-             consumers with a hard limit on the size of a fetch.",
+    why: "A rejected single-record batch cannot be split, and is lost unless the application handles the error.",
+    action: "Make the records smaller, or increase the topic's max.message.bytes, which can stall consumers with \
+             a hard fetch size limit.",
     reference: "KIP-126",
     explains: &[
         (Link::Topic, &[Id::InvalidSequence]),
@@ -105,17 +104,28 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let finding = report.add_failure(&KIND, &failure).rate(Warning, failure.is_transient());
         if let Some(sent) = failure.request.sent.filter(|sent| sent.count > 0) {
             finding
-                .and(format!("{} in {} bytes", counted(sent.records, "record"), sent.bytes))
-                .fact("bytes", i64::from(sent.largest));
+                .and(format!(
+                    "The producer sent {} in {} bytes.",
+                    counted(sent.records, "record"),
+                    sent.bytes
+                ))
+                .fact("bytes", i64::from(sent.largest))
+                .fact("records", sent.records as i64)
+                .fact("totalBytes", sent.bytes as i64);
             if sent.records > 1 {
-                finding
-                    .action
-                    .insert_str(0, "Keep batch.size below the limit, which applies to a whole batch. ");
+                finding.action.insert_str(
+                    0,
+                    "Keep batch.size below the topic's limit, which applies to whole batches. ",
+                );
             }
             explain_compression(finding, &failure, state, cluster);
         }
         if failure.code == RECORD_LIST_TOO_LARGE {
-            finding.advise("Increase segment.bytes of the topic above the size of a batch.");
+            finding.likely_cause = None;
+            finding.because(
+                "The batch is larger than a log segment.",
+                "Increase the topic's segment.bytes above the batch size.",
+            );
         }
     }
 }
@@ -131,12 +141,12 @@ fn explain_compression(finding: &mut Finding, failure: &Failure, state: &State, 
     finding.fact("codec", codec);
     if let Some(unpacked) = unpacked {
         finding
-            .and(format!("the batch is compressed with {codec}, and unpacks to {unpacked} bytes"))
+            .and(format!("The batch is compressed with {codec} and decompresses to {unpacked} bytes."))
             .fact("unpackedBytes", i64::from(unpacked));
     }
     let conversion = cluster.recompression(topic).filter(|change| change.stored != batch.codec);
     if let Some(change) = conversion {
-        finding.and(change.to_string()).fact("storedCodec", codec_name(change.stored));
+        finding.and(capitalized(format!("{change}."))).fact("storedCodec", codec_name(change.stored));
     }
     let larger = state.accepted.get(topic).filter(|accepted| **accepted >= batch.size);
     let is_too_large_only_unpacked = batch.size <= DEFAULT_LIMIT && unpacked > Some(DEFAULT_LIMIT);
@@ -145,17 +155,22 @@ fn explain_compression(finding: &mut Finding, failure: &Failure, state: &State, 
         return;
     }
     if let Some(size) = larger {
-        finding.and(format!("the topic has accepted a compressed batch of {size} bytes"));
+        finding
+            .and(format!("The same topic accepted a compressed batch of {size} bytes."))
+            .fact("acceptedBytes", i64::from(*size));
     }
     if conversion.is_some() {
-        finding.advise(format!(
-            "The limit also applies after the conversion. Set compression.type of the topic to producer if all \
-             consumers have {codec}. Otherwise make the records smaller, or increase max.message.bytes of the topic."
-        ));
+        finding
+            .infer("The batch exceeds the limit after the broker converts it to the topic's codec.")
+            .advise(format!(
+                "Set the topic's compression.type to producer if all consumers support {codec}. Otherwise make \
+                 the records smaller, or increase the topic's max.message.bytes."
+            ));
     } else {
         finding.advise(format!(
-            "Look at compression.type of the topic. Unless it is producer or {codec}, the broker converts each batch, \
-             and the limit also applies to the result. Compare both sizes with max.message.bytes of the topic."
+            "Check the topic's compression.type. Unless it is set to producer or {codec}, the broker converts \
+             each batch and also applies the limit to the result. Compare both sizes with the topic's \
+             max.message.bytes."
         ));
     }
 }
@@ -186,19 +201,19 @@ mod tests {
     #[test]
     fn a_compressed_batch_can_be_too_large_once_it_is_unpacked() {
         let (detail, action) = refusal(checked(), 1_100_000);
-        assert!(detail.contains("compressed with gzip, and unpacks to 1100074 bytes"), "{detail}");
-        assert!(action.starts_with("Look at compression.type of the topic"), "{action}");
+        assert!(detail.contains("compressed with gzip and decompresses to 1100074 bytes"), "{detail}");
+        assert!(action.starts_with("Check the topic's compression.type"), "{action}");
 
         let (detail, action) = refusal(fetched_as(0), 1_100_000);
         assert!(detail.contains("written as gzip are fetched as uncompressed"), "{detail}");
-        assert!(action.contains("Set compression.type of the topic to producer"), "{action}");
+        assert!(action.contains("Set the topic's compression.type to producer"), "{action}");
     }
 
     #[test]
     fn the_codec_of_the_topic_is_not_blamed_without_evidence() {
         for (talk, size) in [(checked(), 5000), (fetched_as(1), 1_100_000)] {
             let (detail, action) = refusal(talk, size);
-            assert!(detail.contains("unpacks to") && !action.contains("compression.type"), "{action}");
+            assert!(detail.contains("decompresses to") && !action.contains("compression.type"), "{action}");
         }
     }
 
@@ -207,7 +222,7 @@ mod tests {
         let mut talk = checked();
         talk.produce_to(50000, 1, records(200, 1, |batch| batch.attributes = 1));
         let (detail, action) = refusal(talk, 5000);
-        assert!(detail.contains("has accepted a compressed batch of"), "{detail}");
-        assert!(action.contains("compression.type of the topic"), "{action}");
+        assert!(detail.contains("accepted a compressed batch of"), "{detail}");
+        assert!(action.contains("the topic's compression.type"), "{action}");
     }
 }

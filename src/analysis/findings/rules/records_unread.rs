@@ -9,18 +9,19 @@ use crate::support::sort::IndexSort;
 pub(super) static KIND: Kind = Kind {
     id: "records-unread",
     severity: Warning,
-    title: "Records in partitions that are not consumed",
+    title: "Some partitions are not consumed",
     when: when! {
         any_of: [
-            "A consumer fetches from a topic for 5 s, while at least 10 records arrive in other partitions \
-             of it. Nobody in its group is assigned those partitions or reads them.",
+            "A consumer fetches from a topic for 5 s, while at least 10 records arrive in partitions that nobody \
+             in its group is assigned or fetches.",
         ],
-        severity: "It is a warning if the capture has the assignment of the whole group. Otherwise it is \
-                   info, since other consumers can be outside of the capture.",
+        severity: "Warning if the whole group's assignment was captured. Otherwise info, since other consumers \
+                   may be outside the capture.",
     },
-    why: "These records are not processed, and the lag does not show them, since it covers only partitions with a commit.",
-    action: "Subscribe to the topic instead of assigning partitions by hand. Set auto.offset.reset=earliest, or the \
-             records that are already there are skipped.",
+    why: "Unless another consumer fetches these records, they are not processed. Lag metrics miss partitions \
+          without a committed offset.",
+    action: "Subscribe to the topic instead of assigning partitions manually. Set auto.offset.reset=earliest, or \
+             existing records are skipped.",
     reference: "Kafka documentation, metadata.max.age.ms",
     explains: &[],
     harm: Harm::Own,
@@ -90,10 +91,9 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let named =
             |all: &[i32]| format!("partition{} {}", if all.len() > 1 { "s" } else { "" }, listed(all));
         let detail = format!(
-            "reads only {} of {}, and does not read the {records} records written to {}",
-            named(&read),
-            cluster.topic_name(found.topic),
-            named(&indexes)
+            "Did not fetch the {records} records produced to {} of {}.",
+            named(&indexes),
+            cluster.topic_name(found.topic)
         );
         let plan = found.reader.group().and_then(|group| state.0.get(group));
         let is_certain = plan.is_some_and(|plan| cluster.coverage().is_complete(client, plan.time, last))
@@ -102,20 +102,22 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let are_new = indexes.first() > read.last();
         let finding = report
             .add_imbalance(&KIND, &found, &evidence, detail)
+            .and(format!("Fetched only {}.", named(&read)))
             .fact("unreadPartitions", indexes)
             .fact("records", records as i64);
         if is_certain {
-            finding.and("no member is assigned them");
+            finding.and("No member of the group is assigned the unread partitions.");
         } else {
-            finding.and("other consumers may be outside the capture").rate(Info, true);
+            finding.and("Other consumers may be running outside the capture.").rate(Info, true);
         }
         if group.is_some_and(|group| group.protocol.is_some()) {
             finding.advise(if are_new {
-                "If the partitions are new, the group learns of them after metadata.max.age.ms: reduce it, or restart a \
-                 member. Set auto.offset.reset=earliest first, or their first records are skipped."
+                "If the partitions are new, the group discovers them only after metadata.max.age.ms. Reduce that \
+                 interval or restart a member. Set auto.offset.reset=earliest first, or the records already in \
+                 those partitions are skipped."
             } else {
-                "See who has these partitions with `kafka-consumer-groups.sh --describe`. Another application with the \
-                 same group.id takes its share of them."
+                "Check who owns these partitions with `kafka-consumer-groups.sh --describe`. Another application \
+                 with the same group.id would take a share of the partitions."
             });
         }
     }
@@ -136,7 +138,7 @@ mod tests {
         talk(1, 7).assert_cause(
             "records-unread",
             Info,
-            "70 records written to partition 1; other consumers may",
+            "70 records produced to partition 1 of orders. Fetched only partition 0. Other consumers may",
         );
         assert_eq!([talk(0, 7).found(), talk(1, 3).found()], [[], []]);
     }

@@ -8,15 +8,15 @@ use crate::support::sort::IndexSort;
 pub(super) static KIND: Kind = Kind {
     id: "removed-version",
     severity: Warning,
-    title: "API versions that Kafka 4 removed",
+    title: "Client uses API versions removed in Kafka 4",
     when: when! {
         any_of: [
-            "A request has a version that Kafka 4.0 removed.",
+            "A request uses an API version removed in Kafka 4.0.",
         ],
-        severity: "It is a warning. It is an error if the broker closes the connection within 1 s, and \
-                   never answers that version.",
+        severity: "Warning. Error if the broker closes the connection within 1 s and never responds to that \
+                   version.",
     },
-    why: "Brokers from 4.0 on reject these requests.",
+    why: "Kafka 4.0 and later reject these requests.",
     action: "Upgrade the client before the brokers. Java clients must be 2.1 or newer.",
     reference: "KIP-896",
     explains: &[(Link::Route, &[Id::NoResponse, Id::ReconnectLoop, Id::ConnectionChurn])],
@@ -83,15 +83,22 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                     &KIND,
                     client,
                     &first.evidence,
-                    format!("the broker closes the connection on receiving {name}"),
+                    format!("The broker closed the connection on receiving {name}."),
                 )
                 .involves(first.closed_by.iter().copied().map(Key::Broker))
                 .rate(Error, true)
-                .advise(REFUSED);
+                .and("Kafka 4.0 removed this version.")
+                .because("The broker runs Kafka 4.0 or later.", REFUSED);
         } else {
             let mut evidence = Evidence::default();
             same.iter().for_each(|(_, found)| evidence.merge(&found.evidence));
-            report.add(&KIND, client, &evidence, format!("requests, the first of {name}"));
+            let requests = counted(evidence.count, "request");
+            let detail = if same.len() == 1 {
+                format!("Sent {requests} using {name}, which Kafka 4.0 removed.")
+            } else {
+                format!("Sent {requests} using API versions that Kafka 4.0 removed, such as {name}.")
+            };
+            report.add(&KIND, client, &evidence, detail);
         }
     }
 }
@@ -108,7 +115,10 @@ mod tests {
             let findings = talk.findings();
             findings.iter().map(|found| (found.kind.id, found.detail.clone())).collect::<Vec<_>>()
         };
-        assert_eq!(found(3), [("removed-version", "requests, the first of Fetch v3".to_owned())]);
+        assert_eq!(
+            found(3),
+            [("removed-version", "Sent 1 request using Fetch v3, which Kafka 4.0 removed.".to_owned())]
+        );
         assert_eq!(found(4), []);
     }
 
@@ -119,6 +129,6 @@ mod tests {
             talk.request(50000 + number, "Fetch", 3, &[]);
             talk.close(50000 + number, false);
         });
-        talk.assert_cause("removed-version", Error, "closes the connection on receiving Fetch v3");
+        talk.assert_cause("removed-version", Error, "closed the connection on receiving Fetch v3");
     }
 }

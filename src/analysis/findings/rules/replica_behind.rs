@@ -13,22 +13,21 @@ pub(super) static KIND: Kind = Kind {
     title: "Lagging replica",
     when: when! {
         any_of: [
-            "The fetches of a follower show that it lacks committed records for 5 s. It gets no records for \
-             5 s and half of that time, or it falls behind by 100 more offsets.",
-            "Metadata shows a replica as offline, although its broker is running.",
-            "Metadata shows a replica on a broker that is down throughout the capture, or that a \
-             reassignment waits for.",
-            "Metadata shows that a replica leaves the ISR twice under the same leader.",
-            "Metadata shows a running broker outside of the ISR. During a reassignment or a change of \
-             leaders, that must last for 10 s.",
+            "A follower stays below the high watermark for 5 s. It receives nothing for 5 s and half of that \
+             period, or falls 100 more offsets behind.",
+            "Metadata shows an offline replica on a running broker.",
+            "A replica's broker is down throughout the capture, or while a reassignment waits for it.",
+            "A replica leaves the ISR twice under the same leader.",
+            "A running broker is out of the ISR. During a reassignment or leader change, this must last 10 s.",
         ],
-        severity: "It is a warning. It is info if the follower has caught up or will within an hour, if its \
-                   broker is down and no reassignment waits for it, or if Metadata shows it outside of the \
-                   ISR for less than 10 s or while it is being added.",
+        severity: "Warning. Info if the follower catches up within an hour, or is down without blocking a \
+                   reassignment. Also info if Metadata shows it out of sync for under 10 s or while being \
+                   added.",
     },
-    why: "The partition has fewer copies than it should, writes with acks=all can be refused, and a reassignment does not end.",
-    action: "Look at the log, the disk and the network of the follower, or capture at the leader, which shows its \
-             fetches.",
+    why: "An under-replicated partition tolerates fewer failures. Writes with acks=all can be rejected, and \
+          reassignments can stall.",
+    action: "Check the follower's broker log, disk and network, or capture on the leader to see the \
+             follower's fetches.",
     reference: "KIP-73",
     explains: &[(Link::Partition, &[Id::NotEnoughReplicas, Id::SlowFollower, Id::SlowResponses])],
     harm: Harm::Own,
@@ -319,23 +318,27 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, id: i32, cause: Cause, all: &
     let time = worst.evidence.duration();
     let has_figures = worst.behind.is_some() || cause == Cause::OutOfSync && time > Duration::ZERO;
     let what = match cause {
-        Cause::DiskFailed => format!("is running, but its replica of {names} is offline"),
+        Cause::DiskFailed => format!("was running, but its replica of {names} was offline"),
         Cause::BrokerAbsent => {
-            format!("has a replica of {names}, but is not among the brokers, so it is down")
+            format!("has a replica of {names}, but was missing from the broker list")
         }
-        Cause::Flapping => format!("leaves the ISR of {names} again and again"),
-        Cause::OutOfSync if has_figures => format!("is running, but outside of the ISR of {name} for {time}"),
-        Cause::OutOfSync => format!("is running, but outside of the ISR of {names}"),
-        _ => format!("is behind in {name} for {time}"),
+        Cause::Flapping => format!("repeatedly dropped out of the ISR of {names}"),
+        Cause::OutOfSync if has_figures => format!("was running, but out of the ISR of {name} for {time}"),
+        Cause::OutOfSync => format!("was running, but out of the ISR of {names}"),
+        _ => format!("lagged behind the leader of {name} for {time}"),
     };
     let finding = report
-        .add(&KIND, topic, &evidence, format!("{} {what}", node_name(cluster, node)))
+        .add(&KIND, topic, &evidence, format!("{} {what}.", capitalized(node_name(cluster, node))))
+        .in_brief(format!("Broker {id} fell behind on {}", counted(all.len(), "partition")))
         .involves([Key::Node(node)])
         .involves(all.iter().map(|one| Key::Partition(one.partition)))
         .rate(Info, !all.iter().any(|one| one.is_serious))
         .fact("follower", id)
         .fact("topic", cluster.topic_name(topic))
         .fact("partitions", Vec::from_iter(all.iter().map(|one| one.partition.index)));
+    if has_figures {
+        finding.fact("examplePartition", worst.partition.index).fact("durationMs", time.as_millis());
+    }
     if worst.behind.is_none_or(|behind| !behind.has_ended) {
         finding.lasts_until(end).standing();
     }
@@ -350,23 +353,24 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, id: i32, cause: Cause, all: &
     }
     let added = Vec::from_iter(all.iter().filter(|one| one.is_being_added));
     if added.len() == all.len() || has_figures && worst.is_being_added {
-        finding.and("a reassignment is adding it");
+        finding.and("A reassignment is adding this broker as a replica.");
     } else if !added.is_empty() {
         let added = listed(added.iter().map(|one| cluster.partition_name(one.partition)));
-        finding.and(format!("a reassignment is adding it to {added}"));
+        finding.and(format!("A reassignment is adding this broker as a replica of {added}."));
     }
     match worst.behind {
         Some(behind) => explain_fetches(finding, cause, &behind, worst.max_bytes),
         None if cause == Cause::DiskFailed => {
             _ = finding.because(
-                "so a log directory of it has failed",
-                "Look in the log of the broker for a KafkaStorageException, and at its disks. After a restart with a sound \
-                 disk, it copies the partitions again.",
+                "A log directory on this broker has failed.",
+                "Check the broker's disks, and look for a KafkaStorageException in the broker log. After a \
+                 restart with a healthy disk, the broker replicates the partitions again.",
             );
         }
         None if cause == Cause::BrokerAbsent => {
-            _ = finding.advise(
-                "Start the broker, or move its replicas to another with kafka-reassign-partitions.sh.",
+            _ = finding.because(
+                "The broker is down, which leaves its partitions under-replicated.",
+                "Start the broker, or move its replicas elsewhere with kafka-reassign-partitions.sh.",
             );
         }
         None => explain_listings(finding, node, cluster),
@@ -374,20 +378,22 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, id: i32, cause: Cause, all: &
     if has_figures && all.len() > 1 {
         let others = all.iter().filter(|one| one.partition != worst.partition);
         finding.and(format!(
-            "it is also behind in {}",
+            "The follower also lagged on {}.",
             listed(others.map(|one| cluster.partition_name(one.partition)))
         ));
     }
 }
 
 fn explain_fetches(finding: &mut Finding, cause: Cause, behind: &Behind, max_bytes: Option<i32>) {
-    const THROTTLE: &str = "If it is set, raise it above the rate of the producers with `kafka-configs.sh --entity-type brokers`, which \
-                            takes bandwidth from clients. `kafka-reassign-partitions.sh --verify` removes a throttle \
-                            that a finished reassignment has left.";
+    const THROTTLE: &str = "If a throttle is set, raise it above the produce rate with `kafka-configs.sh \
+                            --entity-type brokers`, which takes bandwidth from clients. To remove a throttle \
+                            left over from a finished reassignment, run `kafka-reassign-partitions.sh \
+                            --verify`.";
     if let Some((first, last)) = behind.first_lag.zip(behind.lag) {
         finding
-            .and(format!("its lag went from {first} to {last} offsets"))
-            .fact("lag", i64::try_from(last).unwrap_or(i64::MAX));
+            .and(format!("The follower's lag went from {first} to {last} offsets."))
+            .fact("lag", i64::try_from(last).unwrap_or(i64::MAX))
+            .fact("firstLag", i64::try_from(first).unwrap_or(i64::MAX));
     }
     let got = if behind.records == 0 {
         "no records".to_owned()
@@ -397,30 +403,36 @@ fn explain_fetches(finding: &mut Finding, cause: Cause, behind: &Behind, max_byt
     let limit = max_bytes.map(|bytes| format!(" of {bytes} bytes")).unwrap_or_default();
     match cause {
         Cause::Withheld => finding
-            .and(format!("the leader answers its fetches, but gives it {got}, as a replication throttle does"))
-            .advise(format!("Check leader.replication.throttled.rate of the leader. {THROTTLE}")),
+            .and(format!("The leader responded to the follower's fetches, but returned {got}."))
+            .infer("A replication throttle on the leader.")
+            .advise(format!("Check leader.replication.throttled.rate on the leader. {THROTTLE}")),
         Cause::Paused => finding
-            .and(format!("it keeps leaving the partition out of its fetches and gets {got}, as with a replication throttle"))
-            .advise(format!("Check follower.replication.throttled.rate of the follower, and its log for errors. {THROTTLE}")),
+            .and(format!("The follower kept omitting the partition from its fetches and received {got}."))
+            .infer("A replication throttle on the follower.")
+            .advise(format!(
+                "Check follower.replication.throttled.rate on the follower, and look for errors in its \
+                 broker log. {THROTTLE}"
+            )),
         Cause::Crowded => finding
-            .and("other partitions fill the responses to it")
-            .advise("Raise num.replica.fetchers or replica.fetch.response.max.bytes of the follower."),
-        Cause::Network => finding.because(
-            "the transfer of its responses takes most of the time",
-            "Check the bandwidth between the two brokers, and replica.socket.receive.buffer.bytes if the \
-             link is long. If that is fine, look for a leader that reads old records from a slow disk.",
+            .and("Other partitions filled the Fetch responses to this follower.")
+            .advise("Raise num.replica.fetchers or replica.fetch.response.max.bytes on the follower."),
+        Cause::Network => finding.and("Transferring the Fetch responses took most of that time.").because(
+            "The link between the two brokers limits replication.",
+            "Check the bandwidth between the two brokers. On a high-latency link, also check \
+             replica.socket.receive.buffer.bytes. If both are fine, check whether the leader is reading old \
+             records from a slow disk.",
         ),
         Cause::Limited => finding
-            .and(format!("its responses reach its limit{limit} for the partition"))
-            .advise("Raise replica.fetch.max.bytes of the follower."),
+            .and(format!("Most Fetch responses reached the follower's per-partition limit{limit}."))
+            .advise("Raise replica.fetch.max.bytes on the follower."),
         _ => finding
-            .and("the leader gives it records whenever it asks")
-            .advise("The follower fetches too slowly. Look at its disk, its garbage collection, and its network."),
+            .and("The leader returned records whenever the follower fetched.")
+            .because("The follower fetches too slowly.", "Check the follower's disk, GC pauses and network."),
     };
     if behind.has_ended {
-        finding.and("it has caught up since, or the leader has changed");
+        finding.and("The follower later caught up, or the leader changed.");
     } else if let Some(time) = time_left(behind) {
-        finding.and(format!("at this pace it catches up in {time}"));
+        finding.and(format!("At this rate, the follower will catch up in {time}."));
     }
 }
 
@@ -436,28 +448,30 @@ fn explain_listings(finding: &mut Finding, node: NodeKey, cluster: &Cluster) {
     let absence = own().filter_map(|fetcher| fetcher.absence).map(Period::duration).max();
     if let Some(absence) = absence.filter(|absence| *absence >= SECOND) {
         finding
-            .and(format!("it pauses for {absence} between fetches"))
-            .advise("Look at the garbage collection, the disk and the network of the follower.");
+            .and(format!("The follower paused for {absence} between fetches."))
+            .fact("pauseMs", absence.as_millis())
+            .advise("Check the follower's GC pauses, disk and network.");
     } else if let Some(fetcher) =
         own().find(|fetcher| fetcher.max_wait_ms >= LONG_WAIT_MS || fetcher.min_bytes > 1)
     {
         let remedy = if fetcher.max_wait_ms >= LONG_WAIT_MS {
-            "Set replica.fetch.wait.max.ms of the follower well below replica.lag.time.max.ms."
+            "Set replica.fetch.wait.max.ms on the follower well below replica.lag.time.max.ms."
         } else {
-            "Compare that time with replica.lag.time.max.ms, and look at the log of the follower."
+            "Compare the fetch wait with replica.lag.time.max.ms, and check the follower's broker log."
         };
         finding
             .and(format!(
-                "it lets the leader wait {} ms for {} bytes",
-                fetcher.max_wait_ms, fetcher.min_bytes
+                "The follower asked the leader to wait up to {} ms for {}.",
+                fetcher.max_wait_ms,
+                counted(fetcher.min_bytes, "byte")
             ))
             .advise(remedy);
         if fetcher.min_bytes > 1 {
-            finding.action += " With replica.fetch.min.bytes at 1, it gets each record at once.";
+            finding.action +=
+                " With replica.fetch.min.bytes at 1, the follower receives each record immediately.";
         }
     } else if own().next().is_some() {
-        finding
-            .lacks_cause("Look at the log of the follower for errors about the partition, and at its disk.");
+        finding.lacks_cause("Check the follower's disk, and its broker log for errors about the partition.");
     } else {
         finding.lacks_cause(KIND.action);
     }
@@ -506,10 +520,14 @@ mod tests {
         follower(0, 1, 1).assert_cause(
             "replica-behind",
             Warning,
-            "gives it no records, as a replication throttle does",
+            "returned no records. Likely cause: A replication throttle on the leader.",
         );
-        follower(40, 4, 0).assert_cause("replica-behind", Info, "at this pace it catches up");
-        follower(10, 1, 30).assert_cause("replica-behind", Warning, "gives it records whenever it asks");
+        follower(40, 4, 0).assert_cause("replica-behind", Info, "the follower will catch up in");
+        follower(10, 1, 30).assert_cause(
+            "replica-behind",
+            Warning,
+            "returned records whenever the follower fetched",
+        );
         assert_eq!(follower(30, 1, 10).found(), []);
     }
 
@@ -521,7 +539,7 @@ mod tests {
             following(talk, 10, 1, 30).action("replica-behind")
         };
         assert!(action(900).starts_with("Check the bandwidth"));
-        assert!(action(100).starts_with("The follower fetches too slowly"));
+        assert!(action(100).starts_with("Check the follower's disk, GC pauses"));
     }
 
     #[test]
@@ -557,7 +575,9 @@ mod tests {
                 &[1],
                 &[topic, ints(offline.0, if is_in_metadata { &[2] } else { &[] })],
             );
-            talk.details().iter().any(|(_, detail)| detail.contains("a log directory of it has failed"))
+            talk.details()
+                .iter()
+                .any(|(_, detail)| detail.contains("A log directory on this broker has failed"))
         };
         assert!(has_failed(true) && !has_failed(false));
     }
@@ -574,14 +594,18 @@ mod tests {
         talk(&[shrunk; 3], &[]).assert_cause(
             "replica-behind",
             Warning,
-            "outside of the ISR of orders-0 for 12.00 s",
+            "out of the ISR of orders-0 for 12.00 s",
         );
         talk(&[whole, shrunk, whole, shrunk, whole], &[]).assert_cause(
             "replica-behind",
             Warning,
-            "again and again",
+            "repeatedly dropped out of the ISR",
         );
-        talk(&[shrunk], &[2]).assert_cause("replica-behind", Warning, "a log directory of it has failed");
+        talk(&[shrunk], &[2]).assert_cause(
+            "replica-behind",
+            Warning,
+            "A log directory on this broker has failed",
+        );
         assert_eq!(talk(&[whole, shrunk, whole], &[]).found(), []);
     }
 
@@ -594,7 +618,9 @@ mod tests {
             talk.replicas((1, 0), &[1, 7], &[1], &[]);
             meanwhile(&mut talk);
             talk.replicas((1, 0), &[1, 7], &[1], &[]);
-            talk.details().iter().any(|(_, detail)| detail.contains("a reassignment is adding it"))
+            talk.details()
+                .iter()
+                .any(|(_, detail)| detail.contains("A reassignment is adding this broker as a replica"))
         };
         assert!(is_adding(&|_| {}));
         assert!(!is_adding(&|talk| talk.replicas((1, 0), &[1, 7], &[1, 7], &[])));
@@ -634,7 +660,11 @@ mod tests {
             talk.replicas((1, 0), &[1, target], &[1], &[]);
             talk
         };
-        talk(7).assert_cause("replica-behind", Warning, "so it is down; a reassignment is adding it");
+        talk(7).assert_cause(
+            "replica-behind",
+            Warning,
+            "missing from the broker list. A reassignment is adding this broker",
+        );
         assert_eq!(talk(2).found(), []);
     }
 
@@ -646,7 +676,7 @@ mod tests {
             talk.replicas((1, 0), &[1, 2], if round < 2 { &[1, 2] } else { &[1] }, &second);
         });
         let (_, detail) = talk.details().remove(0);
-        assert!(detail.contains("outside of the ISR of orders-1 for 24.0"), "{detail}");
-        assert!(detail.ends_with("it is also behind in orders-0"), "{detail}");
+        assert!(detail.contains("out of the ISR of orders-1 for 24.0"), "{detail}");
+        assert!(detail.ends_with("The follower also lagged on orders-0."), "{detail}");
     }
 }

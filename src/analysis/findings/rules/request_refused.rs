@@ -13,20 +13,18 @@ pub(super) static KIND: Kind = Kind {
     title: "Requests rejected",
     when: when! {
         any_of: [
-            "A response has an error code that clients do not retry, and that has no rule of its own. \
-             Answers such as TOPIC_ALREADY_EXISTS, or SECURITY_DISABLED for DescribeAcls, do not count.",
-            "An admin operation gets a retriable code, and the client does not try again in the remaining \
-             10 s or more of the capture.",
+            "A response has a non-retriable error code that no other rule covers. Routine results such as \
+             TOPIC_ALREADY_EXISTS, or SECURITY_DISABLED for DescribeAcls, do not count.",
+            "An admin operation gets a retriable error and is never retried, although the capture continues for \
+             10 s.",
         ],
-        severity: "It is an error if the operation does not succeed afterwards. It is a warning if it \
-                   succeeds late, if only a different request succeeds, if it is given up after a retriable \
-                   code, if the capture does not show its outcome, or if a consumer commits without a member \
-                   id or acknowledges without a lock. It is info if it succeeds within 10 s and that does not recur, if it deletes \
-                   something that is already gone, or if it only timed out.",
+        severity: "Error if the operation never succeeds. Warning if it succeeds late, only a different request \
+                   succeeds, a retriable error is not retried, or the outcome is unknown. Also a warning for \
+                   commits without a member id and acknowledgments without a lock. Info for a one-off failure \
+                   resolved within 10 s, a timeout, or deleting something already gone.",
     },
-    why: "The operation fails, and the application gets the error. Refused records are lost unless it \
-          handles that.",
-    action: "See `kdissect errors` for the meaning of the code.",
+    why: "The operation fails. If it carried records, they are lost unless the application handles the error.",
+    action: "Look up the error code with `kdissect errors`.",
     reference: "Kafka protocol guide, error codes",
     explains: &[
         (Link::Client, &[Id::ConnectionChurn, Id::ErrorBurst, Id::RestartLoop]),
@@ -78,7 +76,7 @@ fn report_abandoned_changes(report: &mut Report<'_>) {
             // Some clients send a timeout of 0 so as not to wait for the change.
             let may_be_done = failure.code == REQUEST_TIMED_OUT;
             add(report, &KIND, failure)
-                .and("it did not try again")
+                .and("The client did not retry.")
                 .rate(Warning, true)
                 .rate(Info, may_be_done);
         }
@@ -92,8 +90,11 @@ pub(super) fn add<'r>(report: &'r mut Report<'_>, kind: &'static Kind, failure: 
         Codec::ALL.iter().filter(|codec| codecs & (1 << codec.number()) != 0).map(|codec| codec.name()),
     );
     let compression = if codecs.is_empty() { codecs } else { format!(" with {codecs} batches") };
-    let request =
-        format!("it sent {}{compression} to {}", report.catalogue.api_name(failure.api), failure.broker);
+    let request = format!(
+        "The client had sent {}{compression} to {}.",
+        report.catalogue.api_name(failure.api),
+        failure.broker
+    );
     // A member that was removed from its group commits without a member id, as a tool does.
     let is_outsider =
         failure.code == UNKNOWN_MEMBER_ID && failure.api == OFFSET_COMMIT && failure.request.is_admin;
@@ -107,20 +108,22 @@ pub(super) fn add<'r>(report: &'r mut Report<'_>, kind: &'static Kind, failure: 
     if failure.code == UNSUPPORTED_COMPRESSION_TYPE
         && let Some(change) = failure.topic.and_then(|topic| cluster.recompression(topic))
     {
-        finding.and(change.to_string()).fact("storedCodec", codec_name(change.stored));
+        finding.and(capitalized(format!("{change}."))).fact("storedCodec", codec_name(change.stored));
     }
     if is_consumer {
         finding.severity = finding.severity.min(Warning);
-        return finding.advise(
-            "The consumer commits without a member id, so its records can be delivered again. Check whether \
-             it has lost its membership, or assigns itself partitions with the group.id of a group that has \
-             members.",
-        );
+        return finding
+            .and("The consumer tried to commit without a member id.")
+            .advise("Check whether the consumer lost its membership, or assigns partitions manually while using \
+                     the group.id of an active group. Until a commit succeeds, its records can be redelivered.");
     }
     if let Some(timeout) = failure.request.timeout_ms
         && matches!(failure.code, INVALID_SESSION_TIMEOUT | INVALID_TRANSACTION_TIMEOUT)
     {
-        finding.and(format!("it asks for {timeout} ms")).fact("timeoutMs", timeout);
+        finding.and(format!("The client requested a timeout of {timeout} ms.")).fact("timeoutMs", timeout);
+    }
+    if let Some(cause) = likely_cause(failure) {
+        finding.infer(cause);
     }
     if let Some(action) = advice(failure) {
         finding.advise(action);
@@ -128,6 +131,39 @@ pub(super) fn add<'r>(report: &'r mut Report<'_>, kind: &'static Kind, failure: 
         finding.advise(format!("{} {}", code.about, code.action));
     }
     finding
+}
+
+/// What a code implies, for those whose [`advice`] builds on it.
+fn likely_cause(failure: &Failure) -> Option<&'static str> {
+    let request = &failure.request;
+    Some(match failure.code {
+        GROUP_ID_NOT_FOUND if request.protocol.is_some() => {
+            "The group was deleted or is of a different type."
+        }
+        UNKNOWN_MEMBER_ID if request.is_admin && failure.api == LEAVE_GROUP => {
+            "The group has no member with this instance id."
+        }
+        UNKNOWN_MEMBER_ID | ILLEGAL_GENERATION | STALE_MEMBER_EPOCH if request.is_admin => {
+            "The group has active members, and this client is not one of them."
+        }
+        NON_EMPTY_GROUP | GROUP_SUBSCRIBED_TO_TOPIC => "The group is still in use.",
+        OFFSET_OUT_OF_RANGE if request.is_admin => "The offset is beyond the high watermark.",
+        UNKNOWN_TOPIC_OR_PARTITION | UNKNOWN_TOPIC_ID => "The topic or partition does not exist.",
+        MEMBER_ID_REQUIRED => "The client does not retry JoinGroup with the member id from the response.",
+        REPLICA_NOT_AVAILABLE => "The broker has no usable replica of the partition.",
+        UNSTABLE_OFFSET_COMMIT => "A transaction that includes this group's offsets is still open.",
+        CONCURRENT_TRANSACTIONS => "The coordinator cannot complete the previous transaction.",
+        COORDINATOR_LOAD_IN_PROGRESS => "The coordinator is slow to load its internal topic.",
+        UNKNOWN_LEADER_EPOCH => "The broker's metadata is older than the client's.",
+        OFFSET_NOT_AVAILABLE => "The new leader's high watermark is not advancing.",
+        POLICY_VIOLATION if failure.api == DELETE_RECORDS => {
+            "The topic is compact-only, and Kafka rejects DeleteRecords for such topics."
+        }
+        INVALID_RECORD if failure.says("without key") => {
+            "A record without a key was sent to a compacted topic."
+        }
+        _ => return None,
+    })
 }
 
 /// The advice for a code whose remedy depends on the request, or has a risk.
@@ -141,63 +177,57 @@ fn advice(failure: &Failure) -> Option<&'static str> {
             Protocol::Streams => "Run fewer members, or increase the broker's group.streams.max.size.",
         },
         GROUP_ID_NOT_FOUND if request.protocol.is_some() => {
-            "The group was deleted, or has another type: check with kafka-groups.sh --list. Another \
-             group.id has no offsets, so it skips or repeats records."
+            "Check the group with kafka-groups.sh --list. A different group.id starts without committed offsets, \
+             so switching skips or redelivers records."
         }
         UNKNOWN_MEMBER_ID if request.is_admin && failure.api == LEAVE_GROUP => {
-            "The group has no member with this instance id. List them with kafka-consumer-groups.sh \
-             --describe --members."
+            "List the members with kafka-consumer-groups.sh --describe --members."
         }
         UNKNOWN_MEMBER_ID | ILLEGAL_GENERATION | STALE_MEMBER_EPOCH if request.is_admin => {
-            "The group has members, and the sender is not one of them. To reset its offsets, stop all \
-             members first; they will then skip or repeat the records between the old and the new offsets."
+            "Stop all members of the group before you reset its offsets. The records between the old and new \
+             offsets will be skipped or redelivered."
         }
         NON_EMPTY_GROUP | GROUP_SUBSCRIBED_TO_TOPIC => {
-            "The group is in use. If it is the right one, stop its members and try again; without their \
-             offsets they will skip or repeat records."
+            "If this is the right group, stop its members and retry. Without their committed offsets, they will \
+             skip or reprocess records."
         }
         OFFSET_OUT_OF_RANGE if request.is_admin => {
-            "The offset is beyond the high watermark. Check the partition and the offset before trying \
-             again: all records before it are deleted for good."
+            "Check the partition and offset before retrying: all records before that offset are deleted for \
+             good."
         }
         OFFSET_OUT_OF_RANGE => {
-            "The fetcher should move to an offset that the leader has. Look for the reason in the broker's \
-             log."
+            "Check the broker log for why the fetcher does not reset to an offset that the leader has."
         }
         UNKNOWN_TOPIC_OR_PARTITION | UNKNOWN_TOPIC_ID => {
-            "The topic or the partition does not exist. Check the name, the number and the cluster."
+            "Check the topic name, the partition number, and that this is the right cluster."
         }
         MEMBER_ID_REQUIRED => {
-            "The client must repeat JoinGroup with the member id of the response. Upgrade its library, and \
-             check that it is not restarted in between."
+            "Upgrade the client library, and check that the client is not restarting between attempts."
         }
         REBALANCE_IN_PROGRESS if failure.api == HEARTBEAT => {
-            "The member must join again, which most clients do at their next poll. Let it poll sooner."
+            "Poll more often. The member must rejoin the group, which most clients do on their next poll."
         }
         REPLICA_NOT_AVAILABLE => {
-            "The broker has no usable replica of the partition. Check its log directories and any \
-             reassignment, and that the client refreshes its metadata."
+            "Check the broker's log directories and any ongoing reassignment. Also check that the client \
+             refreshes its metadata."
         }
         // The general advice for the next codes is to try again, which their client has done in vain.
         UNSTABLE_OFFSET_COMMIT => {
-            "A transaction with offsets of this group stays open. Find it with kafka-transactions.sh list, and let \
-             its producer commit; its timeout or an abort discards its records."
+            "Find the transaction with kafka-transactions.sh list, and have its producer commit. A timeout or an \
+             abort discards its records."
         }
         CONCURRENT_TRANSACTIONS => {
-            "The coordinator cannot finish the last transaction. Check that the partitions of that transaction and \
-             of __transaction_state have leaders and enough in-sync replicas."
+            "Check that the partitions of the previous transaction and of __transaction_state have leaders and \
+             enough in-sync replicas."
         }
         COORDINATOR_LOAD_IN_PROGRESS => {
-            "The coordinator takes a long time to read its internal topic. Check the size of that topic, and \
-             that the log cleaner compacts it."
+            "Check the size of the coordinator's internal topic, and that the log cleaner is compacting it."
         }
         UNKNOWN_LEADER_EPOCH => {
-            "The broker's metadata stays behind that of the client. Check its connection to the controller, and \
-             that the client does not reach two clusters."
+            "Check the broker's connection to the controller, and that the client is not talking to two \
+             clusters."
         }
-        OFFSET_NOT_AVAILABLE => {
-            "The high watermark of the new leader does not advance. Check that its in-sync followers fetch from it."
-        }
+        OFFSET_NOT_AVAILABLE => "Check that the in-sync followers are fetching from the new leader.",
         NOT_CONTROLLER => {
             "Check with kafka-metadata-quorum.sh describe --status that the controllers have a stable leader."
         }
@@ -205,8 +235,8 @@ fn advice(failure: &Failure) -> Option<&'static str> {
             "Run fewer share consumers, or increase the broker's group.share.max.share.sessions."
         }
         INVALID_TXN_STATE => {
-            "Check whether the transaction outlasted transaction.timeout.ms, or had ended already. Send its \
-             records again only if it was aborted: after a commit, that duplicates them."
+            "Check whether the transaction exceeded transaction.timeout.ms or had already ended. Resend its \
+             records only if it was aborted: resending after a commit duplicates them."
         }
         TRANSACTION_ABORTABLE => {
             "Abort the transaction, which discards its records, and send them again in a new one."
@@ -221,7 +251,7 @@ fn advice(failure: &Failure) -> Option<&'static str> {
              disk can lose records."
         }
         TOPIC_DELETION_DISABLED => {
-            "Keep the topic, or set the broker's delete.topic.enable, after which a deletion loses all its \
+            "Keep the topic, or set the broker's delete.topic.enable to true. Deleting a topic loses all its \
              records for good."
         }
         REQUEST_TIMED_OUT if failure.api == PRODUCE => {
@@ -229,23 +259,22 @@ fn advice(failure: &Failure) -> Option<&'static str> {
              duplicates them."
         }
         REQUEST_TIMED_OUT if request.is_admin => {
-            "The change can still take effect. Check whether it has before you repeat it."
+            "Check whether the change was applied before you retry. It can still take effect after the timeout."
         }
         POLICY_VIOLATION if failure.api == DELETE_RECORDS => {
-            "Kafka refuses this for a topic that is only compacted. Adding delete to its cleanup.policy allows it, \
-             but then retention also deletes the last records of keys."
+            "To allow DeleteRecords, add delete to the topic's cleanup.policy. Beware that retention also deletes \
+             the latest record of each key once that record expires."
         }
         INVALID_RECORD if failure.says("without key") => {
-            "The topic is compacted, so give each record a key; of the records with the same key, \
-             compaction deletes all but the last."
+            "Give each record a key. Note that compaction deletes all but the latest record of each key."
         }
         INVALID_RECORD if failure.message.is_none() => {
-            "Look for the reason in the broker's log. The usual one is a record without a key for a \
-             compacted topic."
+            "Check the broker log for the reason. The most common one is a record without a key in a compacted \
+             topic."
         }
         CORRUPT_MESSAGE if failure.api == PRODUCE && failure.message.is_none() => {
-            "Look for the reason in the broker's log: a damaged batch or, before Kafka 2.4, a record \
-             without a key for a compacted topic."
+            "Check the broker log for the reason: a corrupt batch or, before Kafka 2.4, a record without a key in \
+             a compacted topic."
         }
         _ => return None,
     })

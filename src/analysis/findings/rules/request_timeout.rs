@@ -10,16 +10,15 @@ pub(super) static KIND: Kind = Kind {
     title: "Client gives up waiting for responses",
     when: when! {
         any_of: [
-            "A client closes a connection on which a response is at least 1 s overdue.",
-            "A client closes three connections in a row after about the same waiting time for one API, of \
-             at least 50 ms. Fetch requests count only if they let the broker wait for more than 500 ms.",
+            "A client closes a connection while a response is at least 1 s overdue.",
+            "A client closes three consecutive connections after similar waits of at least 50 ms for one \
+             API. Fetch requests count only if their maximum wait exceeds 500 ms.",
         ],
-        severity: "It is always a warning.",
+        severity: "Always a warning.",
     },
-    why: "The client cannot know whether the broker has carried out the request, and usually sends it \
-          again.",
-    action: "Find out why the broker or a proxy on the way does not answer in time, and compare its \
-             usual time with request.timeout.ms.",
+    why: "The client cannot know whether the broker processed the request, and usually retries.",
+    action: "Find out why the broker or a proxy does not respond in time, and compare the usual latency with \
+             request.timeout.ms.",
     reference: "Kafka documentation, request.timeout.ms",
     explains: &[
         (Link::Client, &[Id::ConnectionChurn, Id::MetadataStorm]),
@@ -167,10 +166,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     {
         let Abandoned { asked, waited, has_loss, first_end, last_end } = *facts;
         let name = report.catalogue.api_name(api).into_owned();
-        let detail = format!("closes the connection to {broker} after {waited} without a response to {name}");
+        let detail =
+            format!("Closed the connection to {broker} after {waited} without a response to {name}.");
         let replicas = asked.internal.map(|scope| internal_replicas(report.cluster, scope));
         let finding = report
             .add(&KIND, client, evidence, detail)
+            .in_brief(format!("{name} request abandoned after {waited}"))
             .lacks_cause(KIND.action)
             .involves([Key::Broker(broker)])
             .involves(asked.replicated.map(Key::Partition))
@@ -180,7 +181,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .episode((broker, api), waited.as_nanos())
             .fact("api", name)
             .fact("waitedMs", waited.as_millis())
-            .known("maxWaitMs", asked.max_wait_ms);
+            .known("maxWaitMs", asked.max_wait_ms)
+            .fact("broker", broker.to_string());
         if !has_loss {
             finding.refutes(&[Id::PacketLoss]);
         }
@@ -189,10 +191,11 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         {
             finding
                 .refutes(&[Id::PacketLoss])
-                .and(format!("the request lets the broker wait {wait} ms"))
+                .and(format!("The request allowed the broker to wait up to {wait} ms."))
+                .infer("The client's request timeout is too short for its long-polling Fetch.")
                 .advise("Set request.timeout.ms well above fetch.max.wait.ms.");
         } else if asked.can_double {
-            finding.and("the producer is not idempotent, so a retry can store the records twice");
+            finding.and("The producer is not idempotent, so a retry can write the records twice.");
         }
     }
 }
@@ -213,7 +216,7 @@ mod tests {
             })
         };
         talk(500, &[30_000]).assert_cause("request-timeout", Warning, "after 30.00 s");
-        talk(5000, &[2000; 3]).assert_cause("request-timeout", Warning, "wait 5000 ms");
+        talk(5000, &[2000; 3]).assert_cause("request-timeout", Warning, "wait up to 5000 ms");
         assert_eq!(talk(5000, &[2000, 300, 4000]).found(), []);
     }
 

@@ -12,16 +12,15 @@ pub(super) static KIND: Kind = Kind {
     title: "Consumer is in a restart loop",
     when: when! {
         any_of: [
-            "A member of a group ends abruptly, and another process replaces it. That one ends abruptly \
-             within 5 minutes, and is replaced too. An end is abrupt if the process closes its connections \
-             without leaving the group, or if it has got records and sent no commit. Static members \
-             and Kafka Streams never leave, so they must end with uncommitted records.",
+            "A group member stops abruptly and is replaced, twice within 5 minutes. Abruptly means \
+             disconnecting without leaving the group, or receiving records and never committing. Static \
+             members and Kafka Streams never leave, so they count only with uncommitted records.",
         ],
-        severity: "It is always a warning.",
+        severity: "Always a warning.",
     },
-    why: "Each restart costs a rebalance, and the records since the last commit are processed again.",
-    action: "Look in the application's log and at its exit status for the reason that it ends, such as an exception \
-             or a limit on its memory.",
+    why: "Each restart interrupts consumption and can trigger a rebalance. Uncommitted records are redelivered.",
+    action: "Check the application log and exit status for signs of a crash loop, such as an exception or an \
+             out-of-memory kill.",
     reference: "Kafka documentation, detecting consumer failures",
     explains: &[
         (Link::Group, &[Id::SlowRebalance, Id::RebalanceLoop, Id::IdleMembers, Id::ConsumerStopped]),
@@ -106,8 +105,9 @@ fn describe(group: GroupKey, runs: &[Run], report: &mut Report<'_>) {
         evidence.extend_to(run.outline.ended_at);
     }
     let names = std::collections::BTreeSet::from_iter(runs.iter().map(|run| cluster.client_name(run.client)));
-    let detail =
-        format!("{} ended abruptly {} times within {}", listed(&names), runs.len(), evidence.duration());
+    let noun = if names.len() == 1 { "Client" } else { "Clients" };
+    let (ends, duration) = (runs.len(), evidence.duration());
+    let detail = format!("{noun} {} stopped abruptly {ends} times in {duration}.", listed(&names));
     let obstacle = if runs.iter().all(|run| ends_at_first_records(&run.outline)) {
         find_obstacle(last.client, report)
     } else {
@@ -117,13 +117,15 @@ fn describe(group: GroupKey, runs: &[Run], report: &mut Report<'_>) {
     let end = report.end();
     let finding = report
         .add(&KIND, group, &evidence, detail)
+        .in_brief(format!("Restart loop, {ends} abrupt stops in {duration}"))
         .lacks_cause(KIND.action)
         .may_begin_at(runs[0].outline.started_at())
         // The capture can end before the next round does.
         .lasts_until(end)
         .involves(runs.iter().map(|run| Key::Client(run.client)))
         .fact("clients", listed(names))
-        .fact("ends", runs.len() as i64);
+        .fact("ends", ends as i64)
+        .fact("durationMs", duration.as_millis());
     if let Some(application) = application {
         finding.involves(application.clients.iter().copied().map(Key::Client));
         finding.involves(application.transactional_ids.iter().copied().map(Key::Transaction));
@@ -131,16 +133,21 @@ fn describe(group: GroupKey, runs: &[Run], report: &mut Report<'_>) {
     let Some(Obstacle { partition, change, since }) = obstacle else { return };
     finding
         .and(format!(
-            "each time it ends right after its first records from {}, and commits no progress",
+            "Each run ended right after receiving its first records from {}.",
             cluster.partition_name(partition)
         ))
+        .and("No run advanced the committed offset.")
         // The run that met them first can have ended in good order.
         .may_begin_at(since)
         .involves([Key::Partition(partition)])
         .fact("topic", cluster.topic_name(partition.topic))
-        .advise("Look in the application's log for an error with these records.");
+        .fact("examplePartition", partition.index)
+        .because(
+            "A crash loop. The application fails on these records after every restart.",
+            "Check the application log for an error on these records.",
+        );
     if let Some(change) = change {
-        finding.and(format!("among them is its first {change}"));
+        finding.and(format!("These records include the consumer's first {change}."));
         finding.action = format!("{} {}", finding.action, remedy(change));
     }
 }
@@ -220,7 +227,7 @@ mod tests {
         restarts(3, 10, false).assert_cause(
             "restart-loop",
             Warning,
-            "its first batch compressed with snappy",
+            "the consumer's first batch compressed with snappy",
         );
         let action = restarts(3, 8000, false).action("restart-loop");
         assert!(action.starts_with("The capture does not show the cause"), "{action}");
@@ -258,6 +265,6 @@ mod tests {
             talk.wait(4000);
             talk.reset(51000 + number, true);
         });
-        talk.assert_cause("restart-loop", Warning, "ended abruptly 3 times");
+        talk.assert_cause("restart-loop", Warning, "stopped abruptly 3 times");
     }
 }

@@ -15,20 +15,18 @@ use crate::protocol::compression::Codec;
 pub(super) static KIND: Kind = Kind {
     id: "retry-duplicates",
     severity: Error,
-    title: "Retries without idempotence duplicate records",
+    title: "Retries without idempotence can duplicate records",
     when: when! {
         any_of: [
-            "A producer without idempotence sends the same records again while they have no response: on a \
-             new connection, or after 1 s on the same. The retry is written, and the offsets do not rule out \
-             that the first attempt was written too.",
-            "Such a producer sends the same records again after REQUEST_TIMED_OUT or \
-             NOT_ENOUGH_REPLICAS_AFTER_APPEND, with the same outcome.",
+            "A non-idempotent producer resends unacknowledged records on a new connection, or after 1 s on the \
+             same one. The retry succeeds, and the offsets do not rule out a duplicate.",
+            "The same happens after REQUEST_TIMED_OUT or NOT_ENOUGH_REPLICAS_AFTER_APPEND.",
         ],
-        severity: "It is an error if the offsets show that both attempts were written, and a warning if they \
-                   do not show it. It is info if, in addition, the only reply to the first attempt was a TCP \
-                   reset.",
+        severity: "Error if the offsets show that both attempts were written. Otherwise a warning, or info if the \
+                   first attempt got only a TCP reset.",
     },
-    why: "The broker cannot recognize the retry. If it wrote the first attempt, consumers get the records twice.",
+    why: "The broker cannot deduplicate the retry. If the first attempt was written, consumers receive the \
+          records twice.",
     action: "Set enable.idempotence=true and acks=all, and find out why the first attempt was not acknowledged in time.",
     reference: "KIP-98",
     explains: &[],
@@ -378,21 +376,20 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     for ((client, topic), found) in state.found.iter() {
         let name = cluster.topic_name(topic);
-        let detail = format!(
-            "sent at least {} to {name} again without a producer id",
-            counted(found.records, "record")
-        );
+        let detail =
+            format!("Resent at least {} to {name} without idempotence.", counted(found.records, "record"));
         let has_idempotence = report.library(client).has("enable.idempotence");
         let finding = report
             .add(&KIND, client, &found.evidence, detail)
+            .in_brief(format!("{} resent without idempotence", counted(found.records, "record")))
             .involves(found.involved.iter().copied())
             .fact("topic", name)
             .fact("records", found.records);
         if !has_idempotence {
             finding.advise(
-                "This library has no idempotence: let consumers tolerate duplicates, or use another one. Find \
-                 out why the first attempt was not acknowledged in time.",
-);
+                "Make consumers tolerate duplicates, or switch to a client library that supports \
+                         idempotence. Find out why the first attempt was not acknowledged in time.",
+            );
         }
         match found
             .offsets
@@ -400,14 +397,19 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         {
             Some((partition, first, second)) => finding
                 .and(format!(
-                    "the first duplicate is at offsets {first} and {second} of {}",
+                    "The first duplicated record is at both offsets {first} and {second} of {}.",
                     cluster.partition_name(partition)
                 ))
-                .fact("offsets", vec![first, second]),
-            None if found.connections.iter().all(|number| state.rejected.get(*number).is_some()) => {
-                finding.and("the first attempt got only RST, so it was probably not written").rate(Info, true)
-            }
-            None => finding.and("they are duplicates if the first attempt was written").rate(Warning, true),
+                .fact("offsets", vec![first, second])
+                .fact("examplePartition", partition.index),
+            None if found.connections.iter().all(|number| state.rejected.get(*number).is_some()) => finding
+                .and("The only reply to the first attempt was a TCP reset.")
+                .infer("The reset forced the retry. The first attempt was probably not written, so duplicates are \
+                        unlikely.")
+                .rate(Info, true),
+            None => finding
+                .and("The capture does not show whether the log contains both attempts.")
+                .rate(Warning, true),
         };
     }
 }
@@ -431,7 +433,7 @@ mod tests {
             talk
         };
         assert_eq!(talk(-1, 3).causes(), [("retry-duplicates", Error), ("request-timeout", Warning)]);
-        assert!(talk(-1, 3).details()[0].1.ends_with("offsets 1 and 3 of orders-0"));
+        assert!(talk(-1, 3).details()[0].1.ends_with("offsets 1 and 3 of orders-0."));
         assert_eq!(talk(-1, 1).found(), [("request-timeout", 1)]);
         assert_eq!(talk(7, 3).found(), [("request-timeout", 1)]);
     }
@@ -467,7 +469,7 @@ mod tests {
             let retry = talk.send_records(50001, &batch);
             talk.confirm(50000, first, &[int("Responses.PartitionResponses.BaseOffset", offset)]);
             talk.confirm(50001, retry, &[int("Responses.PartitionResponses.BaseOffset", 41)]);
-            talk.details().iter().any(|(_, detail)| detail.contains("the first duplicate is at"))
+            talk.details().iter().any(|(_, detail)| detail.contains("The first duplicated record is at"))
         };
         assert!(is_found(39) && !is_found(41));
     }

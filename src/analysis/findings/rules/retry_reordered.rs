@@ -10,14 +10,14 @@ pub(super) static KIND: Kind = Kind {
     title: "Retries reorder batches",
     when: when! {
         any_of: [
-            "A batch of a producer without idempotence fails, a later batch of that producer is written to \
-             the same partition, and then the retry of the first one succeeds.",
+            "A non-idempotent producer's batch fails, and a later batch is written to the same partition before \
+             the retry succeeds.",
         ],
-        severity: "It is always a warning.",
+        severity: "Always a warning.",
     },
-    why: "The records are not in the log in the order in which they were sent.",
-    action: "Set enable.idempotence=true with acks=all. Or set max.in.flight.requests.per.connection=1, which lowers \
-             the throughput.",
+    why: "Consumers see the records in a different order than they were sent.",
+    action: "Set enable.idempotence=true and acks=all. Or set max.in.flight.requests.per.connection=1, which \
+             lowers throughput.",
     reference: "Kafka documentation, max.in.flight.requests.per.connection",
     explains: &[],
     harm: Harm::Records,
@@ -156,22 +156,24 @@ impl State {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     for ((client, topic), Reordered { evidence, partition, offset, overtaker }) in state.found.iter() {
-        let detail = format!(
-            "a retry put records out of order in {}: those at offset {offset} were first sent before those at {overtaker}",
-            cluster.partition_name(*partition)
-        );
+        let detail = format!("A retry wrote records to {} out of order.", cluster.partition_name(*partition));
         let action = if report.library(client).has("enable.idempotence") {
             KIND.action
         } else {
-            "Send the next records of a partition only after the previous ones are acknowledged. A retry \
-                 can still write records twice."
+            "Wait for each acknowledgment before sending more records to the same partition. A retry can still \
+             write records twice."
         };
         report
             .add(&KIND, client, evidence, detail)
+            .and(format!(
+                "The batch at offset {offset} was first sent before the batch at offset {overtaker}."
+            ))
+            .and("The producer is not idempotent.")
             .advise(action)
             .involves([Key::Partition(*partition)])
             .fact("topic", cluster.topic_name(topic))
-            .fact("offsets", vec![*overtaker, *offset]);
+            .fact("offsets", vec![*overtaker, *offset])
+            .fact("examplePartition", partition.index);
     }
 }
 

@@ -48,17 +48,17 @@ fn compare(
     let names = pair.map(|one| cluster.client_name(one.sender.client));
     let [first, second] = [0, 1].map(|side| {
         let hash = pair[side].partitioner.map_or(String::new(), |one| format!(" ({})", one.hash.name()));
-        format!("{}{hash} writes {}", names[side], topics[side])
+        format!("Client {}{hash} produced to {}.", names[side], topics[side])
     });
     let detail = format!(
-        "reads {} and {}, in which {} of {common} common keys are in different partitions",
+        "Consumed {} and {}, where {} of {common} common keys are in different partitions.",
         topics[0],
         topics[1],
         split.len()
     );
     let action = format!(
-        "If it joins them by key, it misses these pairs. Let it repartition one input, or use the same partitioner \
-         for both topics, which moves keys: their earlier records stay where they are.{}",
+        "If the application joins these topics, repartition one input. Or use the same partitioner for both \
+         topics, which moves keys but leaves their existing records in the old partitions.{}",
         changes(pair, report)
     );
     let evidence = evidence_of(&split);
@@ -69,12 +69,19 @@ fn compare(
     // The topology is not on the wire. Streams expects its inputs to agree, unless it repartitions them.
     let repartitions = !application.reads.is_disjoint(&application.writes);
     finding
-        .and(format!("{first}, and {second}"))
-        .advise(action)
+        .and(first)
+        .and(second)
+        .because(
+            "The producers use different partitioners, so the topics are not co-partitioned. A join would \
+                  miss these keys.",
+            action,
+        )
         .rate(Info, !application.is_streams || repartitions)
         .configured()
         .involves(pair.map(|one| Key::Topic(one.sender.topic)))
         .involves(pair.map(|one| Key::Client(one.sender.client)))
         .fact("clientIds", names.to_vec())
-        .fact("topics", topics.to_vec());
+        .fact("topics", topics.to_vec())
+        .fact("keys", split.len() as i64)
+        .fact("commonKeys", common as i64);
 }
