@@ -8,14 +8,14 @@ pub(super) static KIND: Kind = Kind {
     title: "Consumer stops fetching a partition",
     when: when! {
         any_of: [
-            "A member has committed everything it received from an assigned partition, then leaves at least 10 \
-             records unfetched for 10 s. It keeps receiving other partitions on the same connection.",
+            "A member has committed everything it received from an assigned partition, then leaves at least \
+             10 records unfetched for 10 s. It keeps receiving other partitions on the same connection.",
         ],
         severity: "Always a warning.",
     },
     why: "The partition's records are not processed, and no other member takes over.",
-    action: "Check whether the application pauses the partition and never resumes it, or drops it from a manual \
-             assignment.",
+    action: "Check whether the application pauses the partition and never resumes it, or drops it from a \
+             manual assignment.",
     reference: "Kafka documentation, consumption flow control",
     explains: &[(Link::Partition, &[Id::GrowingLag])],
     harm: Harm::Own,

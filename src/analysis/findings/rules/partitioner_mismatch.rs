@@ -16,14 +16,14 @@ pub(super) static KIND: Kind = Kind {
     title: "The same key goes to different partitions",
     when: when! {
         any_of: [
-            "Two producers consistently send at least three common keys to different partitions. Each producer's \
-             first 256 keys per topic are compared, and 256 more whenever another producer connects (up to 32 \
-             times).",
+            "Two producers consistently send at least three common keys to different partitions. Each \
+             producer's first 256 keys per topic are compared, and 256 more whenever another producer \
+             connects (up to 32 times).",
             "An application consumes two topics whose producers put at least three common keys in different \
              partitions.",
         ],
-        severity: "Warning. Info if only the partition count differs. For two topics, info unless Kafka Streams \
-                   consumes them without repartitioning.",
+        severity: "Warning. Info if only the partition count differs. For two topics, info unless Kafka \
+                   Streams consumes them without repartitioning.",
     },
     why: "Ordering, compaction and joins all rely on a key always mapping to the same partition.",
     action: "Use the same partitioner everywhere, but let consumers catch up first: the change moves keys, so new \
@@ -330,8 +330,8 @@ fn add(conflicts: &[Conflict<'_>], report: &mut Report<'_>) {
             .rate(Info, true)
             .because(
                 "The new partition count changed the mapping of keys to partitions.",
-                "If per-key ordering matters, let consumers catch up before you add partitions, or migrate to a \
-                 new topic instead.",
+                "If per-key ordering matters, let consumers catch up before you add partitions, or migrate \
+                 to a new topic instead.",
             );
     } else {
         finding

@@ -12,15 +12,15 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A member leaves its group, giving the poll timeout as the reason.",
-            "A member leaves without a reason, at least one poll interval after joining. It then rejoins with the \
-             same topics or stays connected for 5 s. Members whose commits kept advancing, or whose library has no \
-             poll timer, do not count.",
+            "A member leaves without a reason, at least one poll interval after joining. It then rejoins \
+             with the same topics or stays connected for 5 s. Members whose commits kept advancing, or whose \
+             library has no poll timer, do not count.",
         ],
         severity: "Always a warning.",
     },
     why: "The member loses its partitions, and any uncommitted records are redelivered.",
-    action: "Poll more often, or increase max.poll.interval.ms, which also lets a hung member hold its partitions \
-             longer.",
+    action: "Poll more often, or increase max.poll.interval.ms, which also lets a hung member hold its \
+             partitions longer.",
     reference: "KIP-62",
     explains: &[
         (Link::Group, &[Id::RecordsRepeated, Id::RecordsSkipped, Id::NoCommits, Id::RecordsLate]),
@@ -226,8 +226,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         } else {
             (
                 format!("Left group {name} without giving a reason, but kept running."),
-                "The application did not poll in time. If the client log shows no poll timeout, the application \
-                 unsubscribed instead.",
+                "The application did not poll in time. If the client log shows no poll timeout, the \
+                 application unsubscribed instead.",
             )
         };
         let finding = report.add(&KIND, client, &found.evidence, detail).infer(cause);
@@ -239,7 +239,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         if !found.has_polled_again {
             finding.and("The consumer did not rejoin before the capture ended.").advise(
                 "If the consumer never rejoins, look for a blocked thread. If processing is just slow, \
-                         compare the processing time with max.poll.interval.ms and poll more often.",
+                 compare the processing time with max.poll.interval.ms and poll more often.",
             );
         }
         if library.has("max.poll.records") {

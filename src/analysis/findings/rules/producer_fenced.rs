@@ -13,16 +13,16 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A broker returns PRODUCER_FENCED or INVALID_PRODUCER_EPOCH.",
-            "A broker returns INVALID_TXN_STATE or TRANSACTION_ABORTABLE after another producer took over the \
-             transactional id or the transaction timed out.",
+            "A broker returns INVALID_TXN_STATE or TRANSACTION_ABORTABLE after another producer took over \
+             the transactional id or the transaction timed out.",
         ],
-        severity: "Error if another producer took over the id or the fenced producer does not recover. Warning if \
-                   it succeeds later. Info if a non-transactional producer recovers quickly.",
+        severity: "Error if another producer took over the id or the fenced producer does not recover. \
+                   Warning if it succeeds later. Info if a non-transactional producer recovers quickly.",
     },
     why: "Brokers reject writes with a stale producer epoch. If a transaction is open, it is aborted, and \
           read_committed consumers never see its records.",
-    action: "Give each transactional producer its own transactional.id that is stable across restarts, and commit \
-             within transaction.timeout.ms.",
+    action: "Give each transactional producer its own transactional.id that is stable across restarts, and \
+             commit within transaction.timeout.ms.",
     reference: "KIP-98 and KIP-588",
     explains: &[(
         Link::Transaction,
@@ -202,8 +202,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 finding
                     .and(format!("{other} initialized the same transactional id."))
                     .infer(
-                        "Two instances share one transactional id. The newer instance fenced this one, which is \
-                         now a zombie and must stop.",
+                        "Two instances share one transactional id. The newer instance fenced this one, which \
+                         is now a zombie and must stop.",
                     )
                     .advise(
                         "Give each concurrent instance its own transactional.id. Keep the id stable across \
@@ -215,19 +215,21 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             }
             Fencing::TimedOut { began, age, timeout_ms } => {
                 let records = if committed > failure.evidence.last() {
-                    "Check that the application has resent the aborted records. If it has, sending them again \
-                     would duplicate them."
+                    "Check that the application has resent the aborted records. If it has, sending them \
+                     again would duplicate them."
                 } else {
                     "Send the aborted records again in a new transaction."
                 };
                 finding
-                    .and(format!("The transaction had been open for {age}, and its timeout is {timeout_ms} ms.")).infer("The transaction timed out, so the coordinator aborted it.")
+                    .and(format!("The transaction had been open for {age}, and its timeout is {timeout_ms} ms."))
+                    .infer("The transaction timed out, so the coordinator aborted it.")
                     .advise(format!(
                         "{records} Commit sooner, or increase transaction.timeout.ms up to the broker's \
                          transaction.max.timeout.ms, which lets a crashed producer block read_committed consumers \
                          for longer."
                     ))
-                    .fact("timeoutMs", timeout_ms).fact("ageMs", age.as_millis())
+                    .fact("timeoutMs", timeout_ms)
+                    .fact("ageMs", age.as_millis())
                     .may_begin_at(began);
                 rate_recovery(finding, &failure, committed);
             }
@@ -241,8 +243,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             Fencing::Unknown => {
                 if finding.kind.id == KIND.id {
                     finding.lacks_cause(
-                        "Look for another instance with the same transactional.id, or a transaction that exceeded \
-                         transaction.timeout.ms.",
+                        "Look for another instance with the same transactional.id, or a transaction that \
+                         exceeded transaction.timeout.ms.",
                     );
                 }
                 rate_recovery(finding, &failure, committed);

@@ -9,16 +9,16 @@ pub(super) static KIND: Kind = Kind {
     title: "Producer waits for each response",
     when: when! {
         any_of: [
-            "A producer keeps one request in flight, and responses take at least 5 ms. It waits half of the time, \
-             over 60 requests averaging at most two records.",
-            "With more records per request, it waits 90 % of the time, over 60 requests averaging at least 8 KiB, \
-             or 500 smaller ones.",
+            "A producer keeps one request in flight, and responses take at least 5 ms. It waits half of the \
+             time, over 60 requests averaging at most two records.",
+            "With more records per request, it waits 90 % of the time, over 60 requests averaging at least 8 \
+             KiB, or 500 smaller ones.",
         ],
         severity: "Always info.",
     },
     why: "Round-trip time and broker latency limit the throughput.",
-    action: "Send asynchronously, but check each result and wait for flush() before exiting, or records can be \
-             lost.",
+    action: "Send asynchronously, but check each result and wait for flush() before exiting, or records can \
+             be lost.",
     reference: "Kafka documentation, max.in.flight.requests.per.connection",
     explains: &[],
     harm: Harm::Own,
@@ -31,9 +31,10 @@ const REQUESTS: u64 = 60;
 const BATCHED_REQUESTS: u64 = 500;
 const FULL_REQUEST: u64 = 8 << 10;
 /// The advice for a producer that does not wait for single records. Only full requests point to their size.
-const MORE_IN_FLIGHT: &str = "Allow more requests in flight. If the application flushes after each group of records, flush less often.";
-const LARGER_BATCHES: &str = "Increase batch.size, or allow more requests in flight. If the application flushes after each group of \
-     records, flush less often.";
+const MORE_IN_FLIGHT: &str = "Allow more requests in flight. If the application flushes after each group of \
+                              records, flush less often.";
+const LARGER_BATCHES: &str = "Increase batch.size, or allow more requests in flight. If the application \
+                              flushes after each group of records, flush less often.";
 
 pub(super) fn report(report: &mut Report<'_>) {
     for (client, rounds) in report.profiles.paced_by(Activity::Producing) {
@@ -49,11 +50,11 @@ pub(super) fn report(report: &mut Report<'_>) {
         let order = if rounds.is_idempotent {
             "The producer is idempotent, so its records keep their order."
         } else if report.library(client).has("enable.idempotence") {
-            "Set enable.idempotence=true and acks=all first: without idempotence, a retry reorders records if \
-             max.in.flight.requests.per.connection is above 1."
+            "Set enable.idempotence=true and acks=all first: without idempotence, a retry reorders records \
+             if max.in.flight.requests.per.connection is above 1."
         } else {
-            "This client library does not support idempotence, so a retry reorders records if several requests \
-             are in flight."
+            "This client library does not support idempotence, so a retry reorders records if several \
+             requests are in flight."
         };
         let remedy = if can_grow {
             MORE_IN_FLIGHT

@@ -135,7 +135,7 @@ fn add_distant_reads<'r>(client: ClientKey, reads: &Reads, report: &'r mut Repor
         .rate(Info, true)
         .advise(
             "To enable follower fetching, set the broker's replica.selector.class to \
-                 RackAwareReplicaSelector. Records then reach the consumer slightly later.",
+             RackAwareReplicaSelector. Records then reach the consumer slightly later.",
         )
 }
 
@@ -186,7 +186,7 @@ fn report_placements(report: &mut Report<'_>) {
             .rate(Info, true)
             .advise(
                 "Move a replica to another rack with kafka-reassign-partitions.sh. This copies the whole \
-                     partition.",
+                 partition.",
             )
             .fact("rack", rack);
     }

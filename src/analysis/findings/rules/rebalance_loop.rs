@@ -73,15 +73,15 @@ const REASONS: [Reason; 4] = [
         cause: Cause::Removed,
         text: "the coordinator removed a member",
         likely_cause: None,
-        action: "Check the coordinator log for why each member was removed. A member that does not rejoin in time \
-                 is removed even if it sends heartbeats.",
+        action: "Check the coordinator log for why each member was removed. A member that does not rejoin in \
+                 time is removed even if it sends heartbeats.",
     },
     Reason {
         cause: Cause::Rejoined,
         text: "an existing member rejoined",
         likely_cause: None,
-        action: "Check the coordinator log for each rebalance's reason. Subscribe only once, and check whether \
-                 topics that match a subscribed pattern keep being created and deleted.",
+        action: "Check the coordinator log for each rebalance's reason. Subscribe only once, and check \
+                 whether topics that match a subscribed pattern keep being created and deleted.",
     },
 ];
 
@@ -208,15 +208,15 @@ mod tests {
             }
             talk.details()
         };
-        let timed_out = "Rebalanced 11 times and reached generation 12. In 11 of these rebalances, a member's \
-                         session timed out.";
+        let timed_out = "Rebalanced 11 times and reached generation 12. In 11 of these rebalances, a \
+                         member's session timed out.";
         assert_eq!(found(12, 25, 11_000), [("rebalance-loop", timed_out.to_owned())]);
         // Its session lasts for 10 s.
-        let removed = "Rebalanced 11 times and reached generation 12. In 11 of these rebalances, the coordinator \
-                       removed a member.";
+        let removed = "Rebalanced 11 times and reached generation 12. In 11 of these rebalances, the \
+                       coordinator removed a member.";
         assert_eq!(found(12, 25, 6000), [("rebalance-loop", removed.to_owned())]);
-        let rejoined = "Rebalanced 10 times and reached generation 12. In 10 of these rebalances, an existing \
-                        member rejoined.";
+        let rejoined = "Rebalanced 10 times and reached generation 12. In 10 of these rebalances, an \
+                        existing member rejoined.";
         assert_eq!(found(12, 0, 6000), [("rebalance-loop", rejoined.to_owned())]);
         assert_eq!(found(8, 25, 6000), []);
         assert_eq!(found(12, 25, 100_000), []);

@@ -10,8 +10,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Client is in a reconnect loop",
     when: when! {
         any_of: [
-            "Five consecutive connections from a client to a broker end without a response, at most 2 minutes \
-             apart.",
+            "Five consecutive connections from a client to a broker end without a response, at most 2 \
+             minutes apart.",
             "A known broker refuses five consecutive connection attempts from a host, at most 2 minutes apart.",
         ],
         severity: "Always a warning.",

@@ -12,16 +12,16 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "The log start offset passes at least 5 offsets that were produced but not consumed during the \
-             capture. If a consumer requests them, offset-out-of-range applies instead, unless they were an hour \
-             old when produced.",
+             capture. If a consumer requests them, offset-out-of-range applies instead, unless they were an \
+             hour old when produced.",
             "A consumer starts at the beginning of a topic whose offsets, at least 5, were all deleted.",
         ],
-        severity: "Warning if the records were an hour old when produced and a captured consumer missed them. \
-                   Otherwise info.",
+        severity: "Warning if the records were an hour old when produced and a captured consumer missed \
+                   them. Otherwise info.",
     },
     why: "Retention and DeleteRecords remove records whether or not they were consumed.",
-    action: "Check that the topic's retention.ms and retention.bytes cover the consumers' downtime. If they do, \
-             look for a client that deletes records.",
+    action: "Check that the topic's retention.ms and retention.bytes cover the consumers' downtime. If they \
+             do, look for a client that deletes records.",
     reference: "Kafka documentation, retention.ms",
     explains: &[(Link::Topic, &[Id::OffsetOutOfRange, Id::RecordsSkipped])],
     harm: Harm::Records,
@@ -30,8 +30,8 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// The advice if DeleteRecords is the cause.
-pub(super) const ON_REQUEST: &str = "Delete records only after all groups have committed past them. The topic's time and size limits are not the \
-     cause.";
+pub(super) const ON_REQUEST: &str = "Delete records only after all groups have committed past them. The \
+                                     topic's time and size limits are not the cause.";
 
 const DELETED: u64 = 5;
 /// Records of this age have timestamps that the application has set.
@@ -129,8 +129,8 @@ fn report_unread(topic: TopicKey, lost: &Lost, report: &mut Report<'_>) {
         let days = age as f64 / DAY.as_nanos() as f64;
         finding.and(format!("The record timestamps were up to {days:.1} days old when produced.")).because(
             "Retention is based on record timestamps, so the records expired early.",
-            "Check the timestamps that the producer sets, which must be in milliseconds. If they are correct, \
-             increase the topic's retention.ms beyond the age of the records.",
+            "Check the timestamps that the producer sets, which must be in milliseconds. If they are \
+             correct, increase the topic's retention.ms beyond the age of the records.",
         );
     }
 }

@@ -10,13 +10,13 @@ pub(super) static KIND: Kind = Kind {
     title: "Records are delayed between producer and consumer",
     when: when! {
         any_of: [
-            "Records are 0.8 s to 5 minutes old when sent, and requests are equally far apart or queued. This \
-             affects half of a partition's batches, at least three over 2 s. Applications that also consume are \
-             excluded, since they can forward timestamps.",
-            "The broker holds records for at least 0.8 s to reach fetch.min.bytes. This affects 30 % of non-empty \
-             responses, and at least two.",
-            "A read_committed consumer waits at least 0.8 s for transactions to commit. This affects half of the \
-             non-empty responses, at least three over 2 s.",
+            "Records are 0.8 s to 5 minutes old when sent, and requests are equally far apart or queued. \
+             This affects half of a partition's batches, at least three over 2 s. Applications that also \
+             consume are excluded, since they can forward timestamps.",
+            "The broker holds records for at least 0.8 s to reach fetch.min.bytes. This affects 30 % of \
+             non-empty responses, and at least two.",
+            "A read_committed consumer waits at least 0.8 s for transactions to commit. This affects half of \
+             the non-empty responses, at least three over 2 s.",
             "Equally often, records wait at least 0.8 s because the consumer pauses between fetches.",
             "Equally often, a librdkafka consumer pauses for a second although records are available.",
         ],
@@ -293,13 +293,13 @@ fn report_late_delivery(state: &State, report: &mut Report<'_>) {
                     if left > 0 { format!(" ({left} not fetched yet at the end)") } else { String::new() };
                 format!(
                     "Client {client} paused for 1 s between fetches, although {place} had more \
-                         records{backlog}."
+                     records{backlog}."
                 )
             }
             _ => {
                 format!(
                     "Records in {place} waited on the broker for up to {longest} before {client} received \
-                         them."
+                     them."
                 )
             }
         };
@@ -330,13 +330,13 @@ fn report_late_delivery(state: &State, report: &mut Report<'_>) {
                 .advise("If the delay matters, commit the producer's transactions more often."),
             Stage::Prefetch => finding.because(
                 "The prefetch queue is full, so librdkafka backs off before fetching again.",
-                "If the application runs out of records during these pauses, reduce fetch.queue.backoff.ms or \
-                 increase queued.min.messages and queued.max.messages.kbytes.",
+                "If the application runs out of records during these pauses, reduce fetch.queue.backoff.ms \
+                 or increase queued.min.messages and queued.max.messages.kbytes.",
             ),
             Stage::Consumer => finding
                 .and("The consumer paused between fetches, then received all available records.")
-                .advise("Check what the application does between polls, such as processing, sleeping, or waiting \
-                         for a commit or a write."),
+                .advise("Check what the application does between polls, such as processing, sleeping, or \
+                         waiting for a commit or a write."),
         };
     }
 }

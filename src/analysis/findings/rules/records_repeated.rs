@@ -13,16 +13,16 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "At least 20 records of a topic are redelivered to a consumer.",
-            "A consumer rewinds to its committed offset, or to the beginning if it has none. At least one record \
-             is redelivered for every two new ones.",
+            "A consumer rewinds to its committed offset, or to the beginning if it has none. At least one \
+             record is redelivered for every two new ones.",
             "Records are redelivered after a share consumer holds them beyond the lock duration.",
         ],
-        severity: "Warning if the group never commits, two consumers keep fetching one partition, repeated seeks \
-                   fetch each record at least three times, or a lock expires. Otherwise info.",
+        severity: "Warning if the group never commits, two consumers keep fetching one partition, repeated \
+                   seeks fetch each record at least three times, or a lock expires. Otherwise info.",
     },
     why: "The application processes these records twice, unless the client had only prefetched them.",
-    action: "Commit after processing, before closing, and when partitions are revoked. After a crash, uncommitted \
-             records are still redelivered.",
+    action: "Commit after processing, before closing, and when partitions are revoked. After a crash, \
+             uncommitted records are still redelivered.",
     reference: "Kafka documentation, message delivery semantics",
     explains: &[
         (Link::Group, &[Id::NoCommits, Id::RequestRefused]),
@@ -287,9 +287,11 @@ fn report_expired_locks(state: &State, report: &mut Report<'_>) {
                 .fact("lockTimeoutMs", timeout_ms)
                 .fact("clientId", client)
                 .fact("longestMs", locks.longest.as_millis())
-                .advise("Acknowledge sooner, for example with a lower max.poll.records. Or raise the group's lock \
-                         duration, which defaults to group.share.record.lock.duration.ms. A longer lock delays \
-                         redelivery when a member dies.");
+                .advise(
+                    "Acknowledge sooner, for example with a lower max.poll.records. Or raise the group's \
+                     lock duration, which defaults to group.share.record.lock.duration.ms. A longer lock \
+                     delays redelivery when a member dies.",
+                );
         }
     }
 }
@@ -368,13 +370,17 @@ fn explain_return(
                 .and(format!("Two consumers ({}) fetched the same partition concurrently.", listed(&names)))
                 .fact("clientIds", names)
                 .rate(Info, is_short || clients.len() == 1)
-                .advise("Subscribe instead of assigning partitions manually, so that the group gives each \
-                         partition to one member.")
+                .advise(
+                    "Subscribe instead of assigning partitions manually, so that the group gives each \
+                     partition to one member.",
+                )
         }
         Cause::Reassigned => finding
             .and(format!("Right after an assignment, the consumer rewound to {target}."))
-            .infer("Some clients discard prefetched records when their assignment changes, so the application may \
-                    have seen these records only once.")
+            .infer(
+                "Some clients discard prefetched records when their assignment changes, so the application \
+                 may have seen these records only once.",
+            )
             .rate(Info, true)
             .advise("If the application saw duplicates, look for a seek in its rebalance callback."),
         Cause::Seek if is_discarded => {
@@ -383,19 +389,18 @@ fn explain_return(
             finding
                 .and(format!("The consumer kept rewinding and fetched each record about {times} times."))
                 .because(
-                    "The application seeks, pauses or assigns partitions between polls, which discards prefetched \
-                     records.",
+                    "The application seeks, pauses or assigns partitions between polls, which discards \
+                     prefetched records.",
                     "Avoid seek, pause and assign calls between polls. If you need them, reduce \
                      max.partition.fetch.bytes.",
                 )
         }
         Cause::Reconnect | Cause::Seek | Cause::Other => {
             let verb = if cause == Cause::Seek { "rewound" } else { "reconnected and rewound" };
-            finding
-                .and(format!("The consumer {verb}, most recently to {target}."))
-                .rate(Info, true)
-                .advise("If this is not intended, check the application for a seek, a pause, a retry or a \
-                         hard-coded start offset.")
+            finding.and(format!("The consumer {verb}, most recently to {target}.")).rate(Info, true).advise(
+                "If this is not intended, check the application for a seek, a pause, a retry or a hard-coded \
+                 start offset.",
+            )
         }
     };
 }

@@ -10,15 +10,15 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A consumer skips at least 5 offsets of a topic and never returns to them. Resets after \
              OFFSET_OUT_OF_RANGE are reported as offset-out-of-range.",
-            "A group without committed offsets starts at the end, skipping 100 offsets, or at least 5 and half as \
-             many as it then consumes.",
+            "A group without committed offsets starts at the end, skipping 100 offsets, or at least 5 and \
+             half as many as it then consumes.",
         ],
         severity: "Warning if a group restarts without committed offsets, resumes beyond what it fetched, or \
                    jumps to the high watermark without looking it up. Info for a new group or a seek.",
     },
     why: "The application never sees these records, and neither errors nor lag reveal the gap.",
-    action: "Look for a seek in the application. To recover the records, stop the group and reset its offsets, \
-             which redelivers everything consumed since.",
+    action: "Look for a seek in the application. To recover the records, stop the group and reset its \
+             offsets, which redelivers everything consumed since.",
     reference: "Kafka documentation, auto.offset.reset",
     explains: &[(Link::Group, &[Id::NoCommits])],
     harm: Harm::Records,
@@ -125,12 +125,14 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         match cause {
             Cause::NewGroup => finding.rate(Info, true).because(
                 "The consumer's offset reset policy is \"latest\".",
-                "Set auto.offset.reset=earliest if new groups should consume existing records. If this group has \
-                 already committed, stop it and reset its offsets, which redelivers everything consumed since.",
+                "Set auto.offset.reset=earliest if new groups should consume existing records. If this group \
+                 has already committed, stop it and reset its offsets, which redelivers everything consumed \
+                 since.",
             ),
-            Cause::RestartWithoutCommit => finding
-                .advise("Commit offsets after processing. Before the first commit, auto.offset.reset=earliest \
-                         prevents such gaps, but redelivers the whole topic."),
+            Cause::RestartWithoutCommit => finding.advise(
+                "Commit offsets after processing. Before the first commit, auto.offset.reset=earliest \
+                 prevents such gaps, but redelivers the whole topic.",
+            ),
             Cause::CommitAhead => {
                 finding.advise("Commit the offset of the last processed record plus one, and no higher.")
             }
@@ -141,10 +143,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 finding
                     .and("That offset was the high watermark, but the capture shows no lookup of it.")
                     .because(
-                        "Either the application seeks, or the client library mistakes the high watermark for its \
-                         next offset.",
-                        "Unless the application seeks, upgrade the client library. To recover the records, reset \
-                         the offsets, which redelivers everything consumed since.",
+                        "Either the application seeks, or the client library mistakes the high watermark for \
+                         its next offset.",
+                        "Unless the application seeks, upgrade the client library. To recover the records, \
+                         reset the offsets, which redelivers everything consumed since.",
                     )
             }
             Cause::SeekToEnd | Cause::Seek => finding.rate(Info, true),

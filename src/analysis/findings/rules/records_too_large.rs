@@ -20,8 +20,8 @@ pub(super) static KIND: Kind = Kind {
         severity: "Error. Warning if the batch is later accepted, whole or split.",
     },
     why: "A rejected single-record batch cannot be split, and is lost unless the application handles the error.",
-    action: "Make the records smaller, or increase the topic's max.message.bytes, which can stall consumers with \
-             a hard fetch size limit.",
+    action: "Make the records smaller, or increase the topic's max.message.bytes, which can stall consumers \
+             with a hard fetch size limit.",
     reference: "KIP-126",
     explains: &[
         (Link::Topic, &[Id::InvalidSequence]),
@@ -163,14 +163,14 @@ fn explain_compression(finding: &mut Finding, failure: &Failure, state: &State, 
         finding
             .infer("The batch exceeds the limit after the broker converts it to the topic's codec.")
             .advise(format!(
-                "Set the topic's compression.type to producer if all consumers support {codec}. Otherwise make \
-                 the records smaller, or increase the topic's max.message.bytes."
+                "Set the topic's compression.type to producer if all consumers support {codec}. Otherwise \
+                 make the records smaller, or increase the topic's max.message.bytes."
             ));
     } else {
         finding.advise(format!(
-            "Check the topic's compression.type. Unless it is set to producer or {codec}, the broker converts \
-             each batch and also applies the limit to the result. Compare both sizes with the topic's \
-             max.message.bytes."
+            "Check the topic's compression.type. Unless it is set to producer or {codec}, the broker \
+             converts each batch and also applies the limit to the result. Compare both sizes with the \
+             topic's max.message.bytes."
         ));
     }
 }

@@ -12,16 +12,16 @@ pub(super) static KIND: Kind = Kind {
     title: "Some partitions are not consumed",
     when: when! {
         any_of: [
-            "A consumer fetches from a topic for 5 s, while at least 10 records arrive in partitions that nobody \
-             in its group is assigned or fetches.",
+            "A consumer fetches from a topic for 5 s, while at least 10 records arrive in partitions that \
+             nobody in its group is assigned or fetches.",
         ],
-        severity: "Warning if the whole group's assignment was captured. Otherwise info, since other consumers \
-                   may be outside the capture.",
+        severity: "Warning if the whole group's assignment was captured. Otherwise info, since other \
+                   consumers may be outside the capture.",
     },
     why: "Unless another consumer fetches these records, they are not processed. Lag metrics miss partitions \
           without a committed offset.",
-    action: "Subscribe to the topic instead of assigning partitions manually. Set auto.offset.reset=earliest, or \
-             existing records are skipped.",
+    action: "Subscribe to the topic instead of assigning partitions manually. Set \
+             auto.offset.reset=earliest, or existing records are skipped.",
     reference: "Kafka documentation, metadata.max.age.ms",
     explains: &[],
     harm: Harm::Own,
@@ -112,12 +112,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         }
         if group.is_some_and(|group| group.protocol.is_some()) {
             finding.advise(if are_new {
-                "If the partitions are new, the group discovers them only after metadata.max.age.ms. Reduce that \
-                 interval or restart a member. Set auto.offset.reset=earliest first, or the records already in \
-                 those partitions are skipped."
+                "If the partitions are new, the group discovers them only after metadata.max.age.ms. Reduce \
+                 that interval or restart a member. Set auto.offset.reset=earliest first, or the records \
+                 already in those partitions are skipped."
             } else {
-                "Check who owns these partitions with `kafka-consumer-groups.sh --describe`. Another application \
-                 with the same group.id would take a share of the partitions."
+                "Check who owns these partitions with `kafka-consumer-groups.sh --describe`. Another \
+                 application with the same group.id would take a share of the partitions."
             });
         }
     }

@@ -15,13 +15,13 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A response has a non-retriable error code that no other rule covers. Routine results such as \
              TOPIC_ALREADY_EXISTS, or SECURITY_DISABLED for DescribeAcls, do not count.",
-            "An admin operation gets a retriable error and is never retried, although the capture continues for \
-             10 s.",
+            "An admin operation gets a retriable error and is never retried, although the capture continues \
+             for 10 s.",
         ],
-        severity: "Error if the operation never succeeds. Warning if it succeeds late, only a different request \
-                   succeeds, a retriable error is not retried, or the outcome is unknown. Also a warning for \
-                   commits without a member id and acknowledgments without a lock. Info for a one-off failure \
-                   resolved within 10 s, a timeout, or deleting something already gone.",
+        severity: "Error if the operation never succeeds. Warning if it succeeds late, only a different \
+                   request succeeds, a retriable error is not retried, or the outcome is unknown. Also a \
+                   warning for commits without a member id and acknowledgments without a lock. Info for a \
+                   one-off failure resolved within 10 s, a timeout, or deleting something already gone.",
     },
     why: "The operation fails. If it carried records, they are lost unless the application handles the error.",
     action: "Look up the error code with `kdissect errors`.",
@@ -112,10 +112,10 @@ pub(super) fn add<'r>(report: &'r mut Report<'_>, kind: &'static Kind, failure: 
     }
     if is_consumer {
         finding.severity = finding.severity.min(Warning);
-        return finding
-            .and("The consumer tried to commit without a member id.")
-            .advise("Check whether the consumer lost its membership, or assigns partitions manually while using \
-                     the group.id of an active group. Until a commit succeeds, its records can be redelivered.");
+        return finding.and("The consumer tried to commit without a member id.").advise(
+            "Check whether the consumer lost its membership, or assigns partitions manually while using the \
+             group.id of an active group. Until a commit succeeds, its records can be redelivered.",
+        );
     }
     if let Some(timeout) = failure.request.timeout_ms
         && matches!(failure.code, INVALID_SESSION_TIMEOUT | INVALID_TRANSACTION_TIMEOUT)
@@ -177,8 +177,8 @@ fn advice(failure: &Failure) -> Option<&'static str> {
             Protocol::Streams => "Run fewer members, or increase the broker's group.streams.max.size.",
         },
         GROUP_ID_NOT_FOUND if request.protocol.is_some() => {
-            "Check the group with kafka-groups.sh --list. A different group.id starts without committed offsets, \
-             so switching skips or redelivers records."
+            "Check the group with kafka-groups.sh --list. A different group.id starts without committed \
+             offsets, so switching skips or redelivers records."
         }
         UNKNOWN_MEMBER_ID if request.is_admin && failure.api == LEAVE_GROUP => {
             "List the members with kafka-consumer-groups.sh --describe --members."
@@ -188,8 +188,8 @@ fn advice(failure: &Failure) -> Option<&'static str> {
              offsets will be skipped or redelivered."
         }
         NON_EMPTY_GROUP | GROUP_SUBSCRIBED_TO_TOPIC => {
-            "If this is the right group, stop its members and retry. Without their committed offsets, they will \
-             skip or reprocess records."
+            "If this is the right group, stop its members and retry. Without their committed offsets, they \
+             will skip or reprocess records."
         }
         OFFSET_OUT_OF_RANGE if request.is_admin => {
             "Check the partition and offset before retrying: all records before that offset are deleted for \
@@ -213,12 +213,12 @@ fn advice(failure: &Failure) -> Option<&'static str> {
         }
         // The general advice for the next codes is to try again, which their client has done in vain.
         UNSTABLE_OFFSET_COMMIT => {
-            "Find the transaction with kafka-transactions.sh list, and have its producer commit. A timeout or an \
-             abort discards its records."
+            "Find the transaction with kafka-transactions.sh list, and have its producer commit. A timeout \
+             or an abort discards its records."
         }
         CONCURRENT_TRANSACTIONS => {
-            "Check that the partitions of the previous transaction and of __transaction_state have leaders and \
-             enough in-sync replicas."
+            "Check that the partitions of the previous transaction and of __transaction_state have leaders \
+             and enough in-sync replicas."
         }
         COORDINATOR_LOAD_IN_PROGRESS => {
             "Check the size of the coordinator's internal topic, and that the log cleaner is compacting it."
@@ -262,19 +262,19 @@ fn advice(failure: &Failure) -> Option<&'static str> {
             "Check whether the change was applied before you retry. It can still take effect after the timeout."
         }
         POLICY_VIOLATION if failure.api == DELETE_RECORDS => {
-            "To allow DeleteRecords, add delete to the topic's cleanup.policy. Beware that retention also deletes \
-             the latest record of each key once that record expires."
+            "To allow DeleteRecords, add delete to the topic's cleanup.policy. Beware that retention also \
+             deletes the latest record of each key once that record expires."
         }
         INVALID_RECORD if failure.says("without key") => {
             "Give each record a key. Note that compaction deletes all but the latest record of each key."
         }
         INVALID_RECORD if failure.message.is_none() => {
-            "Check the broker log for the reason. The most common one is a record without a key in a compacted \
-             topic."
+            "Check the broker log for the reason. The most common one is a record without a key in a \
+             compacted topic."
         }
         CORRUPT_MESSAGE if failure.api == PRODUCE && failure.message.is_none() => {
-            "Check the broker log for the reason: a corrupt batch or, before Kafka 2.4, a record without a key in \
-             a compacted topic."
+            "Check the broker log for the reason: a corrupt batch or, before Kafka 2.4, a record without a \
+             key in a compacted topic."
         }
         _ => return None,
     })

@@ -18,12 +18,12 @@ pub(super) static KIND: Kind = Kind {
     title: "Retries without idempotence can duplicate records",
     when: when! {
         any_of: [
-            "A non-idempotent producer resends unacknowledged records on a new connection, or after 1 s on the \
-             same one. The retry succeeds, and the offsets do not rule out a duplicate.",
+            "A non-idempotent producer resends unacknowledged records on a new connection, or after 1 s on \
+             the same one. The retry succeeds, and the offsets do not rule out a duplicate.",
             "The same happens after REQUEST_TIMED_OUT or NOT_ENOUGH_REPLICAS_AFTER_APPEND.",
         ],
-        severity: "Error if the offsets show that both attempts were written. Otherwise a warning, or info if the \
-                   first attempt got only a TCP reset.",
+        severity: "Error if the offsets show that both attempts were written. Otherwise a warning, or info \
+                   if the first attempt got only a TCP reset.",
     },
     why: "The broker cannot deduplicate the retry. If the first attempt was written, consumers receive the \
           records twice.",
@@ -388,7 +388,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         if !has_idempotence {
             finding.advise(
                 "Make consumers tolerate duplicates, or switch to a client library that supports \
-                         idempotence. Find out why the first attempt was not acknowledged in time.",
+                 idempotence. Find out why the first attempt was not acknowledged in time.",
             );
         }
         match found
@@ -404,8 +404,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 .fact("examplePartition", partition.index),
             None if found.connections.iter().all(|number| state.rejected.get(*number).is_some()) => finding
                 .and("The only reply to the first attempt was a TCP reset.")
-                .infer("The reset forced the retry. The first attempt was probably not written, so duplicates are \
-                        unlikely.")
+                .infer(
+                    "The reset forced the retry. The first attempt was probably not written, so duplicates \
+                     are unlikely.",
+                )
                 .rate(Info, true),
             None => finding
                 .and("The capture does not show whether the log contains both attempts.")

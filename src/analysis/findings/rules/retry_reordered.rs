@@ -10,8 +10,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Retries reorder batches",
     when: when! {
         any_of: [
-            "A non-idempotent producer's batch fails, and a later batch is written to the same partition before \
-             the retry succeeds.",
+            "A non-idempotent producer's batch fails, and a later batch is written to the same partition \
+             before the retry succeeds.",
         ],
         severity: "Always a warning.",
     },
@@ -160,8 +160,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let action = if report.library(client).has("enable.idempotence") {
             KIND.action
         } else {
-            "Wait for each acknowledgment before sending more records to the same partition. A retry can still \
-             write records twice."
+            "Wait for each acknowledgment before sending more records to the same partition. A retry can \
+             still write records twice."
         };
         report
             .add(&KIND, client, evidence, detail)

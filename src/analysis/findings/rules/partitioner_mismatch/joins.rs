@@ -73,7 +73,7 @@ fn compare(
         .and(second)
         .because(
             "The producers use different partitioners, so the topics are not co-partitioned. A join would \
-                  miss these keys.",
+             miss these keys.",
             action,
         )
         .rate(Info, !application.is_streams || repartitions)
