@@ -42,7 +42,7 @@ impl Dropped {
     pub(super) fn add(&mut self, loss: Loss, budget: &Budget) {
         let (count, what) = match loss {
             Loss::Message => (&mut self.messages, "the ends of large messages were not decoded"),
-            Loss::Gap => (&mut self.gaps, "missing TCP segments were not waited for"),
+            Loss::Gap => (&mut self.gaps, "stopped waiting for missing TCP segments"),
             Loss::Search => (&mut self.searches, "data that may contain messages was skipped"),
             Loss::Details => (&mut self.details, "responses lack the client id and topics of their requests"),
             Loss::Request => (&mut self.requests, "responses were not paired with their requests"),

@@ -23,10 +23,10 @@ impl fmt::Display for FailedHandshake {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let by = self.by.word();
         match self.alert {
-            Some(alert) => write!(f, "the TLS handshake failed: alert of the {by} ({alert})"),
+            Some(alert) => write!(f, "the TLS handshake failed: the {by} sent an alert ({alert})"),
             None => write!(
                 f,
-                "the TLS handshake probably failed: the last record of the {by} has the length of an alert"
+                "the TLS handshake probably failed: the last record from the {by} has the length of an alert"
             ),
         }
     }

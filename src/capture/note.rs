@@ -321,9 +321,7 @@ impl CaptureNote {
     /// Advice that applies to all notes of this kind.
     pub(crate) fn advice(&self) -> Option<&'static str> {
         match self {
-            CaptureNote::Tls { hello, .. } if hello.is_client => {
-                Some("a key log decrypts it (--keylog FILE)")
-            }
+            CaptureNote::Tls { hello, .. } if hello.is_client => Some("provide a key log (--keylog FILE)"),
             _ => None,
         }
     }
@@ -409,7 +407,7 @@ impl fmt::Display for CaptureNote {
             }
             CaptureNote::Skipped { connection, from, to, length, reason, packet } => {
                 let reason = match reason {
-                    SkipReason::Midway => "the capture begins within a message",
+                    SkipReason::Midway => "the capture starts in the middle of a message",
                     SkipReason::Gap => "the beginning of a message is missing",
                     SkipReason::BadSize => "invalid message size or header",
                 };
@@ -438,7 +436,7 @@ impl fmt::Display for CaptureNote {
                         for (side, alert) in ["client", "broker"].into_iter().zip(alerts) {
                             // Sent before every regular end.
                             if let Some(alert) = alert.filter(|alert| !alert.is_close()) {
-                                write!(f, "; alert of the {side} ({alert})")?;
+                                write!(f, "; the {side} sent an alert ({alert})")?;
                             }
                         }
                         match ended {
@@ -459,8 +457,8 @@ impl fmt::Display for CaptureNote {
             }
             CaptureNote::Unanswered { connection, request, api, may_be_missing: true, .. } => write!(
                 f,
-                "connection {connection}: the response to {api} request #{} is missing in the capture, which lacks \
-                 data of the broker",
+                "connection {connection}: the response to {api} request #{} was not captured: some data from the \
+                 broker is missing",
                 request.number
             ),
             CaptureNote::Unanswered { connection, request, api, reason, ended, .. } => {
@@ -490,7 +488,7 @@ impl fmt::Display for CaptureNote {
                         f.write_str("refused (RST in reply to SYN)")
                     }
                     ConnectionNote::Failed(ConnectFailure::Unanswered) => {
-                        f.write_str("the attempt to connect (SYN) is unanswered")
+                        f.write_str("the connection attempt (SYN) is unanswered")
                     }
                     ConnectionNote::HandshakeFailed(failure) => failure.fmt(f),
                     ConnectionNote::TunnelRefused(tunnel) => tunnel.fmt(f),
@@ -502,8 +500,8 @@ impl fmt::Display for CaptureNote {
             }
             CaptureNote::SnapLength { packet, length } => write!(
                 f,
-                "packet {packet}: the capture has a snap length of {length} bytes, so the ends of longer packets \
-                 are missing; `tcpdump -s 0` captures all bytes"
+                "packet {packet}: the capture has a snap length of {length} bytes, so longer packets are truncated; \
+                 `tcpdump -s 0` captures all bytes"
             ),
             CaptureNote::Translated { connections, shown: [from, to], copy: [other_from, other_to] } => {
                 match connections {

@@ -64,7 +64,7 @@ impl fmt::Display for ProxyRefusal {
 
 impl fmt::Display for RefusedTunnel {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("the proxy refused a tunnel")?;
+        f.write_str("the proxy rejected a tunnel")?;
         if let Some(server) = &self.server {
             write!(f, " to {}", escape::line(server))?;
         }

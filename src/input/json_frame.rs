@@ -165,7 +165,7 @@ pub fn frame_from_json(decoder: &mut Decoder<'_>, json: &Json) -> Result<Vec<u8>
     let message = Message { members };
     let notes = message.get("notes").and_then(Json::as_array);
     if notes.is_some_and(|notes| notes.iter().any(|note| note == OMITTED_RECORDS)) {
-        return Err(JsonError::new("notes", format!("{OMITTED_RECORDS}, so that the message is incomplete")));
+        return Err(JsonError::new("notes", format!("{OMITTED_RECORDS}, so the message is incomplete")));
     }
     // A frame without an API, such as a SASL token, only has its bytes.
     if ["apiKey", "apiName", "body"].iter().all(|key| message.get(key).is_none())

@@ -198,7 +198,7 @@ fn the_middle_of_a_response_is_not_a_message() {
     let middle = [4u32, 0, 0, 4 << 16, 0, 4].map(u32::to_be_bytes).concat();
     let found = Wire::open().exchange(heartbeat(1)).to(9092).broker(&middle).exchange(heartbeat(2)).read();
     assert_eq!(found.requests, [None, Some(1), None, Some(3)]);
-    assert!(found.text().contains("skipped 24 bytes: the capture begins"), "{}", found.text());
+    assert!(found.text().contains("skipped 24 bytes: the capture starts"), "{}", found.text());
 }
 
 #[test]

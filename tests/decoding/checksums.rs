@@ -57,7 +57,7 @@ fn mistakes_in_the_calculation_are_named() {
     }
     for (crc, expected) in [
         (crc32c::crc32c(&message[16..]), "it is a CRC-32C (Castagnoli), but must be a CRC-32 "),
-        (crc32fast::hash(&message[17..]), "starts 1 byte too late: it must cover all from magic"),
+        (crc32fast::hash(&message[17..]), "starts 1 byte too late: it must cover everything from magic"),
     ] {
         assert_cause(&with(&message, 12, &crc.to_be_bytes()), expected);
     }
@@ -67,7 +67,7 @@ fn mistakes_in_the_calculation_are_named() {
 fn changes_after_the_calculation_are_named() {
     let sealed = |batch: Vec<u8>| with(&batch, 17, &crc32c::crc32c(&batch[21..]).to_be_bytes());
     let batch = sealed(with(&entry("java"), 43, &[0xff; 14]));
-    assert_cause(&with(&batch, 22, &[8]), "right for attributes 0: timestampType was changed");
+    assert_cause(&with(&batch, 22, &[8]), "matches attributes 0: timestampType was changed");
     assert_cause(&with(&batch, 22, &[16]), "isTransactional was changed");
     assert_cause(&with(&batch, 43, &[0; 14]), "producerId, producerEpoch and baseSequence -1");
     assert_cause(&with(&sealed(with(&batch, 53, &[0, 0, 0, 9])), 53, &[0, 0, 1, 2]), "baseSequence 9:");

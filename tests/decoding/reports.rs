@@ -95,7 +95,7 @@ const LISTS: [(&str, [usize; 2], &[&str]); 13] = [
     ("50_", [4, 4], &[]),
     ("live_1_", [11, 11], &["Envelope"]),
     ("live_2_", [5, 5], &["BrokerHeartbeat v2"]),
-    ("live_5_", [3, 3], &["cut off after 8 of 42 bytes: connection closed by the client"]),
+    ("live_5_", [3, 3], &["truncated after 8 of 42 bytes: connection closed by the client"]),
     ("live_6_", [5, 6], &["Produce v7"]),
     ("live_8_", [4, 4], &["DescribeGroups v5"]),
     ("live_10_", [1, 0], &["TLS alert (fatal, internal_error): the port uses TLS"]),

@@ -74,7 +74,7 @@ fn logs_of_java_have_the_messages_of_the_capture() {
         let (lines, errors) = read(&log(name));
         assert!(lines.len() > 40 && sorted(&lines) == sorted(&captured(name)), "{name}: {errors}");
         assert!(
-            errors.contains("connections are a guess") && !errors.contains("skipped"),
+            errors.contains("connections are inferred") && !errors.contains("skipped"),
             "{name}: {errors}"
         );
     }
@@ -97,7 +97,7 @@ fn the_log_of_kafkajs_has_the_responses_that_failed() {
     };
     assert_eq!(sorted(lines.iter().filter(is_failed)), sorted(captured("kafkajs").iter().filter(is_failed)));
     assert!(
-        lines.len() == 4 && errors.contains("only the bodies") && !errors.contains("made up"),
+        lines.len() == 4 && errors.contains("only the bodies") && !errors.contains("placeholder"),
         "{errors}"
     );
 
@@ -108,7 +108,10 @@ fn the_log_of_kafkajs_has_the_responses_that_failed() {
         (&lines[1]["message"]["apiName"], &lines[1]["message"]["apiVersion"]),
         (&json!("CreateTopics"), &json!(3))
     );
-    assert!(errors.contains("size of this request") && errors.contains("addresses are made up"), "{errors}");
+    assert!(
+        errors.contains("size of this request") && errors.contains("addresses shown are placeholders"),
+        "{errors}"
+    );
 }
 
 #[test]
@@ -190,7 +193,7 @@ fn missing_bytes_are_reported() {
     let without_row: String =
         log("java_tls12").split_inclusive('\n').filter(|line| !line.starts_with("  0100: ")).collect();
     for (name, text, note) in
-        [("python_all", cut, "lines are cut"), ("java_tls12", without_row, "are incomplete")]
+        [("python_all", cut, "lines are truncated"), ("java_tls12", without_row, "are incomplete")]
     {
         let (lines, errors) = read(&text);
         assert!(errors.contains(note) && are_real(&lines, name), "{name}: {errors}");
@@ -324,8 +327,11 @@ fn lines_of_two_handlers_count_once() {
     for name in ["python_all", "python_parser"] {
         let twice: String = log(name).lines().map(|line| format!("{line}\nDEBUG:{line}\n")).collect();
         let (lines, errors) = read(&twice);
-        assert!(connections(&lines) == connections(&captured(name)) && errors.contains("twice"), "{name}");
-        assert!(!read(&log(name)).1.contains("twice"));
+        assert!(
+            connections(&lines) == connections(&captured(name)) && errors.contains("duplicate"),
+            "{name}"
+        );
+        assert!(!read(&log(name)).1.contains("duplicate"));
     }
 }
 
@@ -333,7 +339,7 @@ fn lines_of_two_handlers_count_once() {
 fn addresses_can_be_replaced_by_names() {
     let (lines, errors) = read(&log("python_all").replace("127.0.0.1:", "broker-1:"));
     assert!(
-        connections(&lines) == connections(&captured("python_all")) && errors.contains("made up"),
+        connections(&lines) == connections(&captured("python_all")) && errors.contains("placeholder"),
         "{errors}"
     );
 }
@@ -392,7 +398,7 @@ fn a_line_with_too_long_a_prefix_is_reported() {
     for (name, mark) in [("python_parser", "] Recv: b'"), ("strace_closed", "recvfrom(6, \"\\0")] {
         let log = log(name);
         let last = log.lines().rfind(|line| line.contains(mark)).unwrap();
-        assert_limit(0, "could not be read", |count| {
+        assert_limit(0, "could not be parsed", |count| {
             log.replace(last, &format!("{}{last}", "context ".repeat(10 + 40 * count)))
         });
     }
@@ -411,7 +417,7 @@ fn too_many_connections_of_python_are_reported_once_an_old_one_goes_on() {
 
 #[test]
 fn too_many_requests_of_java_with_one_id_are_reported() {
-    assert_limit(64, "too many requests", |count| {
+    assert_limit(64, "too many in-flight requests", |count| {
         let requests = (0..count).map(|client| record(true, &list_groups(client, 1)[0]));
         String::from_iter(requests) + &record(false, &list_groups(0, 1)[1]).repeat(count)
     });

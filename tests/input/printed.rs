@@ -165,9 +165,9 @@ fn the_nul_of_gdb_is_only_added_to_a_message_that_is_sound_with_it() {
     let run = |string: &str| kdissect(["-"]).run_with(format!("$1 = \"{string}\"").as_bytes());
     let too_large = run(r"\000\000\000\r\000\022\000\000\000\000\000\b\000\002ab");
     assert!(too_large.errors.contains("size field is 13, expected 12"), "{}", too_large.errors);
-    assert!(too_large.errors.contains("none is added"), "{}", too_large.errors);
+    assert!(too_large.errors.contains("no NUL is added"), "{}", too_large.errors);
     let response = run(r"\000\000\000\n\000\000\000\007\000\000\000\000\000");
-    assert!(response.errors.contains("so it is added"), "{}", response.errors);
+    assert!(response.errors.contains("so a NUL is added"), "{}", response.errors);
 }
 
 #[test]

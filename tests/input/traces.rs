@@ -49,7 +49,7 @@ fn each_socket_is_a_connection() {
 fn missing_bytes_are_named() {
     let errors = |log: &str| kdissect(["-"]).run_with(log.as_bytes()).errors;
     assert!(errors(&LOG.replace(r#"\0\0\0\0", 99"#, r#""..., 99"#)).contains("use a larger -s"));
-    assert!(errors(LOG.split("[pid").next().unwrap()).contains("no data of TCP sockets"));
+    assert!(errors(LOG.split("[pid").next().unwrap()).contains("no TCP socket data"));
     assert!(
         errors(r#"[2026-12-01 10:00:03,500] DEBUG Completed request:{"request":{}}"#).contains("request log")
     );

@@ -64,7 +64,7 @@ try {
   assert.deepEqual(await seen(".part h2"), ["Request"]);
 
   await open("api/Produce.html");
-  assert.match((await seen(".refusal")).join(), /Kafka would refuse it/);
+  assert.match((await seen(".refusal")).join(), /Kafka would reject it/);
 
   // Addresses lead to what is hidden at first.
   await open("api/Fetch-v12.html", "#realistic-response");

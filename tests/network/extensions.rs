@@ -82,10 +82,15 @@ fn a_wildcard_does_not_cover_an_excluded_host() {
 
 #[test]
 fn an_error_that_offers_to_skip_a_check_says_what_that_gives_up() {
-    check("other_cn", NAME, "", Some("lets anyone with a certificate from a trusted CA pose as the broker"));
+    check(
+        "other_cn",
+        NAME,
+        "",
+        Some("lets anyone with a certificate from a trusted CA impersonate the broker"),
+    );
     check("address", NAME, "ssl.crl.location=revoked.pem", Some("without any check or protection"));
-    check("address", NAME, "ssl.endpoint.identification.algorithm=off", Some("pose as the broker"));
-    check("address", NAME, "enable.ssl.certificate.verification=off", Some("pose as the broker"));
+    check("address", NAME, "ssl.endpoint.identification.algorithm=off", Some("impersonate the broker"));
+    check("address", NAME, "enable.ssl.certificate.verification=off", Some("impersonate the broker"));
 }
 
 #[test]

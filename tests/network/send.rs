@@ -88,11 +88,11 @@ fn nothing_that_can_change_the_cluster_is_sent_without_write() {
     let mut padded = [&request("Metadata", 12, 1, topics(false))[..], &[0]].concat();
     padded[3] += 1;
     for (bytes, refusal) in [
-        (without_client(request("Metadata", 12, 1, topics(true))), "cannot be read to its end"),
-        (without_client(request("Fetch", 11, 1, json!({"replicaId": 2}))), "cannot be read to its end"),
+        (without_client(request("Metadata", 12, 1, topics(true))), "cannot be fully decoded"),
+        (without_client(request("Fetch", 11, 1, json!({"replicaId": 2}))), "cannot be fully decoded"),
         (without_client(list.clone()), "cannot connect"),
         (padded, "cannot connect"),
-        (twice, "has tags twice"),
+        (twice, "has duplicate or out-of-order tags"),
         (delete.clone(), "DeleteTopics can change the cluster; add --write"),
         (request("Metadata", 12, 1, topics(true)), "Metadata can create the topics"),
         (request("Metadata", 1, 1, json!({"topics": [{"name": "pears"}]})), "Metadata can create the topics"),
@@ -132,9 +132,9 @@ fn a_missing_response_gets_its_cause() {
             port,
             request("Heartbeat", 4, 1, json!({"groupId": "g", "memberId": "m"})),
             1,
-            "no rule predicts that",
+            "the cause is unknown",
         ),
-        (silent, metadata(9)[..19].to_vec(), 1, "but only 15 bytes follow, so it waits for more"),
+        (silent, metadata(9)[..19].to_vec(), 1, "but only 15 bytes follow, so it is waiting for more"),
         (silent, request("Produce", 11, 1, json!({"acks": 0})), 0, "with acks=0 there is no response"),
     ] {
         let timeout = if port == silent { "200ms" } else { "60s" };
@@ -177,7 +177,7 @@ fn a_login_comes_from_a_file_or_the_environment_and_stays_secret() {
     for (ran, reason) in [
         (with("KDISSECT_SASL_PASSWORD", "hush43"), "failed: SASL_AUTHENTICATION_FAILED: not (hidden)"),
         (with("KDISSECT_SASL_MECHANISM", "SCRAM-SHA-512"), "the broker offers PLAIN, not SCRAM-SHA-512"),
-        (send(port, &["--api", "Metadata"]), "the listener needs a SASL login with PLAIN"),
+        (send(port, &["--api", "Metadata"]), "the listener requires SASL authentication with PLAIN"),
     ] {
         assert!(
             ran.status > 0 && ran.errors.contains(reason) && !ran.errors.contains("hush"),

@@ -92,7 +92,7 @@ fn each_form_of_a_key_logs_in_with_its_password_and_with_no_other(sweep: &Sweep)
         assert!(send(&broker, &format!("{settings}\n{password}")).ok().contains("orchard"));
         assert_refused(
             &send(&broker, &settings),
-            &format!("set {setting} in the file of -F, or the variable {variable}"),
+            &format!("set {setting} in the -F file, or the variable {variable}"),
         );
         let wrong = properties(&broker, &format!("{settings}\n{password}s"));
         assert_refused(&send_with(&wrong).run(), "is wrong");

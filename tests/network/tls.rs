@@ -128,7 +128,7 @@ fn each_way_of_giving_trust_checks_the_authority_the_name_and_the_date(sweep: &S
             ("127.0.0.1", signed, "", 2, "subject alternative names"),
             ("localhost", own, "", 2, "not signed by a trusted CA"),
             ("localhost", expired, "", 2, "expired at 2020-01-02T00:00:00Z"),
-            ("127.0.0.1", signed, any_name, 0, "turns off the check of the broker's name"),
+            ("127.0.0.1", signed, any_name, 0, "disables hostname verification"),
             ("127.0.0.1", own, any_name, 2, "not signed by a trusted CA"),
             ("127.0.0.1", expired, any_name, 2, "expired at"),
         ]) {

@@ -104,7 +104,7 @@ fn notes_about_other_connections_are_only_counted() {
     let filtered = run(&format!("list --api Fetch {capture}"));
     assert!(!filtered.text().contains("note:"));
     assert!(
-        filtered.errors.contains("leave out notes") && filtered.errors.contains("--keylog"),
+        filtered.errors.contains("hide some notes") && filtered.errors.contains("--keylog"),
         "{filtered:?}"
     );
 }

@@ -85,13 +85,15 @@ fn the_page_of_describe_transactions_is_the_documentation_to_the_letter() {
 
 #[test]
 fn a_page_says_after_its_documented_parts_if_kafka_would_refuse_the_smallest_request() {
-    const REFUSAL: &str = "Kafka would refuse it: the group id must not be empty.";
+    const REFUSAL: &str = "Kafka would reject it: the group id must not be empty.";
     let catalogue = Catalogue::embedded();
     let heartbeat = page(&catalogue, "Heartbeat", None);
     for whole in [folded(&text(&heartbeat)), html(&heartbeat)] {
         let (before, after) = whole.split_once(REFUSAL).unwrap();
         assert!(
-            before.contains("HeartbeatResponse") && !before.contains("refuse") && !after.contains(REFUSAL)
+            before.contains("HeartbeatResponse")
+                && !before.contains("would reject")
+                && !after.contains(REFUSAL)
         );
     }
     for accepted in ["DescribeTransactions", "ListGroups"] {

@@ -71,10 +71,10 @@ fn only_refused_records_are_called_so() {
 fn every_form_has_the_marks() {
     let talk = producers();
     let marked = run(&talk, &["list", "-f", "%s=%e"]);
-    assert!(!marked.errors.contains("refused"), "{}", marked.errors);
+    assert!(!marked.errors.contains("rejected"), "{}", marked.errors);
     assert!(marked.ok().starts_with("kept=\nlarge=refused: MESSAGE_TOO_LARGE\n"));
     let plain = run(&talk, &["list", "-f", "%s"]);
-    assert!(plain.errors.contains("refused some of the records (2)"), "{}", plain.errors);
+    assert!(plain.errors.contains("rejected some of the records (2)"), "{}", plain.errors);
     assert_eq!(plain.ok(), "kept\nlarge\nmoved\nslow\nfired\nopen\n");
     for arguments in
         [["list", "--records", "--format=json"], ["export", "--tables=records", "--format=ndjson"]]

@@ -154,7 +154,7 @@ fn numbers_are_those_in_the_bytes_of_the_samples() {
                 (10, "HeartbeatIntervalMs", number, "from the member every {} ms."),
                 (10, "MemberEpoch", number, "Its epoch is now {}."),
                 (35, "MemberEpoch", number, "and with it epoch {}."),
-                (83, "MemberEpoch", number, "The epoch {} says goodbye."),
+                (83, "MemberEpoch", number, "The epoch {} means that the member is leaving."),
             ],
         ),
         (
@@ -180,7 +180,7 @@ fn numbers_are_those_in_the_bytes_of_the_samples() {
         (
             "sasl-scram",
             "java_sasl_scram",
-            &[(8, "ErrorCode", number, "The error code {} says that the login")],
+            &[(8, "ErrorCode", number, "The error code {} says that authentication")],
         ),
         (
             "share-group",

@@ -47,14 +47,14 @@ impl fmt::Display for PointsNote {
             PointsNote::Clock(offset) => offset.fmt(f),
             PointsNote::Translated { connections } => write!(
                 f,
-                "the captures have different addresses (NAT) for {connections} of their connections, which count once; \
-                 in long captures, others with few segments can count twice"
+                "the captures have different addresses (NAT) for {connections} of their connections, which are \
+                 counted once; in long captures, other short connections may be counted twice"
             ),
-            PointsNote::TooManyConnections => {
-                f.write_str("the captures have too many connections to compare all of them, so some count twice")
-            }
+            PointsNote::TooManyConnections => f.write_str(
+                "the captures have too many connections to compare all of them, so some are counted twice",
+            ),
             PointsNote::Stream => f.write_str(
-                "captures are not compared if one is a pipe; if they have the same traffic, read them from files",
+                "captures are not compared if one is a pipe; if their traffic overlaps, pass them as files",
             ),
             PointsNote::Path(path) => path.fmt(f),
         }
@@ -67,21 +67,25 @@ impl fmt::Display for ClockOffset {
         let relation = if *at_start < Duration::ZERO { "behind" } else { "ahead" };
         write!(
             f,
-            "{name} has TCP segments of {linked}, which count once; its clock is {} {relation}",
+            "{name} shares TCP segments with {linked}, which are counted once; its clock is {} {relation}",
             at_start.abs()
         )?;
         match *accuracy {
             Accuracy::Within(error) if error == Duration::ZERO => {}
             Accuracy::Within(error) => write!(f, " (to within {error})")?,
-            Accuracy::OneDirection => f.write_str(" (including the delay of the only common direction)")?,
+            Accuracy::OneDirection => {
+                f.write_str(" (including the network delay, since they share only one direction)")?
+            }
             Accuracy::Unsteady(change) if change < NOTABLE => f.write_str(" (approximately)")?,
-            Accuracy::Unsteady(change) => write!(f, " (a guess, since that varies by {change} or more)")?,
+            Accuracy::Unsteady(change) => {
+                write!(f, " (an estimate, since the offset varies by {change} or more)")?
+            }
         }
         if drift.abs() >= NOTABLE {
             let verb = if *drift < Duration::ZERO { "loses" } else { "gains" };
-            write!(f, " and {verb} {} until its end", drift.abs())?;
+            write!(f, " and {verb} {} by the end of the capture", drift.abs())?;
         }
-        write!(f, "; times are shown by the clock of {reference}")
+        write!(f, "; times use the clock of {reference}")
     }
 }
 
@@ -92,7 +96,7 @@ impl fmt::Display for Path {
         let has_delays = self.has_steady_clocks();
         match self.round_trip() {
             Some(time) if has_delays => write!(f, "a round trip takes {time} on average")?,
-            _ => f.write_str("the delay is unknown, since a clock is unsteady")?,
+            _ => f.write_str("the delay is unknown, since a clock is unstable")?,
         }
         for (crossing, receiver) in crossings.iter().zip([second, first]) {
             write!(f, "; to {receiver}: {crossing}")?;
@@ -119,7 +123,7 @@ fn write_delays(f: &mut fmt::Formatter<'_>, crossing: &Crossing) -> fmt::Result 
         write!(f, ", delay {mean} (at most {longest})")?;
     }
     match crossing.deliveries.mean() {
-        Some(mean) if crossing.lost > 0 => write!(f, ", or {mean} with the waits for retransmissions"),
+        Some(mean) if crossing.lost > 0 => write!(f, ", or {mean} including retransmission delays"),
         _ => Ok(()),
     }
 }

@@ -74,7 +74,7 @@ impl<'d> CaptureDecoder<'d> {
             Item::Other(Other::Points(note)) => {
                 if *note == PointsNote::TooManyConnections {
                     self.budget.report_limit(
-                        "some connections count once for each capture that has them",
+                        "some connections are counted again in each capture that contains them",
                         "read fewer or shorter captures",
                     );
                 }

@@ -377,11 +377,11 @@ impl<'f> Identified<'f> {
         let is_smallest = || self.frame.content().iter().all(|byte| matches!(byte, 0..=2 | 0xff));
         let doubt = match &self.reason {
             _ if self.is_rest => {
-                Some("these bytes belong to the message before, whose size field leaves them out".to_owned())
+                Some("these bytes belong to the previous message, whose size field is too small".to_owned())
             }
             Reason::Fits(candidates) if candidates[0].fit.is_weak(self.frame.content().len()) => {
                 Some(format!(
-                    "weak guess: the request is unknown, and the values say little for {} ({ADVICE})",
+                    "weak guess: the request is unknown, and the values only weakly suggest {} ({ADVICE})",
                     names(candidates)
                 ))
             }
@@ -394,7 +394,7 @@ impl<'f> Identified<'f> {
                 if !candidates[0].fit.has_strings && !candidates[0].fit.is_verified && !is_smallest() =>
             {
                 Some(format!(
-                    "the request is unknown; shown as {}, which only numbers support ({ADVICE})",
+                    "the request is unknown; shown as {}, based on numeric fields alone ({ADVICE})",
                     names(candidates)
                 ))
             }

@@ -68,7 +68,7 @@ impl NoteScope {
     pub fn summary(&self) -> Option<String> {
         let example = self.example.as_ref()?;
         Some(format!(
-            "the filters leave out notes ({}), which can be about messages that would match; the first: {example}",
+            "the filters hide some notes ({}), which may concern matching messages; the first: {example}",
             self.left_out
         ))
     }

@@ -137,7 +137,7 @@ impl<'d> Reading<'d> {
             self.decoder.session.finish(&mut selected);
             if self.decoder.session.messages() == 0 {
                 let inputs = self.decoder.input_names.join(", ");
-                selected.tell(&Note::failure(&inputs, "there is no Kafka message in it".to_owned()));
+                selected.tell(&Note::failure(&inputs, "it contains no Kafka messages".to_owned()));
             }
         }
         selected.finish()?;

@@ -118,7 +118,7 @@ impl LateNames {
                     self.unnamed.insert(id);
                 } else {
                     self.budget.report_limit(
-                        "--topic can have missed messages, since too many topic ids have no name",
+                        "--topic may have missed messages, since too many topic ids have no name",
                         "read a capture from a file",
                     );
                 }

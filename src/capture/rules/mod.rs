@@ -59,7 +59,7 @@ impl ConversationRule {
             ConversationRule::ResponseOutOfOrder => [
                 "response-out-of-order",
                 "A broker answers the requests of a connection in the order in which they were sent.",
-                "The Java client expects the response to its oldest request, and fails at any other.",
+                "The Java client expects the response to its oldest request, and fails on any other.",
             ],
             ConversationRule::WrongCorrelationId => [
                 "wrong-correlation-id",
@@ -69,7 +69,7 @@ impl ConversationRule {
             ConversationRule::ResponseToAcks0 => [
                 "response-to-acks-0",
                 "A Produce request with acks=0 gets no response.",
-                "The Java client fails, since it takes the response for that of another request or of none.",
+                "The Java client fails, since it cannot match the response to the right request.",
             ],
             ConversationRule::PartitionsDiffer => [
                 "partitions-differ",
@@ -84,7 +84,7 @@ impl ConversationRule {
             ],
             ConversationRule::RequestAbandoned => [
                 "request-abandoned",
-                "A client that stops within a request closes the connection before it sends another one.",
+                "After a partial write, a client must reconnect before sending again.",
                 "Kafka reads the next request as the rest of the first, and loses the start of the following ones.",
             ],
             ConversationRule::WrongSize => [

@@ -164,7 +164,7 @@ impl SessionState<'_> {
             .map_or("an unknown correlation id".to_owned(), |id| format!("correlation id {id}"));
         let expected = match oldest {
             Some(request) => format!("{} has {}", self.request(request), request.correlation_id),
-            None => "no request waits for a response".to_owned(),
+            None => "no request is in flight".to_owned(),
         };
         let text = format!("the broker's response #{} has {id}, but {expected}", self.current.count);
         self.rules.violations.push((ConversationRule::WrongCorrelationId, text));

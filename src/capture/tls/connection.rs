@@ -536,7 +536,7 @@ impl TlsConnection {
                 if kept + content.len() <= shared.log.budget.bytes() / EARLY_PER_BUDGET {
                     self.early.push((content.to_vec(), packet));
                 } else {
-                    shared.log.budget.report("early data of TLS was left out");
+                    shared.log.budget.report("TLS early data was skipped");
                 }
             }
             APPLICATION_DATA => {

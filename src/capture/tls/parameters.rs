@@ -92,7 +92,7 @@ impl fmt::Display for Parameters {
             write!(f, ", certificate {certificate}")?;
             if self.server_name.as_ref().is_some_and(|name| certificate.names.covers(name) == Some(false)) {
                 let names = Vec::from_iter(certificate.names.iter()).join(" ");
-                write!(f, " without that name (its names: {})", escape::line(&names))?;
+                write!(f, " that does not list this name (it lists: {})", escape::line(&names))?;
             }
         }
         if let Some(certificate) = &self.client_certificate {
@@ -116,7 +116,7 @@ impl fmt::Display for Reason {
             Reason::Suite(suite) => write!(f, "{suite} is not supported"),
             Reason::Version(version) => write!(f, "{} is not supported", version_name(*version)),
             Reason::Compressed => f.write_str("TLS compression is not supported"),
-            Reason::Joined => f.write_str("the handshake is missing in the capture, and no secrets fit"),
+            Reason::Joined => f.write_str("the handshake is missing in the capture, and no secrets match"),
             Reason::Incomplete => f.write_str("parts of the handshake are missing in the capture"),
             Reason::Authentication { by_client, record, count } => {
                 let side = if *by_client { "client" } else { "broker" };

@@ -25,7 +25,7 @@ const TOO_LONG: &str = "--grep: the search is too long; search for a part of the
 /// The arguments of all commands that read the messages of captures.
 #[derive(clap::Args, Debug)]
 pub struct CaptureArgs {
-    /// Captures (pcap or pcapng, optionally compressed), merged in order of time, or frames; - for standard input
+    /// Captures (pcap or pcapng, optionally compressed), merged chronologically, or frames; - for standard input
     #[arg(value_name = "FILE")]
     pub files: Vec<PathBuf>,
 
@@ -254,7 +254,7 @@ impl FilterArgs {
         {
             if count > 1 {
                 note(&format!(
-                    "{name} is a bound, so only its last value applies; --where can select several ranges"
+                    "{name} is repeated, but only its last value applies; --where can select several ranges"
                 ));
             }
         }
@@ -325,7 +325,7 @@ impl FilterArgs {
         NOTED.call_once(|| {
             if self.expression.len() > 1 {
                 note(
-                    "--where is repeated, so one of the expressions must be true; join them with && for all",
+                    "--where is repeated, so any of the expressions may match; join them with && to require all",
                 );
             }
             query.iter().flat_map(Query::notes).for_each(|text| note(&format!("--where: {text}")))

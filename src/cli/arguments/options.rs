@@ -40,7 +40,7 @@ pub struct Args {
     #[command(subcommand)]
     pub command: Option<Command>,
 
-    /// Frames (binary or hex dumps), packet captures or log files of a broker; - for standard input
+    /// Frames (binary or hex dumps), packet captures or broker log segments; - for standard input
     #[arg(value_name = "FILE")]
     pub files: Vec<PathBuf>,
 
@@ -225,10 +225,10 @@ pub struct OutputArgs {
     #[arg(conflicts_with_all = ["view", "format", "at", "fields", "max_depth", "max_elements", "records"])]
     pub literal: Option<&'static Language>,
 
-    /// Show a faulty message as its sender meant it, with a note at each changed field
+    /// Show the corrected form of a malformed message, with a note at each changed field
     ///
-    /// With --format raw or --literal, the result is the corrected bytes. Valid messages are unchanged. If no repair
-    /// is clearly ahead of all others, the exit status is 1; --repair=guess then applies the likeliest.
+    /// With --format raw or --literal, the result is the corrected bytes. Valid messages are unchanged. If there is no
+    /// high-confidence repair, the exit status is 1; --repair=guess then applies the likeliest.
     #[arg(long, value_enum, value_name = "WHICH", hide_possible_values = true)]
     #[arg(num_args = 0..=1, require_equals = true, default_missing_value = "sure")]
     pub repair: Option<RepairArg>,

@@ -33,8 +33,8 @@ const FILES: &str = "Captures, or frames, pasted text, log files and log directo
 const TIME: &str = "Format of the times in findings: absolute or relative";
 
 const EXAMPLES: &str = "\
-Severities: error (requests fail or data is lost), warning (it costs time or availability, or data is at \
-risk), info (it works and could work better, or clients recovered quickly).
+Severities: error (requests fail or data is lost), warning (latency or availability suffers, or data is at risk), \
+info (something could be tuned, or clients recovered quickly).
 
 Examples:
   kdissect check capture.pcap
@@ -66,7 +66,7 @@ pub struct CheckArgs {
     #[arg(long, value_name = "ID", conflicts_with_all = ["files", "format"])]
     pub explain: Option<String>,
 
-    /// Show the messages or tables that prove the first finding with this id; ID:SEVERITY selects one of that severity
+    /// Show the messages or tables behind the first finding with this id; ID:SEVERITY selects one of that severity
     #[arg(long, value_name = "ID", value_parser = name, conflicts_with_all = ["explain", "format", "output", "fail_on"])]
     pub show: Option<String>,
 
@@ -128,7 +128,7 @@ pub fn run(args: &CheckArgs) -> Result<Outcome, Error> {
 pub fn refuse_delta(capture: &CaptureArgs) -> Result<(), Error> {
     if capture.filter.time_form() == TimeForm::Delta {
         return Err(Error(
-            "--time delta: findings are not in order of time; use absolute or relative".to_owned(),
+            "--time delta: findings are not in chronological order; use absolute or relative".to_owned(),
         ));
     }
     Ok(())

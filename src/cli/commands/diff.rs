@@ -79,7 +79,7 @@ pub struct DiffArgs {
     #[arg(conflicts_with_all = ["frame", "hex", "base64", "body", "payload", "api", "no_size"])]
     pub message: Option<FrameNumbers>,
 
-    /// Treat this TCP port as that of a broker
+    /// Treat this TCP port as a broker port
     #[arg(long, value_name = "PORT", value_delimiter = ',', requires = "message", help_heading = "Captures")]
     pub port: Vec<u16>,
 

@@ -14,7 +14,7 @@ use kdissect::render::printer::{FORMATS, Form, Printer};
 use kdissect::support::escape;
 
 const LEGEND: &str = "\
-retriable  whether Kafka's clients send the request again
+retriable  whether Kafka's clients retry the request
 APIs       the APIs that document the error; others can return it too";
 
 /// Arguments of `kdissect errors`.

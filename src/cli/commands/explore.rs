@@ -23,7 +23,7 @@ Examples:
 #[command(after_help = EXAMPLES)]
 #[command(mut_arg("no_pager", |option| option.hide(true)))]
 pub struct ExploreArgs {
-    /// Frames (binary or hex dumps), packet captures or log files of a broker; - for standard input
+    /// Frames (binary or hex dumps), packet captures or broker log segments; - for standard input
     #[arg(value_name = "FILE")]
     pub files: Vec<PathBuf>,
 

@@ -20,10 +20,10 @@ use kdissect::render::export::{
 const EXAMPLES: &str = "\
 The files are in folders by table, hour and host: DIR/messages/date=2026-12-17/hour=13/host=broker-1/NAME.parquet. \
 Captures from many machines can be exported to one directory. No row is written twice: an export replaces the \
-files that it fully covers, writes nothing if all of its rows are there already, and is refused if it overlaps a \
-file only in part.
+files that it fully covers, writes nothing if all of its rows are there already, and fails if it partly overlaps a \
+file.
 
-Log segments, or directories with them, can be given instead of captures. They fill the table of records.
+Log segments, or directories with them, can be given instead of captures. They fill the records table.
 
 Examples:
   kdissect export capture.pcap -o traffic
@@ -86,7 +86,7 @@ pub struct ExportArgs {
 pub enum FormatArg {
     /// Parquet
     Parquet,
-    /// Comma-separated values with a line of names
+    /// Comma-separated values with a header row
     Csv,
     /// A JSON object for each row, one per line
     #[value(alias = "jsonl")]
@@ -154,14 +154,11 @@ pub fn run(args: &ExportArgs) -> Result<Outcome, Error> {
             let finished = result.and_then(|_| files.finish()).map_err(|error| Error(error.to_string()))?;
             print(report(&finished.written, &tables).as_bytes())?;
             if finished.known > 0 {
-                say(format!(
-                    "note: rows that the directory has already were not written again ({})",
-                    finished.known
-                ));
+                say(format!("note: skipped rows that are already in the directory ({})", finished.known));
             }
             if finished.removed > 0 {
                 say(format!(
-                    "note: files whose rows are all in the new ones were removed ({})",
+                    "note: removed old files whose rows are all in the new files ({})",
                     finished.removed
                 ));
             }

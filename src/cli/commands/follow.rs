@@ -28,7 +28,7 @@ Examples:
   kdissect follow --transactional-id payments-1 capture.pcap
   kdissect follow --client-id order-service --topic orders capture.pcap
 
-Exit status: 0 on success, 1 if the input is malformed or the story incomplete, 2 on wrong usage or unreadable input.";
+Exit status: 0 on success, 1 if the input is malformed or the timeline incomplete, 2 on wrong usage or unreadable input.";
 
 /// Arguments of `kdissect follow`.
 #[derive(clap::Args, Debug)]
@@ -88,11 +88,10 @@ pub fn run(args: &FollowArgs) -> Result<Outcome, Error> {
     if has_messages && !lines.has_events {
         say("no message matches");
         if args.transactional_id.is_empty() && args.producer_id.is_empty() {
-            say("note: the selected messages have nothing to tell; kdissect list shows them");
+            say("note: the selected messages have no timeline events; kdissect list shows them");
         } else {
-            say(
-                "note: no selected message is of that producer; see kdissect stats --by transactional-id,producer-id",
-            );
+            say("note: no selected message belongs to that producer; see kdissect stats --by \
+                 transactional-id,producer-id");
         }
     }
     notes.iter().for_each(|note| say(format!("note: {note}")));

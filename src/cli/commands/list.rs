@@ -23,7 +23,7 @@ use kdissect::render::printer::{FORMATS, Form, ListForm};
 use kdissect::support::escape;
 use kdissect::{Note, Sink};
 
-const FILES: &str = "Captures (merged in order of time), frames, or log segments; - for standard input";
+const FILES: &str = "Captures (merged chronologically), frames, or log segments; - for standard input";
 
 const EXAMPLES: &str = "\
 A message must match all filters. Repeat a filter such as --topic to accept any of several values.

@@ -59,9 +59,9 @@ pub enum Command {
     Cut(cut::CutArgs),
     /// Replace names and contents in a capture before sharing it
     Scrub(scrub::ScrubArgs),
-    /// Name the cause of an incident, or the rules that messages break
+    /// Diagnose an incident, or find protocol violations in messages
     Check(check::CheckArgs),
-    /// Tell what happened to a connection, group, client or topic
+    /// Show the timeline of a connection, group, client or topic
     Follow(follow::FollowArgs),
     /// Add TLS secrets to a capture, or write the decrypted data
     Decrypt(decrypt::DecryptArgs),

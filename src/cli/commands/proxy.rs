@@ -31,7 +31,7 @@ use kdissect::render::message::repair::Hints;
 use kdissect::support::escape;
 
 const EXAMPLES: &str = "\
-Each broker gets a port of its own. The client connects to the proxy without TLS, and keeps its SASL settings. \
+Each broker gets its own port. The client connects to the proxy without TLS, and keeps its SASL settings. \
 Filters apply to what is shown; the recording has everything, including passwords that the client sends.
 
 Examples:
@@ -43,8 +43,8 @@ Examples:
   kdissect proxy --listen 0.0.0.0 --advertise localhost --first-port 19092 kafka:9092
 
 Exit status: 0 after Ctrl-C, 1 if the result is incomplete, or if the live view saw a malformed message or no \
-message at all, 2 on wrong usage or if the recording failed. With a COMMAND, its status if it failed, or else that of \
-`kdissect check`.";
+message at all, 2 on wrong usage or if the recording failed. With a COMMAND, the command's status if it failed, \
+otherwise the status of `kdissect check`.";
 
 const WITHOUT_TLS: &str = "security.protocol=PLAINTEXT, or SASL_PLAINTEXT if it was SASL_SSL";
 
@@ -213,7 +213,7 @@ fn warn_if_exposed(args: &ProxyArgs, tls: Option<&TlsSettings>) {
     if !args.listen.is_loopback() {
         let certificate = tls.is_some_and(|tls| tls.certificate.is_some());
         say(format!(
-            "warning: listening on {} beyond loopback, without TLS; whoever connects acts with the proxy's {}",
+            "warning: listening on {} beyond loopback, without TLS; anyone who connects acts with the proxy's {}",
             args.listen,
             if certificate {
                 "certificate and address"

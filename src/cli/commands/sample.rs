@@ -39,7 +39,7 @@ pub struct SampleArgs {
     #[arg(long, value_name = "SEED")]
     pub random: Option<u64>,
 
-    /// Use the values of a made-up shop: its topics, brokers, groups and records
+    /// Use realistic values from a fictional shop: its topics, brokers, groups and records
     #[arg(long, conflicts_with = "random")]
     pub realistic: bool,
 

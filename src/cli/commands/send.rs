@@ -42,7 +42,7 @@ Examples:
   kdissect send kafka.example.com:9093 --command-config client.properties --write produce.json
 
 Exit status: 0 for a well-formed response, even with an error code, 1 for a malformed one or none, 2 on wrong usage \
-or if connecting or logging in fails.";
+or if connecting or authentication fails.";
 
 /// The time in which a broker refuses a request that gets no response.
 const REFUSAL: Duration = Duration::from_secs(1);
@@ -179,7 +179,7 @@ fn positionals(args: &SendArgs) -> Result<(Option<Address>, Option<&Path>), Erro
             Ok((None, Some(first)))
         }
         // The argument can have a password in it.
-        Err(expected) => Err(Error(format!("the first argument is no broker: {expected}"))),
+        Err(expected) => Err(Error(format!("the first argument is not a broker address: {expected}"))),
     }
 }
 
@@ -331,15 +331,15 @@ fn exchange(
     let (broker, received) = (target.address, bytes.len());
     let complaint = match (end, client::cause_of_silence(request)) {
         (End::Frame, _) => None,
-        (End::Unsized, _) => {
-            Some(format!("the response of {broker} lacks its size field: it begins with the correlation id"))
-        }
+        (End::Unsized, _) => Some(format!(
+            "the response from {broker} lacks its size field: it begins with the correlation id"
+        )),
         (End::Closed, _) if received > 0 => {
-            Some(format!("{broker} closed the connection within its response"))
+            Some(format!("{broker} closed the connection in the middle of its response"))
         }
         (End::Closed, _) => {
             let cause = client::cause_of_close(target, request)
-                .or(Some("no rule predicts that; its log says why".to_owned()));
+                .or(Some("the cause is unknown; check the broker log".to_owned()));
             Some(format!("{broker} closed the connection without a response{}", because(cause)))
         }
         (End::Silence, _) if received > 0 => {

@@ -34,8 +34,8 @@ pub struct SiteArgs {
     #[arg(short, long, value_name = "DIR", help_heading = "Output")]
     pub output: PathBuf,
 
-    /// The WebAssembly module for the playground and for dissecting files in the browser. The program in the
-    /// packages of a release has one built in
+    /// The WebAssembly module for the playground and for dissecting files in the browser.
+    /// The release packages already include it
     #[arg(long, value_name = "FILE")]
     pub wasm: Option<PathBuf>,
 

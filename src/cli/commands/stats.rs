@@ -69,7 +69,7 @@ pub enum TableArg {
     Api,
     /// Client id and address
     Client,
-    /// Clients with their settings, keys, waiting times and ends
+    /// Clients with their settings, keys, wait times and how they ended
     Profile,
     /// Address and port of the broker
     Broker,
@@ -83,17 +83,17 @@ pub enum TableArg {
     Follower,
     /// Groups
     Group,
-    /// Offsets of each partition and reader: written, delivered, repeated, skipped, committed, left
+    /// Offsets of each partition and consumer: written, delivered, repeated, skipped, committed, left
     Ledger,
-    /// Times of records from each producer to each reader
+    /// End-to-end latency from each producer to each consumer
     Flow,
     /// Transactional ids
     TransactionalId,
     /// Producer ids
     ProducerId,
-    /// Connections with their phases, identities and ends
+    /// Connections with their phases, identities and how they were closed
     Connection,
-    /// Attempts to connect that failed; also shown with client, broker and connection
+    /// Failed connection attempts; also shown with client, broker and connection
     FailedConnection,
 }
 

@@ -48,7 +48,9 @@ impl Dissector<'_> {
         }
         if !is_segment && self.printer.form.is_binary() && self.at.is_none() {
             let name = &input.name;
-            return Err(RunError::Input(Error(format!("{name}: --repair takes only files of batches"))));
+            return Err(RunError::Input(Error(format!(
+                "{name}: --repair only works on files of record batches"
+            ))));
         }
         let mut file;
         // The file may be open already.

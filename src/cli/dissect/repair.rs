@@ -71,7 +71,7 @@ impl Dissector<'_> {
         let Some(diagnosis) = diagnosis else {
             let refusal = suspect.tree.violations().find(|(_, found)| !found.rule.is_tolerated);
             let remark = refusal
-                .map(|(_, found)| format!("unchanged: the encoding is sound, but {}", found.rule.requires));
+                .map(|(_, found)| format!("unchanged: the encoding is valid, but {}", found.rule.requires));
             return Examined { remark, ..Examined::default() };
         };
         let Repair { repaired, description, is_sure, .. } = match diagnosis.repair {
@@ -84,7 +84,8 @@ impl Dissector<'_> {
             }
             Err(reason) => return self.without_repair(Some(diagnosis), &reason),
         };
-        let defaults = if repaired.has_defaults() { "; what was missing has its default" } else { "" };
+        let defaults =
+            if repaired.has_defaults() { "; missing fields have their default values" } else { "" };
         let hint = if is_sure { description } else { format!("a guess: {description}") };
         let remark = Some(format!("repaired: {hint}{defaults}"));
         Examined { hint: Some(hint), repaired: Some(repaired), remark, ..Examined::default() }

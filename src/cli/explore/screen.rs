@@ -36,7 +36,7 @@ impl Screen {
         }
         let failed = |error: io::Error| Error(format!("terminal: {error}"));
         // Keys come from the terminal itself if standard input has the messages.
-        enable_raw_mode().map_err(|error| Error(format!("no terminal for keys: {error}")))?;
+        enable_raw_mode().map_err(|error| Error(format!("no terminal for keyboard input: {error}")))?;
         let is_ended = Arc::new(AtomicBool::new(false));
         // From here on it is restored if something fails.
         let restored = Restored;

@@ -331,7 +331,7 @@ impl Explorer {
         let Some(index) = self.list.index_at(self.list.selected) else { return };
         let other = self.shared.lock().other(index);
         let Some(other) = other else {
-            self.status = "no request or response belongs to this message".to_owned();
+            self.status = "this message has no matching request or response".to_owned();
             return;
         };
         if !self.list.select(other) {

@@ -95,7 +95,7 @@ fn or_idle_thread(name: &str, decoded: Result<Decoded, TextError>) -> Result<Dec
     let is_of_thread = name.rsplit_once('.').is_some_and(|(_, thread)| thread.parse::<u32>().is_ok());
     match decoded {
         Err(error) if is_of_thread && error.message() == text::NO_SOCKETS => {
-            say(format!("{name}: note: this thread has no data of TCP sockets"));
+            say(format!("{name}: note: this thread has no TCP socket data"));
             Ok(Decoded { content: Content::Capture(text::empty_capture()), notes: Vec::new() })
         }
         other => other,
@@ -172,7 +172,7 @@ fn without_excess_guesses(name: &str, mut dumps: Vec<Dump>) -> Vec<Dump> {
         IS_INCOMPLETE.store(true, Relaxed);
         say(format!(
             "incomplete: {name}: {guesses} values are not whole frames; those after the first {MAX_GUESSES} are left \
-             out, from line {line} on (say what they are with --no-size, --body or --payload)"
+             out, from line {line} on (specify their format with --no-size, --body or --payload)"
         ));
     }
     dumps

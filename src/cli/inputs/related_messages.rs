@@ -65,7 +65,7 @@ pub fn numbers(
         has_pairs: false,
         previous: Vec::new(),
         next: Vec::new(),
-        latest: Table::new(budget::get().account(Share::Tables, "--with lacks earlier messages")),
+        latest: Table::new(budget::get().account(Share::Tables, "--with may have missed earlier messages")),
         first: None,
         unanswered: 0,
         found: Vec::new(),

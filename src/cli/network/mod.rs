@@ -26,7 +26,7 @@ const MAX_PROPERTIES: u64 = 1 << 20;
 #[derive(clap::Args, Debug)]
 #[command(next_help_heading = "TLS to the brokers")]
 pub struct TlsArgs {
-    /// Use TLS, and trust the certificate authorities of the system. The other TLS options imply it
+    /// Use TLS, and trust the system's certificate authorities. The other TLS options imply it
     #[arg(long)]
     tls: bool,
 
@@ -34,7 +34,7 @@ pub struct TlsArgs {
     #[arg(long, value_name = "FILE", alias = "ca", alias = "cacert")]
     ca_file: Option<PathBuf>,
 
-    /// Log in with the client certificate in this PEM, PKCS #12 or JKS file
+    /// Authenticate with the client certificate in this PEM, PKCS #12 or JKS file
     #[arg(long, value_name = "FILE")]
     cert: Option<PathBuf>,
 
@@ -43,7 +43,7 @@ pub struct TlsArgs {
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
 
-    /// Accept any certificate. Whoever is between you and the broker can then read passwords and records
+    /// Accept any certificate. A man in the middle can then read passwords and records
     #[arg(long, conflicts_with = "ca_file")]
     insecure: bool,
 }
@@ -84,12 +84,10 @@ pub fn tls(settings: Option<&TlsSettings>) -> Result<Option<Tls>, Error> {
     let Some(settings) = settings else { return Ok(None) };
     settings.files().try_for_each(output_files::protect)?;
     if settings.is_insecure {
-        say("warning: certificates are not verified, so anyone on the way can pose as the broker");
+        say("warning: certificates are not verified, so a man in the middle can impersonate the broker");
     } else if settings.skips_name {
-        say(
-            "warning: ssl.endpoint.identification.algorithm turns off the check of the broker's name, so any trusted \
-             certificate is accepted",
-        );
+        say("warning: ssl.endpoint.identification.algorithm disables hostname verification, so any trusted \
+             certificate is accepted");
     }
     let tls = Tls::new(settings).map_err(Error)?;
     for warning in tls.warnings() {

@@ -30,14 +30,13 @@ pub fn run(program: &OsString, arguments: &[OsString], servers: &str) -> Result<
         if is_line {
             let shell = if cfg!(windows) { "cmd /c \"LINE\"" } else { "sh -c 'LINE'" };
             return Error(format!(
-                "cannot run the command: it runs without a shell, so each argument must be a word of its own; or use \
-                 {shell}"
+                "cannot run the command: it runs without a shell, so pass each argument separately; or use {shell}"
             ));
         }
         Error(format!("cannot run {name}: {error}"))
     })?;
     if let Some(signal) = signals::fatal(status) {
-        say(format!("{name} was ended by signal {signal}"));
+        say(format!("{name} was killed by signal {signal}"));
         return Ok(u8::try_from(128 + signal).unwrap_or(u8::MAX));
     }
     let code = status.code().unwrap_or(1);

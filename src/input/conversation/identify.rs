@@ -261,8 +261,9 @@ impl Identifier<'_> {
         *self.allowance = self.allowance.after(ranking.effort);
         if effort == Effort::Brief && ranking.best().is_none_or(|best| best.flaw != Flaw::None) {
             self.budget.report_limit(
-                "after 500 frames or values without a clear reading, no flawed responses or parts were guessed",
-                "give fewer at once, or name them with --api or --payload",
+                "after 500 frames or values that could not be identified, kdissect stopped guessing at malformed \
+                 responses and fragments",
+                "pass fewer at once, or identify them with --api or --payload",
             );
         }
         ranking

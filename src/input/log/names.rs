@@ -56,7 +56,7 @@ const TEXT: [(&str, TextKind); 9] = [
 const FATES: [(&str, &str); 5] = [
     (".deleted", "about to be deleted"),
     (".cleaned", "being written by compaction"),
-    (".swap", "about to replace what it was compacted from"),
+    (".swap", "about to replace the segments it was compacted from"),
     (".part", "being written"),
     (".tmp", "being written"),
 ];

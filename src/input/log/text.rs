@@ -166,7 +166,7 @@ fn shown(text: Option<&str>) -> String {
     match text {
         None => "invalid UTF-8".to_owned(),
         Some(text) if payload::may_have_secret(text.as_bytes()) => {
-            "hidden, since it may have a secret".to_owned()
+            "hidden, since it may contain a secret".to_owned()
         }
         Some(text) if text.chars().count() > 40 => {
             format!("{}…", escape::quoted(&text.chars().take(40).collect::<String>()))

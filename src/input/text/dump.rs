@@ -96,8 +96,8 @@ pub(super) fn is_row_with_characters(line: &str) -> bool {
 
 /// A note for each dump of characters that has got spaces which are not in the text.
 fn restored_spaces(table: &Table) -> Vec<PlacedError> {
-    let message = "the offsets ask for more characters here and in any other short row; they are taken to be \
-                   spaces that an editor has removed";
+    let message = "this row is shorter than the offsets imply; short rows are padded with spaces, which an editor \
+                   may have stripped";
     let usable = table.sections.iter().filter(|section| section.is_usable());
     usable.filter_map(|section| Some(PlacedError::new(section.restored?, message))).collect()
 }

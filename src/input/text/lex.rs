@@ -132,7 +132,7 @@ fn remove_shortened_copies(all: &mut Vec<Found>) {
     let copies = Vec::from_iter(all.iter().filter(|found| is_copy(found)).map(|found| found.at));
     all.retain(|found| copies.binary_search(&found.at).is_err());
     if let Some(first) = all.first_mut() {
-        let message = "this shortened value is taken for a copy of the whole one, and is not shown";
+        let message = "this shortened value looks like a copy of the full value, and is skipped";
         first.remarks.extend(copies.into_iter().map(|at| PlacedError::new(at, message)));
     }
 }
@@ -156,9 +156,9 @@ fn restore_nuls_of_gdb(text: &str, all: &mut [Found]) {
             format!("it is only added to the first {MOST_TRIED} values that lack a byte")
         } else if is_sound(&last_frame) {
             found.bytes.push(0);
-            "the size field asks for one more byte, so it is added".to_owned()
+            "the size field requires one more byte, so a NUL is added".to_owned()
         } else {
-            "none is added, since the message would not be sound with it".to_owned()
+            "no NUL is added, since the message would be malformed with it".to_owned()
         };
         let message = format!("gdb does not print the last byte of an array if it is NUL; {outcome}");
         found.remarks.push(PlacedError::new(found.at, message));

@@ -71,10 +71,7 @@ fn read_lines(lines: &[Line<'_>], formats: &[&Format]) -> Option<Traffic> {
     let others = logs.iter().skip(first + 1).find_map(Traffic::start);
     let mut log = (!logs.is_empty()).then(|| logs.swap_remove(first))?;
     if let Some(line) = others {
-        log.note_loss(
-            line,
-            "this line and others of its format also have bytes; put them into a file of their own",
-        );
+        log.note_loss(line, "lines in this format also contain bytes; move them to a separate file");
     }
     Some(log)
 }

@@ -72,7 +72,7 @@ pub(super) fn with_notes(text: &str) -> (Vec<Vec<u8>>, Vec<usize>) {
     let decoded = read(text.as_bytes()).unwrap_or_else(|error| panic!("{text}\n{error}")).expect(text);
     let is_loss = |note: &TextError| {
         !note.message().starts_with("this dump starts at")
-            && !note.message().starts_with("the offsets ask for")
+            && !note.message().starts_with("this row is shorter than")
     };
     assert_eq!(decoded.is_incomplete(), decoded.notes.iter().any(is_loss), "{text}");
     let Content::Dumps(dumps) = decoded.content else { panic!("a capture: {text}") };

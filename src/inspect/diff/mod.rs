@@ -98,7 +98,7 @@ pub enum NotComparable {
         b: Direction,
     },
     /// They belong to different APIs.
-    #[error("the messages are of different APIs, with the keys {a} and {b}")]
+    #[error("the messages belong to different APIs, with the keys {a} and {b}")]
     Apis {
         /// The API key of the first message.
         a: i16,

@@ -27,7 +27,7 @@ pub(super) fn explain(steps: &mut Vec<String>, field: &Field, value: i64, catalo
                 steps.push(format!("bit {bit} is 1 (2^{bit} = {}): {name}", 1u64 << bit));
             }
             if value == 0 {
-                steps.push("no bit is 1: none".to_owned());
+                steps.push("no bit is set: none".to_owned());
             }
         }
         MeaningKind::Names | MeaningKind::ApiKeys if meaning.strict => {

@@ -213,7 +213,7 @@ impl Explainer<'_> {
                 "the crc starts after partitionLeaderEpoch, so that a broker can set the epoch without computing \
                  the crc again"
             } else if is(builtin::OFFSET_DELTA) || is(builtin::TIMESTAMP_DELTA) {
-                "records have differences from the first one, since small numbers are short as varints (KIP-98)"
+                "records store deltas from the first record, since small numbers are short as varints (KIP-98)"
             } else if matches!(node.kind(), Kind::Varint | Kind::VarintBytes | Kind::NullVarintBytes) {
                 "records in message format 2 have varints, since most of their numbers are small (KIP-98)"
             } else {

@@ -217,7 +217,7 @@ impl Explainer<'_> {
         } else if is(builtin::SKIPPED_RECORDS) {
             format!("{bytes} of records, which were not decoded")
         } else if is(builtin::PARTIAL) {
-            format!("{bytes} of an entry that is cut off")
+            format!("{bytes} of a truncated entry")
         } else if is(builtin::XERIAL_CHUNK) {
             format!("{bytes} of a compressed block")
         } else {
@@ -270,7 +270,7 @@ fn uuid(steps: &mut Vec<String>, field: &Field, bytes: &[u8]) {
     let parts = [0..8, 8..12, 12..16, 16..20, 20..32].map(|part| digits.get(part).unwrap_or_default());
     steps.push(format!("as hex digits: {}", parts.join("-")));
     if field.type_name != "guid" {
-        steps.push(format!("as Kafka prints it, in base64 for URLs: {}", URL_SAFE_NO_PAD.encode(bytes)));
+        steps.push(format!("as Kafka prints it, in URL-safe base64: {}", URL_SAFE_NO_PAD.encode(bytes)));
     }
     if bytes.iter().all(|byte| *byte == 0) {
         steps.push("all bytes are 0, which stands for no id".to_owned());

@@ -37,11 +37,11 @@ pub(crate) fn instead(catalogue: &Catalogue, bytes: &[u8], tree: &Tree, is_guess
     let (hint, is_whole_frame) = match message.map(|message| message.size) {
         Some(SizeField::Exact | SizeField::Smaller(_)) if is_guess => {
             let direction = message?.direction()?.word();
-            (format!("the bytes can also begin with a whole frame; try --{direction}"), true)
+            (format!("the bytes may also begin with a whole frame; try --{direction}"), true)
         }
         Some(SizeField::Missing) if is_guess => {
             let direction = message?.direction()?.word();
-            (format!("the bytes can also begin with a header; try --no-size --{direction}"), false)
+            (format!("the bytes may also begin with a header; try --no-size --{direction}"), false)
         }
         Some(SizeField::Exact | SizeField::Smaller(_)) => {
             (format!("the bytes are a whole frame, with size field and header; omit {option}"), true)

@@ -94,9 +94,9 @@ pub(super) fn instead(path: &Path) -> Option<&'static str> {
     Some(match &*path.text() {
         "tcp.stream" => "connection, which has the numbers of kdissect list",
         "frame.time_relative" => "elapsed, which starts at the first message",
-        "frame.len" | "tcp.len" => "size, which is that of a message",
+        "frame.len" | "tcp.len" => "size, which is the message size",
         "kafka" => "no expression, since all messages are Kafka's",
-        "sequence" => "topics.partitions.records.baseSequence, which is that of a batch",
+        "sequence" => "topics.partitions.records.baseSequence, which is set per batch",
         "batches" => "records or record_bytes",
         _ => return None,
     })

@@ -91,7 +91,7 @@ fn compressed(
     let mut plain = Vec::new();
     if let Some(error) = codec.decompress(from, budget.limit(Share::Tables) / 3, &mut plain).error {
         if error == DecompressError::TooLarge {
-            budget.report("the records of very large batches became zeros");
+            budget.report("the records of very large batches were replaced by zeros");
         }
         return None;
     }

@@ -45,20 +45,25 @@ pub fn cause_of_close(target: &Target<'_>, request: &[u8]) -> Option<String> {
     if let Some(mechanisms) =
         probe.as_mut().filter(|_| is_before_login && versions.is_some()).and_then(login::required)
     {
-        return Some(format!("the listener needs a SASL login with {mechanisms} (see --command-config)"));
+        return Some(format!(
+            "the listener requires SASL authentication with {mechanisms} (see --command-config)"
+        ));
     }
     match versions {
         None => Some("it does not answer ApiVersions either".to_owned()),
-        Some(_) => (!heading.answered).then(|| "with acks=0, that is how it refuses records".to_owned()),
+        Some(_) => {
+            (!heading.answered).then(|| "with acks=0, that is how a broker rejects records".to_owned())
+        }
     }
 }
 
 /// The reason why a broker still waits, if the request shows one.
 pub fn cause_of_silence(request: &[u8]) -> Option<String> {
     let Some(size) = Frame::split(request).0.size() else {
-        return Some("it waits for the four bytes of the size field".to_owned());
+        return Some("it is waiting for the four bytes of the size field".to_owned());
     };
     let sent = request.len() - 4;
-    (i64::from(size) > sent as i64)
-        .then(|| format!("the size field says {size}, but only {sent} bytes follow, so it waits for more"))
+    (i64::from(size) > sent as i64).then(|| {
+        format!("the size field says {size}, but only {sent} bytes follow, so it is waiting for more")
+    })
 }

@@ -34,12 +34,12 @@ pub fn effect(catalogue: &Catalogue, bytes: &[u8]) -> Option<String> {
     decoder.request(frame, &mut tree);
     // Kafka reads on after some faults, such as a length of -2, and then finds fields that the tree lacks.
     if is_malformed(&tree) || decoder.next_section(frame, &mut tree) {
-        return Some(format!("this {name} request cannot be read to its end, so it may change the cluster"));
+        return Some(format!("this {name} request cannot be fully decoded, so it may change the cluster"));
     }
     // Kafka takes the last of two equal tags. Tags that are out of order can hide such a pair.
     if tree.diagnostics.iter().any(|found| matches!(found.kind, DiagnosticKind::TagOrder { .. })) {
         return Some(format!(
-            "this {name} request has tags twice or out of order, so it may change the cluster"
+            "this {name} request has duplicate or out-of-order tags, so it may change the cluster"
         ));
     }
     let field = |path| tree.find(path).map(|index| tree.nodes[index]);

@@ -104,7 +104,7 @@ impl Target<'_> {
         let mut client = self.dial().map_err(ConnectError::Unreachable)?;
         if let Some(login) = &self.login {
             login.perform(&mut client).map_err(|reason| {
-                ConnectError::Refused(format!("login at {} failed: {reason}", self.address))
+                ConnectError::Refused(format!("authentication with {} failed: {reason}", self.address))
             })?;
         }
         Ok(client)
@@ -222,16 +222,16 @@ impl Client<'_> {
         let reason = match end {
             End::Frame if tree.is_sound() => return Ok(Answer { bytes, tree }),
             End::Frame => {
-                format!("the {api} response of {address} is malformed")
+                format!("the {api} response from {address} is malformed")
             }
-            End::Unsized => return Err(format!("the {api} response of {address} lacks its size field")),
+            End::Unsized => return Err(format!("the {api} response from {address} lacks its size field")),
             End::Closed if bytes.is_empty() => {
                 format!("{address} closed the connection after the {api} request")
             }
             End::Silence if bytes.is_empty() => {
                 format!("{address} did not answer the {api} request within {timeout:?}")
             }
-            End::Closed | End::Silence => format!("the {api} response of {address} is incomplete"),
+            End::Closed | End::Silence => format!("the {api} response from {address} is incomplete"),
         };
         let asked = asked(catalogue, &request);
         let suspect =

@@ -47,7 +47,7 @@ impl Scram {
     /// If the system has no random numbers.
     pub fn nonce() -> Result<String, String> {
         let mut bytes = [0; 18];
-        SystemRandom::new().fill(&mut bytes).map_err(|_| "the system has no random numbers")?;
+        SystemRandom::new().fill(&mut bytes).map_err(|_| "the system could not provide random numbers")?;
         Ok(STANDARD.encode(bytes))
     }
 
@@ -123,7 +123,7 @@ impl Proof {
 /// Fails for an error, and for a mandatory extension, of which RFC 5802 defines none.
 fn check_refusal(message: &str) -> Result<(), String> {
     if let Some(reason) = attribute(message, "e=") {
-        return Err(format!("the broker refused the login: {}", escape::line(reason)));
+        return Err(format!("the broker rejected the authentication: {}", escape::line(reason)));
     }
     match attribute(message, "m=") {
         Some(_) => Err("the broker requires an unknown extension of SCRAM".to_owned()),

@@ -27,9 +27,9 @@ const SHORT_READS: u32 = 16;
 
 /// The SASL mechanisms that depend on the host that the client dials, and how.
 const BOUND_MECHANISMS: [(&str, &str); 3] = [
-    ("GSSAPI", "its ticket is for the host that the client dials, so the login will fail"),
-    ("AWS_MSK_IAM", "it signs the host that the client dials, so the login will fail"),
-    ("OAUTHBEARER", "the login will fail if the scope of its token is derived from bootstrap.servers"),
+    ("GSSAPI", "its ticket is for the host that the client dials, so authentication will fail"),
+    ("AWS_MSK_IAM", "it signs the host that the client dials, so authentication will fail"),
+    ("OAUTHBEARER", "authentication will fail if the scope of its token is derived from bootstrap.servers"),
 ];
 
 struct Connection<'c> {
@@ -183,7 +183,7 @@ impl Connection<'_> {
         match seen {
             Seen::Mechanism(name) => {
                 if let Some((name, effect)) = BOUND_MECHANISMS.iter().find(|(bound, _)| *bound == name) {
-                    say(format!("warning: a client logs in with {name}; {effect}"));
+                    say(format!("warning: a client authenticates with {name}; {effect}"));
                 }
             }
             // It could not be read, and the client would learn the real addresses.

@@ -119,7 +119,7 @@ impl Proxy {
             rlimit::increase_nofile_limit(2 * wanted as u64 + routes::MAX_BROKERS as u64 + SPARE_FILES);
         let allowed = files.map_or(u64::MAX, |files| files.saturating_sub(SPARE_FILES) / 2);
         // The proxy can use half of the budget: this, and the share for tables, which a live view hardly has.
-        let mut reserve = budget.account(Share::Connections, "the proxy lacks memory");
+        let mut reserve = budget.account(Share::Connections, "the proxy is out of memory");
         _ = reserve.try_take(budget.limit(Share::Connections) / 2);
         let shared = Shared {
             catalogue,

@@ -117,7 +117,7 @@ impl<'r> Responses<'r> {
             }
             let limit = self.memory.size();
             self.router.bypassed(&format!(
-                "a response of more than {limit} bytes passes unread (raise --max-memory)"
+                "a response of more than {limit} bytes is forwarded without being decoded (raise --max-memory)"
             ));
         }
         let left = length - self.frame.len();

@@ -105,7 +105,8 @@ impl<'r> Rewriter<'r> {
             apply(&splices, bytes);
         } else if api_key != API_VERSIONS {
             let api = self.decoder.catalogue().api_name(api_key);
-            self.router.bypassed(&format!("a malformed {api} v{api_version} response passes unchanged"));
+            self.router
+                .bypassed(&format!("a malformed {api} v{api_version} response is forwarded unchanged"));
         }
     }
 

@@ -12,7 +12,7 @@ use super::certificate::{CertificateFields, MIN_RSA_BITS};
 use crate::capture::tls::Alert;
 use crate::support::escape;
 
-const LAST_RESORT: &str = "or use --insecure, which lets anyone on the way pose as the broker";
+const LAST_RESORT: &str = "or use --insecure, which lets a man in the middle impersonate the broker";
 
 /// A reason to refuse the certificate of a broker for which rustls has no error, or only a misleading one.
 #[derive(Debug, thiserror::Error)]
@@ -27,9 +27,9 @@ pub(super) enum Refusal {
     )]
     ConstrainedCommonName { name: String },
     #[error(
-        "the broker's certificate is not valid for name {host}: {names}. Connect by a name that it has, or issue it \
-         for this one. An empty ssl.endpoint.identification.algorithm in the file of -F skips this check, which lets \
-         anyone with a certificate from a trusted CA pose as the broker"
+        "the broker's certificate is not valid for name {host}: {names}. Connect with a name from the certificate, \
+         or reissue the certificate for this name. An empty ssl.endpoint.identification.algorithm in the -F file \
+         skips this check, which lets anyone with a certificate from a trusted CA impersonate the broker"
     )]
     Name { host: String, names: String },
     #[error(
@@ -142,7 +142,7 @@ fn explain_alert(description: AlertDescription) -> String {
     };
     let advice = match description {
         CertificateRequired | BadCertificate | CertificateUnknown | UnknownCA => {
-            "; the broker wants a client certificate that is in date and that it trusts, followed by any \
+            "; the broker wants a client certificate that is currently valid and trusted, followed by any \
              intermediate CAs (--cert and --key)"
         }
         CertificateExpired => "; the client certificate or one of its CAs has expired",

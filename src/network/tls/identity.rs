@@ -116,7 +116,7 @@ impl Identities {
         if self.usable.len() > 1 {
             let subjects = Vec::from_iter(self.usable.iter().map(|identity| subject(&identity.cert[0])));
             self.warnings.push(format!(
-                "the keystore has several keys; the broker gets the first of these whose CA it names: {}",
+                "the keystore has several keys; the first one whose CA the broker accepts is used: {}",
                 subjects.join(", ")
             ));
         }

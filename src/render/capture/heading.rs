@@ -127,7 +127,7 @@ pub(crate) const UNFINISHED: &str = "unfinished at the end of the capture";
 pub(crate) fn broken_off(message: &Message<'_>) -> Option<String> {
     let sent = message.size.saturating_sub(message.missing);
     let by = message.interrupted_by?.word();
-    Some(format!("cut off after {sent} of {}: connection closed by the {by}", bytes_counted(message.size)))
+    Some(format!("truncated after {sent} of {}: connection closed by the {by}", bytes_counted(message.size)))
 }
 
 /// Writes the request that a response answers, with the latency.

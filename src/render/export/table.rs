@@ -199,7 +199,7 @@ pub(super) const RECORDS: [Column; 23] = [
     column(
         "is_refused",
         Bool,
-        "whether the broker refused it; null if the outcome of its Produce request is not known",
+        "whether the broker rejected it; null if the outcome of its Produce request is not known",
     ),
     column(
         "produce_error_code",

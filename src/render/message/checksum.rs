@@ -23,14 +23,14 @@ pub(super) fn cause_text(cause: Option<ChecksumCause>) -> String {
             calculation([used, needed], extra, short)
         }
         Some(ChecksumCause::Attributes { was, now }) => {
-            format!("it is right for attributes {was}: {} {STALE}", changed_attribute(was ^ now))
+            format!("it matches attributes {was}: {} {STALE}", changed_attribute(was ^ now))
         }
         Some(ChecksumCause::Producer { was }) => {
-            format!("it is right for producerId, producerEpoch and baseSequence {was}: they were {STALE}")
+            format!("it matches producerId, producerEpoch and baseSequence {was}: they were {STALE}")
         }
         Some(ChecksumCause::Field { field, was }) => {
             let name = Tree::new().field(LayoutId::BUILTIN, field).name.clone();
-            format!("it is right for {name} {was}: that field was {STALE}")
+            format!("it matches {name} {was}: that field was {STALE}")
         }
         Some(ChecksumCause::Byte { after }) => {
             format!("one byte, {after} bytes after this offset, was {STALE}")
@@ -50,7 +50,7 @@ fn calculation([used, needed]: [Crc; 2], extra: i8, short: u32) -> String {
     };
     let first = if needed == Crc::Ieee { "magic" } else { "attributes" };
     let range = error.map(|error| {
-        format!("it covers the wrong range, which {error}: it must cover all from {first} to the end")
+        format!("it covers the wrong range, which {error}: it must cover everything from {first} to the end")
     });
     Vec::from_iter(algorithm.into_iter().chain(range)).join(", and ")
 }

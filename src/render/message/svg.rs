@@ -63,7 +63,7 @@ pub fn write_picture(
     }
     let left_out = bytes.count.saturating_sub(most) + tree.count.saturating_sub(most);
     if left_out > 0 {
-        budget.report("the picture lacks lines");
+        budget.report("the picture omits some lines");
         writeln!(tree.text, "... {left_out} more lines (--format html shows all)")?;
     }
     tree.text.rows().for_each(|row| picture.line(&tree.text, row));

@@ -18,7 +18,7 @@ pub fn refusal(catalogue: &Catalogue, request: &Sample<'_>) -> Option<String> {
     })?;
     let requirement = &violation.rule.requires;
     Some(format!(
-        "The smallest request is well-formed, but Kafka would refuse it: {requirement}. To try this API, start \
-         from the realistic request."
+        "The smallest request is well-formed, but Kafka would reject it: {requirement}. To try this API, start from \
+         the realistic request."
     ))
 }

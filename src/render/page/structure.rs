@@ -16,9 +16,9 @@ const FORMATS: [(&str, [i16; 2], &str); 2] = [
     (
         "RecordBatch",
         [2, 2],
-        "Records travel and are stored in batches, with the same layout in Produce, in Fetch and in a log segment. \
-         A header of 61 bytes has what the records share. Each record has its offset and timestamp as differences \
-         from those in the header. Compression applies to the records together, never to the header.",
+        "Records travel and are stored in batches, with the same layout in Produce, in Fetch and in a log segment. A \
+         61-byte header holds the fields that the records share. Each record stores its offset and timestamp as \
+         deltas from the base values in the header. Compression applies to the records together, never to the header.",
     ),
     (
         "MessageSet",

@@ -49,7 +49,7 @@ bugs! {
     RecordLengthInt32: Batch, Kept, ["length of a record", "int32"];
     RecordLengthMissing: Batch, Kept, ["length of a record", "missing"];
     RecordLengthWithItself: Batch, Kept, ["length of a record", "includes itself"];
-    RecordLengthWithoutHeaders: Batch, Kept, ["length of a record", "meant as"];
+    RecordLengthWithoutHeaders: Batch, Kept, ["length of a record", "but should"];
     RecordAttributesMissing: Batch, Kept, ["attributes", "missing"];
     RecordAttributesInt16: Batch, Kept, ["attributes", "2 bytes instead of 1"];
     TimestampDeltaInt64: Batch, Kept, ["timestampDelta", "int64"];
@@ -77,13 +77,13 @@ bugs! {
     CrcBeforeMagic: Batch, Kept, ["crc", "too early", "magic"];
     CrcIeee: Batch, Kept, ["crc", "miscalculated"];
     BatchAttributesInt8: Batch, Kept, ["attributes", "1 byte instead of 2"];
-    LastOffsetDeltaIsCount: Batch, Kept, ["lastOffsetDelta", "meant as"];
+    LastOffsetDeltaIsCount: Batch, Kept, ["lastOffsetDelta", "but should"];
     MaxTimestampMissing: Batch, Lost, ["maxTimestamp", "missing"];
     ProducerFieldsMissing: Batch, Lost, ["producerId", "missing"];
     ProducerEpochInt32: Batch, Kept, ["producerEpoch", "4 bytes instead of 2"];
     CountVarint: Batch, Kept, ["recordCount", "varint"];
     CountInt16: Batch, Kept, ["recordCount", "int16"];
-    CountUnset: Batch, Kept, ["recordCount", "meant as"];
+    CountUnset: Batch, Kept, ["recordCount", "but should"];
 
     CountCompressed: Compressed, Kept, ["recordCount", "compressed"];
     CodecNotInAttributes: Compressed, Kept, ["attributes", "no compression"];
@@ -104,7 +104,7 @@ bugs! {
     TopicsCountedInBytes: Subscription, Kept, ["count of Topics", "bytes"];
     UserDataLengthInt16: Subscription, Kept, ["UserData", "int16"];
     OwnedPartitionsMissing: Subscription, Lost, ["OwnedPartitions", "missing"];
-    PayloadLengthWithoutVersion: Subscription, Kept, ["length of Metadata", "meant as"];
+    PayloadLengthWithoutVersion: Subscription, Kept, ["length of Metadata", "but should"];
 
     UserDataMissing: Assignment, Kept, ["UserData", "missing"];
     PartitionCountInt16: Assignment, Kept, ["count of Partitions", "int16"];

@@ -92,7 +92,7 @@ fn a_missing_field_gets_its_default_and_a_note() {
         "{}",
         ran.text()
     );
-    assert!(run(RAW, &faulty).errors.contains("what was missing has its default"));
+    assert!(run(RAW, &faulty).errors.contains("missing fields have their default values"));
     assert!(!run(RAW, &plan.frame(Some(Bug::NoZigzag))).errors.contains("default"));
 }
 
@@ -157,7 +157,7 @@ fn the_request_says_what_its_response_should_repeat() {
         run("--repair=guess --format raw", &[&request[..], &hex("0000000a 00000000 00000000 001b")].concat());
     assert!(ran.bytes.ends_with(&hex("00000006 2a6b9f14 001b")), "{ran:?}");
     assert!(
-        ran.errors.contains("correlation_id at 0x0004 is 0, but seems to be meant as 711696148"),
+        ran.errors.contains("correlation_id at 0x0004 is 0, but should probably be 711696148"),
         "{ran:?}"
     );
 }
@@ -266,7 +266,7 @@ fn a_valid_checksum_shows_that_the_broker_has_cut_nothing() {
     let ran = run(FETCH, &plan.frame(Some(Bug::BatchLengthOfWholeBatch)));
     assert!(ran.status == 1 && ran.text().contains("with that length, the checksum is valid"), "{ran:?}");
     assert!(
-        !ran.text().contains("cut the response") && ran.text().matches("!!").count() == 1,
+        !ran.text().contains("truncated the response") && ran.text().matches("!!").count() == 1,
         "{}",
         ran.text()
     );
@@ -279,7 +279,7 @@ fn a_valid_checksum_shows_that_the_broker_has_cut_nothing() {
         cut[at..at + 4].copy_from_slice(&length.to_be_bytes());
     }
     let ran = run(FETCH, &cut);
-    assert!(ran.status == 0 && ran.text().contains("the broker cut the response"), "{ran:?}");
+    assert!(ran.status == 0 && ran.text().contains("the broker truncated the response"), "{ran:?}");
 }
 
 #[test]

@@ -325,7 +325,7 @@ fn lengths_that_are_not_those_of_the_record_batches_are_named(sweep: &Sweep, cor
             let should = tree.count(records, tree.data(request)).unwrap() as i64;
             let says = should + i64::from(difference);
             let expected = format!(
-                "the length of Records at {:#06x} is {says}, but seems to be meant as {should};",
+                "the length of Records at {:#06x} is {says}, but should probably be {should};",
                 length.start()
             );
             let found =

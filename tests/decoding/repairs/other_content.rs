@@ -149,7 +149,7 @@ fn both_fixes_of_a_wrong_version_are_offered_with_their_own_advice() {
     assert!(found.words().unwrap().contains("v9 is flexible"));
     let fixes =
         Vec::from_iter(found.suggestions().map(|fix| (fix.faults[0].help.as_str(), fix.repaired.bytes[7])));
-    assert_eq!(fixes, [("write the fields of v9", 9), ("change the version in the header to 8", 8)]);
+    assert_eq!(fixes, [("encode the body as v9", 9), ("change the version in the header to 8", 8)]);
 }
 
 #[test]

@@ -35,7 +35,7 @@ fn hints_say_what_was_written_and_what_follows() {
         ),
         (
             b"\0\x03shop\0\0\0\x03\0\x05alice",
-            "the length of GroupId at 0x0011 is 3, but seems to be meant as 4; then GroupId is \"shop\"",
+            "the length of GroupId at 0x0011 is 3, but should probably be 4; then GroupId is \"shop\"",
         ),
         (
             b"\x05shop\0\0\0\x03\x06alice",
@@ -45,7 +45,7 @@ fn hints_say_what_was_written_and_what_follows() {
         (
             b"\x04\0shop\0\0\0\x03\0\x05alice\x17\x2a\x63",
             "the length of GroupId at 0x0011 seems to be little-endian instead of big-endian; also, the 3 bytes at \
-             0x0022 (after HeartbeatRequest) seem to be extra; then all bytes fit (a guess; --repair=guess \
+             0x0022 (after HeartbeatRequest) seem to be extra; then all bytes can be decoded (a guess; --repair=guess \
              applies this)",
         ),
     ];
@@ -68,7 +68,7 @@ fn all_places_in_a_run_of_zeros_are_named() {
 fn no_name_is_shortened_to_make_up_for_a_missing_field() {
     // An EndTxn request without its last byte.
     let found = request_hint(26, 0, b"\0\x08invoices\0\0\0\0\0\0\x1b\x59\0\x02");
-    assert_eq!(found, "Committed at 0x0025 seems to be missing; then all bytes fit");
+    assert_eq!(found, "Committed at 0x0025 seems to be missing; then all bytes can be decoded");
 }
 
 #[test]

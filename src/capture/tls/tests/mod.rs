@@ -256,7 +256,7 @@ fn connections_are_joined_after_the_handshake() {
     peer.handshake();
     let records = exchange(&mut peer, 5, &mut rng).1;
     let found = read(true, &peer.key_log(), &parts(records));
-    assert_eq!(found.reasons, ["the handshake is missing in the capture, and no secrets fit"]);
+    assert_eq!(found.reasons, ["the handshake is missing in the capture, and no secrets match"]);
 }
 
 #[test]

@@ -165,7 +165,7 @@ impl Guess<'_> {
         let text = &self.line.words[place].text;
         let has_files = self.line.words.iter().any(|word| word.is_for_file() && exists(&word.text));
         if is_url(text) {
-            return Some("URLs are not read; download the file first, for example with curl".to_owned());
+            return Some("URLs are not supported; download the file first, for example with curl".to_owned());
         }
         let (name, version) = api_versions::split(text);
         let is_number = name.parse::<i64>().is_ok();

@@ -28,7 +28,7 @@ pub struct RecordListArgs {
 
     /// List records in a format like that of kcat: %t topic, %p partition, %o offset, %k key, %s value, %K and %S
     /// their sizes, %R the size of the value in four bytes, %T timestamp, %d the same as a date, %h headers, %m
-    /// message number, %c client id, %a whether it was aborted, %e whether the broker refused it
+    /// message number, %c client id, %a whether it was aborted, %e whether the broker rejected it
     #[arg(short = 'f', long, value_name = "FORMAT")]
     record_format: Option<RecordFormat>,
 
@@ -101,7 +101,7 @@ impl RecordListArgs {
     /// Says that a format does not show which records were refused.
     fn note_refusals(&self, counts: RowCounts) {
         if counts.refused > 0 && self.record_format.as_ref().is_some_and(|format| !format.marks_refused()) {
-            say(format!("note: the broker refused some of the records ({}); %e marks them", counts.refused));
+            say(format!("note: the broker rejected some of the records ({}); %e marks them", counts.refused));
         }
     }
 

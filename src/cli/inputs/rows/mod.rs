@@ -126,7 +126,7 @@ fn explain_captures(counts: RowCounts, selection: &RowSelection, tables: &[Table
     let RowCounts { messages, written, unmatched, rejected, aborted, .. } = counts;
     if unmatched > 0 && !selection.is_strict {
         say(format!(
-            "note: filters select whole messages, so some rows ({unmatched} of {written}) are of other topics or \
+            "note: filters select whole messages, so some rows ({unmatched} of {written}) belong to other topics or \
              partitions, or otherwise do not match; --matching-rows leaves them out"
         ));
     }
@@ -138,9 +138,7 @@ fn explain_captures(counts: RowCounts, selection: &RowSelection, tables: &[Table
     if left_out == 0 {
         say(format!("note: the selected messages ({messages}) have no {names}"));
         if tables == [Table::Records] && (selection.filter.errors || selection.filter.slower_than.is_some()) {
-            say(
-                "note: errors and latencies belong to responses, and the records of a producer to its requests",
-            );
+            say("note: errors and latencies belong to responses, but produced records belong to requests");
         }
     } else {
         say(if tables == [Table::Records] { "no record matches" } else { "no row matches" });

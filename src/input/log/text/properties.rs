@@ -18,7 +18,7 @@ pub(super) const PARTITION: Format = Format {
     separators: &[':'],
     known: &[
         ("version", true, "version of the file's format"),
-        ("topic_id", false, "id of the topic; tells it from one of the same name before or after it"),
+        ("topic_id", false, "id of the topic; changes if the topic is deleted and recreated"),
     ],
     expected: "expected a name and a value, as in \"version: 0\"",
 };

@@ -245,7 +245,7 @@ impl<'a> Reader<'a> {
             return Ok(());
         }
         let message = format!(
-            "the bytes before end at {end:#x}, but the offset after them is another; is a line missing?"
+            "the previous row ends at {end:#x}, but the next offset does not match; is a line missing?"
         );
         Err(PlacedError::new(row.margin.offset.at, message))
     }

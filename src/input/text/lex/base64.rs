@@ -14,9 +14,9 @@ pub fn decode(text: &str) -> Result<Vec<u8>, PlacedError> {
     STANDARD_NO_PAD.decode(symbols).map_err(|error| {
         let message = match error {
             DecodeError::InvalidLastSymbol { .. } => {
-                "the last character has excess bits; is the text cut short?"
+                "the last character has excess bits; is the text truncated?"
             }
-            _ => "the last group has a single character, but a byte needs two; is the text cut short?",
+            _ => "the last group has a single character, but a byte needs two; is the text truncated?",
         };
         PlacedError::new(last, message)
     })

@@ -99,10 +99,10 @@ impl Run {
             }
             Value::Unknown if is_first => {
                 return self
-                    .note(literal.at, "this value is not written out, so the start of the bytes is missing");
+                    .note(literal.at, "this value is not a literal, so the start of the bytes is missing");
             }
             Value::Unknown => {
-                self.note(literal.at, "this value is not written out; only the bytes before it are decoded");
+                self.note(literal.at, "this value is not a literal; only the bytes before it are decoded");
                 return false;
             }
             _ if is_doubtful => return self.note(literal.at, "this value may not be bytes, and is left out"),

@@ -57,7 +57,7 @@ impl Bodies {
         if length.is_none() {
             self.traffic.note(
                 moment.line,
-                "the log does not have the size of this request; the one shown is made up",
+                "the log does not have the size of this request; the size shown is a placeholder",
             );
         }
         let omitted = length.map_or(SMALLEST_GAP, |length| length - least);
@@ -78,8 +78,11 @@ impl Bodies {
         let (host, port) = broker.rsplit_once(':').unwrap_or(("0.0.0.0", "9092"));
         let (port, next) = (port.parse().ok()?, Ipv4Addr::from_bits(self.hosts.len() as u32 + 1));
         let address = host.trim_matches(['[', ']']).parse().unwrap_or_else(|_| {
-            self.traffic
-                .note(line, "the log has the names of brokers; their addresses are made up, from 0.0.0.1 on");
+            self.traffic.note(
+                line,
+                "the log only has broker host names; the addresses shown are placeholders, starting at \
+                    0.0.0.1",
+            );
             (*self.hosts.entry(host.to_owned()).or_insert(next)).into()
         });
         Some(SocketAddr::new(address, port))

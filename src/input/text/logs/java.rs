@@ -13,11 +13,11 @@ use crate::input::made_up::TlsMark;
 use crate::input::text::directions::Directions;
 use crate::input::text::unwrap::Line;
 
-const GUESSED: &str = "this log of Java does not name sockets: the messages are real, but their connections \
-                       are a guess, without addresses and ends";
+const GUESSED: &str = "this Java log does not identify sockets: the messages are real, but their connections are \
+                       inferred, with no addresses or close events";
 
-const EMPTY: &str = "this log of Java's TLS library has plain text, but no Kafka messages; if a handshake \
-                     failed, capture it with tcpdump and run kdissect check";
+const EMPTY: &str = "this Java TLS debug log contains plaintext, but no Kafka messages; if a handshake failed, \
+                     capture it with tcpdump and run kdissect check";
 
 pub(super) fn is_possible(text: &str) -> bool {
     // A wrapped line can be broken anywhere.

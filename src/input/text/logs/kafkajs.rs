@@ -12,9 +12,8 @@ use super::exchange::Request;
 use super::traffic::{Data, Moment, Traffic};
 use crate::input::text::unwrap::{Field, Line};
 
-const NOTE: &str = "kafkajs logs only the bodies of responses that failed, first here; their headers, those \
-                    of their requests and the connections are made from the fields of the log, and all else \
-                    is left out";
+const NOTE: &str = "kafkajs logs only the bodies of failed responses, starting here; headers and connections are \
+                    reconstructed from the log fields, and all other traffic is left out";
 
 pub(super) fn is_possible(text: &str) -> bool {
     text.contains("(key: ") && text.contains("payload")
@@ -48,7 +47,7 @@ pub(super) fn read(lines: &[Line<'_>]) -> Option<Traffic> {
     }
     let mut traffic = bodies.into_traffic(NOTE)?;
     if let Some(line) = unread {
-        traffic.note_loss(line, "this response is left out: its line is cut or is not valid JSON");
+        traffic.note_loss(line, "this response is left out: its line is truncated or is not valid JSON");
     }
     Some(traffic)
 }

@@ -20,11 +20,11 @@ use crate::input::text::unwrap::{Line, head};
 /// Beyond it, the oldest is forgotten; a note says so if that connection continues.
 const MOST: usize = 256;
 
-const FORGOTTEN: &str = "too many connections to a broker are open, so this line and later ones can count for \
-                         the wrong one";
+const FORGOTTEN: &str = "too many connections to a broker are open, so this line and later ones may be assigned to \
+                         the wrong connection";
 
-const ONLY_BODIES: &str = "this log of kafka-python has only responses that it could not decode, first here; \
-                           the connection and the headers of their requests are made from these lines";
+const ONLY_BODIES: &str = "this kafka-python log only has responses that the client could not decode, starting here; \
+                           the connection and the request headers are reconstructed from these lines";
 
 pub(super) fn is_possible(text: &str) -> bool {
     // A wrapped line can be broken at any space.
@@ -62,7 +62,10 @@ pub(super) fn read(lines: &[Line<'_>]) -> Option<Traffic> {
         _ => Some(TlsMark::Possible),
     };
     if let Some(index) = repeated.iter().position(|is_repeated| *is_repeated) {
-        traffic.note(index, "this log has its lines twice, as from two handlers; they count once");
+        traffic.note(
+            index,
+            "this log has duplicate lines, perhaps from two handlers; the duplicates are ignored",
+        );
     }
     let count = |is: fn(&Kind) -> bool| traffic.events.iter().filter(|event| is(&event.kind)).count();
     let transfers = count(|kind| matches!(kind, Kind::Data(data) if !data.bytes.is_empty()));
@@ -190,7 +193,7 @@ impl<'a> Log<'a> {
         if attempts.iter().any(|(_, other)| *other != remote) {
             return self.traffic.note(
                 moment.line,
-                "failures to connect are left out where the log does not show the address",
+                "failed connection attempts are left out where the log does not show the address",
             );
         }
         self.attempts.insert(source, attempts[1..].iter().copied().take(MOST).collect());
@@ -213,7 +216,10 @@ impl<'a> Log<'a> {
         let mut candidates: Vec<usize> = (0..open.len()).filter(is_to_node).collect();
         let request = if transfer.is_sent { Request::of(&transfer.data.bytes) } else { None };
         if line::is_made_up(transfer.remote) {
-            self.traffic.note(moment.line, "the log has the names of brokers; their addresses are made up");
+            self.traffic.note(
+                moment.line,
+                "the log only has broker host names; the addresses shown are placeholders",
+            );
         }
         match &request {
             Some(request) => senders(open, &mut candidates, request),
@@ -221,8 +227,8 @@ impl<'a> Log<'a> {
             None => receivers(open, &mut candidates, &transfer.data.bytes),
         }
         if candidates.len() > 1 {
-            let note = "several connections to a broker fit this line, and maybe later ones; the debug log \
-                        of kafka.net tells them apart";
+            let note = "this line, and maybe later ones, could belong to several connections to the broker; the \
+                        debug log of kafka.net tells them apart";
             self.traffic.note(moment.line, note);
         }
         // Of several requests that are equal so far, the oldest is probably answered first.

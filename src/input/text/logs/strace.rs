@@ -17,10 +17,9 @@ const PATIENCE: u64 = 1_000_000;
 const FIRST_CALLS: [&str; 4] = ["execve", "set_robust_list", "rseq", "futex"];
 
 /// The message of the error for a log of strace without connections.
-pub const NO_SOCKETS: &str =
-    "this log of strace has no data of TCP sockets; use strace -f -yy -xx -s 10000000";
+pub const NO_SOCKETS: &str = "this strace log has no TCP socket data; use strace -f -yy -xx -s 10000000";
 
-const OMITTED: &str = "strace omitted bytes, first here; use a larger -s (it never shows those of sendfile)";
+const OMITTED: &str = "strace omitted bytes, starting here; use a larger -s (it never shows sendfile data)";
 
 pub(super) fn is_possible(text: &str) -> bool {
     // With `-e write=all`, dumps have the data.

@@ -25,7 +25,7 @@ pub(super) const MISSING: &str =
 
 /// The note for a line of which only the start can be read.
 pub(super) const CUT: &str =
-    "lines are cut or damaged, first this one; only the bytes before that place are decoded";
+    "some lines are truncated or damaged, starting here; only the bytes before the damage are decoded";
 
 /// The content of a log.
 #[derive(Default)]
@@ -158,7 +158,7 @@ impl Traffic {
     /// Records a line with bytes that cannot be assigned to a socket.
     pub(super) fn skip_line(&mut self, line: usize) {
         self.unread.push(line);
-        self.note_loss(line, "lines with bytes could not be read and are left out, first this one");
+        self.note_loss(line, "skipped lines whose bytes could not be parsed, starting here");
     }
 
     /// Converts the indexes of lines to positions in the text, and adds the notes on its wrapping.

@@ -18,43 +18,43 @@ const JAVA_ADVICE: &str = "with TLS, run Java with -Djavax.net.debug=ssl:record:
 const KNOWN: [Known; 11] = [
     Known {
         marks: &["Completed request:"],
-        name: "the request log of a broker, which has the fields of messages but not their bytes",
+        name: "a broker request log, which has the fields of messages but not their bytes",
         advice: "",
     },
     Known {
         marks: &["javax.net.ssl|", ", WRITE: TLSv1", ", READ: TLSv1"],
-        name: "a log of Java's TLS library (javax.net.debug) without the plain text",
+        name: "a Java TLS debug log (javax.net.debug) without the plaintext",
         advice: "run Java with -Djavax.net.debug=ssl:record:plaintext, or ",
     },
     Known {
         marks: &["%*|*[thrd:", "[thrd:*]: ", "|rdkafka#"],
-        name: "a log of librdkafka, which does not have the bytes of messages at any debug level",
+        name: "a librdkafka log, which does not contain message bytes at any debug level",
         advice: "",
     },
     Known {
         marks: &["\"kafkajs\"", "[Connection] *(key: "],
-        name: "a log of kafkajs without readable bytes (it filters them by default)",
-        advice: "for those of responses that fail, set KAFKAJS_DEBUG_PROTOCOL_BUFFERS=1 and \
-                 KAFKAJS_LOG_LEVEL=debug; for all, ",
+        name: "a kafkajs log without readable bytes (it filters them by default)",
+        advice: "for the bytes of failed responses, set KAFKAJS_DEBUG_PROTOCOL_BUFFERS=1 and \
+                 KAFKAJS_LOG_LEVEL=debug; for all messages, ",
     },
     Known {
         marks: &["aiokafka.", "<AIOKafkaConnection "],
-        name: "a log of aiokafka, which does not have the bytes of messages",
+        name: "an aiokafka log, which does not contain message bytes",
         advice: "",
     },
     Known {
         marks: &["<BrokerConnection ", "<KafkaConnection ", "kafka.protocol.parser", "kafka.conn:"],
-        name: "a log of kafka-python without the bytes of messages",
+        name: "a kafka-python log without message bytes",
         advice: "from release 3.0 on, set the logger `kafka` to DEBUG, or ",
     },
     Known {
         marks: &["[Sarama] ", "[sarama] ", "client/metadata ", "client/brokers ", "Connected to broker at "],
-        name: "a log of sarama, which does not have the bytes of messages",
+        name: "a sarama log, which does not contain message bytes",
         advice: "",
     },
     Known {
         marks: &["wrote * v*bytes_written", "read * v*bytes_read", "opening connection to broker"],
-        name: "a log of franz-go, which does not have the bytes of messages",
+        name: "a franz-go log, which does not contain message bytes",
         advice: "",
     },
     Known {
@@ -71,7 +71,7 @@ const KNOWN: [Known; 11] = [
             "[GroupCoordinator ",
             "[RaftManager ",
         ],
-        name: "the log of a Kafka broker, which does not have the bytes of messages",
+        name: "a Kafka broker log, which does not contain message bytes",
         advice: "",
     },
     Known {
@@ -84,7 +84,7 @@ const KNOWN: [Known; 11] = [
             "o.a.k.clients.NetworkClient",
             "with header RequestHeader(apiKey=",
         ],
-        name: "a log of Kafka's Java client, which does not have the bytes of messages at any level",
+        name: "a Kafka Java client log, which does not contain message bytes at any level",
         advice: JAVA_ADVICE,
     },
     Known {

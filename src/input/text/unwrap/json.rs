@@ -108,7 +108,7 @@ fn unquote_document<'a>(
     let mut before = before;
     for (Record { at, fields }, message) in parser.records.into_iter().zip(messages) {
         if fields.iter().any(|field| field.path == "MESSAGE" && field.literal == "null") {
-            let note = "journalctl has left out long lines, first this one; export the log again with --all";
+            let note = "journalctl omitted long lines, starting here; export the log again with --all";
             add_note(notes, place(at, "").at, note);
         } else if message.is_some() || !before.is_empty() || fields.iter().any(Field::may_be_bytes) {
             record::push_lines(place(at, std::mem::take(&mut before)), fields, message, lines, parser.room);
@@ -116,7 +116,8 @@ fn unquote_document<'a>(
     }
     let end = text.len() - parser.rest.len();
     if is_export && !is_complete && text.trim_start().starts_with(['[', '{']) && !is_single_record(text) {
-        let note = "this export is cut off or is not valid JSON from here on, so later lines may be missing";
+        let note =
+            "this export is truncated or is not valid JSON from here on, so later lines may be missing";
         add_note(notes, place(end, "").at, note);
     }
     for rest in parser.rest.trim_start_matches([',', ' ']).lines() {

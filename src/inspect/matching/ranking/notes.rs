@@ -110,7 +110,7 @@ pub(in crate::inspect::matching) fn suggestion(catalogue: &Catalogue, parts: &[&
     let options = first.part(catalogue)?.options(catalogue);
     let all = describe(catalogue, parts);
     if first.fit.is_significant() {
-        return Some(format!("the bytes can be {all}; try {options}"));
+        return Some(format!("the bytes may be {all}; try {options}"));
     }
     Some(format!("a weak guess is that the bytes are {all}; try {options}"))
 }

@@ -20,7 +20,7 @@ pub fn page() -> String {
             head {
                 (shared_meta())
                 meta http-equiv="Content-Security-Policy" content=(POLICY);
-                meta name="description" content="Change the bytes and values of Kafka messages, and see what follows";
+                meta name="description" content="Change the bytes and values of Kafka messages, and see what happens";
                 title { "Playground - Kafka protocol" }
                 style { "\n" (PreEscaped([SHARED_STYLE, VIEWER_STYLE, include_str!("playground.css")].concat())) }
                 @for name in ["module.js", "playground.js"] { script src=(name) defer {} }

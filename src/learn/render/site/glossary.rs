@@ -52,7 +52,7 @@ pub fn errors(site: &Site<'_>) -> String {
         h1 { "Error codes" }
         p.prose {
             "A response has an error code for the whole request, or one for each topic, partition or group in it. "
-            "0 means that there was no error. Kafka's clients send a request again by themselves if the error is "
+            "0 means that there was no error. Kafka's clients retry a request automatically if the error is "
             "retriable."
         }
         (table("stacked", &["code", "meaning and action", "retriable", "APIs"], &rows))

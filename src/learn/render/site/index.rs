@@ -31,7 +31,7 @@ pub fn page(site: &Site<'_>) -> io::Result<String> {
             }
             nav.ways aria-label="where to start" {
                 a href=(site.path(Page::Tour(0))) { b { "Take the first tour" } " " span { "Learn the protocol step by step." } }
-                a href="playground.html" { b { "Open the playground" } " " span { "Change a byte and see what follows." } }
+                a href="playground.html" { b { "Open the playground" } " " span { "Change a byte and see what happens." } }
                 a href="dissector.html" {
                     b { "Dissect your own bytes" } " "
                     span { @if site.module.is_some() { "Paste hex, or drop a capture here." } @else { "Hex, captures and log segments." } }

@@ -28,7 +28,7 @@ pub(super) fn page(site: &Site<'_>) -> String {
     if site.module.is_some() {
         return crate::learn::render::playground::page();
     }
-    let about = "In the playground, you change the bytes and values of a message and see what follows.";
+    let about = "In the playground, you change the bytes and values of a message and see what happens.";
     let html = html! {
         h1 { "Playground" }
         p.prose { (about) }

@@ -56,8 +56,8 @@ impl Properties {
         })?;
         self.refuse_others("sasl.", [HONORED, IRRELEVANT])?;
         let (user, password) = user.zip(password).ok_or(
-            "a login needs a user name and a password: in sasl.jaas.config, in sasl.username and sasl.password, or in \
-             KDISSECT_SASL_USERNAME and KDISSECT_SASL_PASSWORD",
+            "SASL authentication needs a user name and a password: in sasl.jaas.config, in sasl.username and \
+             sasl.password, or in KDISSECT_SASL_USERNAME and KDISSECT_SASL_PASSWORD",
         )?;
         let is_token = option("tokenauth").is_some_and(|value| value.eq_ignore_ascii_case("true"));
         Ok(Some(Login { mechanism, user: user.to_owned(), password: password.to_owned(), is_token }))

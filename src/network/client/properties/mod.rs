@@ -87,7 +87,7 @@ impl Properties {
             let (listener, text) = entry.split_once("://").unwrap_or(("", entry));
             if listener.to_ascii_uppercase().ends_with("SSL") && self.protocol()?.is_none() {
                 return Err(
-                    "bootstrap.servers names a listener for TLS, but security.protocol is not set".to_owned()
+                    "bootstrap.servers names a TLS listener, but security.protocol is not set".to_owned()
                 );
             }
             let address = text.parse().ok().or_else(|| Address::new(text, DEFAULT_PORT));

@@ -56,7 +56,7 @@ const TRUST: Sources = Sources {
     file: "ssl.ca.location",
     store: "truststore",
     password: TRUSTSTORE_PASSWORD,
-    otherwise: "trust all authorities of the system instead of your own",
+    otherwise: "trust all system CAs instead of your own",
 };
 const CERTIFICATE: Sources = Sources {
     inline: ["ssl.certificate.pem", "ssl.keystore.certificate.chain"],
@@ -217,7 +217,7 @@ impl Properties {
             Some("false" | "f" | "0") => Ok(true),
             Some(_) => Err(self.wrong(
                 &[key],
-                &format!("{key} must be true or false; false lets anyone pose as the broker"),
+                &format!("{key} must be true or false; false lets anyone impersonate the broker"),
             )),
         }
     }
@@ -229,8 +229,13 @@ impl Properties {
             None => Ok(self.settings.contains_key(key)),
             Some("none") => Ok(true),
             Some("https") => Ok(false),
-            Some(_) => Err(self.wrong(&[key], &format!("{key} must be https, none or empty; without https, anyone with a certificate from a trusted CA \
-                     can pose as the broker"))),
+            Some(_) => Err(self.wrong(
+                &[key],
+                &format!(
+                    "{key} must be https, none or empty; without https, anyone \
+                     with a certificate from a trusted CA can impersonate the broker"
+                ),
+            )),
         }
     }
 

@@ -50,7 +50,7 @@ fn password(what: &str, setting: &str, is_given: bool) -> String {
     } else {
         format!("the {what} needs a password")
     };
-    format!("{problem}; set {setting} in the file of -F, or the variable {}", variable_for(setting))
+    format!("{problem}; set {setting} in the -F file, or the variable {}", variable_for(setting))
 }
 
 impl Conversion {

@@ -284,7 +284,7 @@ impl RecordSchemas {
                 Some(gap) => format!("{id}: {gap}"),
                 None => {
                     let used = self.registry.schemas()[index].origin();
-                    format!("{id} is ambiguous, and {used} is used; give only the schemas of one context")
+                    format!("{id} is ambiguous, and {used} is used; provide only the schemas of one context")
                 }
             },
         };
@@ -293,7 +293,7 @@ impl RecordSchemas {
         let unmatched = self.unmatched.lock().unwrap_or_else(PoisonError::into_inner);
         let unmatched = unmatched.iter().enumerate().map(|(place, name)| match place {
             MAX_NOTED => "further schemas do not match all their keys or values".to_owned(),
-            _ => format!("some keys or values could not be decoded as {name}; their trees say why"),
+            _ => format!("some keys or values could not be decoded as {name}; the tree view shows why"),
         });
         gaps.chain(noted.iter().enumerate().map(note)).chain(unmatched).collect()
     }

@@ -195,7 +195,7 @@ fn limit_text(limit: Limit) -> String {
 
 fn negative_length(length: i64) -> String {
     if length == -1 {
-        "length -1 is for null, which is not valid here".to_owned()
+        "length -1 means null, which is not valid here".to_owned()
     } else {
         format!("invalid length {length}; the minimum is -1, for null")
     }
@@ -230,7 +230,8 @@ fn partial_batch(stated: Option<u64>, found: u64, is_cut_by_broker: bool) -> Str
     let Some(stated) = stated else {
         return format!("partial batch: records end after {} of its first fields", bytes_counted(found));
     };
-    let why = if is_cut_by_broker { "; the broker cut the response at the requested size limit" } else { "" };
+    let why =
+        if is_cut_by_broker { "; the broker truncated the response at the requested size limit" } else { "" };
     format!("partial batch: {found} of {} present{why}", bytes_counted(stated))
 }
 

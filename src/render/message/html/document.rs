@@ -170,7 +170,7 @@ impl Document {
             return Ok(());
         }
         if view.tree.has_next_section() {
-            state.budget.report_limit("the page lacks fields of a large message", "--max-nodes");
+            state.budget.report_limit("the page omits some fields of a large message", "--max-nodes");
         }
         state.messages += 1;
         if entry.number == 0 {
@@ -235,7 +235,7 @@ impl State {
     fn is_full(&self) -> bool {
         let is_full = self.pack.written > self.budget.limit(Share::Buffers);
         if is_full {
-            self.budget.report("the page lacks the later messages; select fewer, or allow a larger page");
+            self.budget.report("the page omits the later messages; select fewer, or allow a larger page");
         }
         is_full
     }

@@ -100,10 +100,10 @@ pub enum NoRepair {
     #[error("the file is damaged, and no correction restores its checksums and offsets")]
     Damaged,
     /// The bytes are something other than they should be.
-    #[error("these bytes are other data, not a wrong encoding")]
+    #[error("these bytes are unrelated data, not an encoding mistake")]
     OtherContent,
     /// Not all edits were tried.
-    #[error("the search for a mistake stopped at its limit")]
+    #[error("the search for a repair stopped at its limit")]
     Limit,
 }
 
@@ -264,7 +264,7 @@ impl Hints {
         let is_part = tree.is_body() || tree.payload().is_some();
         if !is_part && let Some(missing) = missing_after_id(input, frame, heading) {
             return Diagnosis::without_repair(Some(format!(
-                "the frame is cut off after its correlation id; {missing}"
+                "the frame is truncated after its correlation id; {missing}"
             )));
         }
         let needs_search = !has_only_wrong_size(catalogue, suspect);
@@ -272,7 +272,8 @@ impl Hints {
         if needs_search && self.searches > MAX_SEARCHES && !self.wants_all {
             let is_first = self.searches == MAX_SEARCHES + 1;
             let hint = format!(
-                "mistakes were searched for in {MAX_SEARCHES} messages, but not in this and later ones"
+                "the search for repairs stopped after {MAX_SEARCHES} messages, so this and later messages have no \
+                 repair hints"
             );
             return Diagnosis::without_repair(if is_first { Some(hint) } else { None });
         }

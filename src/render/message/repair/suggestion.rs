@@ -155,7 +155,7 @@ impl Patient<'_> {
         let sentence_of = |cause: Cause| match faults.iter().find(|(causes, _)| causes.contains(&cause)) {
             Some((_, fault)) if cause == Cause::Version => format!("{}; {}", fault.sentence, fault.help),
             Some((_, fault)) => fault.sentence.clone(),
-            None => "a length, count or checksum changes along with what it covers".to_owned(),
+            None => "a length, count or checksum is recalculated for the corrected bytes".to_owned(),
         };
         let edit = |difference: Difference| {
             let Difference { written, meant, cause } = difference;

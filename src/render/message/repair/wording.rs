@@ -69,7 +69,7 @@ pub fn explanations(all: &[&Explanation<'_>], setting: &Setting<'_>) -> String {
             text += &format!("; then {first}");
         }
         _ if all.iter().all(|found| found.version.is_some()) => {}
-        _ => text += "; then all bytes fit",
+        _ => text += "; then all bytes can be decoded",
     }
     let versions = || all.iter().flat_map(|found| &found.version);
     if let Some(relabeled) = versions().find(|version| version.in_header.is_some()) {
@@ -93,9 +93,13 @@ pub fn faults(found: &Explanation<'_>, is_sure: bool, setting: &Setting<'_>) -> 
             } else {
                 format!("the size field is {says}, but {should} bytes follow it")
             };
-            fault(sentence, &says.to_string(), "count the bytes that follow the size field")
+            fault(sentence, &says.to_string(), "set the size field to the number of bytes after it")
         } else {
-            fault("the size field is wrong".to_owned(), "", "count the bytes that follow the size field")
+            fault(
+                "the size field is wrong".to_owned(),
+                "",
+                "set the size field to the number of bytes after it",
+            )
         };
         faults.push((vec![Cause::Size], size));
     }
@@ -107,7 +111,7 @@ pub fn faults(found: &Explanation<'_>, is_sure: bool, setting: &Setting<'_>) -> 
     }
     let mut first = 0;
     for (gap, Sentence { subject, predicate }) in gaps(&found.mistakes).zip(sentences(&found.mistakes)) {
-        let (label, help) = advice(&gap[0]);
+        let (label, help) = advice(gap);
         let sentence = format!("{subject} {}", with_certainty(&predicate, is_sure));
         faults
             .push(((first..first + gap.len()).map(Cause::Mistake).collect(), fault(sentence, &label, &help)));
@@ -120,7 +124,7 @@ pub fn faults(found: &Explanation<'_>, is_sure: bool, setting: &Setting<'_>) -> 
 pub fn version_fix(version: &OtherVersion) -> String {
     match version.in_header {
         Some(written) => format!("change the version in the header to {written}"),
-        None => format!("write the fields of v{}", version.stated),
+        None => format!("encode the body as v{}", version.stated),
     }
 }
 
@@ -191,7 +195,7 @@ fn fault(sentence: String, label: &str, help: &str) -> Fault {
 /// A predicate of a hint as a fact, or as a possibility.
 fn with_certainty(predicate: &str, is_sure: bool) -> String {
     const VERBS: [(&str, &str, &str); 5] = [
-        ("seems to be meant as", "should be", "may be meant as"),
+        ("should probably be", "should be", "should perhaps be"),
         ("seems to be", "is", "may be"),
         ("seem to be", "are", "may be"),
         ("seems to have", "has", "may have"),
@@ -205,30 +209,59 @@ fn with_certainty(predicate: &str, is_sure: bool) -> String {
     }
 }
 
-/// A label for the bytes of a mistake, and what to do about it.
-fn advice(mistake: &Mistake<'_>) -> (String, String) {
+/// Says what to insert into a gap. Only constants are quoted, since the input may contain a secret.
+fn insertion(gap: &[Mistake<'_>]) -> String {
+    let parts = gap.iter().map(|mistake| {
+        let site = &mistake.edit.site;
+        let what = match mistake.edit.change {
+            Change::Missing if matches!(site.kind, SiteKind::TagCount) => {
+                return "00 (no tagged fields)".to_owned();
+            }
+            Change::Null(_) if site.is_nullable() => return format!("{} (null)", null_bytes(site)),
+            Change::Missing if site.code == Code::Record && site.op() == Some(Op::Array) => number_name(site),
+            // The encoding of such a field is that of its length.
+            Change::Missing if site.has_length() || site.op() == Some(Op::Bool) => return name(site),
+            Change::Missing => name(site),
+            _ => number_name(site),
+        };
+        match site.encoding() {
+            Some(right) if gap.len() == 1 => format!("{what} as {}", encoding(right)),
+            _ => what,
+        }
+    });
+    format!("insert {}", Vec::from_iter(parts).join(", "))
+}
+
+/// The encoding of null at a site, in hex.
+fn null_bytes(site: &Site<'_>) -> String {
+    hex::pairs(&site.encoding().map_or_else(|| vec![site.null_marker()], |encoding| encoding.bytes(-1)))
+}
+
+/// A label for the bytes of a mistake, or of fields that are missing in a row, and what to do about it.
+fn advice(gap: &[Mistake<'_>]) -> (String, String) {
+    let mistake = &gap[0];
     let Mistake { edit, .. } = mistake;
     let site = &edit.site;
     let (label, help) = match edit.change {
         Change::Missing | Change::NoLength(_) | Change::NoCount | Change::Uncounted | Change::Null([]) => {
-            ("missing", "add what is missing")
+            return ("missing".to_owned(), insertion(gap));
         }
-        Change::Twice | Change::FramedTwice(_) => ("written twice", "write it once"),
-        Change::Stray(_) | Change::StrayText(_) | Change::ExtraTags | Change::Foreign(_) => {
-            ("extra", "remove what is extra")
-        }
-        Change::Early(_) | Change::Late(_) => {
-            ("out of order", "write the fields in the order of their definition")
-        }
+        Change::Twice | Change::FramedTwice(_) => ("written twice", "remove the duplicate"),
+        Change::Stray(1) => ("extra", "remove the extra byte"),
+        Change::Stray(size) => return ("extra".to_owned(), format!("remove the {size} extra bytes")),
+        Change::StrayText(_) => ("extra", "remove the extra string"),
+        Change::ExtraTags => ("extra", "remove the extra tagged_fields byte"),
+        Change::Foreign(foreign) => return ("extra".to_owned(), format!("remove {}", name(&foreign))),
+        Change::Early(_) | Change::Late(_) => ("out of order", "write the fields in schema order"),
         Change::Text(_) | Change::BareText(_) => ("text", "write the value in binary"),
         Change::Miscalculated if site.duty == Some(Duty::Checksum) && site.code == Code::Batch => {
-            ("wrong checksum", "take the CRC-32C of the rest of the batch")
+            ("wrong checksum", "compute the CRC-32C from attributes to the end of the batch")
         }
         Change::Miscalculated if site.duty == Some(Duty::Checksum) => {
-            ("wrong checksum", "take the CRC-32 of the rest of the message")
+            ("wrong checksum", "compute the CRC-32 from magic to the end of the message")
         }
         Change::Off(_) | Change::Miscalculated if mistake.is_recompressed => {
-            return (number(site, mistake.stated), "count the bytes that it covers".to_owned());
+            return (number(site, mistake.stated), "recompute the length after compressing".to_owned());
         }
         Change::Off(_)
         | Change::AnyCount
@@ -242,13 +275,15 @@ fn advice(mistake: &Mistake<'_>) -> (String, String) {
             }
             return (number(site, mistake.stated), help);
         }
-        Change::CountInBytes => ("counts bytes", "count the elements"),
-        Change::Characters(_) => ("counts characters", "count the bytes of the text in UTF-8"),
-        Change::Null(_) if site.is_nullable() => ("meant as null", "write null as this type encodes it"),
+        Change::CountInBytes => ("counts bytes", "write the number of elements"),
+        Change::Characters(_) => ("counts characters", "write the length in UTF-8 bytes"),
+        Change::Null(_) if site.is_nullable() => {
+            return ("meant as null".to_owned(), format!("write {} for null", null_bytes(site)));
+        }
         Change::Null(_) => ("null", "write an empty value"),
         Change::Absolute => ("absolute", "subtract the base value of the batch"),
         Change::Packed(_) => {
-            ("", "compress the records as the attributes say, in the format that Kafka reads")
+            ("", "use the codec from the batch attributes, with the framing that Kafka expects")
         }
         Change::Compressed => ("missing here", "compress only the records"),
         Change::Encoded(_) | Change::NotCompact | Change::LittleEndian => {
@@ -262,7 +297,7 @@ fn advice(mistake: &Mistake<'_>) -> (String, String) {
                 (Some(written), Some(right)) => {
                     (encoding(written), format!("write it as {}", encoding(right)))
                 }
-                _ => (String::new(), "encode it as its type says".to_owned()),
+                _ => (String::new(), "use the encoding of the field's type".to_owned()),
             };
         }
     };
@@ -403,12 +438,7 @@ fn sentence(mistake: &Mistake<'_>) -> Sentence {
         Change::CountInBytes => (number, "seems to count bytes instead of elements".to_owned()),
         Change::Characters(_) => (number, "seems to count characters instead of bytes".to_owned()),
         Change::Null(written) if site.is_nullable() => {
-            let right =
-                site.encoding().map_or_else(|| vec![site.null_marker()], |encoding| encoding.bytes(-1));
-            (
-                number,
-                format!("seems to be {} for null instead of {}", hex::pairs(written), hex::pairs(&right)),
-            )
+            (number, format!("seems to be {} for null instead of {}", hex::pairs(written), null_bytes(site)))
         }
         Change::Null(_) => (number, "seems to be null instead of 0".to_owned()),
         Change::Absolute => {
@@ -462,7 +492,7 @@ fn number(site: &Site<'_>, value: Option<i64>) -> String {
 fn other_number(mistake: &Mistake<'_>) -> String {
     let site = &mistake.edit.site;
     let text = format!(
-        "is {}, but seems to be meant as {}",
+        "is {}, but should probably be {}",
         number(site, mistake.stated),
         number(site, mistake.meant)
     );

@@ -19,7 +19,7 @@ use crate::input::text::wholeness::is_whole;
 pub(super) const FIELD: usize = 8;
 
 /// The note for characters that may be a field or a remark.
-pub(super) const TEXT_AMONG_HEX: &str = "this text is taken for a remark, not for bytes; write it in hex";
+pub(super) const TEXT_AMONG_HEX: &str = "this text is treated as a comment, not as bytes; write it in hex";
 
 /// The rows in consecutive lines that were read last.
 #[derive(Clone, Copy)]
@@ -350,7 +350,7 @@ impl<'a> Scanner<'a> {
             if let Some(pair) = pair {
                 literal
                     .notes
-                    .push(PlacedError::new(pair[0].at, "this hex follows a remark, and is left out"));
+                    .push(PlacedError::new(pair[0].at, "this hex follows a comment, and is left out"));
             } else if are_letters || is_announced {
                 literal.notes.push(PlacedError::new(line.at, TEXT_AMONG_HEX));
             }

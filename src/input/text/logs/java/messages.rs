@@ -75,8 +75,8 @@ pub(super) fn join<'a>(records: Vec<Record<'a>>, traffic: &mut Traffic) -> Vec<M
             length(&message.data.bytes).map_or(0, |length| length.saturating_sub(message.data.bytes.len()));
     }
     if let Some(message) = joiner.messages.iter().find(|message| message.data.omitted > 0) {
-        let note = "messages are incomplete, first this one: lines are missing, or the records of several \
-                    large messages alternate";
+        let note = "some messages are incomplete, starting here: lines are missing, or the TLS records of several \
+                    large messages are interleaved";
         traffic.note_loss(message.moment.line, note);
     }
     joiner.messages
@@ -138,8 +138,8 @@ impl<'a> Joiner<'a> {
             if let Some(length) = length(bytes).filter(|_| begins) {
                 let is_crowded = response_id(bytes).is_some_and(|id| self.crowded.contains(&(thread.0, id)));
                 if !is_request && request.is_none() && is_crowded {
-                    let note = "too many requests wait with the same correlation id, so this response and others \
-                                are not paired with theirs";
+                    let note = "too many in-flight requests have the same correlation id, so this response and \
+                                others are not paired with their requests";
                     traffic.note_loss(moment.line, note);
                 }
                 let data = part(length.min(left));
@@ -152,8 +152,8 @@ impl<'a> Joiner<'a> {
                 done += data.len();
                 self.extend(&candidates, moment, &data);
             } else {
-                let note = "records that are not part of a Kafka message are skipped, first this one: they \
-                            are of another protocol, or the start of their message is missing";
+                let note = "skipped TLS records that are not part of a Kafka message, starting here: they belong to \
+                            another protocol, or the start of their message is missing";
                 // The threads of other protocols are no loss.
                 traffic.is_incomplete |= self.threads.contains(&thread);
                 return traffic.note(moment.line, note);

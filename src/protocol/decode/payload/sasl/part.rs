@@ -36,7 +36,8 @@ parts! {
     ScramClientFirst = "token", "SCRAM client-first-message", "identity that the client claims";
     ScramServerFirst = "token", "SCRAM server-first-message", "what the client needs for its proof";
     ScramClientFinal = "token", "SCRAM client-final-message", "proves that the client knows the password";
-    ScramServerFinal = "token", "SCRAM server-final-message", "proves that the server knows the user, or refuses";
+    ScramServerFinal = "token", "SCRAM server-final-message", "proves that the server knows the user, or rejects the \
+        client";
     OauthClientFirst = "token", "OAUTHBEARER client message", "a token issued by an authorization server";
     OauthError = "token", "OAUTHBEARER server error", "reason why the server rejects the token, as JSON";
     OauthAbort = "token", "OAUTHBEARER client answer", "client's acknowledgement of the error";
