@@ -8,15 +8,14 @@ pub(super) static KIND: Kind = Kind {
     title: "Broker probably expects SASL",
     when: when! {
         any_of: [
-            "A broker closes at least two new connections of a host at the first request after ApiVersions, \
-             without a SaslHandshake before it. It serves no new connection without SASL.",
+            "A broker closes at least two new connections from a host at the first request after \
+             ApiVersions, with no SaslHandshake, and serves no new connection without SASL.",
         ],
-        severity: "It is always an error.",
+        severity: "Always an error.",
     },
-    why: "A SASL listener does this to clients that do not authenticate. So does a broker that cannot read \
-          the request; its log says which.",
-    action: "Set sasl.mechanism, the credentials, and security.protocol=SASL_SSL, or SASL_PLAINTEXT if the \
-             listener has no TLS, which leaves the login unencrypted.",
+    why: "A SASL listener disconnects clients that do not authenticate.",
+    action: "Set sasl.mechanism, the credentials and security.protocol=SASL_SSL. If the listener has no \
+             TLS, use SASL_PLAINTEXT, which leaves authentication unencrypted.",
     reference: "KIP-43",
     explains: &[(Link::Route, &[Id::NoResponse, Id::ReconnectLoop, Id::ConnectionChurn])],
     harm: Harm::Own,
@@ -46,24 +45,29 @@ pub(super) fn report(report: &mut Report<'_>) {
         {
             let api = report.catalogue.api_name(api);
             let name = report.cluster.client_name(client);
-            let detail =
-                format!("{name} sends {api} without a SaslHandshake, and the broker closes the connection");
-            let action = match report
-                .availability
-                .at(route.1)
-                .filter(|uptime| uptime.answers.last().is_some())
-            {
-                Some(uptime) if uptime.is_plaintext => {
-                    "Set sasl.mechanism, the credentials and security.protocol=SASL_PLAINTEXT, which sends a PLAIN \
-                     password or a token unencrypted. Prefer a listener with SASL_SSL if there is one."
-                }
-                Some(uptime) if !uptime.may_be_plaintext => {
-                    "Set sasl.mechanism, the credentials and security.protocol=SASL_SSL."
-                }
-                _ => KIND.action,
-            };
+            let detail = format!("Client {name} sent {api} without a SaslHandshake.");
+            let action =
+                match report.availability.at(route.1).filter(|uptime| uptime.answers.last().is_some()) {
+                    Some(uptime) if uptime.is_plaintext => {
+                        "Set sasl.mechanism, the credentials and security.protocol=SASL_PLAINTEXT, which \
+                         sends a PLAIN password or a token unencrypted. Prefer a listener with SASL_SSL if \
+                         there is one."
+                    }
+                    Some(uptime) if !uptime.may_be_plaintext => {
+                        "Set sasl.mechanism, the credentials and security.protocol=SASL_SSL."
+                    }
+                    _ => KIND.action,
+                };
             report
                 .add(&KIND, route, evidence, detail)
+                .and(format!(
+                    "The broker closed {} without responding.",
+                    counted(evidence.count, "such connection")
+                ))
+                .infer(
+                    "The listener requires SASL, and the client is not configured for it. A broker also \
+                     disconnects if it cannot parse a request, which the broker log would show.",
+                )
                 .involves([Key::Client(client)])
                 .contrasted()
                 .configured()

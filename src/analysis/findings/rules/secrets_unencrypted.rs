@@ -9,13 +9,13 @@ pub(super) static KIND: Kind = Kind {
     title: "Secrets sent without encryption",
     when: when! {
         any_of: [
-            "A message on a connection without TLS has a secret that is not part of a login, such as a \
-             password in a config or a delegation token.",
+            "A message without TLS contains a secret outside authentication, such as a config password or \
+             delegation token.",
         ],
-        severity: "It is always a warning.",
+        severity: "Always a warning.",
     },
-    why: "Everybody who can capture the traffic can read the passwords in configs, tokens and credentials.",
-    action: "Use a listener with TLS for administration. Then replace the secrets that were exposed.",
+    why: "Anyone who can capture the traffic can read these secrets.",
+    action: "Use a TLS listener for admin traffic, then rotate the exposed secrets.",
     reference: "Kafka documentation, security.protocol",
     explains: &[],
     harm: Harm::Risk,
@@ -50,11 +50,13 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     if state.has_unjudged {
-        report.not_judged("whether secrets are encrypted, since the log does not show if there is TLS");
+        report
+            .not_judged("whether secrets were encrypted, because the log does not show whether TLS was used");
     }
     for (client, (evidence, api)) in state.messages.iter() {
-        let detail = format!("messages with secrets, the first of {}", report.catalogue.api_name(*api));
-        report.add(&KIND, client, evidence, detail);
+        let detail = format!("{} carried secrets without TLS.", counted(evidence.count, "message"));
+        let api = format!("The first secret was exposed by the {} API.", report.catalogue.api_name(*api));
+        report.add(&KIND, client, evidence, detail).and(api);
     }
 }
 

@@ -8,17 +8,17 @@ use crate::analysis::names::stem;
 pub(super) static KIND: Kind = Kind {
     id: "separate-groups",
     severity: Info,
-    title: "Each instance has its own consumer group",
+    title: "Similarly named groups consume the same records",
     when: when! {
         any_of: [
-            "Two groups get the same 10 or more offsets of a topic, and their names differ only in a number \
-             or a random part.",
+            "Two groups whose names differ only in a number or random part fetch the same 10 or more \
+             offsets.",
         ],
-        severity: "It is always info.",
+        severity: "Always info.",
     },
-    why: "Each group gets all records and has its own offsets, so instances process them twice instead of sharing them.",
-    action: "Use one fixed group.id per application; a new id skips or repeats records. Different \
-             applications that share an id lose records to each other.",
+    why: "Every group receives all records, so instances in separate groups duplicate the work.",
+    action: "Use one fixed group.id per application. A new id skips or repeats records, and applications \
+             that share an id lose records to each other.",
     reference: "Kafka documentation, group.id",
     explains: &[],
     harm: Harm::Own,
@@ -54,10 +54,13 @@ pub(super) fn report(report: &mut Report<'_>) {
         {
             let names = listed(family.iter().map(|(name, _)| name));
             let detail = format!(
-                "gets {both} offsets of {} that another group also got; the groups are {names}",
+                "Fetched {both} offsets of {} that another group also fetched.",
                 second.place(cluster)
             );
-            report.add_imbalance(&KIND, second, &Evidence::of_move(&start), detail);
+            report
+                .add_imbalance(&KIND, second, &Evidence::of_move(&start), detail)
+                .and(format!("The groups have similar names: {names}."))
+                .infer("Each instance or run of one application generates its own group id.");
         }
     }
 }

@@ -10,16 +10,16 @@ use crate::analysis::settings::Library;
 pub(super) static KIND: Kind = Kind {
     id: "session-expired",
     severity: Warning,
-    title: "Member removed for missing heartbeats",
+    title: "Session expired after missed heartbeats",
     when: when! {
         any_of: [
-            "A member sends no heartbeat for longer than its session timeout, and then gets \
-             UNKNOWN_MEMBER_ID or gives up its member id. If the capture lacks the timeout, 6 s are assumed.",
+            "A member sends no heartbeat within its session timeout (6 s if unknown), then gets \
+             UNKNOWN_MEMBER_ID or drops its member id.",
         ],
-        severity: "It is always a warning.",
+        severity: "Always a warning.",
     },
-    why: "The group rebalances, the commits of the member fail, and its last records are processed again.",
-    action: "Look for a pause of the client, or processing that blocks its heartbeats.",
+    why: "The group rebalances, the member's commits fail, and uncommitted records are redelivered.",
+    action: "Look for a client pause, or for processing that blocks heartbeats.",
     reference: "KIP-62",
     explains: &[
         (Link::Group, &[Id::RecordsRepeated, Id::RecordsSkipped, Id::NoCommits, Id::RecordsLate]),
@@ -115,17 +115,15 @@ impl State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for ((client, group), Expired { evidence, member, coordinator, silence, message }) in state.found.iter() {
-        let detail = format!(
-            "sent no heartbeat for {silence}, and was removed from group {}",
-            report.cluster.group_name(group)
-        );
+        let name = report.cluster.group_name(group);
+        let detail = format!("Sent no heartbeat for {silence} and dropped out of group {name}.");
         let unexplained = state.unexplained.get((client, group)).copied().flatten();
         let mut action = advice(report.library(client), member.protocol);
         if member.is_static() && report.library(client).has("max.poll.interval.ms") {
             action.insert_str(
                 0,
-                "A static member stops its heartbeats when it exceeds max.poll.interval.ms, so check its log for that \
-                 first. ",
+                "First check the client log for a poll timeout: a static member stops sending heartbeats \
+                 when it exceeds max.poll.interval.ms. ",
             );
         }
         let finding = report
@@ -135,9 +133,11 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .may_begin_at(unexplained.min(member.seen.time))
             .lasts_until(evidence.last().map(|last| last + REJOINING))
             .involves([Key::Group(group), Key::Broker(*coordinator)])
-            .fact("silenceMs", silence.as_millis());
+            .in_brief(format!("Session expired, no heartbeat for {silence}"))
+            .fact("silenceMs", silence.as_millis())
+            .fact("group", name);
         if let Some(timeout) = member.session_timeout_ms {
-            finding.and(format!("its session timeout is {timeout} ms")).fact("sessionTimeoutMs", timeout);
+            finding.and(format!("The session timeout is {timeout} ms.")).fact("sessionTimeoutMs", timeout);
         }
         if let Some(text) = message {
             finding.quote(text);
@@ -151,15 +151,12 @@ fn advice(library: Library, protocol: Protocol) -> String {
         Library::Aiokafka => "Move blocking work off the event loop, which also sends the heartbeats.",
         Library::KafkaPython | Library::Other | Library::Unknown => KIND.action,
         _ => {
-            "This client sends heartbeats in the background, so look for a pause of the whole process, \
-             or at its connection to the coordinator."
+            "Look for a pause of the whole process or a bad connection to the coordinator, because this \
+             client sends heartbeats in the background."
         }
     };
     let timeout = session_timeout_config(protocol);
-    format!(
-        "{cause} Or increase {timeout}, which leaves the partitions of a dead member unread for \
-         longer."
-    )
+    format!("{cause} Alternatively, increase {timeout}, which delays failover when a member dies.")
 }
 
 #[cfg(test)]
@@ -194,7 +191,7 @@ mod tests {
         let request = [member.clone(), int("MemberEpoch", 1)];
         let mut talk = checked().repeat(1, 50_000, |talk, _| talk.group(50000, api, &request, &request));
         talk.group(50000, api, &request, &[int("ErrorCode", 25), text("ErrorMessage", "No such member.")]);
-        talk.assert_cause("session-expired", Warning, "the broker says: \"No such member.\"");
+        talk.assert_cause("session-expired", Warning, "The broker's error message is \"No such member.\"");
     }
 
     #[test]

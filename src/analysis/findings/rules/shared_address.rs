@@ -10,16 +10,14 @@ pub(super) static KIND: Kind = Kind {
     title: "Several brokers advertise the same address",
     when: when! {
         any_of: [
-            "A Metadata response has the same host and port for different node ids.",
+            "Metadata lists the same host and port for different brokers.",
         ],
-        severity: "It is an error if a client then gets three errors about the leader or the coordinator \
-                   over at least 1 s. Otherwise it is info, since a proxy that understands Kafka can route \
-                   the requests.",
+        severity: "Error if a client then gets three leader or coordinator errors over at least 1 s. \
+                   Otherwise info, because a Kafka-aware proxy can route requests.",
     },
-    why: "Clients must reach the specific broker that leads a partition. A load balancer cannot know which \
-          one they mean.",
-    action: "Give each broker its own host or port in advertised.listeners, and use the load balancer only \
-             in bootstrap.servers.",
+    why: "Clients must reach each partition's leader, which a TCP load balancer cannot identify.",
+    action: "Give each broker its own host or port in advertised.listeners. Use a load balancer only in \
+             bootstrap.servers.",
     reference: "Kafka documentation, advertised.listeners",
     explains: &[(Link::Broker, &[Id::WrongBroker, Id::MetadataStorm, Id::ConnectionChurn, Id::ErrorBurst])],
     harm: Harm::Own,
@@ -87,7 +85,7 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (node, Shared { evidence, address, port, nodes, sources }) in state.shared.iter() {
-        let detail = format!("brokers {} all advertise {address}", listed(nodes));
+        let detail = format!("Brokers {} all advertised {address}.", listed(nodes));
         let finding = report
             .add(&KIND, Subject::Broker(address.clone()), evidence, detail)
             .configured()
@@ -104,10 +102,13 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             }
         }
         match error {
-            Some(error) => finding.and(format!("requests reach the wrong one and get {error}")),
+            Some(error) => finding.and(format!("Requests were repeatedly rejected with {error}.")).infer(
+                "The address leads to a load balancer or to just one of the brokers, so requests \
+                 reach the wrong broker.",
+            ),
             None => finding.rate(Info, true).advise(
-                "Nothing needs to change if a proxy that understands Kafka is at this address. Otherwise give each \
-                 broker its own host or port in advertised.listeners.",
+                "Unless this address is a Kafka-aware proxy, give each broker its own host or port \
+                 in advertised.listeners.",
             ),
         };
     }
@@ -128,7 +129,7 @@ mod tests {
             );
             talk.repeat(5, 600, |talk, number| talk.produce(50000, 1, if number < errors { 6 } else { 0 }))
         };
-        talk(9092, 4).assert_cause("shared-address", Error, "brokers 1, 2 all advertise lb:9092");
+        talk(9092, 4).assert_cause("shared-address", Error, "Brokers 1, 2 all advertised lb:9092");
         assert_eq!(talk(9092, 0).causes(), [("shared-address", Info)]);
         assert_eq!(talk(9092, 1).causes(), [("shared-address", Info)]);
         assert_eq!(talk(9093, 4).found(), []);

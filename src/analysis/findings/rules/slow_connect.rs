@@ -10,15 +10,14 @@ pub(super) static KIND: Kind = Kind {
     title: "Slow connection setup",
     when: when! {
         any_of: [
-            "On two connections of a host to a listener, the same phase takes 1 s or more: the TCP \
-             handshake, the TLS handshake or the login. A phase that the client gives up counts from 0.5 s \
-             on.",
+            "The same phase (TCP handshake, TLS handshake or authentication) takes at least 1 s on two \
+             connections from a host to a listener. An abandoned phase counts from 0.5 s.",
         ],
-        severity: "It is a warning. It is info if more connections are quick than slow, or if the phase \
-                   takes less than 2 s on average and the client never gives up.",
+        severity: "Warning. Info if most connections are fast, or if the phase averages under 2 s and is \
+                   never abandoned.",
     },
-    why: "Each new connection waits for that, and clients give up after their timeout for connecting.",
-    action: "Look at the load of the broker, and at the network on the way.",
+    why: "Requests wait for the connection, and clients may time out.",
+    action: "Check the broker's load and the network path.",
     reference: "KIP-601",
     explains: &[(Link::Route, &[Id::RequestTimeout, Id::ReconnectLoop, Id::ConnectionChurn, Id::TlsRefused])],
     harm: Harm::Own,
@@ -105,15 +104,16 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let length = mean(|slow| slow.length);
         let at_broker = mean(|slow| slow.at_broker);
         let is_broker_slow = at_broker >= length / 2;
-        let name = match kind {
-            PhaseKind::Tcp => "TCP handshake",
-            PhaseKind::Tls => "TLS handshake",
-            PhaseKind::Login => "login",
+        let (name, phase) = match kind {
+            PhaseKind::Tcp => ("TCP handshake", "the TCP handshake"),
+            PhaseKind::Tls => ("TLS handshake", "the TLS handshake"),
+            PhaseKind::Login => ("login", "authentication"),
         };
+        let connections = counted(evidence.count, "connection");
         let detail = if is_never_finished {
-            format!("the {name} is too slow for the client, which gives up after {length}")
+            format!("The client gave up on {connections} during {phase}, after {length} on average.")
         } else {
-            format!("the {name} takes {length} on average")
+            format!("On {connections}, {phase} took {length} on average.")
         };
         let finding = report
             .add(&KIND, route, &evidence, detail)
@@ -121,60 +121,72 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .involves(all().filter_map(|slow| slow.client).map(Key::Client))
             .may_begin_at(evidence.first().map(|first| first - length))
             .lasts_until(all().filter_map(|slow| slow.last_end).max())
+            .in_brief(format!("Slow connection setup, {length} on average"))
             .fact("phase", name)
             .fact("meanMs", length.as_millis());
         if group.len() > 1 {
-            let others = listed(group[1..].iter().map(|(route, ..)| route.1));
-            finding.and(format!("that includes its connections to {others}"));
+            let others = Vec::from_iter(group[1..].iter().map(|(route, ..)| route.1.to_string()));
+            finding.and(format!("This includes connections to {}.", listed(&others)));
+            finding.fact("otherBrokers", others);
         }
         if kind != PhaseKind::Tcp && !is_never_finished {
-            finding.and(format!("the client waits {at_broker} of that for the broker"));
+            finding.and(format!("The client spent {at_broker} of that time waiting for the broker."));
         }
         if abandoned > 0 && !is_never_finished {
-            finding.and(format!("it gave up {}", counted(abandoned, "connection")));
+            finding.and(format!("The client gave up on {}.", counted(abandoned, "connection")));
         }
         let quick: u64 = all().map(|slow| slow.quick).sum();
         finding.rate(Info, quick > evidence.count || length < SERIOUS && abandoned == 0);
-        finding.advise(advice(kind, is_broker_slow, first.mechanism.as_deref().unwrap_or_default()));
         // A login has at least SaslHandshake and one token.
         let trips = if kind == PhaseKind::Login { 2 } else { 1 };
         if let Some(trip) = state.long_trip(group.iter().map(|(route, ..)| *route), evidence.count)
             && trip >= length / trips / 2
         {
-            finding.because(
-                format!("a round trip takes {trip}"),
-                "Most of the time is spent on the network. Keep connections open, or move the client closer.",
+            finding.and(format!("The network round trip took {trip}.")).because(
+                "Network latency accounts for most of the delay.",
+                "Reuse connections, or move the client closer to the broker.",
             );
+        } else {
+            let (cause, remedy) =
+                advice(kind, is_broker_slow, first.mechanism.as_deref().unwrap_or_default());
+            finding.because(cause, remedy);
         }
         if abandoned > 0 {
-            finding.action += " A longer socket.connection.setup.timeout.ms lets the client wait for it.";
+            finding.action += " To let the client wait longer, increase socket.connection.setup.timeout.ms.";
         }
     }
 }
 
-fn advice(kind: PhaseKind, is_broker_slow: bool, mechanism: &str) -> &'static str {
+/// The likely cause and its remedy.
+fn advice(kind: PhaseKind, is_broker_slow: bool, mechanism: &str) -> (&'static str, &'static str) {
     match (kind, is_broker_slow, mechanism) {
-        (PhaseKind::Tcp, ..) => {
-            "The first SYN gets no answer in time. Look for loss or delay on the network, or for a full accept queue at the broker: \
-             socket.listen.backlog.size, max.connections and max.connection.creation.rate."
-        }
-        (PhaseKind::Tls, true, _) => {
-            "The broker answers the ClientHello late. Check its reverse DNS lookup of the client's address, its limit on \
-             the rate of new connections, and the load of its network threads."
-        }
-        (PhaseKind::Tls, false, _) => {
-            "The client is slow to continue. Check its load, its lookups of revoked certificates, and its DNS."
-        }
-        (PhaseKind::Login, true, _) => {
-            "The broker answers the login late. Look at the service with which it checks credentials, at its limit on \
-             the rate of new connections, and at the load of its network threads."
-        }
-        (PhaseKind::Login, false, "SCRAM-SHA-256" | "SCRAM-SHA-512") => {
-            "The client is slow to compute its proof. Check its load, and the iterations of the user's credentials."
-        }
-        (PhaseKind::Login, false, _) => {
-            "The client is slow to send its credentials. Look at where it gets them from."
-        }
+        (PhaseKind::Tcp, ..) => (
+            "Packet loss, network delay, or a full accept queue on the broker.",
+            "Check the network path, and the broker's socket.listen.backlog.size, max.connections and \
+             max.connection.creation.rate.",
+        ),
+        (PhaseKind::Tls, true, _) => (
+            "The broker is slow to answer the ClientHello.",
+            "On the broker, check reverse DNS lookups of the client's address, the connection rate limit, \
+             and the load on the network threads.",
+        ),
+        (PhaseKind::Tls, false, _) => (
+            "The client is slow to continue the handshake.",
+            "On the client, check the load, certificate revocation lookups and DNS.",
+        ),
+        (PhaseKind::Login, true, _) => (
+            "The broker is slow to answer authentication requests.",
+            "On the broker, check the service that validates credentials, the connection rate limit, and \
+             the load on the network threads.",
+        ),
+        (PhaseKind::Login, false, "SCRAM-SHA-256" | "SCRAM-SHA-512") => (
+            "The client is slow to compute its SCRAM proof.",
+            "Check the client's load and the iteration count of the user's SCRAM credentials.",
+        ),
+        (PhaseKind::Login, false, _) => (
+            "The client is slow to obtain its credentials.",
+            "On the client, check the credential source, such as a token endpoint.",
+        ),
     }
 }
 
@@ -194,8 +206,8 @@ mod tests {
             });
             talk.action("slow-connect")
         };
-        assert!(action(690).starts_with("Most of the time is spent on the network"));
-        assert!(action(120).starts_with("The broker answers the login late"));
+        assert!(action(690).starts_with("Reuse connections, or move the client closer"));
+        assert!(action(120).starts_with("On the broker, check the service that validates credentials"));
     }
 
     #[test]
@@ -213,8 +225,8 @@ mod tests {
             talk.findings().into_iter().find(|found| found.kind.id == "slow-connect").unwrap().action
         };
         assert!(
-            action(talk(3000, 1)).starts_with("The broker")
-                && action(talk(1, 3000)).starts_with("The client")
+            action(talk(3000, 1)).starts_with("On the broker")
+                && action(talk(1, 3000)).starts_with("On the client")
         );
         assert!(talk(400, 400).found().iter().all(|(id, _)| *id != "slow-connect"));
     }

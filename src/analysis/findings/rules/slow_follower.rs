@@ -10,18 +10,17 @@ use crate::analysis::findings::views::availability::identified;
 pub(super) static KIND: Kind = Kind {
     id: "slow-follower",
     severity: Warning,
-    title: "A follower holds up acks=all",
+    title: "Slow follower delays acks=all writes",
     when: when! {
         any_of: [
-            "Writes with acks=all take 250 ms or more, and for at least half of that time a follower does \
-             not fetch, or lets the leader wait for more data. These writes add up to 1 s. The capture must \
-             include the replication traffic.",
+            "Writes with acks=all take at least 250 ms each and 1 s in total. For at least half that time, \
+             a follower is not fetching or its Fetch waits for more data. Requires replication traffic.",
         ],
-        severity: "It is a warning if they add up to 3 s, and otherwise info.",
+        severity: "Warning if the writes total 3 s, otherwise info.",
     },
-    why: "The leader answers only when all in-sync replicas have the records. A slow one stays in sync for \
+    why: "The leader waits for all in-sync replicas, and a slow follower stays in the ISR for \
           replica.lag.time.max.ms.",
-    action: "Look at the follower, not at the leader: its garbage collection, its disk, and its network.",
+    action: "Check the follower for GC pauses, a slow disk and network problems.",
     reference: "Kafka documentation, replica.lag.time.max.ms",
     explains: &[
         (Link::Partition, &[Id::SlowResponses, Id::RequestTimeout]),
@@ -186,8 +185,11 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             continue;
         };
         let follower = cluster.node_of(slowest.partition, node);
+        let source = cluster
+            .node_at(leader)
+            .map_or_else(|| format!("the leader at {leader}"), |id| format!("broker {id} ({leader})"));
         let detail = format!(
-            "acks=all writes to {} wait up to {} for {} to fetch from {leader}",
+            "Writes to {} with acks=all waited up to {} for {} to fetch from {source}.",
             cluster.partition_name(slowest.partition),
             slowest.time,
             node_name(cluster, follower)
@@ -201,20 +203,32 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .may_begin_at(waits.start)
             .episode((leader, node), waits.total.as_nanos())
             .rate(Info, waits.total < SERIOUS)
+            .in_brief(format!("Writes waited up to {} for broker {node}", slowest.time))
             .fact("follower", node)
             .fact("leader", leader.to_string())
-            .fact("longestMs", slowest.time.as_millis());
+            .fact("longestMs", slowest.time.as_millis())
+            .fact("topic", cluster.topic_name(slowest.partition.topic))
+            .fact("partition", slowest.partition.index);
         let others =
             waits.slowest.iter().filter(is_followed).filter(|write| write.partition != slowest.partition);
-        let others = listed(others.map(|write| cluster.partition_name(write.partition)));
+        let others = Vec::from_iter(others.map(|write| cluster.partition_name(write.partition)));
         if !others.is_empty() {
-            finding.and(format!("the count includes writes to {others}"));
+            finding
+                .and(format!("The count includes slow writes to {}.", listed(&others)))
+                .fact("otherPartitions", others);
         }
         if let Some((min_bytes, max_wait_ms)) = slowest.held {
             finding
                 .refutes(&[Id::PacketLoss])
-                .and(format!("its requests let the leader wait up to {max_wait_ms} ms for {min_bytes} bytes"))
-                .advise("Set replica.fetch.min.bytes of the follower back to 1, or lower its replica.fetch.wait.max.ms.");
+                .and(format!(
+                    "The follower's Fetch requests asked the leader to wait up to {max_wait_ms} ms for \
+                     {min_bytes} bytes."
+                ))
+                .because(
+                    "The follower's replica.fetch.min.bytes is too high for this write rate.",
+                    "On the follower, set replica.fetch.min.bytes back to 1, or reduce \
+                     replica.fetch.wait.max.ms.",
+                );
         }
     }
 }
@@ -276,7 +290,11 @@ mod tests {
                 talk.confirm(50000, id, &[]);
             })
         };
-        talk(1500).assert_cause("slow-follower", Warning, "orders-0 wait up to 1.50 s for broker 3");
+        talk(1500).assert_cause(
+            "slow-follower",
+            Warning,
+            "orders-0 with acks=all waited up to 1.50 s for broker 3",
+        );
         assert_eq!(talk(0).causes(), [("slow-responses", Warning)]);
     }
 
@@ -292,7 +310,7 @@ mod tests {
         });
         let details = talk.details();
         let (_, detail) = details.iter().find(|(id, _)| *id == "slow-follower").unwrap();
-        assert!(detail.starts_with("acks=all writes to orders-1 wait up to 2.00 s"), "{detail}");
-        assert!(detail.ends_with("includes writes to orders-0"), "{detail}");
+        assert!(detail.starts_with("Writes to orders-1 with acks=all waited up to 2.00 s"), "{detail}");
+        assert!(detail.ends_with("includes slow writes to orders-0."), "{detail}");
     }
 }

@@ -11,23 +11,21 @@ use crate::support::sort::IndexSort;
 pub(super) static KIND: Kind = Kind {
     id: "slow-rebalance",
     severity: Warning,
-    title: "Rebalance waits for a member",
+    title: "Slow rebalance",
     when: when! {
         any_of: [
-            "A JoinGroup request waits for 15 s or more.",
-            "A member waits for 5 s or more, to join or for its first partitions, until the session of a \
-             silent member expires. If the session timeout is unknown, the wait must last for 11 s. If it is \
-             known and the rebalance does not end, the wait must last for 15 s.",
-            "A member of a classic group falls silent, and the next rebalance comes just as its session \
-             expires.",
+            "A JoinGroup request waits at least 15 s.",
+            "A member waits at least 5 s to join or get its first partitions, until a silent member's \
+             session expires. The threshold is 11 s if the session timeout is unknown, or else 15 s if the \
+             rebalance never ends.",
+            "A classic group rebalances just as a silent member's session expires.",
         ],
-        severity: "It is a warning. It is info if only the time of the next rebalance shows the expiry, and \
-                   the silent member was replaced in less than 15 s.",
+        severity: "Warning. Info if only the rebalance's timing shows the expiry, and the member was \
+                   replaced within 15 s.",
     },
-    why: "The coordinator waits until every known member has joined again or timed out. With eager \
-          assignors, nobody consumes meanwhile.",
-    action: "Look for a member that is busy and must poll sooner, or one that stopped without leaving the \
-             group and holds it up until its session expires.",
+    why: "Partitions go unconsumed while the coordinator waits for a member. With eager rebalancing, the \
+          whole group stops.",
+    action: "Look for a member that polls too rarely, or that stopped without leaving the group.",
     reference: "KIP-62 and KIP-848",
     explains: &[(Link::Group, &[Id::GrowingLag, Id::KeepsFailing, Id::IdleMembers])],
     harm: Harm::Own,
@@ -313,7 +311,8 @@ fn report_expiry(expiry: &Expiry<'_>, report: &mut Report<'_>) {
     evidence.extend_to(generation.response.time);
     let cluster = report.cluster;
     let finding = report
-        .add(&KIND, group, &evidence, format!("it takes {silence} until a member is replaced"))
+        .add(&KIND, group, &evidence, format!("The group took {silence} to replace a member."))
+        .in_brief(format!("Group took {silence} to replace a member"))
         .involves([
             Key::Client(member.client),
             Key::Client(generation.client),
@@ -333,9 +332,10 @@ fn report_waits(waits: &[(&Wait, Option<&Presence>)], report: &mut Report<'_>) {
         evidence.add(wait.request);
         evidence.extend_to(Some(wait.end));
     }
-    let goal = if longest.is_join { "to join" } else { "for partitions" };
+    let goal = if longest.is_join { "to join the group" } else { "for partitions" };
     let finding = report
-        .add(&KIND, longest.group, &evidence, format!("members wait up to {} {goal}", longest.length()))
+        .add(&KIND, longest.group, &evidence, format!("Members waited up to {} {goal}.", longest.length()))
+        .in_brief(format!("Slow rebalance, waits of up to {}", longest.length()))
         .lacks_cause(KIND.action)
         .involves(silent.map(|member| member.client).or(longest.busy).map(Key::Client))
         .involves(
@@ -345,9 +345,10 @@ fn report_waits(waits: &[(&Wait, Option<&Presence>)], report: &mut Report<'_>) {
     finding.refutes(&[Id::MemberVanished]);
     if let Some(name) = longest.busy.map(|client| cluster.client_name(client)) {
         finding
-            .and(format!("{name} sends heartbeats meanwhile, but does not join"))
-            .advise(
-                "That member is busy with its records. Let it poll sooner, or take fewer records at a time.",
+            .and(format!("Member {name} kept sending heartbeats but did not rejoin during that time."))
+            .because(
+                format!("Member {name} was busy processing records, which held up the rebalance."),
+                "Make that consumer poll more often, or process fewer records per poll.",
             )
             .fact("busyClientId", name);
     } else if let Some(member) = silent {
@@ -359,19 +360,24 @@ fn report_waits(waits: &[(&Wait, Option<&Presence>)], report: &mut Report<'_>) {
 /// `timed_out_ms` is as in [`Wait`].
 fn blame_silence(finding: &mut Finding, member: &Presence, timed_out_ms: Option<i32>, cluster: &Cluster) {
     let name = cluster.client_name(member.client);
-    let timeout = match (timed_out_ms, member.session_timeout_ms) {
-        (Some(timeout), _) => format!("rebalance timeout of {timeout} ms"),
-        (None, Some(timeout)) => format!("session timeout of {timeout} ms"),
-        (None, None) => "session timeout".to_owned(),
+    finding.and(format!("Member {name} went silent without leaving the group."));
+    let (timer, timeout_ms) = match timed_out_ms {
+        Some(_) => ("rebalance", timed_out_ms),
+        None => ("session", member.session_timeout_ms),
     };
+    if let Some(timeout) = timeout_ms {
+        finding.and(format!("The {timer} timeout is {timeout} ms."));
+    }
     finding
-        .and(format!(
-            "an earlier member ({name}) fell silent without leaving, and the group waits for its {timeout}"
+        .infer(format!(
+            "The member stopped, hung or lost its connection, so the group had to wait for the \
+             {timer} timeout."
         ))
         .advise(format!("{} {}", advice_on_leaving(member, cluster), advice_on_timeout(member)))
         .refutes(if member.hung_up.is_some() { &[] } else { &[Id::MemberVanished] })
         .fact("silentClientId", name)
-        .known("sessionTimeoutMs", member.session_timeout_ms);
+        .known("sessionTimeoutMs", member.session_timeout_ms)
+        .known("rebalanceTimeoutMs", timed_out_ms);
 }
 
 #[cfg(test)]
@@ -400,7 +406,7 @@ mod tests {
             talk.exchange(50001, ("JoinGroup", 5), 9000, &[text("GroupId", "billing")], &[]);
             talk
         };
-        talk(false).assert_cause("slow-rebalance", Warning, "session timeout of 10000 ms");
+        talk(false).assert_cause("slow-rebalance", Warning, "session timeout is 10000 ms");
         assert_eq!(talk(true).found(), []);
     }
 
@@ -462,7 +468,7 @@ mod tests {
         };
         let after = |silence, leaves| found(silence, leaves, true);
         assert_eq!(found(11_000, false, false), []);
-        assert!(after(11_000, false)[0].1.contains("fell silent without leaving"));
+        assert!(after(11_000, false)[0].1.contains("went silent without leaving"));
         assert_eq!([after(11_000, true), after(4000, false), after(60_000, false)], [[], [], []]);
     }
 }

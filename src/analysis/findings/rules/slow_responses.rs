@@ -12,17 +12,16 @@ pub(super) static KIND: Kind = Kind {
     title: "Slow responses",
     when: when! {
         any_of: [
-            "One response is late by 2 s or more. Its delay is the time until its first byte, less what the \
-             request asks the broker to wait, plus the transfer of both messages if that takes 1 s or more.",
-            "Responses of one broker for one API are each late by 250 ms or more, and by 3 s in total. They \
-             add up as long as they are 5 % of the responses for the same clients and partitions.",
-            "A response is at least 5 s late when the capture ends, and the capture shows that its \
-             connection is still open.",
+            "One response is at least 2 s late. The delay is the time to first byte, minus any requested \
+             wait, plus transfer time if that reaches 1 s.",
+            "A broker's responses for one API are each at least 250 ms late, 3 s in total, and make up at \
+             least 5 % of the responses for those clients and partitions.",
+            "The capture ends with a response 5 s overdue on an open connection.",
         ],
-        severity: "It is a warning if the delays add up to 5 s, and otherwise info.",
+        severity: "Warning if the delays total 5 s, otherwise info.",
     },
-    why: "Later requests of the connection wait too, and clients time out.",
-    action: "Look at the load of the broker or of a proxy on the way, and at the network between them and the client.",
+    why: "Later requests on the connection also wait, and clients may time out.",
+    action: "Check the load on the broker and any proxy, and the network path to the client.",
     reference: "Kafka documentation, monitoring, TotalTimeMs",
     explains: &[(Link::Broker, &[Id::RequestTimeout, Id::ProducerWaits])],
     harm: Harm::Passing,
@@ -213,15 +212,17 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     if state.left_behind > 0 {
         let requests = counted(state.left_behind, "request");
-        report.not_judged(format!("{requests} without a response, whose connection can have ended unseen"));
+        report.not_judged(format!(
+            "{requests} without a response, because the capture may have missed a disconnect"
+        ));
     }
     for ((broker, api), Episode { evidence, others, facts: delays, .. }) in state.late.iter() {
         let name = report.catalogue.api_name(api).into_owned();
         let late = evidence.count;
         let longest = delays.longest;
         let detail = match late {
-            1 => format!("1 {name} response is late, by {longest}"),
-            _ => format!("{late} of {} {name} responses are late, by up to {longest}", late + others),
+            1 => format!("1 {name} response was delayed by {longest}."),
+            _ => format!("{late} of {} {name} responses were delayed by up to {longest}.", late + others),
         };
         let clients = delays.clients.iter().copied();
         let finding = report
@@ -233,9 +234,14 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .may_begin_at(delays.onset)
             .episode(api, delays.total.as_nanos())
             .rate(Info, delays.total < SERIOUS);
-        finding.fact("api", name).fact("longestMs", delays.longest.as_millis());
+        finding
+            .in_brief(format!("{name} responses delayed up to {longest}"))
+            .fact("api", name)
+            .fact("longestMs", delays.longest.as_millis())
+            .fact("lateResponses", late as i64)
+            .fact("responses", (late + others) as i64);
         if delays.is_pending {
-            finding.and("the slowest had not come by the end of the capture");
+            finding.and("The slowest request was still unanswered when the capture ended.");
         }
         if explain_by_network(finding, delays, late) {
             // It ranks before packet loss too: loss that has not caused it is the overflow of a full link.
@@ -248,19 +254,23 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .involves(delays.internal.into_iter().flat_map(|scope| internal_replicas(cluster, scope)))
             .lacks_cause(KIND.action);
         let Some(partition) = delays.slowest else { continue };
-        finding.and(format!("the slowest is for {} with acks=all", cluster.partition_name(partition)));
+        let name = cluster.partition_name(partition);
+        finding
+            .and(format!("The slowest request was a write to {name} with acks=all."))
+            .fact("topic", cluster.topic_name(partition.topic))
+            .fact("partition", partition.index);
         if let Some(replicas) = cluster.replicas(partition) {
             let leader = cluster.node_at(broker).or(replicas.leader);
-            let followers = replicas.all.iter().filter(|id| Some(**id) != leader);
-            let followers = listed(followers.map(|id| node_name(cluster, cluster.node_of(partition, *id))));
+            let ids = Vec::from_iter(replicas.all.iter().copied().filter(|id| Some(*id) != leader));
+            let followers = listed(ids.iter().map(|id| node_name(cluster, cluster.node_of(partition, *id))));
             if followers.is_empty() {
                 continue;
             }
-            finding.and(format!("its followers are {followers}"));
+            finding.and(format!("The partition is replicated to {followers}.")).fact("followers", ids);
         }
         finding.lacks_cause(
-            "Either a follower is slow, or the leader or the network path to it. A capture on the leader \
-             that includes the replication tells them apart, and so does its metric RemoteTimeMs.",
+            "Check the leader's RemoteTimeMs metric, or capture its replication traffic, to \
+             tell a slow follower from a slow leader or network.",
         );
     }
 }
@@ -274,9 +284,9 @@ fn explain_by_network(finding: &mut Finding, delays: &Delays, late: u64) -> bool
         && round_trip.is_exact
         && trip >= total / late as i64 / 2
     {
-        finding.refutes(AT_BROKER).because(
-            format!("the round trip to the broker takes {trip}"),
-            "Most of the time is spent on the network. Move the client closer, or send more in each request.",
+        finding.refutes(AT_BROKER).and(format!("The network round trip to the broker took {trip}.")).because(
+            "Network latency accounts for most of the delay.",
+            "Move the client closer to the broker, or send more data per request.",
         );
         return true;
     }
@@ -285,32 +295,29 @@ fn explain_by_network(finding: &mut Finding, delays: &Delays, late: u64) -> bool
     }
     finding.refutes(AT_BROKER);
     if unacknowledged > transfers.time {
-        finding.because(
-            "most of that time passes on the network, before TCP acknowledges the requests",
-            "Most of the time is spent on the network, since even the host of a busy broker acknowledges \
-             data at once. Look for delay, loss or a full link between the client and that host.",
+        finding.and("Most of the delay came before TCP acknowledged the requests.").because(
+            "A network problem. A host acknowledges data immediately, even if its broker is busy.",
+            "Look for latency, packet loss or a saturated link between the client and the broker.",
         );
         return true;
     }
     let rate = transfers.bytes_per_second();
-    let speed = rate.map(|bytes| format!(", at {:.2} Mbit/s on a connection", bytes as f64 * 8.0 / 1e6));
     finding
-        .and(format!(
-            "most of that time is the transfer from the first byte to the last{}",
-            speed.unwrap_or_default()
-        ))
+        .and("Most of the delay was transfer time, from a message's first byte to its last.")
         .fact("transferMs", transfers.time.as_millis())
         .known("bytesPerSecond", rate);
+    if let Some(bytes) = rate {
+        finding.and(format!("The throughput was {:.2} Mbit/s per connection.", bytes as f64 * 8.0 / 1e6));
+    }
     if transfers.count >= TRANSFERS {
-        finding.advise(
-            "Most of the time is spent on the network. Check the bandwidth of the link and what else uses \
-             it, and the socket buffers if it is long. If that is fine, look for a broker that reads old \
-             records from a slow disk.",
+        finding.because(
+            "Network throughput is the bottleneck.",
+            "Check the link's bandwidth and competing traffic. On a high-latency link, check the socket \
+             buffer sizes too. If the network is fine, check whether the broker reads old records from a \
+             slow disk.",
         );
     } else {
-        finding.lacks_cause(
-            "Look at the network at that time, and for a pause of the sender in the middle of the message.",
-        );
+        finding.lacks_cause("Look for a network problem at that time, or a sender that paused mid-message.");
     }
     true
 }
@@ -444,13 +451,9 @@ mod tests {
             talk(3, times, false).assert_cause(
                 "slow-responses",
                 Warning,
-                "is the transfer from the first byte",
+                "Most of the delay was transfer time",
             );
-            assert!(
-                talk(3, times, false)
-                    .action("slow-responses")
-                    .starts_with("Most of the time is spent on the network")
-            );
+            assert!(talk(3, times, false).action("slow-responses").starts_with("Check the link's bandwidth"));
             assert!(talk(1, times, false).action("slow-responses").starts_with("The capture does not show"));
             assert_eq!(talk(3, times, true).found(), []);
         }
@@ -476,7 +479,7 @@ mod tests {
             });
             talk.action("slow-responses")
         };
-        assert!(action(Some(590)).starts_with("Most of the time is spent on the network"));
+        assert!(action(Some(590)).starts_with("Look for latency, packet loss or a saturated link"));
         // Some captures have only the segments with data.
         for acknowledgment in [Some(40), Some(200), None] {
             assert!(action(acknowledgment).starts_with("The capture does not show the cause"));
@@ -491,7 +494,7 @@ mod tests {
             talk.repeat(20, 100, |talk, _| talk.exchange(50000, ("ListOffsets", 5), 400, &[], &[]))
                 .action("slow-responses")
         };
-        assert!(action(380).starts_with("Most of the time is spent on the network"));
+        assert!(action(380).starts_with("Move the client closer"));
         assert!(action(5).starts_with("The capture does not show the cause"));
     }
 
@@ -503,7 +506,7 @@ mod tests {
             };
             checked().repeat(20, 100, ask).action("slow-responses")
         };
-        assert_eq!(action(400), "Deal with its cause first: see throttled.");
+        assert_eq!(action(400), "Fix the cause first: see throttled.");
         assert!(action(0).starts_with("The capture does not show the cause"));
     }
 }

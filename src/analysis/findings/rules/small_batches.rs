@@ -7,19 +7,17 @@ use crate::analysis::profiles::Activity;
 pub(super) static KIND: Kind = Kind {
     id: "small-batches",
     severity: Info,
-    title: "Records sent almost without batching",
+    title: "Producer barely batches records",
     when: when! {
         any_of: [
-            "A producer sends 1000 batches on one connection, at 100 or more per second, with fewer than \
-             two records on average.",
+            "A producer sends 1000 batches on one connection, at least 100 per second, averaging under two \
+             records.",
         ],
-        severity: "It is info. It is a warning if, for 2 s, its requests each wait a second behind 100 or \
-                   more others.",
+        severity: "Info. Warning if, for 2 s, requests each wait 1 s behind 100 others.",
     },
-    why: "Each request costs the same for one record as for hundreds, and a broker handles those of a connection one \
-          at a time.",
-    action: "Increase linger.ms, and wait for flush() only before exiting: records that wait in the producer are \
-             lost with it.",
+    why: "Every request has a fixed overhead, and a broker handles a connection's requests one at a time.",
+    action: "Increase linger.ms, and wait for flush() only before exiting. Buffered records are lost if \
+             the producer dies.",
     reference: "Kafka documentation, linger.ms",
     explains: &[(Link::Route, &[Id::ZeroWindow, Id::RequestTimeout, Id::SlowResponses])],
     harm: Harm::Own,
@@ -82,13 +80,17 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (client, longest, evidence) in state.batches.clients() {
         let average = longest.others_each();
         let rate = longest.evidence.rate();
-        let detail = format!("{average:.1} records per batch on average, {rate:.0} batches per second");
+        let detail = format!("Sent {rate:.0} batches per second, averaging {average:.1} records per batch.");
         let rounds =
             report.profiles.of(client).and_then(|profile| profile.paces.longest(Activity::Producing));
         let finding = report.add(&KIND, client, &evidence, detail);
+        finding.in_brief(format!("Only {average:.1} records per batch"));
         // An application that waits for each record would also wait for linger.ms each time.
         if rounds.is_some_and(|rounds| rounds.is_limiting()) {
-            finding.advise(super::producer_waits::KIND.action);
+            finding.because(
+                "The application waits for each record to be acknowledged before sending the next.",
+                super::producer_waits::KIND.action,
+            );
         }
         let queue = state.queues.get(client).and_then(Episodes::worst).filter(|queue| {
             queue.evidence.first() <= evidence.last().map(|last| last + queue.facts.longest)
@@ -97,9 +99,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         // Only with a queue does it involve a broker, and so explain what happens on the way there.
         if let Some(Episode { facts: Queue { broker, requests, longest }, .. }) = queue {
             finding
-                .and(format!(
-                    "up to {requests} requests queue up on the connection, and wait up to {longest}"
-                ))
+                .and(format!("Up to {requests} requests were queued on one connection."))
+                .and(format!("Requests waited up to {longest} for a response."))
                 .involves(broker.map(Key::Broker))
                 .fact("requestsInFlight", i64::from(*requests))
                 .fact("longestMs", longest.as_millis())
@@ -143,7 +144,7 @@ mod tests {
             waiting.into_iter().for_each(|id| talk.confirm(50000, id, &[]));
             talk
         };
-        talk(300).assert_cause("small-batches", Warning, "up to 300 requests queue up");
+        talk(300).assert_cause("small-batches", Warning, "Up to 300 requests were queued");
         assert_eq!(talk(20).causes(), [("small-batches", Info)]);
     }
 }

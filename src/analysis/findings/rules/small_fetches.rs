@@ -6,16 +6,16 @@ use crate::analysis::findings::tools::episodes::ConnectionEpisodes;
 pub(super) static KIND: Kind = Kind {
     id: "small-fetches",
     severity: Info,
-    title: "Many Fetch responses with few records",
+    title: "Many small Fetch responses",
     when: when! {
         any_of: [
-            "A consumer with fetch.min.bytes=1 gets 1000 responses with records on one connection, at 100 \
-             or more per second, with at most 1 KiB of records on average.",
+            "A consumer with fetch.min.bytes=1 gets 1000 non-empty responses on one connection, at least \
+             100 per second, averaging at most 1 KiB of records.",
         ],
-        severity: "It is always info.",
+        severity: "Always info.",
     },
-    why: "Each request costs the same for one record as for hundreds.",
-    action: "Increase fetch.min.bytes. Latency grows by at most fetch.max.wait.ms.",
+    why: "Every request has a fixed overhead, however little it returns.",
+    action: "Increase fetch.min.bytes. This adds at most fetch.max.wait.ms of latency.",
     reference: "Kafka documentation, fetch.min.bytes",
     explains: &[],
     harm: Harm::Own,
@@ -56,7 +56,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (client, longest, evidence) in state.0.clients() {
         let rate = longest.evidence.rate();
         let size = longest.others_each();
-        let detail = format!("{rate:.0} responses per second with {size:.0} bytes of records on average");
+        let detail = format!(
+            "Received {rate:.0} Fetch responses per second, averaging {size:.0} bytes of records \
+             each."
+        );
         report.add(&KIND, client, &evidence, detail);
     }
 }

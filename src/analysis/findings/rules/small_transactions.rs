@@ -9,14 +9,14 @@ pub(super) static KIND: Kind = Kind {
     title: "A transaction for almost every record",
     when: when! {
         any_of: [
-            "A producer ends 40 transactions in a row that have at most two records on average. It ends \
-             four or more per second, or spends half of its time waiting for the responses.",
+            "A producer ends 40 consecutive transactions averaging at most two records, and either ends at \
+             least four per second or spends half its time awaiting responses.",
         ],
-        severity: "It is always info.",
+        severity: "Always info.",
     },
-    why: "Each transaction takes several round trips, writes to the transaction log, and a marker in each partition.",
-    action: "Put more records into each transaction. They are then aborted together, and read_committed consumers \
-             see them later.",
+    why: "Each transaction costs several round trips, transaction log writes, and a marker per partition.",
+    action: "Put more records in each transaction. An abort then discards more records, and read_committed \
+             consumers wait longer.",
     reference: "KIP-98",
     explains: &[(Link::Client, &[Id::SmallBatches])],
     harm: Harm::Own,
@@ -31,11 +31,14 @@ pub(super) fn report(report: &mut Report<'_>) {
         report.profiles.paced_by(Activity::Transacting).filter(|(_, rounds)| rounds.count >= TRANSACTIONS)
     {
         let detail = format!(
-            "{:.0} transactions per second, with {:.1} records per transaction",
+            "Ran {:.0} transactions per second, averaging {:.1} records per transaction.",
             rounds.per_second(),
             rounds.records_each()
         );
-        report.add_rounds(&KIND, client, &rounds, detail);
+        report
+            .add_rounds(&KIND, client, &rounds, detail)
+            .in_brief(format!("Only {:.1} records per transaction", rounds.records_each()))
+            .fact("transactionsPerSecond", rounds.per_second().round() as i64);
     }
 }
 

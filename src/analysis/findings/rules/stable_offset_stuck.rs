@@ -7,20 +7,18 @@ use crate::analysis::findings::Finding;
 pub(super) static KIND: Kind = Kind {
     id: "stable-offset-stuck",
     severity: Warning,
-    title: "An open transaction blocks consumers",
+    title: "Open transaction blocks read_committed consumers",
     when: when! {
         any_of: [
-            "A read_committed consumer waits for 8 s at the same last stable offset, while the high \
-             watermark is beyond it.",
+            "A read_committed consumer waits at least 8 s at one last stable offset below the high \
+             watermark.",
         ],
-        severity: "It is a warning. It is info if the transaction then ends, if its producer is still \
-                   writing and has used less than half of its timeout, or if an earlier transaction took \
-                   about as long and ended.",
+        severity: "Warning. Info if the transaction then ends, its producer is still writing within half \
+                   its timeout, or an earlier transaction took about as long.",
     },
-    why: "With isolation.level=read_committed, nothing after the first record of an open transaction is \
-          delivered, whoever wrote it.",
-    action: "Find out why the producer does not commit. Abort a transaction only if `kafka-transactions.sh \
-             find-hanging` lists it, since that discards its records.",
+    why: "A read_committed consumer cannot read past an open transaction, even to other producers' records.",
+    action: "Find out why the producer has not committed. Abort the transaction only if \
+             `kafka-transactions.sh find-hanging` lists it: aborting discards its records.",
     reference: "KIP-98 and KIP-664",
     explains: &[(Link::Topic, &[Id::GrowingLag]), (Link::Transaction, &[Id::TransactionOpen])],
     harm: Harm::Own,
@@ -34,8 +32,9 @@ const STUCK: Duration = Duration::from_secs(8);
 const WAITING: Threshold = Threshold::times(2).lasting(STUCK);
 /// The longest wait for a working producer whose timeout is unknown: the default of transaction.timeout.ms.
 const USUAL_LIMIT: Duration = Duration::from_secs(60);
-const COMMIT_SOONER: &str = "If the delay matters, commit more often. A shorter transaction.timeout.ms is no \
-                             remedy: it aborts the transaction and discards its records.";
+const COMMIT_SOONER: &str = "If the delay matters, commit transactions more often. Do not shorten \
+                             transaction.timeout.ms instead: a timeout aborts the transaction and discards \
+                             its records.";
 
 pub(super) struct State(Rows<PartitionKey, Episodes<Wait>, 640>);
 
@@ -123,7 +122,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let Some((wait, evidence)) = current.filter(|(_, evidence)| evidence.duration() >= STUCK) else {
             if let Some(ended) = waits.ended() {
                 add(partition, &ended.facts, &ended.evidence, report)
-                    .and("then the transaction ended")
+                    .and("The transaction ended later in the capture.")
                     .rate(Info, true)
                     .advise(COMMIT_SOONER);
             }
@@ -135,25 +134,27 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let finding = add(partition, wait, &evidence, report);
         if let Some(Open { id, state, .. }) = holder {
             let name = cluster.transactional_id(*id);
-            let limit =
-                state.timeout_ms.map(|time| format!(", with a timeout of {time} ms")).unwrap_or_default();
             finding
-                .and(format!("the transaction is that of {name}{limit}"))
+                .and(format!("The open transaction has transactional id {name}."))
                 .involves([Key::Transaction(*id)])
                 .fact("transactionalId", name)
                 .known("timeoutMs", state.timeout_ms);
+            if let Some(timeout) = state.timeout_ms {
+                finding.and(format!("The transaction timeout is {timeout} ms."));
+            }
         }
         let is_usual = |earlier: &Episode<Wait>| {
             evidence.duration() < earlier.evidence.duration().min(USUAL_LIMIT) * 5 / 4
         };
         let outcome =
             if cluster.last_stable_offset(partition).is_some_and(|stable| stable.value > wait.offset) {
-                "then the transaction ended"
+                "The transaction ended later in the capture."
             } else if candidates.iter().any(|open| open.is_at_work(wait.offset, &evidence, cluster)) {
-                "its producer is still writing"
+                "A producer was still writing to an open transaction in this partition."
             } else if waits.ended().is_some_and(is_usual) {
-                "an earlier transaction took as long and ended"
+                "An earlier transaction ended after a similar or longer wait."
             } else {
+                finding.infer("A long-running or hanging transaction.");
                 continue;
             };
         finding.and(outcome).rate(Info, true).advise(COMMIT_SOONER);
@@ -182,16 +183,21 @@ fn add<'r>(
     let partition = report.named(partition);
     let name = cluster.partition_name(partition);
     let time = evidence.duration();
-    let detail = format!("waits with read_committed at the last stable offset {offset} of {name} for {time}");
+    let detail = format!(
+        "The read_committed consumer was blocked for {time} at last stable offset \
+         {offset} of {name}."
+    );
     let finding = report.add(&KIND, client, evidence, detail);
     finding.series = Some(("records held back", wait.held_back.points().to_vec()));
     finding
-        .and(format!("the high watermark is {high_watermark}"))
+        .and(format!("The high watermark was {high_watermark}."))
+        .in_brief(format!("Open transaction blocked reads for {time}"))
         .involves([Key::Partition(partition)])
         .fact("topic", cluster.topic_name(partition.topic))
         .fact("partition", partition.index)
         .fact("lastStableOffset", offset)
         .fact("highWatermark", high_watermark)
+        .fact("waitedMs", time.as_millis())
 }
 
 #[cfg(test)]

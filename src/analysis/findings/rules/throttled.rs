@@ -10,13 +10,13 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A response has a throttle time.",
-            "A broker refuses a request with THROTTLING_QUOTA_EXCEEDED.",
+            "A request is rejected with THROTTLING_QUOTA_EXCEEDED.",
         ],
-        severity: "It is a warning. A refusal is info if the request succeeds within 10 s.",
+        severity: "Warning. A rejection is info if a retry succeeds within 10 s.",
     },
-    why: "The client waits before it sends the next request.",
-    action: "Send less, or increase the quota with kafka-configs.sh, which leaves less of the broker to \
-             other clients.",
+    why: "Throttling delays the client's requests and limits its throughput.",
+    action: "Send less, or increase the quota with kafka-configs.sh, which leaves less capacity for other \
+             clients.",
     reference: "KIP-13 and KIP-219",
     explains: &[
         (Link::Client, &[Id::RecordsLate]),
@@ -86,9 +86,10 @@ fn report_throttle_times(state: &State, report: &mut Report<'_>) {
             _ => "request_percentage",
         };
         report
-            .add(&KIND, client, evidence, format!("responses with up to {longest_ms} ms to wait"))
+            .add(&KIND, client, evidence, format!("Responses had a throttle time of up to {longest_ms} ms."))
+            .in_brief(format!("Throttled for up to {longest_ms} ms"))
             .advise(format!(
-                "Increase the quota {quota} with kafka-configs.sh, which leaves less of the broker to \
+                "Increase the {quota} quota with kafka-configs.sh. This leaves less broker capacity for \
                  other clients."
             ))
             .involves(brokers.iter().copied().map(Key::Broker))
@@ -103,9 +104,9 @@ fn report_throttle_times(state: &State, report: &mut Report<'_>) {
 fn report_refusals(state: &State, report: &mut Report<'_>) {
     for failure in report.refused(&KIND) {
         if failure.success.is_none() || state.0.current((failure.client, failure.cluster)).is_none() {
-            report.add_failure(&KIND, failure).advise(
-                "Repeat the request after the throttle time, or increase the quota controller_mutation_rate.",
-            );
+            report
+                .add_failure(&KIND, failure)
+                .advise("Retry after the throttle time, or increase the controller_mutation_rate quota.");
         }
     }
 }
@@ -124,7 +125,7 @@ mod tests {
         let findings = found(250);
         assert_eq!(findings.len(), 1);
         assert_eq!(findings[0].kind.id, "throttled");
-        assert_eq!(findings[0].detail, "responses with up to 250 ms to wait");
+        assert_eq!(findings[0].detail, "Responses had a throttle time of up to 250 ms.");
         assert_eq!(findings[0].subject.to_string(), "client order-service at 10.0.0.1");
         assert!(found(0).is_empty());
     }

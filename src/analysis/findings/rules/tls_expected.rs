@@ -9,13 +9,12 @@ pub(super) static KIND: Kind = Kind {
     title: "Broker expects TLS",
     when: when! {
         any_of: [
-            "A broker answers an unencrypted request with a TLS alert.",
+            "A broker answers a plaintext request with a TLS alert.",
         ],
-        severity: "It is always an error.",
+        severity: "Always an error.",
     },
-    why: "The client sends requests without TLS. The broker answers with an alert and closes the \
-          connection.",
-    action: "Set security.protocol=SSL, or SASL_SSL if the listener also needs a login.",
+    why: "A TLS listener does not serve plaintext clients.",
+    action: "Set security.protocol=SSL, or SASL_SSL if the listener also requires SASL.",
     reference: "Kafka documentation, security.protocol",
     explains: &[(Link::Route, &[Id::ReconnectLoop, Id::ConnectionChurn, Id::RequestTimeout])],
     harm: Harm::Own,
@@ -26,8 +25,15 @@ pub(super) static KIND: Kind = Kind {
 pub(super) fn report(report: &mut Report<'_>) {
     let alert = Fate::Foreign(ForeignAnswer::TlsAlert);
     for found in report.cohorts.gather(|traits| (traits.fate == alert).then_some(traits.route)) {
+        let requests = counted(found.evidence.count, "plaintext request");
         report
-            .add(&KIND, found.key, &found.evidence, "TLS alert to a request")
+            .add(
+                &KIND,
+                found.key,
+                &found.evidence,
+                format!("The broker answered {requests} with a TLS alert."),
+            )
+            .infer("The listener requires TLS, and the client is not configured for it.")
             .involves(found.clients().map(Key::Client))
             .contrasted()
             .standing();

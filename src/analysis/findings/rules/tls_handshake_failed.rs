@@ -11,15 +11,15 @@ pub(super) static KIND: Kind = Kind {
     title: "TLS handshake failed",
     when: when! {
         any_of: [
-            "The client or the broker ends a TLS handshake with a fatal alert. No key log is needed, and \
-             the ports of well-known other services are skipped.",
+            "Either side aborts a TLS handshake with a fatal alert. Needs no key log, and skips other \
+             services' well-known ports.",
         ],
-        severity: "It is an error. It is a warning if a handshake of the same host succeeds within 10 s \
-                   after the last failure, and none did between the failures.",
+        severity: "Error. Warning if the host completes a handshake within 10 s of the last failure, but \
+                   none between failures.",
     },
-    why: "The client cannot send any request.",
-    action: "Look at the log of the side that sent the alert. Check the issuer, the host names and the \
-             validity period of the certificates.",
+    why: "The connection cannot carry any requests.",
+    action: "Check the log of the side that sent the alert, and the certificates' issuers, host names and \
+             validity periods.",
     reference: "RFC 8446, section 6.2",
     explains: &[(Link::Route, &[Id::ReconnectLoop, Id::ConnectionChurn, Id::NoResponse, Id::TlsRefused])],
     harm: Harm::Own,
@@ -50,19 +50,19 @@ pub(super) fn report(report: &mut Report<'_>) {
         let expiry = found.cohorts.iter().find_map(|(_, cohort)| cohort.expiry);
         let name = alert.map_or("an encrypted alert".to_owned(), |name| format!("the alert {name}"));
         let finding = report
-            .add(&KIND, route, evidence, format!("the {side} ends the handshake with {name}"))
+            .add(&KIND, route, evidence, format!("The {side} aborted the TLS handshake with {name}."))
             .contrasted();
         let expired = expiry.filter(|expiry| Some(*expiry) < evidence.last());
         let expired = expired
             .and_then(|time| jiff::Timestamp::from_second(time.as_secs()).ok())
             .map(|time| time.to_string());
         if let Some(time) = &expired {
-            finding.and(format!("the certificate of the broker expired at {time}"));
+            finding.and(format!("The broker's certificate expired at {time}."));
         }
-        finding.advise(advice(
-            by_client,
-            if by_client && expired.is_some() { Some("certificate_expired") } else { alert },
-        ));
+        let reason = if by_client && expired.is_some() { Some("certificate_expired") } else { alert };
+        if let Some((cause, remedy)) = advice(by_client, reason) {
+            finding.because(cause, remedy);
+        }
         let names = if by_client { CertifiedNames::of(&found.cohorts, cluster) } else { None };
         if let Some(names) = &names {
             names.explain(
@@ -73,24 +73,33 @@ pub(super) fn report(report: &mut Report<'_>) {
         // With a key log, the handshake shows which certificate the broker rejects.
         let subject = found.cohorts[0].0.identity.subject();
         if !by_client && found.all(|identity| identity.certificate == Some(ClientCertificate::Missing)) {
-            finding.and("the broker asks for a client certificate, and the client shows none").advise(
-                "Set ssl.keystore.location of the client. If it has a certificate, the broker does not list its \
-                 issuer as trusted, so the client keeps it back.",
+            finding.and("The broker requested a client certificate, but the client sent none.");
+            conclude(
+                finding,
+                "The client has no certificate, or withholds it because the broker does not list its CA as \
+                 trusted.",
+                "Set ssl.keystore.location on the client. If that is already set, check that the broker \
+                 trusts the certificate's CA.",
             );
         } else if let Some(subject) = subject
             && !by_client
             && found.all(|identity| matches!(identity.certificate, Some(ClientCertificate::Expired(_))))
         {
-            finding.because(
-                format!("the client certificate {subject} has expired"),
-                "Renew the certificate of the client. If that is done, restart the client, which has loaded the old one.",
+            finding.and(format!("The client certificate {subject} had expired."));
+            conclude(
+                finding,
+                "The broker rejects the expired client certificate.",
+                "Renew the client certificate. If it is already renewed, restart the client to load it.",
             );
         } else if let Some(subject) = subject
             && !by_client
         {
-            finding.and(format!("the client shows the certificate {subject}")).advise(
-                "The broker rejects the certificate of the client. Check that it has not expired, that its usage allows \
-                 clientAuth, and that the broker's ssl.truststore.location has its CA.",
+            finding.and(format!("The client presented the certificate {subject}."));
+            conclude(
+                finding,
+                "The broker rejects the client certificate.",
+                "Check that the client certificate has not expired, that its key usage allows clientAuth, \
+                 and that its CA is in the broker's ssl.truststore.location.",
             );
         }
         // Without a name, a router refuses the handshake or presents its default certificate.
@@ -100,18 +109,28 @@ pub(super) fn report(report: &mut Report<'_>) {
             _ => by_client && expired.is_none(),
         };
         if name_matters && subject.is_none() && found.lacks_server_name() {
-            finding.and("the ClientHello has no server name (SNI)").action += super::tls_refused::SERVER_NAME;
+            finding.and("The ClientHello had no server name (SNI).").action +=
+                super::tls_refused::SERVER_NAME;
         }
         // With successes between the failures, the host has several clients, and one of them still fails.
         let successes = succeeded.get(&route).into_iter().flatten();
         let success = successes.filter_map(|(_, cohort)| cohort.answered.next(evidence.first()?)).min();
         if elapsed(evidence.last(), success).is_some_and(|pause| pause > Duration::ZERO && pause <= BACKOFF) {
-            finding.and("then a handshake of this host succeeded").rate(Warning, true).lasts_until(success);
+            finding
+                .and("A later handshake from this host succeeded.")
+                .rate(Warning, true)
+                .lasts_until(success);
         } else {
             finding.configured();
         }
         finding.fact("sender", side).known("alert", alert).known("certificateExpired", expired);
     }
+}
+
+/// Replaces the cause and the remedy that the alert alone suggests.
+fn conclude(finding: &mut Finding, cause: &str, remedy: &str) {
+    finding.likely_cause = None;
+    finding.because(cause, remedy);
 }
 
 /// The names in the certificate of a broker, beside the one that a client wanted.
@@ -157,35 +176,45 @@ impl CertifiedNames {
 
     /// `has_other_cause` is whether the client is known to reject the issuer or the dates.
     fn explain(&self, finding: &mut Finding, has_other_cause: bool) {
-        const REMEDY: &str = "Connect by a name that the certificate has, in bootstrap.servers and advertised.listeners, \
-                              or issue a certificate with this one among its subject alternative names.";
-        let certified =
-            if self.certified.is_empty() { "no host".to_owned() } else { listed(&self.certified) };
+        const REMEDY: &str = "Use a host name from the certificate in bootstrap.servers and advertised.listeners, or \
+                              reissue the certificate with the missing subject alternative name (SAN).";
         finding.fact("certificateNames", self.certified.clone());
         let WantedName { host, source, is_covered } = &self.wanted;
         finding.fact("hostName", short(host));
         let wish = match source {
-            NameSource::Hello => "the client asks for",
-            NameSource::Metadata => "the broker is advertised as",
-            NameSource::Address => "the client connects to",
+            NameSource::Hello => "The client requested server name",
+            NameSource::Metadata => "The broker is advertised as",
+            NameSource::Address => "The client connected to",
         };
-        let link =
-            if *is_covered == Some(false) { "but the certificate is only" } else { "and the certificate is" };
-        finding.and(format!("{wish} {}, {link} for {certified}", short(host)));
+        finding.and(format!("{wish} {}.", short(host)));
+        if self.certified.is_empty() {
+            finding.and("The broker's certificate lists no host names.");
+        } else {
+            let only = if *is_covered == Some(false) { " only" } else { "" };
+            finding.and(format!("The broker's certificate covers{only} {}.", listed(&self.certified)));
+        }
         match is_covered {
             Some(false) if *source == NameSource::Address => {
                 finding.action +=
-                    " If the client uses that address instead of a name, the certificate must have it.";
+                    " If the client connects by IP address, add that address to the certificate.";
             }
-            Some(false) if has_other_cause => finding.action += &format!(" The name must fit too. {REMEDY}"),
+            Some(false) if has_other_cause => {
+                finding.action += &format!(" Fix the host name mismatch too. {REMEDY}")
+            }
             Some(false) => {
-                finding.advise(format!("{REMEDY} If it still fails, the log of the client says why."));
+                conclude(
+                    finding,
+                    "Host name verification fails on the client.",
+                    &format!("{REMEDY} If the handshake still fails, check the client log."),
+                );
             }
             // A client without a server name can have used another one, from its bootstrap servers.
             Some(true) if *source == NameSource::Hello && !has_other_cause => {
-                finding.advise(
-                    "The name fits, so check that the CA of the certificate is in ssl.truststore.location, and that \
-                     the broker sends the whole chain. The log of the client has the reason.",
+                conclude(
+                    finding,
+                    "The host name matches, so the client may not trust the certificate's CA.",
+                    "Check that the CA is in ssl.truststore.location and that the broker sends the full \
+                     chain. The client log has the exact reason.",
                 );
             }
             _ => {}
@@ -199,26 +228,38 @@ fn advertised_host(endpoint: Endpoint, cluster: &Cluster) -> Option<String> {
     Some(addresses.iter().find(|known| known.node.port == endpoint.port)?.node.host.clone())
 }
 
-fn advice(by_client: bool, alert: Option<&str>) -> &'static str {
-    match (by_client, alert) {
-        (true, Some("certificate_expired")) => {
-            "Renew the expired certificate of the broker, or correct the clock of the client."
-        }
-        (true, Some("unknown_ca")) => {
-            "The client does not trust the certificate of the broker. If you trust its CA, add that to ssl.truststore.location, and let the broker send the whole chain."
-        }
-        (_, Some("protocol_version" | "insufficient_security")) => {
-            "Compare the TLS versions of the client with the broker's ssl.enabled.protocols. Upgrade the older side, since versions before TLS 1.2 are unsafe."
-        }
-        (false, Some("unrecognized_name")) => {
-            "Compare the host names in bootstrap.servers and advertised.listeners with those that the router or the broker serves."
-        }
-        (true, _) => {
-            "The client probably rejects the certificate of the broker: its CA is not in ssl.truststore.location, it lacks the host name, or it has expired. The log of the client says which."
-        }
-        (false, Some("handshake_failure")) => {
-            "Either the sides share no cipher suite (ssl.cipher.suites), or the broker requires a client certificate (ssl.client.auth). The log of the broker says which."
-        }
+/// The likely cause that an alert suggests, and its remedy.
+fn advice(by_client: bool, alert: Option<&str>) -> Option<(&'static str, &'static str)> {
+    Some(match (by_client, alert) {
+        (true, Some("certificate_expired")) => (
+            "The broker's certificate has expired, according to the client's clock.",
+            "Renew the broker's certificate, or correct the client's clock if it is wrong.",
+        ),
+        (true, Some("unknown_ca")) => (
+            "The client does not trust the CA of the broker's certificate.",
+            "If you trust the CA, add it to ssl.truststore.location. Make sure that the broker sends the \
+             full certificate chain.",
+        ),
+        (_, Some("protocol_version" | "insufficient_security")) => (
+            "The client and the broker have no TLS version or cipher suite in common.",
+            "Compare the client's TLS versions with the broker's ssl.enabled.protocols. Upgrade the older \
+             side, because versions before TLS 1.2 are insecure.",
+        ),
+        (false, Some("unrecognized_name")) => (
+            "The broker, or a proxy in front of it, expects a different server name.",
+            "Check that the broker or proxy serves the host names in bootstrap.servers and \
+             advertised.listeners.",
+        ),
+        (true, _) => (
+            "The client rejects the broker's certificate because of an untrusted CA, a host name mismatch \
+             or expiry.",
+            "Find the reason in the client log. Check that the certificate is current, that it covers the \
+             host name, and that its CA is in ssl.truststore.location.",
+        ),
+        (false, Some("handshake_failure")) => (
+            "The two sides have no cipher suite in common, or the broker requires a client certificate.",
+            "Find the reason in the broker log. Check ssl.cipher.suites and the broker's ssl.client.auth.",
+        ),
         (
             false,
             None
@@ -229,12 +270,13 @@ fn advice(by_client: bool, alert: Option<&str>) -> &'static str {
                 | "certificate_expired"
                 | "unknown_ca",
             ),
-        ) => {
-            "The broker probably requires a client certificate (ssl.client.auth), and did not get a valid, \
-             trusted one. Check ssl.keystore.location of the client."
-        }
-        _ => KIND.action,
-    }
+        ) => (
+            "The broker requires mutual TLS (ssl.client.auth) and did not get a valid, trusted client \
+             certificate.",
+            "Check ssl.keystore.location on the client.",
+        ),
+        _ => return None,
+    })
 }
 
 #[cfg(test)]
@@ -263,7 +305,7 @@ mod tests {
         talk(9092).assert_cause(
             "tls-handshake-failed",
             Error,
-            "broker ends the handshake with the alert protocol_version",
+            "broker aborted the TLS handshake with the alert protocol_version",
         );
         assert_eq!(talk(443).found(), []);
     }
@@ -327,19 +369,20 @@ mod tests {
         const CERTIFICATE_UNKNOWN: u8 = 46;
         const UNKNOWN_CA: u8 = 48;
         let (detail, action) = rejected("b2.kafka.example", CERTIFICATE_UNKNOWN);
-        let names = "b2.kafka.example, but the certificate is only for b1.kafka.example, *.internal.example, 10.0.0.9";
-        assert!(detail.contains(names) && action.starts_with("Connect by a name"), "{detail} {action}");
+        let names = "b2.kafka.example. The broker's certificate covers only b1.kafka.example, \
+                     *.internal.example, 10.0.0.9";
+        assert!(detail.contains(names) && action.starts_with("Use a host name"), "{detail} {action}");
 
         let (detail, action) = rejected("b2.internal.example", CERTIFICATE_UNKNOWN);
         assert!(
-            detail.contains("and the certificate is for") && action.starts_with("The name fits"),
+            detail.contains("certificate covers b1.kafka.example") && action.starts_with("Check that the CA"),
             "{detail}"
         );
-        assert!(rejected("b2.kafka.example", UNKNOWN_CA).1.starts_with("The client does not trust"));
+        assert!(rejected("b2.kafka.example", UNKNOWN_CA).1.starts_with("If you trust the CA"));
         assert!(
             rejected("", CERTIFICATE_UNKNOWN)
                 .0
-                .contains("advertised as 10.0.0.2, but the certificate is only")
+                .contains("advertised as 10.0.0.2. The broker's certificate covers only")
         );
     }
 }

@@ -5,18 +5,18 @@ use super::prelude::*;
 pub(super) static KIND: Kind = Kind {
     id: "tls-refused",
     severity: Error,
-    title: "TLS connection not accepted",
+    title: "TLS handshake gets no response",
     when: when! {
         any_of: [
-            "A ClientHello gets no answer. If the port answers other handshakes, the connection must also \
-             have ended.",
+            "A ClientHello gets no response. If the port answers other handshakes, the connection must \
+             also have closed.",
         ],
-        severity: "It is an error if the port answers no handshake. If it answers others, it is info, or a \
-                   warning if hellos without a server name keep failing for 3 s.",
+        severity: "Error if the port never answers a handshake. Otherwise info, or a warning if handshakes \
+                   without SNI keep failing for 3 s.",
     },
-    why: "The client begins with TLS, and the broker does not answer. The port may expect Kafka without \
-          TLS.",
-    action: "Compare security.protocol of the client with listener.security.protocol.map of the broker.",
+    why: "The client cannot send requests until the handshake completes.",
+    action: "Check that this listener uses TLS: compare security.protocol on the client with the broker's \
+             listener.security.protocol.map.",
     reference: "Kafka documentation, listener.security.protocol.map",
     explains: &[(Link::Route, &[Id::ReconnectLoop, Id::ConnectionChurn])],
     harm: Harm::Own,
@@ -25,8 +25,8 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// The advice if a ClientHello that failed had no server name.
-pub(super) const SERVER_NAME: &str = " If a router selects the broker by its name, connect by that name instead of \
-                                      an IP address, and let the client send it (SNI).";
+pub(super) const SERVER_NAME: &str = " If a proxy routes by server name, connect by host name instead of \
+                                      IP address, and enable SNI in the client.";
 
 /// Hellos that fail for this long, at a listener that is up, are refused on purpose.
 const LASTING: Duration = Duration::from_secs(3);
@@ -50,24 +50,30 @@ pub(super) fn report(report: &mut Report<'_>) {
             && report.availability.at(route.1).is_some_and(|uptime| uptime.outages.is_empty())
             && found.lacks_server_name()
             && evidence.duration() >= LASTING;
-        let finding = report.add(&KIND, route, evidence, "ClientHello without a response").contrasted();
+        let connections = counted(evidence.count, "connection");
+        let detail = format!("The TLS ClientHello got no response on {connections}.");
+        let finding = report.add(&KIND, route, evidence, detail).contrasted();
+        finding.in_brief(format!("TLS handshake unanswered on {connections}"));
         // If other handshakes are answered, the silence can have a cause that begins during the capture.
         if !has_tls {
             finding.configured();
         }
         if is_plaintext {
-            finding.and("the port answers Kafka without TLS").advise(
-                "Connect to a listener that has SSL in listener.security.protocol.map. This one needs a \
-                 security.protocol without TLS, which sends records and passwords unencrypted.",
+            finding.and("The same port answered plaintext Kafka requests.").because(
+                "The client is configured for TLS, but the listener is plaintext.",
+                "Connect to a listener that uses SSL in listener.security.protocol.map. Or turn off TLS in \
+                 security.protocol, which sends records and passwords unencrypted.",
             );
             continue;
         }
         if has_tls {
-            finding.and("other handshakes are answered").advise(super::no_response::KIND.action);
+            finding
+                .and("The same port answered other TLS handshakes.")
+                .advise(super::no_response::KIND.action);
             finding.rate(Info, true).rate(Warning, is_shut_out);
         }
         if found.lacks_server_name() {
-            finding.and("it has no server name (SNI)").action += SERVER_NAME;
+            finding.and("The ClientHello had no server name (SNI).").action += SERVER_NAME;
         }
     }
 }

@@ -8,13 +8,12 @@ pub(super) static KIND: Kind = Kind {
     title: "Group no longer subscribes to a topic",
     when: when! {
         any_of: [
-            "A group has fetched from a topic, but all its members in the capture now subscribe only to \
-             other topics. At least 10 records have been waiting there for 5 s, and the client that read \
-             them is still a member.",
+            "No captured member still subscribes to a topic that the group fetched, although its consumer \
+             remains a member. At least 10 records wait there for 5 s.",
         ],
-        severity: "It is always info.",
+        severity: "Always info.",
     },
-    why: "These records are not processed. A call of subscribe() replaces the earlier subscription.",
+    why: "The topic's remaining records may never be processed.",
     action: "If the topic is still needed, subscribe to all topics in one call.",
     reference: "Kafka documentation, subscribe() of KafkaConsumer",
     explains: &[],
@@ -50,14 +49,21 @@ pub(super) fn report(report: &mut Report<'_>) {
             && cluster.coverage().is_complete_since(last.client, last.last.time)
         {
             let detail = format!(
-                "has stopped reading {}, where {left} offsets are unread; {} now subscribes only to {}",
-                cluster.topic_name(found.topic),
+                "Stopped consuming {} with {left} offsets not fetched yet.",
+                cluster.topic_name(found.topic)
+            );
+            let subscription = format!(
+                "Member {} now subscribes only to {}.",
                 cluster.client_name(last.client),
                 listed(member.subscription.iter().flatten().map(|topic| cluster.topic_name(*topic)))
             );
             let mut evidence = Evidence::of(last.last);
             evidence.extend_to(member.seen);
-            report.add_imbalance(&KIND, &found, &evidence, detail).fact("offsets", left as i64);
+            report
+                .add_imbalance(&KIND, &found, &evidence, detail)
+                .and(subscription)
+                .infer("A later subscribe() call replaced the earlier subscription.")
+                .fact("offsets", left as i64);
         }
     }
 }
@@ -85,7 +91,7 @@ mod tests {
         assert!(
             talk(b"quotes", 50)
                 .unwrap()
-                .ends_with("45 offsets are unread; order-service now subscribes only to quotes")
+                .contains("45 offsets not fetched yet. Member order-service now subscribes only to quotes.")
         );
         assert_eq!([talk(b"orders", 50), talk(b"quotes", 5)], [None, None]);
     }

@@ -11,19 +11,17 @@ pub(super) static KIND: Kind = Kind {
     title: "Topic deleted and recreated",
     when: when! {
         any_of: [
-            "Metadata gives a topic another topic id than before, within one cluster.",
-            "A producer is refused for a topic id whose name is not in the capture, and sends the same batch \
-             to a topic with another id.",
-            "A consumer is refused for such an id, and continues at the same offset in a topic with another \
-             id.",
+            "Metadata shows a new id for a topic within one cluster.",
+            "After a rejection for a topic id that the capture never names, a client sends the same batch \
+             or fetches the same offset under another id.",
         ],
-        severity: "It is an error if a consumer keeps its old offset in the new topic, a warning if one \
-                   reads the new topic from another offset, and info if none reads it.",
+        severity: "Error if a consumer keeps its old offset, a warning if it reads from another offset, \
+                   and info if nobody reads the new topic.",
     },
-    why: "The old records are gone and offsets start at 0. A consumer that keeps its offset skips the first \
-          records of the new topic.",
-    action: "Stop the consumers and reset their offsets to the earliest, which repeats what they have read \
-             of the new topic; the latest would skip records.",
+    why: "The old records are gone and offsets restart at 0. A consumer that keeps its old offset skips \
+          records.",
+    action: "Stop the consumers and reset their offsets to earliest, which redelivers records already read \
+             from the new topic. Resetting to latest would skip records.",
     reference: "KIP-516",
     explains: &[
         (Link::Topic, &[Id::RecordsRepeated, Id::RecordsSkipped, Id::NoCommits, Id::RecordsLate]),
@@ -228,14 +226,16 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let end = report.end();
     for (topic, Change { ids: [old, new], evidence, before, former, kept, was_read }) in state.changes.iter()
     {
-        let finding = report.add(&KIND, topic, evidence, format!("its topic id changed from {old} to {new}"));
+        let finding =
+            report.add(&KIND, topic, evidence, format!("The topic id changed from {old} to {new}."));
         finding.fact("oldTopicId", &**old).fact("newTopicId", &**new).rate(Info, !was_read);
         // A client meets the new topic whenever it next uses it.
         finding.may_begin_at(*before).lasts_until(end).involves(former.map(Key::Topic));
         if kept.is_none() {
             finding.advise(
-                "Check that no group has kept offsets of the old topic, which would make it skip records. If \
-                 its creation was unintended, check auto.create.topics.enable.",
+                "Check that no group still has offsets from the old topic, or it may skip \
+                 records. If the topic was recreated by accident, check \
+                 auto.create.topics.enable.",
             );
         }
         if let Some(Kept { client, partition, offset }) = *kept {
@@ -243,7 +243,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             let client = cluster.client_name(client);
             let partition = cluster.partition_name(partition);
             finding
-                .and(format!("{client} kept offset {offset} of {partition}, and skips the records before it"))
+                .and(format!(
+                    "Consumer {client} kept offset {offset} of {partition} and skipped the new topic's \
+                     records before that offset."
+                ))
                 .fact("skipped", offset)
                 .rate(Error, true);
         }

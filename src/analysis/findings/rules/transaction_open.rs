@@ -9,17 +9,16 @@ pub(super) static KIND: Kind = Kind {
     title: "Transaction left open",
     when: when! {
         any_of: [
-            "The coordinator aborts a transaction because it has outlasted its timeout.",
-            "A transaction is still open when the capture ends, and is older than its timeout. If the \
-             timeout is unknown, its last write must be more than 60 s ago. The capture must have the \
-             requests to its coordinator, so that it would show the end.",
+            "The coordinator aborts a transaction that timed out.",
+            "The capture ends with a transaction open past its timeout (if unknown, 60 s after the last \
+             write). Requires traffic to the coordinator.",
         ],
-        severity: "It is always a warning.",
+        severity: "Always a warning.",
     },
-    why: "Consumers with isolation.level=read_committed wait at its first record, until the coordinator \
-          aborts it and discards its records.",
-    action: "Commit or abort each transaction, also after errors. If the producer was still running, \
-             compare the time that it needs with transaction.timeout.ms.",
+    why: "An open transaction blocks read_committed consumers. On timeout, the coordinator aborts it and \
+          discards its records.",
+    action: "Commit or abort every transaction, even after errors. If the producer was still running, \
+             compare its processing time with transaction.timeout.ms.",
     reference: "KIP-98 and KIP-664",
     explains: &[],
     harm: Harm::Own,
@@ -50,7 +49,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let end = report.end();
     for (id, transaction) in cluster.transactions().filter(|(id, _)| state.0.get(*id).is_some()) {
         let found = find_timed_out(transaction, cluster).or_else(|| find_overdue(transaction, cluster));
-        let Some(Unfinished { first, detail }) = found else { continue };
+        let Some(Unfinished { first, detail, age }) = found else { continue };
         report
             .add(&KIND, id, &Evidence::of(first), detail)
             // A transaction is normal until its producer should have ended it.
@@ -58,7 +57,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .lasts_until(end)
             .involves([Key::Client(transaction.last_write.client)])
             .involves(transaction.first_offsets.iter().map(|(partition, _)| Key::Partition(*partition)))
-            .known("timeoutMs", transaction.timeout_ms);
+            .in_brief(match age {
+                Some(age) => format!("Transaction left open for {age}"),
+                None => format!("Transaction timed out after {}", timeout_of(transaction)),
+            })
+            .known("timeoutMs", transaction.timeout_ms)
+            .known("openMs", age.map(Duration::as_millis));
     }
 }
 
@@ -66,6 +70,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
 struct Unfinished {
     first: Stamp,
     detail: String,
+    /// The time for which it is known to have been open at the end of the capture.
+    age: Option<Duration>,
 }
 
 fn timeout_of(transaction: &Transaction) -> Duration {
@@ -78,7 +84,8 @@ fn find_timed_out(transaction: &Transaction, cluster: &Cluster) -> Option<Unfini
     let timeout = timeout_of(transaction);
     Some(Unfinished {
         first,
-        detail: format!("the coordinator aborted a transaction after its timeout of {timeout}"),
+        detail: format!("The coordinator aborted a transaction that exceeded its {timeout} timeout."),
+        age: None,
     })
 }
 
@@ -97,8 +104,11 @@ fn find_overdue(transaction: &Transaction, cluster: &Cluster) -> Option<Unfinish
     if age <= timeout_of(transaction) {
         return None;
     }
-    let detail = format!("transaction without a commit or an abort in the last {age} of the capture");
-    Some(Unfinished { first, detail })
+    let detail = format!(
+        "An open transaction was neither committed nor aborted in the last {age} of the \
+         capture."
+    );
+    Some(Unfinished { first, detail, age: Some(age) })
 }
 
 #[cfg(test)]
@@ -147,8 +157,8 @@ mod tests {
 
     #[test]
     fn the_last_stable_offset_shows_an_abort_by_the_coordinator() {
-        expired(2, |_| {}).assert_cause("transaction-open", Warning, "the coordinator aborted");
-        expired(0, |_| {}).assert_cause("transaction-open", Warning, "without a commit");
+        expired(2, |_| {}).assert_cause("transaction-open", Warning, "The coordinator aborted");
+        expired(0, |_| {}).assert_cause("transaction-open", Warning, "neither committed nor aborted");
     }
 
     #[test]

@@ -5,17 +5,17 @@ use super::prelude::*;
 pub(super) static KIND: Kind = Kind {
     id: "transactions-aborted",
     severity: Warning,
-    title: "Transactions aborted often",
+    title: "Frequent transaction aborts",
     when: when! {
         any_of: [
-            "A producer aborts at least five transactions, which are at least a fifth of its transactions \
-             in that time.",
+            "A producer aborts at least five transactions, and at least 20 % of its transactions in that \
+             period.",
         ],
-        severity: "It is a warning. It is info if the producer then keeps committing, or if it commits \
-                   others and no error forces the aborts.",
+        severity: "Warning. Info if the producer then keeps committing, or if it commits others and no \
+                   error explains the aborts.",
     },
-    why: "Their records stay in the log, and read_committed consumers never get them unless they are sent again.",
-    action: "Look at the errors before the EndTxn requests, and at the log of the application.",
+    why: "Aborted records never reach read_committed consumers unless they are sent again.",
+    action: "Check the errors before each abort, and the application log.",
     reference: "KIP-98",
     explains: &[],
     harm: Harm::Own,
@@ -70,20 +70,22 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 && failure.evidence.first() <= aborted.last()
                 && failure.evidence.last() >= aborted.first()
         });
-        let detail = format!("aborted {} of {} transactions", aborted.count, aborted.count + committed);
+        let total = aborted.count + committed;
+        let detail = format!("Aborted {} of {total} transactions.", aborted.count);
         let finding = report.add(&KIND, id, aborted, detail).involves([Key::Client(*client)]);
+        finding.in_brief(format!("{} of {total} transactions aborted", aborted.count));
         match error {
-            Some(error) => {
-                finding.because(format!("it gets {} meanwhile", error_text(error.code)), KIND.action)
-            }
+            Some(error) => finding
+                .and(format!("The producer got {} during the same period.", error_text(error.code)))
+                .because("These errors force the producer to abort.", KIND.action),
             // To abort is an ordinary way to end a transaction, unless none gets through.
             None => finding
-                .and("the capture shows no error that forces the aborts")
-                .lacks_cause("Unless the application aborts them on purpose, look at its log.")
+                .and("No error in the capture explains the aborts.")
+                .lacks_cause("Check the application log, unless the aborts are intentional.")
                 .rate(Info, *committed > 0),
         };
         if episode.has_recovered() {
-            finding.and("then the producer kept committing").rate(Info, true);
+            finding.and("The producer then went back to committing its transactions.").rate(Info, true);
         }
     }
 }
@@ -133,9 +135,9 @@ mod tests {
                 .unwrap()
         };
         assert_eq!(found(3).severity, Warning);
-        assert!(found(3).detail.ends_with("it gets REQUEST_TIMED_OUT meanwhile"));
+        assert!(found(3).detail.contains("got REQUEST_TIMED_OUT during the same period."));
         assert!(
-            found(15).detail.ends_with("no error that forces the aborts"),
+            found(15).detail.ends_with("No error in the capture explains the aborts."),
             "one error forces no five aborts"
         );
     }

@@ -10,11 +10,10 @@ pub(super) static KIND: Kind = Kind {
     title: "Proxy refuses the tunnel to a broker",
     when: when! {
         any_of: [
-            "A SOCKS5 or HTTP proxy refuses to connect a client to an address at which a broker is \
-             expected. A request for credentials does not count if a later tunnel is opened.",
+            "A SOCKS5 or HTTP proxy refuses a tunnel to a presumed broker. Authentication challenges are \
+             ignored if a later tunnel opens.",
         ],
-        severity: "It is an error. It is info if a later tunnel to that address is opened, or if the \
-                   capture can have missed one.",
+        severity: "Error. Info if a later tunnel to that address opens, or the capture may have missed one.",
     },
     why: "The client reaches the proxy, but not the broker behind it.",
     action: "Check that the broker is running, and that the proxy can resolve and reach this address.",
@@ -52,7 +51,7 @@ pub(super) struct State(Table<Tunnel, Attempts>);
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(budget.table("some tunnels were not judged"))
+        State(budget.table("some tunnels were not checked"))
     }
 
     fn note(&mut self, note: &CaptureNote) {
@@ -94,26 +93,31 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let target = server.as_ref().map_or(String::new(), |server| format!(" to {server}"));
         if !attempts.is_for_broker {
             report.not_judged(format!(
-                "tunnels{target} that {proxy} refused ({reply}; use --port if they are for a broker)"
+                "tunnels{target} that {proxy} refused ({reply}), unless you name the broker's port with \
+                 --port"
             ));
             continue;
         }
         let last = attempts.refused.last();
         let is_observed =
             report.cluster.coverage().blackouts().iter().all(|blackout| Some(blackout.end) <= last);
-        let finding =
-            report.add(&KIND, *route, &attempts.refused, format!("tunnel{target} refused ({reply})"));
+        let finding = report.add(
+            &KIND,
+            *route,
+            &attempts.refused,
+            format!("The proxy refused to open a tunnel{target} ({reply})."),
+        );
         finding
             .known("server", server.clone())
             .fact("reply", reply.to_string())
             .rate(Info, has_recovered || !is_observed);
         if has_recovered {
-            finding.and("a later one was opened");
+            finding.and("A later attempt succeeded.");
         }
         if reply.wants_credentials() {
-            finding.advise("Check the credentials that the client has for the proxy.");
+            finding.advise("Check the client's proxy credentials.");
         } else if reply.is_forbidden() {
-            finding.advise("Allow this address and port in the rules of the proxy.");
+            finding.advise("Allow this address and port in the proxy's access rules.");
         }
     }
 }

@@ -13,17 +13,16 @@ pub(super) static KIND: Kind = Kind {
     title: "Clients reach two different clusters",
     when: when! {
         any_of: [
-            "One client gets Metadata responses with two different cluster ids.",
-            "A host looks up or writes a topic of the same name in two clusters. The internal topics of \
-             Kafka and MirrorMaker do not count.",
+            "One client gets Metadata with two different cluster ids.",
+            "A host looks up or writes to the same topic name in two clusters, excluding Kafka and \
+             MirrorMaker internal topics.",
         ],
-        severity: "It is a warning if one client asks both clusters for the topic by name, or if the host \
-                   writes the topic to both. Otherwise it is info.",
+        severity: "Warning if one client asks both clusters for the topic by name, or the host writes to \
+                   it in both. Otherwise info.",
     },
-    why: "A client uses the cluster that it happens to reach, so records and offsets are split between them. \
-          Tools that mirror use two on purpose.",
-    action: "Check that all entries of bootstrap.servers, and all addresses that they resolve to, belong to \
-             one cluster.",
+    why: "Records and offsets can end up split between the clusters. Mirroring tools use two clusters by \
+          design.",
+    action: "Check that every entry in bootstrap.servers resolves only to brokers of the same cluster.",
     reference: "KIP-78",
     explains: &[
         (Link::Client, &[Id::MetadataStorm]),
@@ -157,20 +156,23 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         both.index_sort_by_key(|(_, reached)| reached.response.number);
         let mut evidence = Evidence::default();
         both.iter().for_each(|(_, reached)| evidence.add(reached.response));
-        let detail =
-            listed(both.iter().map(|(id, reached)| format!("{} is in cluster {id}", reached.broker)));
+        let [first, second] = both
+            .each_ref()
+            .map(|(id, reached)| format!("The broker at {} belongs to cluster {id}.", reached.broker));
         let subject =
             Subject::Client { id: mixed.client.map(|client| cluster.client_name(client)), address: host };
         let finding = report
-            .add(&KIND, subject, &evidence, detail)
+            .add(&KIND, subject, &evidence, "Received metadata from two different clusters.")
+            .and(first)
+            .and(second)
             .involves(mixed.client.map(Key::Client))
             .involves(mixed.topics.into_iter().flatten().map(Key::Topic))
             .standing()
             .rate(Info, !mixed.is_written && !mixed.is_asked_by_one)
             .fact("clusterIds", Vec::from_iter(both.iter().map(|(id, _)| &**id)));
         if let Some([topic, _]) = mixed.topics {
-            let verb = if mixed.is_written { "written to" } else { "looked up in" };
-            finding.and(format!("topic {} is {verb} both", short(cluster.topic_name(topic))));
+            let verb = if mixed.is_written { "Produced to" } else { "Looked up" };
+            finding.and(format!("{verb} topic {} in both clusters.", short(cluster.topic_name(topic))));
         }
         if mixed.is_written {
             finding.action += " Records that went to the wrong cluster stay there until you copy them.";
@@ -194,7 +196,7 @@ mod tests {
         talk(["live", "test"], [1, 1]).assert_cause(
             "two-clusters",
             Warning,
-            "in cluster test; topic orders is written to both",
+            "to cluster test. Produced to topic orders in both clusters.",
         );
         assert_eq!(talk(["live", "live"], [1, 1]).found(), []);
         assert_eq!(talk(["live", "test"], [1, 9]).found(), []);

@@ -12,27 +12,29 @@ pub(super) static KIND: Kind = Kind {
     title: "Unclean leader election",
     when: when! {
         any_of: [
-            "A replica becomes the leader that was not in the ISR, and had no time to join it. It was no \
-             eligible leader replica either (KIP-966): DescribeTopicPartitions says so, it has missed a \
-             write with acks=all, or the cluster has none.",
-            "A replica becomes the leader while the ISR is empty, and DescribeTopicPartitions says that it is \
-             not eligible. It can be the old leader after a crash.",
+            "A replica outside the ISR becomes leader with no time to rejoin, and is not an eligible \
+             leader replica (KIP-966): DescribeTopicPartitions says so, it missed an acks=all write, or the \
+             cluster has none.",
+            "A replica that DescribeTopicPartitions shows as ineligible, even the previous leader, is \
+             elected while the ISR is empty.",
             "A new leader is reported as recovering.",
-            "An administrator asks for an unclean election, and the capture does not show that the winner \
-             was in sync or eligible.",
+            "An administrator requests an unclean election, and the winner is not known to be in sync or \
+             eligible.",
         ],
-        severity: "It is always a warning. If the capture shows what was lost, log-truncated reports it \
-                   instead.",
+        severity: "Always a warning. Visible data loss is reported as log-truncated instead.",
     },
-    why: "The new leader lacks what was committed while it was out of sync, and other records get those offsets.",
-    action: "Compare the topic with the source of its records. The log of the controller says why it has allowed \
-             the election.",
+    why: "Any committed records that the new leader lacks are lost, and their offsets are reused.",
+    action: "Compare the topic with its data source to find lost records. Check the controller log for the \
+             election's cause.",
     reference: "Kafka documentation, unclean leader election",
     explains: &[(Link::Partition, &[Id::OffsetOutOfRange, Id::InvalidSequence, Id::RecordsRepeated])],
     harm: Harm::Records,
     codes: Codes::NONE,
     proof: Proof::fields("LeaderId,LeaderEpoch,IsrNodes,Isr").examples(2),
 };
+
+/// The number of elections of a topic that are described. The others are counted.
+const DESCRIBED: usize = 6;
 
 pub(super) fn report(report: &mut Report<'_>) {
     let cluster = report.cluster;
@@ -52,8 +54,8 @@ pub(super) fn report(report: &mut Report<'_>) {
     }
     if !undecided.is_empty() {
         report.not_judged(format!(
-            "whether the election for {} was unclean: the new leader was outside of the ISR, but can have \
-             been an eligible leader replica (the log of the controller says which)",
+            "whether the election for {} was unclean: the new leader was not in the ISR, but may have been \
+             an eligible leader replica (see the controller log)",
             listed(undecided)
         ));
     }
@@ -66,17 +68,25 @@ pub(super) fn report(report: &mut Report<'_>) {
             evidence.cite(change.listing.unwrap_or(change.old).last.number);
             parts.push(describe(change, &cluster.partition_name(*partition)));
         }
-        report
-            .add(&KIND, topic, &evidence, listed(parts))
+        let mut parts = parts.into_iter();
+        let finding = report.add(&KIND, topic, &evidence, parts.next().unwrap_or_default());
+        finding.observations.extend(parts.take(DESCRIBED - 1));
+        if elections.len() > DESCRIBED {
+            let more = counted(elections.len() - DESCRIBED, "more partition");
+            finding.and(format!("{more} also had an unclean election."));
+        }
+        let leaders = elections.iter().map(|(_, change)| change.new.replicas.leader.unwrap_or(-1));
+        finding
             .advise(format!(
-                "Compare the topic with the source of its records. {}",
+                "Compare the topic with its data source to find lost records. {}",
                 prevention(elections.first().map(|(_, change)| change))
             ))
-            .and("the capture does not show whether records were lost")
+            .and("The capture does not show whether records were lost.")
             .involves(elections.iter().map(|(partition, _)| Key::Partition(*partition)))
             .lasts_until(end)
             .fact("topic", cluster.topic_name(topic))
-            .fact("partitions", Vec::from_iter(elections.iter().map(|(partition, _)| partition.index)));
+            .fact("partitions", Vec::from_iter(elections.iter().map(|(partition, _)| partition.index)))
+            .fact("leaders", Vec::from_iter(leaders));
     }
 }
 
@@ -84,15 +94,16 @@ pub(super) fn report(report: &mut Report<'_>) {
 pub(super) fn prevention(election: Option<&LeaderChange<'_>>) -> &'static str {
     match election {
         Some(election) if election.new.election == Some(Election::Unclean) => {
-            "An administrator has asked for this election. Next time, start an in-sync replica instead if possible."
+            "If possible, restart an in-sync replica next time instead of requesting an unclean election."
         }
         // A controller with eligible leader replicas falls back on the last leader, whatever the setting is.
         Some(election) if election.is_return() && !election.was_out_of_sync() => {
-            "Look in the log of that broker for a crash, after which it counts as out of sync."
+            "Check the new leader's broker log for a crash: after an unclean shutdown, a broker counts as \
+             out of sync."
         }
         _ => {
-            "Unless an administrator has asked for this election, turn off unclean.leader.election.enable; a partition \
-             without an in-sync replica is then offline."
+            "Unless an administrator requested this election, turn off unclean.leader.election.enable. A \
+             partition with no in-sync replica will then stay offline."
         }
     }
 }
@@ -102,12 +113,14 @@ fn describe(election: &LeaderChange<'_>, partition: &str) -> String {
     let again = if election.is_return() { " again" } else { "" };
     let state = match election.listing {
         Some(listing) if election.was_out_of_sync() => {
-            format!(" while the last known ISR was {}", listed(&listing.replicas.in_sync))
+            format!(", although the last known ISR was [{}]", listed(&listing.replicas.in_sync))
         }
-        _ if election.new.was_no_candidate => " while the ISR was empty and it was not eligible".to_owned(),
+        _ if election.new.was_no_candidate => {
+            ", although it was not an eligible leader replica and the ISR was empty".to_owned()
+        }
         _ => String::new(),
     };
-    format!("broker {leader} became the leader of {partition}{again}{state}")
+    format!("Broker {leader} became leader of {partition}{again}{state}.")
 }
 
 #[cfg(test)]
@@ -216,12 +229,13 @@ mod tests {
         talk(&|talk| talk.describe((-1, 2), &[1, 2], &[], &[])).assert_cause(
             "unclean-election",
             Warning,
-            "broker 1 became the leader of orders-0 again while the ISR was empty and it was not eligible",
+            "Broker 1 became leader of orders-0 again, although it was not an eligible leader replica and \
+             the ISR was empty",
         );
         talk(&|talk| talk.replicas((-1, 2), &[1, 2], &[2], &[])).assert_cause(
             "unclean-election",
             Warning,
-            "broker 1 became the leader of orders-0 again while the last known ISR was 2",
+            "Broker 1 became leader of orders-0 again, although the last known ISR was [2]",
         );
         assert_eq!(talk(&|talk| talk.describe((-1, 2), &[1, 2], &[], &[1])).found(), []);
         assert_eq!(talk(&|talk| talk.replicas((-1, 2), &[1, 2], &[], &[])).found(), []);

@@ -10,14 +10,13 @@ pub(super) static KIND: Kind = Kind {
     title: "Records sent without compression",
     when: when! {
         any_of: [
-            "A producer sends 10 MiB in uncompressed batches of at least 1 KiB, at ten or more batches a \
-             minute.",
+            "A producer sends 10 MiB in uncompressed batches of at least 1 KiB, ten or more per minute.",
         ],
-        severity: "It is always info.",
+        severity: "Always info.",
     },
-    why: "They use more bandwidth and, unless the broker compresses them, more disk space on each replica.",
-    action: "Set compression.type=lz4 if all consumers have that codec, since one without it stops at the \
-             first such batch. Values that are compressed already gain nothing.",
+    why: "Uncompressed records use more bandwidth and, unless the broker compresses them, more disk space.",
+    action: "Set compression.type=lz4 if all consumers support it. A consumer without that codec gets \
+             stuck. Already compressed values gain nothing.",
     reference: "Kafka documentation, compression.type",
     explains: &[],
     harm: Harm::Own,
@@ -60,20 +59,21 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     for (client, Episode { evidence, facts: Volume { bytes, topics }, .. }) in state.0.iter() {
         let finding = report
-            .add(&KIND, client, evidence, format!("{} MB in uncompressed batches", bytes / 1_000_000))
-            .episode((), *bytes as i64);
+            .add(&KIND, client, evidence, format!("Sent {} MB in uncompressed batches.", bytes / 1_000_000))
+            .episode((), *bytes as i64)
+            .fact("bytes", *bytes as i64);
         let converted = topics.iter().find_map(|topic| {
             Some((*topic, cluster.recompression(*topic).filter(|change| change.written == 0)?))
         });
         if let Some((topic, change)) = converted {
             let codec = codec_name(change.stored);
             finding
-                .and(format!("in {}, {change}", short(cluster.topic_name(topic))))
+                .and(format!("In topic {}, {change}.", short(cluster.topic_name(topic))))
                 .fact("storedCodec", codec);
             if topics.len() == 1 {
                 finding.advise(format!(
-                    "Set compression.type={codec}, which the consumers of the topic already get. That saves \
-                     bandwidth, and work in the broker."
+                    "Set compression.type={codec}, which the topic's consumers already receive. This saves \
+                     bandwidth and broker CPU."
                 ));
             }
         }

@@ -6,23 +6,22 @@ use crate::analysis::profiles::{ClientEnd, Life};
 pub(super) static KIND: Kind = Kind {
     id: "unfinished-work",
     severity: Info,
-    title: "Client sets up its work and does not finish it",
+    title: "Client leaves its work unfinished",
     when: when! {
         any_of: [
-            "Without any error, a producer closes its connections in an open transaction, or without \
-             waiting for the response to its last records.",
-            "Without any error, a producer asks for a producer id or looks up a topic, and ends without \
-             sending a record. With both a producer id and a topic, 10 s without a record count too.",
-            "Without any error, a consumer is assigned partitions and never fetches, until it ends or for \
-             10 s.",
-            "Without any error, a consumer looks for its coordinator or asks to join, and ends before it \
-             has partitions.",
+            "A producer disconnects during a transaction, or before its last Produce response.",
+            "A producer requests a producer id or looks up a topic, then disconnects without producing. If \
+             it did both, idling for 10 s also counts.",
+            "A consumer is assigned partitions, then disconnects or idles for 10 s without ever fetching.",
+            "A consumer looks up its coordinator or asks to join, then disconnects before getting \
+             partitions.",
         ],
-        severity: "It is always info, and each run of a client is judged by itself.",
+        severity: "Always info. Each client run is checked separately, and only if it got no errors.",
     },
-    why: "Clients send and join in the background. An application that does not wait for them loses records or \
-          gets none, without an error.",
-    action: "Wait for flush() before the application closes a producer or exits, and check the result of each send.",
+    why: "Clients work in the background. An application that does not wait for them can silently lose \
+          records or receive none.",
+    action: "Wait for flush() before the application closes a producer or exits, and check the result of \
+             each send.",
     reference: "Kafka documentation, flush() of KafkaProducer and poll() of KafkaConsumer",
     explains: &[],
     harm: Harm::Own,
@@ -31,18 +30,26 @@ pub(super) static KIND: Kind = Kind {
 };
 
 const IDLE: Duration = Duration::from_secs(10);
-const KEEP_POLLING: &str = "Give poll() more time before the application gives up: no records come \
-    while the consumer joins. A new group waits for group.initial.rebalance.delay.ms of the broker.";
+const KEEP_POLLING: &str = "Give poll() more time before exiting: no records arrive while the consumer is \
+                            joining. A new group also waits for the broker's \
+                            group.initial.rebalance.delay.ms.";
 
 struct Unfinished {
     detail: String,
+    /// The observation that follows the detail.
+    sequel: Option<String>,
+    cause: Option<&'static str>,
     action: &'static str,
+    /// The number of records that were not acknowledged or not committed.
+    records: Option<u64>,
 }
 
 pub(super) fn report(report: &mut Report<'_>) {
     let Report { cluster, profiles, .. } = *report;
     if profiles.lacks_clients() {
-        report.not_judged("the start and the end of some clients, since there are more than 1024".to_owned());
+        report.not_judged(
+            "the startup and shutdown of some clients, because there are more than 1024".to_owned(),
+        );
     }
     for (client, profile) in profiles.iter() {
         if profile.life.is_partial || !cluster.coverage().is_whole(client) {
@@ -54,15 +61,20 @@ pub(super) fn report(report: &mut Report<'_>) {
         if is_run && let Some(runs) = &profile.runs {
             found = runs.iter().find_map(|run| Some((run, judge(client, run, report)?)));
         }
-        let Some((life, Unfinished { detail, action })) = found else { continue };
+        let Some((life, Unfinished { detail, sequel, cause, action, records })) = found else { continue };
         let finding = report
             .add(&KIND, client, &Evidence::of(life.last), detail)
             .may_begin_at(life.first.time)
             .advise(action)
             .involves(life.group.map(Key::Group))
-            .known("topic", life.topic.map(|topic| cluster.topic_name(topic)));
+            .known("topic", life.topic.map(|topic| cluster.topic_name(topic)))
+            .known("records", records.map(|records| records as i64));
+        finding.observations.extend(sequel);
+        if let Some(cause) = cause {
+            finding.infer(cause);
+        }
         if is_run {
-            finding.and("this was one of several runs with that client id");
+            finding.and("This was one of several runs with the same client id.");
         }
     }
 }
@@ -87,28 +99,41 @@ fn unconfirmed(life: &Life) -> Option<Unfinished> {
     if life.records_in_transaction > 0 {
         return Some(Unfinished {
             detail: format!(
-                "closed its connections without committing a transaction with {}",
+                "Disconnected without committing a transaction that held {}.",
                 counted(life.records_in_transaction, "record")
             ),
-            action: "Commit or abort the transaction before the application exits. Otherwise its records are aborted \
-                     after transaction.timeout.ms, and read_committed consumers wait until then.",
+            sequel: None,
+            cause: Some("The application exited or crashed in the middle of a transaction."),
+            action: "Commit or abort the transaction before the application exits. Otherwise it blocks \
+                     read_committed consumers until transaction.timeout.ms expires and its records are \
+                     aborted.",
+            records: Some(life.records_in_transaction),
         });
     }
-    let records = counted(life.abandoned()?.records, "record");
-    let detail = format!(
-        "closed its connections without waiting for the response to {records}; any that it had not sent yet are lost"
-    );
-    Some(Unfinished { detail, action: KIND.action })
+    let records = life.abandoned()?.records;
+    Some(Unfinished {
+        detail: format!(
+            "Disconnected without waiting for the broker to acknowledge {}.",
+            counted(records, "record")
+        ),
+        sequel: None,
+        cause: Some(
+            "The application exited or crashed without flushing the producer, losing any records \
+             that were still buffered.",
+        ),
+        action: KIND.action,
+        records: Some(records),
+    })
 }
 
-/// A clause on the end of a client that has ended, or has had enough time since a step.
+/// A sentence on the end of a client that has ended, or has had enough time since a step.
 fn ending(life: &Life, since: Stamp, report: &Report<'_>) -> Option<String> {
     let Some(end) = life.ended_at() else {
         let idle = elapsed(since.time, report.end())?;
-        return (idle >= IDLE).then(|| format!("stayed connected for {idle}"));
+        return (idle >= IDLE).then(|| format!("The client stayed connected for {idle}."));
     };
     Some(format!(
-        "closed its last connection {} after its first request",
+        "The client disconnected {} after its first request.",
         elapsed(life.first.time, end).unwrap_or_default()
     ))
 }
@@ -120,23 +145,25 @@ fn unsent(life: &Life, report: &Report<'_>) -> Option<Unfinished> {
     let has_ended = life.ended_at().is_some();
     let step = match life.topic {
         Some(topic) if report.shows_leaders(topic) && (has_ended || life.has_producer_id) => {
-            format!("looked up {}", report.cluster.topic_name(topic))
+            format!("Looked up topic {}", report.cluster.topic_name(topic))
         }
-        None if has_ended && life.has_producer_id => "asked for a producer id".to_owned(),
+        None if has_ended && life.has_producer_id => "Requested a producer id".to_owned(),
         _ => return None,
     };
     let action = match (has_ended, life.has_producer_id) {
         (true, true) => KIND.action,
         (true, false) => {
-            "If it is a producer, wait for flush() before the application exits, or the records \
-             that it has not sent yet are lost. For a tool or a probe this is normal."
+            "If this client is a producer, wait for flush() before exiting, or buffered \
+             records are lost. If it is a tool or a health check, ignore this finding."
         }
         (false, _) => {
-            "If the application has sent records, they wait in its buffer: compare that time with linger.ms, and wait for flush() before it exits."
+            "If the application did send records, check whether linger.ms is holding them in the \
+             producer's buffer. Wait for flush() before exiting."
         }
     };
-    let detail = format!("{step} and {}, without sending any record", ending(life, life.first, report)?);
-    Some(Unfinished { detail, action })
+    let detail = format!("{step} but never sent a record.");
+    let sequel = Some(ending(life, life.first, report)?);
+    Some(Unfinished { detail, sequel, cause: None, action, records: None })
 }
 
 fn unfetched(life: &Life, report: &Report<'_>) -> Option<Unfinished> {
@@ -146,13 +173,17 @@ fn unfetched(life: &Life, report: &Report<'_>) -> Option<Unfinished> {
         .map_or("a group".to_owned(), |group| format!("group {}", short(cluster.group_name(group))));
     if let Some(assigned) = life.assignment.filter(|assigned| report.shows_leader(assigned.first)) {
         let ending = ending(life, assigned.response, report)?;
-        let action = "Check that the application keeps reading with poll(), and resumes paused partitions. No other member reads a partition while this one holds it.";
+        let action = "Check that the application keeps consuming with poll() and resumes paused \
+                      partitions. No other member can consume the partitions that this member holds.";
         return Some(Unfinished {
             detail: format!(
-                "was assigned {} in {group} and {ending}, but never fetched",
+                "The consumer was assigned {} in {group} but never fetched.",
                 assigned.name(cluster)
             ),
+            sequel: Some(ending),
+            cause: None,
             action: if life.ended_at().is_some() { KEEP_POLLING } else { action },
+            records: None,
         });
     }
     // Tools look for coordinators too, and a member that still waits for its group is not at fault.
@@ -167,11 +198,14 @@ fn unfetched(life: &Life, report: &Report<'_>) -> Option<Unfinished> {
     if is_excused || is_standby || life.assignment.is_some() {
         return None;
     }
-    let step = if life.has_asked_to_join { "asked to join" } else { "looked for the coordinator of" };
+    let step = if life.has_asked_to_join { "Asked to join" } else { "Looked up the coordinator of" };
     let ending = ending(life, life.first, report)?;
     Some(Unfinished {
-        detail: format!("{step} {group} and {ending}, before it had partitions; it never fetched"),
+        detail: format!("{step} {group} but got no partitions and never fetched."),
+        sequel: Some(ending),
+        cause: None,
         action: KEEP_POLLING,
+        records: None,
     })
 }
 
@@ -190,11 +224,11 @@ mod tests {
 
     #[test]
     fn producers_that_exit_without_a_flush() {
-        short_lived(|_| {}).assert_cause("unfinished-work", Info, "without sending");
+        short_lived(|_| {}).assert_cause("unfinished-work", Info, "never sent a record");
         short_lived(|talk| _ = talk.send_records(50000, &[])).assert_cause(
             "unfinished-work",
             Info,
-            "response to 1 record",
+            "acknowledge 1 record.",
         );
         assert_eq!(short_lived(|talk| talk.produce(50000, 1, 0)).found(), []);
         assert_eq!(short_lived(|talk| talk.lose(50000, true, 200)).found(), []);
@@ -203,7 +237,7 @@ mod tests {
     #[test]
     fn consumers_that_never_fetch() {
         short_lived(|talk| _ = talk.request(50000, "JoinGroup", 5, &[text("GroupId", "billing")]))
-            .assert_cause("unfinished-work", Info, "asked to join group billing");
+            .assert_cause("unfinished-work", Info, "Asked to join group billing");
         let assigned = |fetches: bool| {
             short_lived(|talk| {
                 talk.assign(Some("orders"));
@@ -226,7 +260,9 @@ mod tests {
             talk.fetch(0, 1, 1, &[]);
             talk
         };
-        twice("").assert_cause("unfinished-work", Info, "never fetched; this was one of several runs");
+        for text in ["never fetched.", "This was one of several runs"] {
+            twice("").assert_cause("unfinished-work", Info, text);
+        }
         // The same process has connected again.
         assert_eq!(twice("member-1").found(), []);
     }

@@ -5,18 +5,17 @@ use super::prelude::*;
 pub(super) static KIND: Kind = Kind {
     id: "unknown-topic",
     severity: Warning,
-    title: "Requests for a topic or partition that does not exist",
+    title: "Unknown topic or partition",
     when: when! {
         any_of: [
-            "A client is told ten times over at least 1 s that a topic or partition is unknown.",
-            "A client gets such an error three times over 3 s and does not succeed afterwards, or for 10 s \
-             before it does.",
+            "A client gets ten unknown topic or partition errors over at least 1 s.",
+            "Three such errors span 3 s with no later success, or 10 s before a success.",
         ],
-        severity: "It is a warning. It is info if the topic or partition exists within 10 s.",
+        severity: "Warning. Info if the topic or partition appears within 10 s.",
     },
-    why: "The client repeats the request until it gives up or somebody creates the topic.",
-    action: "Create the topic or correct its name. Brokers only create topics if auto.create.topics.enable \
-             is set.",
+    why: "The client cannot produce or consume there while the error lasts.",
+    action: "Create the topic or correct its name. Brokers create topics automatically only with \
+             auto.create.topics.enable.",
     reference: "Kafka documentation, auto.create.topics.enable",
     explains: &[(Link::Client, &[Id::MetadataStorm, Id::ErrorBurst, Id::IdleMembers, Id::ConnectionChurn])],
     harm: Harm::Own,
@@ -42,35 +41,34 @@ pub(super) fn report(report: &mut Report<'_>) {
             |index: &i32| count.is_some_and(|count| !(0..i64::from(count)).contains(&i64::from(*index)));
         let missing = listed(indexes().filter(is_missing));
         if failure.success.is_some() {
-            finding.advise(
-                "It exists now. To avoid the wait, create topics and partitions before their clients start.",
-            );
+            finding
+                .advise("To avoid this delay, create topics and partitions before starting their clients.");
         } else if failure.code == UNKNOWN_TOPIC_ID {
-            finding.advise(
-                "The topic with this id was deleted. If it was created again, restart clients that \
-                 keep the old topic id.",
+            finding.because(
+                "The topic with this id was deleted.",
+                "If the topic was recreated, restart any clients that still use the old topic id.",
             );
         } else if let Some(count) = count
             && !missing.is_empty()
         {
             finding
                 .and(format!(
-                    "the topic exists with {}, and the client asks for partition {missing}",
+                    "The client asked for partition {missing}, but the topic has only {}.",
                     counted(count, "partition")
                 ))
                 .advise(
-                    "Correct the partition in the client; numbers start at 0. Adding partitions \
-                     instead cannot be undone and moves keys, so that their records can be read out \
-                     of order.",
+                    "Correct the partition number in the client (numbering starts at 0). Adding \
+                     partitions instead is irreversible and remaps keys, which can break per-key \
+                     ordering.",
                 )
                 .fact("partitionCount", i64::from(count));
         } else if count.is_some() {
-            finding.and("a Metadata response in the capture lists the topic").advise(
-                "Check whether the topic was deleted or only created later, or whether this \
-                     broker has outdated metadata.",
+            finding.and("A Metadata response in the capture does list the topic.").advise(
+                "Check whether the topic was deleted or created during the capture, or whether \
+                 this broker has stale metadata.",
             );
         } else if failure.api != METADATA && !failure.partitions.is_empty() {
-            finding.and(format!("the client asks for partition {}", listed(indexes()))).advise(
+            finding.and(format!("The client asked for partition {}.", listed(indexes()))).advise(
                 "Check with kafka-topics.sh --describe that the topic exists and has this partition.",
             );
         } else if may_be_older {
@@ -102,7 +100,7 @@ mod tests {
                 );
             })
         };
-        talk(3).assert_cause("unknown-topic", Warning, "1 partition, and the client asks for partition 3");
-        talk(0).assert_cause("unknown-topic", Warning, "lists the topic");
+        talk(3).assert_cause("unknown-topic", Warning, "partition 3, but the topic has only 1 partition.");
+        talk(0).assert_cause("unknown-topic", Warning, "does list the topic");
     }
 }

@@ -8,15 +8,13 @@ pub(super) static KIND: Kind = Kind {
     title: "Member assigned a topic that it did not subscribe to",
     when: when! {
         any_of: [
-            "A SyncGroup response assigns a member partitions of a topic that is not in its subscription. \
-             Kafka Streams does not count, since it also assigns its internal topics.",
+            "SyncGroup assigns a member a topic outside its subscription. Kafka Streams is exempt because \
+             it assigns internal topics.",
         ],
-        severity: "It is an error. It is a warning if a later assignment of that member has only its own \
-                   topics.",
+        severity: "Error. Warning if the member later gets a correct assignment.",
     },
-    why: "The member ignores these partitions or joins again, so nobody reads them. Some assignors only \
-          look at the topics of the leader.",
-    action: "Let all members of a group subscribe to the same topics.",
+    why: "The member typically ignores these partitions or rejoins, so nobody consumes them.",
+    action: "Subscribe all members of a group to the same topics.",
     reference: "Kafka documentation, group.id",
     explains: &[(Link::Group, &[Id::RebalanceLoop, Id::IdleMembers, Id::UnfinishedWork])],
     harm: Harm::Own,
@@ -105,15 +103,19 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 &KIND,
                 group,
                 evidence,
-                format!("{client} subscribes to {subscription}, but is assigned {topic}"),
+                format!("Member {client} subscribed to {subscription} but was assigned {topic}."),
             )
             .advise(format!("{} {}", KIND.action, super::no_common_assignor::OWN_GROUP))
+            .infer(
+                "The members have different subscriptions, and the assignor considers only the group \
+                 leader's topics.",
+            )
             .involves(keys)
             .lasts_until(corrected.or(end))
             .fact("clientId", client)
             .fact("topic", topic);
         if corrected.is_some() {
-            finding.and("a later assignment has only its own topics").rate(Warning, true);
+            finding.and("A later assignment matched the member's subscription.").rate(Warning, true);
         }
     }
 }
@@ -128,7 +130,7 @@ mod tests {
         talk("refunds").assert_cause(
             "unsubscribed-assignment",
             Error,
-            "subscribes to orders, but is assigned refunds",
+            "subscribed to orders but was assigned refunds",
         );
         assert_eq!(talk("orders").found(), []);
     }

@@ -10,17 +10,15 @@ pub(super) static KIND: Kind = Kind {
     title: "API version not supported by the broker",
     when: when! {
         any_of: [
-            "A broker refuses a request with UNSUPPORTED_VERSION. ApiVersions, GetTelemetrySubscriptions and \
-             ConsumerGroupDescribe do not count, since clients have a fallback for them.",
-            "A broker refuses ApiVersions with that code at least three times over 15 s, and the client does \
-             not succeed afterwards.",
+            "A request is rejected with UNSUPPORTED_VERSION. ApiVersions, GetTelemetrySubscriptions and \
+             ConsumerGroupDescribe are exempt because clients fall back.",
+            "ApiVersions gets that error three times over 15 s, with no later success.",
         ],
-        severity: "It is an error if the operation does not succeed afterwards. It is info if it succeeds \
-                   within 10 s, and a warning if it succeeds later, if such refusals recur over 10 s, or if \
-                   the capture does not show their outcome.",
+        severity: "Error if the operation never succeeds. Info if it succeeds within 10 s. Warning if it \
+                   succeeds later, rejections recur over 10 s, or the outcome is unknown.",
     },
-    why: "The broker rejects the request, and the client cannot use the API.",
-    action: "Upgrade the client or the broker. Clients that send ApiVersions first select a common version.",
+    why: "The client cannot use this version of the API.",
+    action: "Upgrade the client or the broker. Let the client negotiate versions with ApiVersions.",
     reference: "KIP-35",
     explains: &[(Link::Client, &[Id::ConnectionChurn])],
     harm: Harm::Own,
@@ -31,7 +29,8 @@ pub(super) static KIND: Kind = Kind {
 pub(super) fn report(report: &mut Report<'_>) {
     let catalogue = report.catalogue;
     for failure in report.refused(&KIND) {
-        let request = format!("it sent {} v{}", catalogue.api_name(failure.api), failure.request.version);
+        let request =
+            format!("The client sent {} v{}.", catalogue.api_name(failure.api), failure.request.version);
         let finding = report.add_failure(&KIND, failure).and(request);
         if let Some(protocol) = failure.request.protocol.filter(|protocol| *protocol != Protocol::Classic) {
             finding.advise(format!(
@@ -40,11 +39,11 @@ pub(super) fn report(report: &mut Report<'_>) {
             ));
         } else if failure.api == API_VERSIONS {
             finding.advise(
-                "The client must repeat ApiVersions with a version that the response lists. Configure \
-                 it for this broker's release, or upgrade the broker.",
+                "Configure the client for this broker's release, or upgrade the broker. The \
+                 client must retry ApiVersions with a version that the response lists.",
             );
         } else if is_removed(failure.api, failure.request.version) {
-            finding.because("Kafka 4 removed this version", super::removed_version::REFUSED);
+            finding.because("Kafka 4 removed this version of the API.", super::removed_version::REFUSED);
         }
     }
 }

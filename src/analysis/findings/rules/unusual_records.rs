@@ -9,15 +9,15 @@ pub(super) static KIND: Kind = Kind {
     title: "Producer sends unusual records",
     when: when! {
         any_of: [
-            "The last 50 sampled records of a producer for a topic have a null value, unlike earlier ones.",
-            "At least 10 of its sampled records have a timestamp in seconds instead of milliseconds.",
-            "At least 10 of its sampled records, and 5 % of them, are older than the previous record with \
-             the same key. Retries do not explain that.",
+            "A producer's last 50 sampled records for a topic have null values, unlike earlier records.",
+            "At least 10 sampled records have timestamps in seconds instead of milliseconds.",
+            "At least 10 sampled records, and at least 5 %, are older than the previous record with the \
+             same key, excluding retries.",
         ],
-        severity: "It is always info.",
+        severity: "Always info.",
     },
-    why: "Brokers accept them, but records then seem to be missing or out of order.",
-    action: "Check how the application sets the values and the timestamps of its records.",
+    why: "Brokers accept these records, but data can then appear missing or out of order.",
+    action: "Check how the application sets record values and timestamps.",
     reference: "Kafka documentation, message format",
     explains: &[],
     harm: Harm::Own,
@@ -36,12 +36,12 @@ pub(super) fn report(report: &mut Report<'_>) {
             find_timestamps_in_seconds(written),
             find_backward_timestamps(written, report.was_sent_once(client, topic, written)),
         ];
-        for Oddity { marked, what, action } in oddities.into_iter().flatten() {
+        for Oddity { marked, what, cause, action } in oddities.into_iter().flatten() {
             let detail =
-                format!("{} of {} sampled records for {name} {what}", marked.records, written.sampled);
+                format!("{} of {} sampled records for {name} {what}.", marked.records, written.sampled);
             report
                 .add(&KIND, client, &Evidence::of_marked(marked), detail)
-                .advise(action)
+                .because(cause, action)
                 .involves([Key::Topic(topic)])
                 .fact("topic", name)
                 .fact("records", marked.records as i64);
@@ -53,6 +53,7 @@ pub(super) fn report(report: &mut Report<'_>) {
 struct Oddity<'w> {
     marked: &'w Marked,
     what: &'static str,
+    cause: &'static str,
     action: &'static str,
 }
 
@@ -61,9 +62,10 @@ fn find_trailing_nulls(written: &TopicWritten) -> Option<Oddity<'_>> {
     let marked = &written.content.last_nulls;
     (marked.records >= NULLS && written.content.nulls < written.sampled).then_some(Oddity {
         marked,
-        what: "have a null value, and they are the last that it sent",
-        action: "Unless it deletes these keys, check its serializer. Compaction removes the earlier records of each \
-                 key, and many consumers ignore null values.",
+        what: "were tombstones (null values), and no other records followed them",
+        cause: "The application is deleting these keys, or its serializer started returning null.",
+        action: "Check the serializer, unless the deletes are intentional. Compaction removes the earlier \
+                 records of each key, and many consumers ignore null values.",
     })
 }
 
@@ -71,9 +73,10 @@ fn find_timestamps_in_seconds(written: &TopicWritten) -> Option<Oddity<'_>> {
     let marked = &written.content.in_seconds;
     (marked.records >= RECORDS).then_some(Oddity {
         marked,
-        what: "have a timestamp in seconds, which Kafka reads as January 1970",
-        action: "Set timestamps in milliseconds. Otherwise retention.ms deletes the records early, and searches by \
-                 time miss them.",
+        what: "had a timestamp in January 1970",
+        cause: "The application sets timestamps in seconds, but Kafka expects milliseconds.",
+        action: "Set timestamps in milliseconds. Otherwise retention.ms deletes the records early, and \
+                 lookups by timestamp miss them.",
     })
 }
 
@@ -82,9 +85,10 @@ fn find_backward_timestamps(written: &TopicWritten, was_sent_once: bool) -> Opti
     let marked = &written.content.backward;
     (marked.records >= RECORDS.max(written.sampled / 20) && was_sent_once).then_some(Oddity {
         marked,
-        what: "are older than the previous record with the same key, so they are out of order when they are sent",
-        action: "If the order matters, send the records of a key from one thread, in the order of their events. \
-                 Kafka keeps the order of sending, not that of timestamps.",
+        what: "had an older timestamp than the previous record with the same key",
+        cause: "The records were already out of order when the application sent them.",
+        action: "If order matters, send each key's records from one thread, in event order. Kafka \
+                 preserves send order, not timestamp order.",
     })
 }
 
@@ -116,7 +120,7 @@ mod tests {
         talk(|number| number < 20).assert_cause(
             "unusual-records",
             Info,
-            "60 of 80 sampled records for orders have a null",
+            "60 of 80 sampled records for orders were tombstones",
         );
         assert_eq!([talk(|_| false).found(), talk(|number| number % 10 == 0).found()], [[], []]);
     }

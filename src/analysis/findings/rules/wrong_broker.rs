@@ -10,21 +10,18 @@ pub(super) use addresses::State;
 pub(super) static KIND: Kind = Kind {
     id: "wrong-broker",
     severity: Warning,
-    title: "Requests sent to the wrong broker repeatedly",
+    title: "Requests repeatedly reach the wrong broker",
     when: when! {
         any_of: [
-            "A client gets five errors about the leader or the coordinator over at least 1 s, such as \
-             NOT_LEADER_OR_FOLLOWER or NOT_COORDINATOR.",
-            "A client gets three such errors over 3 s and does not succeed afterwards, or gets them for \
-             10 s before it does.",
+            "A client gets five errors such as NOT_LEADER_OR_FOLLOWER or NOT_COORDINATOR over at least 1 s.",
+            "Three such errors span 3 s with no later success, or 10 s before a success.",
         ],
-        severity: "It is an error if they go on for 3 s and the client never finds the right broker. It is \
-                   info if it always finds it within 10 s. Otherwise it is a warning.",
+        severity: "Error if the rejections last 3 s and the client never finds the right broker. Info if \
+                   it always does within 10 s. Otherwise a warning.",
     },
-    why: "Only the leader of a partition and the coordinator of a group answer. Either the client's \
-          metadata is old, or an address leads to another broker.",
-    action: "Check that clients reach every broker at its advertised.listeners, and that leaders do not \
-             change often.",
+    why: "Requests fail until the client reaches the current partition leader or coordinator.",
+    action: "Check that each address in advertised.listeners reaches the right broker, and that leadership \
+             is stable.",
     reference: "KIP-951",
     explains: &[(Link::Client, &[Id::MetadataStorm, Id::ConnectionChurn, Id::ErrorBurst])],
     harm: Harm::Passing,
@@ -51,20 +48,22 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let passing = combined(passing).into_iter().filter(|failure| is_repeated(&failure.evidence));
     for (severity, failure) in harmful.chain(passing.map(|failure| (Info, failure))) {
         let cluster = report.cluster;
-        let finding = report.add_failure(&KIND, &failure).and(format!("first from {}", failure.broker));
+        let finding = report
+            .add_failure(&KIND, &failure)
+            .and(format!("The first rejection came from {}.", failure.broker));
         finding.severity = severity;
         let misleading = state.misleading(&failure, cluster);
         if !misleading.is_empty() {
-            let addresses =
-                listed(misleading.iter().map(|(id, address)| format!("{address} for broker {id}")));
+            let addresses = listed(
+                misleading.iter().map(|(id, address)| format!("{address} (advertised by broker {id})")),
+            );
             finding
+                .and(format!("The client refreshed its metadata and still got this error at {addresses}."))
                 .because(
-                    format!(
-                        "the client follows its metadata, so these advertised addresses probably lead to another \
-                         broker: {addresses}"
-                    ),
-                    "Make each address in advertised.listeners lead to its own broker only: check the load balancer, \
-                     the forwarded ports and DNS. If they are right, look in the log of that broker for why it refuses.",
+                    "An advertised address leads to a different broker than the one that advertises it.",
+                    "Check the load balancer, port forwarding and DNS: each address in \
+                     advertised.listeners must reach only its own broker. If the routing is correct, check \
+                     the log of the rejecting broker.",
                 )
                 .fact("misleadingAddresses", Vec::from_iter(misleading.into_values()));
             continue;
@@ -77,8 +76,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         }
         if severity == Info {
             finding.advise(
-                "This is normal while leaders or coordinators move. If there was no restart or reassignment, \
-                 check why they move.",
+                "If there was no restart or reassignment, find out why leaders or coordinators \
+                 moved. These errors are normal during a move.",
             );
         }
     }
@@ -94,20 +93,30 @@ fn explain(finding: &mut Finding, failure: &Failure, partition: PartitionKey, cl
     let name = cluster.partition_name(partition);
     let changes = history.leader_changes().count();
     if changes as u64 >= REPEATED {
-        finding.and(format!("{name} changed its leader {changes} times")).advise(
-            "Look in the log of the controller for why leaders move so often, such as brokers that miss their heartbeats.",
-        );
+        finding
+            .and(format!("The leader of {name} changed {changes} times."))
+            .fact("partition", partition.index)
+            .fact("leaderChanges", changes as i64)
+            .advise(
+                "Check the controller log for the cause of the leader changes, such as missed broker \
+                 heartbeats.",
+            );
     } else if leader != refusing && current.first.time < failure.evidence.last() && failure.persists() {
-        finding.and(format!("the leader of {name} is broker {leader}, as the capture shows before that"));
+        finding
+            .and(format!("The errors continued after broker {leader} was reported as leader of {name}."))
+            .fact("partition", partition.index)
+            .fact("leaderId", leader);
         if history.periods().iter().any(|period| period.replicas.leader == Some(refusing)) {
-            finding.advise(
-                "The client does not follow the new leader. Check that it refreshes its metadata after this error, and \
-                 that it reaches that broker at its advertised.listeners.",
+            finding.because(
+                "The client has stale metadata or cannot reach the new leader.",
+                "Check that the client refreshes its metadata after this error, and that it can reach the \
+                 new leader's address in advertised.listeners.",
             );
         } else {
             finding.advise(
-                "Check that the address of that broker in advertised.listeners leads to it, and not to another one \
-                 behind a load balancer. Then check that the client refreshes its metadata after this error.",
+                "Check that the leader's address in advertised.listeners reaches the leader, \
+                 and not another broker behind a load balancer. Then check that the client \
+                 refreshes its metadata after this error.",
             );
         }
     }
@@ -128,7 +137,7 @@ mod tests {
                 .find(|(id, _)| *id == "wrong-broker")
                 .unwrap()
                 .1
-                .contains("the leader of orders-0 is")
+                .contains("was reported as leader of orders-0")
         };
         assert!(names_leader(|talk| talk.produce(50000, 1, 6)));
         assert!(!names_leader(|talk| {
@@ -154,7 +163,7 @@ mod tests {
         assert_eq!(moving.causes(), [("wrong-broker", Info)]);
     }
 
-    const FOLLOWS: &str = "probably lead to another broker: 10.0.0.3:9092 for broker 2";
+    const FOLLOWS: &str = "at 10.0.0.3:9092 (advertised by broker 2). Likely cause: An advertised address";
 
     /// Broker 2 leads the partition, and a request to a host is refused each second. Returns the detail.
     fn refused_at(host: u8, mut round: impl FnMut(&mut Talk, u16)) -> String {
@@ -172,10 +181,10 @@ mod tests {
 
     #[test]
     fn a_client_that_follows_its_metadata_is_misled_by_the_address() {
-        assert!(refused_at(3, write_and_ask).ends_with(FOLLOWS));
+        assert!(refused_at(3, write_and_ask).contains(FOLLOWS));
         // It sends to broker 1, or never asks again.
-        assert!(!refused_at(2, write_and_ask).contains("follows"));
-        assert!(!refused_at(3, |talk, _| talk.produce(50000, 1, 6)).contains("follows"));
+        assert!(!refused_at(2, write_and_ask).contains("refreshed its metadata"));
+        assert!(!refused_at(3, |talk, _| talk.produce(50000, 1, 6)).contains("refreshed its metadata"));
     }
 
     #[test]
@@ -184,7 +193,7 @@ mod tests {
             talk.produce(50000, 1, if number < 7 { 6 } else { 0 });
             talk.replicas((2, 0), &[1, 2], &[1, 2], &[]);
         });
-        assert!(!detail.contains("follows"), "{detail}");
+        assert!(!detail.contains("refreshed its metadata"), "{detail}");
     }
 
     #[test]
@@ -196,6 +205,6 @@ mod tests {
                 talk.heartbeat(16);
             })
         };
-        assert!(detail(3).ends_with(FOLLOWS) && !detail(2).contains("follows"));
+        assert!(detail(3).contains(FOLLOWS) && !detail(2).contains("refreshed its metadata"));
     }
 }

@@ -11,13 +11,13 @@ pub(super) static KIND: Kind = Kind {
     title: "Producer and consumer use different topics",
     when: when! {
         any_of: [
-            "For 5 s, a consumer gets nothing from a topic that nothing is written to. At least 5 records \
-             go to a topic with a similar name that nobody in the capture reads.",
+            "For 5 s, a consumer gets nothing from an idle topic, while at least 5 records go to a \
+             similarly named topic that nobody consumes.",
         ],
-        severity: "It is always info.",
+        severity: "Always info.",
     },
-    why: "A misspelled topic is created automatically, so producer and consumer both work without an error.",
-    action: "Compare the topic names of both.",
+    why: "A misspelled topic can be auto-created, so neither client gets an error.",
+    action: "Compare the producer's and the consumer's topic names.",
     reference: "Kafka documentation, auto.create.topics.enable",
     explains: &[],
     harm: Harm::Own,
@@ -57,14 +57,15 @@ pub(super) fn report(report: &mut Report<'_>) {
         };
         if cluster.coverage().longest_observed(account.client, start.request.time, None) >= WAITING {
             let writers = &producers[other];
-            let verb = if writers.len() == 1 { "writes" } else { "write" };
+            let noun = if writers.len() == 1 { "Producer" } else { "Producers" };
             let writers = listed(writers.iter().map(|(client, _)| cluster.client_name(*client)));
             let other = cluster.topic_name(*other);
-            let detail = format!(
-                "gets no records from {name}, while {writers} {verb} {records} to {other}, which nobody in the capture reads"
-            );
+            let detail = format!("Received no records from topic {name}.");
             report
                 .add_imbalance(&KIND, &found, &Evidence::of(start.request), detail)
+                .and(format!("{noun} {writers} wrote {records} records to topic {other}."))
+                .and(format!("No consumer in the capture fetched from {other}."))
+                .infer("The topic name is misspelled in the producer or the consumer.")
                 .fact("writtenTopic", other);
         }
     }
@@ -83,7 +84,11 @@ mod tests {
                 talk.fetch(0, 0, 0, &[]);
             })
         };
-        talk("Order").assert_cause("wrong-topic", Info, "from orders, while order-service writes 7 to Order");
+        talk("Order").assert_cause(
+            "wrong-topic",
+            Info,
+            "from topic orders. Producer order-service wrote 7 records to topic Order.",
+        );
         assert_eq!(talk("payments").found(), []);
     }
 }

@@ -6,15 +6,15 @@ use crate::analysis::findings::tools::episode_log::note;
 pub(super) static KIND: Kind = Kind {
     id: "zero-window",
     severity: Warning,
-    title: "Receive window full",
+    title: "TCP receive window is full",
     when: when! {
         any_of: [
-            "One side of a connection announces a full receive window five times within a minute.",
+            "One side of a connection advertises a zero window five times within a minute.",
         ],
-        severity: "It is always a warning.",
+        severity: "Always a warning.",
     },
-    why: "The sender must stop until the receiver has read its data.",
-    action: "Find out why the receiver does not read. A larger receive buffer only helps with short bursts.",
+    why: "The sender is blocked until the receiver reads from its socket.",
+    action: "Find out why the receiver is not reading. A larger receive buffer only absorbs short bursts.",
     reference: "RFC 9293, section 3.8.6",
     explains: &[],
     harm: Harm::Own,
@@ -69,17 +69,20 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let Some(evidence) = &episodes.total() else { continue };
         let side = if is_broker { Side::Broker } else { Side::Client }.word();
         let hint = if is_broker {
-            "The broker does not read while it handles a request of the connection, so look at its load. If the \
-             window is full only briefly, compare the size of the requests with the broker's socket.receive.buffer.bytes."
+            "Check the broker's load: a broker stops reading from a connection while it handles a request. \
+             If the window fills only briefly, compare the request size with the broker's \
+             socket.receive.buffer.bytes."
         } else if !report.common_library(clients).has("receive.buffer.bytes") {
-            "Look for a client that is busy or paused, and does not read."
+            "Check whether the client is paused or too busy to read from its socket."
         } else {
-            "Look for a client that is busy or paused, and does not read. If it reads steadily, compare \
-             the size of its responses with receive.buffer.bytes."
+            "Check whether the client is paused or too busy to read from its socket. If it reads steadily, \
+             compare the response size with receive.buffer.bytes."
         };
+        let times = counted(evidence.count, "time");
         // A window that is full once or twice is normal.
         report
-            .add(&KIND, route, evidence, format!("segments from the {side} with window 0"))
+            .add(&KIND, route, evidence, format!("The {side} advertised a TCP zero window {times}."))
+            .in_brief(format!("TCP zero window at the {side}, {times}"))
             .lacks_cause(hint)
             .involves(clients.iter().copied().map(Key::Client))
             .may_begin_at(
