@@ -135,7 +135,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .involves([Key::Group(group), Key::Broker(*coordinator)])
             .in_brief(format!("Session expired, no heartbeat for {silence}"))
             .fact("silenceMs", silence.as_millis())
-            .fact("group", name);
+            .fact("groupId", name);
         if let Some(timeout) = member.session_timeout_ms {
             finding.and(format!("The session timeout is {timeout} ms.")).fact("sessionTimeoutMs", timeout);
         }

@@ -207,8 +207,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .fact("follower", node)
             .fact("leader", leader.to_string())
             .fact("longestMs", slowest.time.as_millis())
-            .fact("topic", cluster.topic_name(slowest.partition.topic))
-            .fact("partition", slowest.partition.index);
+            .fact("slowestPartition", cluster.partition_name(slowest.partition));
         let others =
             waits.slowest.iter().filter(is_followed).filter(|write| write.partition != slowest.partition);
         let others = Vec::from_iter(others.map(|write| cluster.partition_name(write.partition)));

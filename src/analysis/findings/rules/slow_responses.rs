@@ -257,8 +257,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let name = cluster.partition_name(partition);
         finding
             .and(format!("The slowest request was a write to {name} with acks=all."))
-            .fact("topic", cluster.topic_name(partition.topic))
-            .fact("partition", partition.index);
+            .fact("slowestPartition", name);
         if let Some(replicas) = cluster.replicas(partition) {
             let leader = cluster.node_at(broker).or(replicas.leader);
             let ids = Vec::from_iter(replicas.all.iter().copied().filter(|id| Some(*id) != leader));

@@ -95,7 +95,7 @@ fn explain(finding: &mut Finding, failure: &Failure, partition: PartitionKey, cl
     if changes as u64 >= REPEATED {
         finding
             .and(format!("The leader of {name} changed {changes} times."))
-            .fact("partition", partition.index)
+            .fact("partitionName", name)
             .fact("leaderChanges", changes as i64)
             .advise(
                 "Check the controller log for the cause of the leader changes, such as missed broker \
@@ -104,7 +104,7 @@ fn explain(finding: &mut Finding, failure: &Failure, partition: PartitionKey, cl
     } else if leader != refusing && current.first.time < failure.evidence.last() && failure.persists() {
         finding
             .and(format!("The errors continued after broker {leader} was reported as leader of {name}."))
-            .fact("partition", partition.index)
+            .fact("partitionName", name)
             .fact("leaderId", leader);
         if history.periods().iter().any(|period| period.replicas.leader == Some(refusing)) {
             finding.because(
