@@ -3,6 +3,7 @@
 use maud::{Markup, html};
 
 use crate::analysis::findings::{Finding, Findings};
+use crate::analysis::render::findings::html::evidence_and_cause;
 use crate::render::message::html::escape::Escaped;
 
 /// The maximum number of findings of a kind to show. `kdissect check` has all.
@@ -23,7 +24,7 @@ pub(super) fn section(findings: &Findings) -> Markup {
                     p { (kind.why) }
                 }
             }
-            @for part in &findings.not_judged { p.remark { "Not judged: " (Escaped(&part.to_string())) "." } }
+            @for part in &findings.not_judged { p.remark { "Not checked: " (Escaped(&part.to_string())) "." } }
         }
     }
 }
@@ -34,11 +35,12 @@ fn list(findings: &[Finding]) -> Markup {
             @for (place, finding) in findings.iter().take(SHOWN).enumerate() {
                 li {
                     @if finding.cause.is_some() { (finding.kind.title) ", " }
-                    (Escaped(&finding.subject.to_string())) ": " (Escaped(&finding.detail))
+                    (Escaped(&finding.subject.to_string()))
                     @for number in &finding.evidence.messages { " " a href={ "#" (number) } { "#" (number) } }
+                    (evidence_and_cause(finding))
                     @let is_new = findings[..place].iter().all(|other| other.action != finding.action);
                     // Consequences end with their cause, so only that has advice.
-                    @if finding.cause.is_none() && is_new { br; b { (Escaped(&finding.action)) } }
+                    @if finding.cause.is_none() && is_new { p { b { "Action:" } " " (Escaped(&finding.action)) } }
                 }
             }
             @if findings.len() > SHOWN { li { "and " (findings.len() - SHOWN) " more" } }

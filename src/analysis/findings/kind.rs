@@ -194,7 +194,7 @@ mod tests {
         for kind in Kind::all() {
             let (triggers, severity) = kind.triggers_and_severity();
             assert!(!triggers.is_empty() && triggers.iter().all(|one| one.ends_with('.')), "{}", kind.id);
-            assert!(severity.contains(kind.severity.name()), "{}", kind.id);
+            assert!(severity.to_lowercase().contains(kind.severity.name()), "{}", kind.id);
         }
     }
 

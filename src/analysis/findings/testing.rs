@@ -37,9 +37,28 @@ pub(super) fn ints<'p>(path: &'p str, values: &[i64]) -> (&'p str, Value) {
     (path, Value::Array(values.iter().map(|value| Value::Int(*value)).collect()))
 }
 
+/// Checks the form of every finding that any test of a rule produces.
+fn assert_sentences(finding: &Finding) {
+    for text in finding.observations.iter().chain(&finding.likely_cause) {
+        // Brokers write their error messages as they like.
+        let has_semicolon = text.split('"').step_by(2).any(|own| own.contains(';'));
+        assert!(text.ends_with('.') && !text.starts_with(char::is_lowercase) && !has_semicolon, "{text}");
+    }
+    assert!(!finding.is_unexplained || finding.likely_cause.is_none(), "{finding:?}");
+    let numbers = |text: &str| {
+        let runs = text.split(|letter: char| !letter.is_ascii_digit());
+        Vec::from_iter(runs.filter(|run| !run.is_empty()).map(str::to_owned))
+    };
+    let observed = numbers(&format!("{} {}", finding.evidence.count, finding.observations.join(" ")));
+    let brief = numbers(finding.brief.as_deref().unwrap_or_default());
+    assert!(brief.iter().all(|number| observed.contains(number)), "{finding:?}");
+}
+
 impl Talk {
     pub(super) fn findings(self) -> Vec<Finding> {
-        self.finish().findings().list
+        let findings = self.finish().findings().list;
+        findings.iter().for_each(assert_sentences);
+        findings
     }
 
     pub(super) fn found(self) -> Found {

@@ -126,9 +126,6 @@ pub fn codec_name(number: u8) -> &'static str {
 impl fmt::Display for Recompression {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (written, stored) = (codec_name(self.written), codec_name(self.stored));
-        write!(
-            f,
-            "batches that are written as {written} are fetched as {stored}, so the broker converts them"
-        )
+        write!(f, "batches that are written as {written} are fetched as {stored}")
     }
 }

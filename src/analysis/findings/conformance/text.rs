@@ -1,6 +1,7 @@
 //! Turns diagnostics and hints, which are clauses with semicolons between them, into the sentences of a finding.
 
 use crate::analysis::names::capitalized;
+use crate::render::message::repair::NoRepair;
 
 /// Names that stay in lower case at the start of a sentence.
 const NAMES: [&str; 5] = ["aiokafka", "kafkajs", "kdissect", "librdkafka", "sarama"];
@@ -17,11 +18,18 @@ pub(super) struct FaultText {
 impl FaultText {
     pub fn new(diagnostic: &str, hint: Option<&str>) -> FaultText {
         let mut observations = sentences(diagnostic).into_iter();
-        FaultText {
+        let mut text = FaultText {
             symptom: observations.next().unwrap_or_default(),
             details: observations.collect(),
-            likely_cause: hint.map(|hint| sentences(hint).join(" ")),
+            likely_cause: None,
+        };
+        match hint {
+            // A limit must be reported, but it is no cause.
+            Some(hint) if hint == NoRepair::Limit.to_string() => text.details.extend(sentences(hint)),
+            Some(hint) => text.likely_cause = Some(sentences(hint).join(" ")),
+            None => {}
         }
+        text
     }
 }
 

@@ -167,6 +167,16 @@ impl Finding {
         self
     }
 
+    /// Whether it is about the subject of another finding, or about the group of that client.
+    pub(in crate::analysis) fn has_subject_of(&self, other: &Finding) -> bool {
+        match (&self.subject, &other.subject) {
+            (Subject::Group(_), Subject::Client { .. }) => {
+                self.keys.iter().any(|key| matches!(key, Key::Group(_)) && other.keys.contains(key))
+            }
+            (own, other) => own == other,
+        }
+    }
+
     /// Writes the detail, once nothing more is added.
     pub(in crate::analysis) fn complete(&mut self) {
         self.detail = self.observations.join(" ");

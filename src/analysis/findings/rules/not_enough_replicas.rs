@@ -120,7 +120,7 @@ mod tests {
             // The metadata does not list broker 3, which is a finding of its own.
             let (absent, refused): (Vec<_>, Vec<_>) =
                 talk.findings().into_iter().partition(|found| found.kind.id == "replica-behind");
-            assert!(matches!(&absent[..], [found] if found.detail.contains("down")));
+            assert!(matches!(&absent[..], [found] if found.detail.contains("The broker is down")));
             let [refused] = &refused[..] else { panic!("expected one finding about the refusal") };
             assert_eq!((refused.kind.id, refused.severity), ("not-enough-replicas", severity));
             assert!(refused.detail.contains("broker 3 was not in sync"));

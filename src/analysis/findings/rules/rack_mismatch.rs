@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::prelude::*;
 use crate::analysis::findings::Finding;
+use crate::analysis::findings::tools::rows::MISSING;
 use crate::support::budget::Table;
 
 pub(super) static KIND: Kind = Kind {
@@ -47,7 +48,7 @@ struct Reads {
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(budget.table("findings can be missing"))
+        State(budget.table(MISSING))
     }
 
     fn fetched(&mut self, exchange: &Exchange, fetch: &Fetch, cluster: &Cluster) {

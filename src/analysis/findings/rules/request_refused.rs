@@ -332,7 +332,7 @@ mod tests {
             let finding = refused(("InitProducerId", 3), "ErrorCode", code, 5, 1000).findings().remove(0);
             assert_eq!(finding.kind.id, "keeps-failing");
             assert!(
-                !finding.action.contains("Wait a little") && !finding.action.contains("send the request"),
+                !finding.action.contains("Back off") && !finding.action.contains("send the request"),
                 "{code}"
             );
         }

@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 use std::io::{self, Write};
 
-use super::text::Text;
+use super::wrapped::Text;
 use crate::analysis::findings::Kind;
 use crate::render::theme::Theme;
 
@@ -17,11 +17,11 @@ pub fn write_explanation<'k>(
     width: usize,
     theme: &Theme,
 ) -> io::Result<()> {
-    let mut text = Text::new(width);
+    let mut text = Text::new(width, theme);
     for kind in kinds {
-        text.heading(kind.severity, kind, theme);
+        text.heading(kind.severity, kind);
         for Part { name, sentences, items } in parts(kind) {
-            text.paragraph(&format!("{name}: {sentences}"), "  ");
+            text.labeled(name, &sentences);
             items.iter().for_each(|item| text.paragraph(&format!("- {item}"), "    "));
         }
     }
@@ -43,9 +43,10 @@ pub fn write_reference(out: &mut dyn Write) -> io::Result<()> {
     for Kind { id, severity, title, .. } in Kind::all() {
         writeln!(out, "| {} | `{id}` | {title} |", severity.name())?;
     }
+    let theme = Theme::plain();
     for kind in Kind::all() {
         writeln!(out, "\n## {}\n", kind.id)?;
-        let mut text = Text::new(110);
+        let mut text = Text::new(110, &theme);
         for Part { name, sentences, items } in parts(kind) {
             text.paragraph(&format!("- **{name}:** {sentences}"), "");
             items.iter().for_each(|item| text.paragraph(&format!("- {item}"), "  "));

@@ -1,9 +1,11 @@
 //! Findings as text and as JSON, and the explanations of their kinds.
 
 mod explanation;
+pub(crate) mod html;
 pub mod json;
 pub mod proof;
 pub mod text;
+mod wrapped;
 
 pub use explanation::{write_explanation, write_reference};
 

@@ -2,15 +2,15 @@
 
 use std::io::{self, Write};
 
-use super::{Origin, actions, checked};
-use crate::analysis::findings::{Evidence, Finding, Findings, Kind, Severity};
+use super::wrapped::Text;
+use super::{Origin, checked};
+use crate::analysis::findings::{Evidence, Finding, Findings, Subject};
 use crate::render::theme::{Role, Theme};
 use crate::support::escape;
 
 /// The maximum number of findings of a kind to show. The others are counted, and JSON has them all.
 const MAX_SHOWN: usize = 5;
-/// The minimum width of text.
-const MIN_WIDTH: usize = 40;
+const AS_ABOVE: &str = "Same as above.";
 
 /// Writes findings as text. `width` is the width of text in columns.
 ///
@@ -23,38 +23,9 @@ pub fn write(
     width: usize,
     theme: &Theme,
 ) -> io::Result<()> {
-    let mut text = Text::new(width);
+    let mut text = Text::new(width, theme);
     for (causes, consequences) in findings.diagnoses() {
-        let (first, shown) = (&causes[0], &causes[..causes.len().min(MAX_SHOWN)]);
-        text.heading(first.severity, first.kind, theme);
-        for Finding { subject, detail, evidence, .. } in shown {
-            text.paragraph(&format!("{subject}: {}", escape::line(detail)), "  ");
-            text.paragraph(&(origin.frequency(evidence, findings.start) + &messages(evidence)), "    ");
-        }
-        if causes.len() > MAX_SHOWN {
-            text.paragraph(&format!("and {} more", causes.len() - MAX_SHOWN), "  ");
-        }
-        for same in consequences.chunk_by(|a, b| a.kind.id == b.kind.id) {
-            let Finding { kind, subject, detail, evidence, .. } = &same[0];
-            text.paragraph(&format!("led to: {} ({})", kind.title, kind.id), "  ");
-            let more = if same.len() > 1 { format!("; and {} more", same.len() - 1) } else { String::new() };
-            let count = origin.frequency(evidence, None);
-            text.paragraph(&format!("{subject}: {} ({count}){more}", escape::line(detail)), "    ");
-        }
-        // Findings with the same id can matter for different reasons.
-        for (place, Finding { kind, .. }) in shown.iter().enumerate() {
-            if shown[..place].iter().all(|earlier| earlier.kind.why != kind.why) {
-                text.paragraph(&format!("why: {}", kind.why), "  ");
-            }
-        }
-        for action in actions(shown) {
-            text.paragraph(&format!("action: {}", escape::line(action)), "  ");
-        }
-        text.paragraph(&format!("see: {}", first.kind.reference), "  ");
-        // A wrapped command could not be pasted.
-        if let Some(command) = origin.shortest_command(first, findings) {
-            writeln!(text.out, "  show: {command}")?;
-        }
+        Diagnosis { causes, consequences, findings, origin }.write(&mut text);
     }
     if findings.list.is_empty() && findings.is_of_nothing() {
         writeln!(text.out, "nothing was checked: 0 messages")?;
@@ -65,9 +36,100 @@ pub fn write(
         text.out.push(b'\n');
     }
     for part in &findings.not_judged {
-        text.paragraph(&format!("not judged: {part}"), "");
+        text.paragraph(&format!("not checked: {part}"), "");
     }
     out.write_all(&text.out)
+}
+
+/// The causes of one kind and severity, with their consequences.
+struct Diagnosis<'d> {
+    causes: &'d [Finding],
+    consequences: &'d [Finding],
+    findings: &'d Findings,
+    origin: &'d Origin,
+}
+
+impl Diagnosis<'_> {
+    /// The first subject is explained in full before any other, so that the action is on the first screen.
+    fn write(&self, text: &mut Text<'_>) {
+        let (shown, others) = self.causes.split_at(self.causes.len().min(MAX_SHOWN));
+        text.heading(shown[0].severity, shown[0].kind);
+        let mut previous = None;
+        for alike in shown.chunk_by(|a, b| a.detail == b.detail && a.action == b.action) {
+            if previous.is_some() {
+                text.line("");
+            }
+            self.write_alike(text, alike, previous);
+            previous = alike.first();
+        }
+        if !others.is_empty() {
+            text.line("");
+            text.paragraph(&format!("and {} more (--format json lists all)", others.len()), "  ");
+            text.column("led to", &self.consequences_of(others));
+        }
+    }
+
+    /// Writes findings that differ only in their subjects and times. What `previous` has said is not repeated.
+    fn write_alike(&self, text: &mut Text<'_>, alike: &[Finding], previous: Option<&Finding>) {
+        for Finding { subject, evidence, .. } in alike {
+            let frequency = self.origin.frequency(evidence, self.findings.start);
+            text.paragraph(&format!("{subject}, {frequency}{}", messages(evidence)), "  ");
+        }
+        let finding = &alike[0];
+        text.label("evidence");
+        text.line("");
+        for observation in &finding.observations {
+            text.paragraph(&escape::line(observation), "    ");
+        }
+        match &finding.likely_cause {
+            Some(_) if previous.is_some_and(|other| other.likely_cause == finding.likely_cause) => {
+                text.labeled("likely cause", AS_ABOVE);
+            }
+            Some(cause) => text.labeled("likely cause", &escape::line(cause)),
+            // Findings with the same id can matter for different reasons.
+            None if previous.is_some_and(|other| other.kind.why == finding.kind.why) => {}
+            None => text.labeled("why it matters", finding.kind.why),
+        }
+        text.column("led to", &self.consequences_of(alike));
+        if previous.is_some_and(|other| other.action == finding.action) {
+            text.labeled("action", AS_ABOVE);
+        } else {
+            text.labeled("action", &escape::line(&finding.action));
+        }
+        if previous.is_none()
+            && let Some(command) = self.origin.shortest_command(finding, self.findings)
+        {
+            // A wrapped command could not be pasted.
+            text.label("show");
+            text.line(&format!(" {command}"));
+        }
+    }
+
+    /// A line for each kind of consequence that some neighboring causes have.
+    fn consequences_of(&self, causes: &[Finding]) -> Vec<String> {
+        let is_among_causes =
+            |index: usize| causes.as_ptr_range().contains(&&raw const self.findings.list[index]);
+        let own =
+            Vec::from_iter(self.consequences.iter().filter(|one| one.cause.is_some_and(is_among_causes)));
+        own.chunk_by(|a, b| a.kind.id == b.kind.id).map(|same| consequence(same, causes)).collect()
+    }
+}
+
+/// The first of some consequences of one kind. Its subject is named unless that is obvious.
+fn consequence(same: &[&Finding], causes: &[Finding]) -> String {
+    let Finding { kind, subject, brief, .. } = same[0];
+    let name = match subject {
+        _ if brief.is_none() && same.len() > 1 => String::new(),
+        _ if causes.iter().all(|cause| same[0].has_subject_of(cause)) => String::new(),
+        Subject::Client { id: Some(id), .. } if !id.is_empty() => format!("{}: ", escape::line(id)),
+        Subject::Connections(host, _) => format!("{host}: "),
+        _ => format!("{subject}: "),
+    };
+    let brief = escape::line(brief.as_deref().unwrap_or(kind.title));
+    match same.len() {
+        1 => format!("{name}{brief} ({})", kind.id),
+        count => format!("{name}{brief} ({}, {} more)", kind.id, count - 1),
+    }
 }
 
 /// Writes what happened to the records, in at most 15 lines of `width` columns.
@@ -81,9 +143,9 @@ pub fn write_summary(
     theme: &Theme,
 ) -> io::Result<()> {
     const MAX_LINES: usize = 14;
-    let mut text = Text::new(width);
+    let mut text = Text::new(width, theme);
     if !findings.is_complete() && !findings.summary.is_empty() {
-        text.paragraph("a limit was reached, so this can leave out much of the capture", "  ");
+        text.paragraph("A limit was reached, so this summary may omit much of the capture.", "  ");
     }
     for line in &findings.summary {
         text.paragraph(&escape::line(line.trim_start()), if line.starts_with(' ') { "    " } else { "  " });
@@ -103,52 +165,12 @@ pub fn write_summary(
     writeln!(out, "\n{}", lines.join("\n"))
 }
 
-/// Wrapped text.
-pub(super) struct Text {
-    pub out: Vec<u8>,
-    width: usize,
-}
-
-impl Text {
-    pub fn new(width: usize) -> Text {
-        Text { out: Vec::new(), width: width.max(MIN_WIDTH) }
-    }
-
-    pub fn heading(&mut self, severity: Severity, kind: &Kind, theme: &Theme) {
-        if !self.out.is_empty() {
-            self.out.push(b'\n');
-        }
-        let role = match severity {
-            Severity::Error => Role::Diagnostic,
-            Severity::Warning => Role::Note,
-            Severity::Info => Role::Doc,
-        };
-        theme.paint(&mut self.out, role, severity.name());
-        self.out.extend_from_slice(b": ");
-        theme.paint(&mut self.out, Role::Heading, kind.title);
-        theme.paint(&mut self.out, Role::Doc, &format!(" ({})", kind.id));
-        self.out.push(b'\n');
-    }
-
-    /// Appends a paragraph. Further lines are indented by two more columns.
-    pub(crate) fn paragraph(&mut self, text: &str, indent: &str) {
-        let further = format!("{indent}  ");
-        let options = textwrap::Options::new(self.width)
-            .initial_indent(indent)
-            .subsequent_indent(&further)
-            .word_splitter(textwrap::WordSplitter::NoHyphenation)
-            .word_separator(textwrap::WordSeparator::AsciiSpace);
-        self.out.extend_from_slice(textwrap::fill(text, options).as_bytes());
-        self.out.push(b'\n');
-    }
-}
-
 fn messages(Evidence { count, messages, .. }: &Evidence) -> String {
     let numbers: Vec<String> = messages.iter().map(u64::to_string).collect();
-    let more = if *count > messages.len() as u64 { " and others" } else { "" };
+    let more = if *count > messages.len() as u64 { ", ..." } else { "" };
     match &numbers[..] {
         [] => String::new(),
-        [only] if more.is_empty() => format!(", message {only}"),
-        _ => format!(", messages {}{more}", numbers.join(", ")),
+        [only] if more.is_empty() => format!(" (message {only})"),
+        _ => format!(" (messages {}{more})", numbers.join(", ")),
     }
 }

@@ -6,6 +6,7 @@ use super::chart::{self, Bar, Chart};
 use super::groups::{self, Lane};
 use super::{Escaped, Report, folded, offsets, over_time};
 use crate::analysis::findings::{Finding, Subject};
+use crate::analysis::render::findings::html::evidence_and_cause;
 use crate::analysis::render::findings::{Timescale, actions, checked, proof};
 use crate::capture::{Period, Time};
 use crate::render::message::html::incomplete;
@@ -31,11 +32,8 @@ pub fn section(report: &Report<'_>) -> Markup {
                     span.severity { (severity) } " " (kind.title) " " span.when { "(" (kind.id) ")" }
                 }
                 (folded(causes, OPEN, "Others", list))
-                p {
-                    (kind.why)
-                    @for action in actions(&causes[..causes.len().min(OPEN)]) { " " strong { (Escaped(action)) } }
-                    " " span.when { "(" (kind.reference) ")" }
-                }
+                p { b { "Why it matters:" } " " (kind.why) " " span.when { "(" (kind.reference) ")" } }
+                @for action in actions(&causes[..causes.len().min(OPEN)]) { p { b { "Action:" } " " (Escaped(action)) } }
                 @if let Some(chart) = offsets::of_finding(&causes[0], report) { (chart) }
                 @if place == 0 || causes[0].series.is_some() {
                     (illustration(&causes[0], consequences, report).unwrap_or_default())
@@ -47,17 +45,17 @@ pub fn section(report: &Report<'_>) -> Markup {
             }
         }
         @for note in &findings.capture_points { p.when { "Captures: " (Escaped(note)) "." } }
-        @for part in &findings.not_judged { p.when { "Not judged: " (part) "." } }
+        @for part in &findings.not_judged { p.when { "Not checked: " (part) "." } }
     }
 }
 
 fn item(finding: &Finding, report: &Report<'_>) -> Markup {
-    let Finding { subject, detail, evidence, .. } = finding;
+    let Finding { subject, evidence, .. } = finding;
     let fields = proof::fields(finding);
     html! {
         li {
             @if finding.cause.is_some() { (finding.kind.title) ", " }
-            strong { (subject.to_string()) } ": " (Escaped(detail)) " "
+            strong { (subject.to_string()) } " "
             span.when {
                 "(" (report.origin.frequency(evidence, report.findings.start))
                 @for (place, number) in evidence.messages.iter().enumerate() {
@@ -66,6 +64,7 @@ fn item(finding: &Finding, report: &Report<'_>) -> Markup {
                 }
                 ")"
             }
+            (evidence_and_cause(finding))
         }
     }
 }

@@ -56,6 +56,7 @@ impl<'r> Report<'r> {
             .may_begin_at(failure.request.time)
             .lasts_until(end)
             .involves(failure.keys())
+            .in_brief(format!("Received {error}"))
             .fact("error", error)
             .fact("api", &*catalogue.api_name(failure.api))
             .fact("broker", failure.broker.to_string())

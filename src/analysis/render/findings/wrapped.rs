@@ -1,0 +1,86 @@
+//! Paragraphs with headings and labels, wrapped to a width.
+
+use crate::analysis::findings::{Kind, Severity};
+use crate::render::theme::{Role, Theme};
+
+/// The minimum width of text.
+const MIN_WIDTH: usize = 40;
+
+pub(super) struct Text<'t> {
+    pub out: Vec<u8>,
+    width: usize,
+    theme: &'t Theme,
+}
+
+impl<'t> Text<'t> {
+    pub fn new(width: usize, theme: &'t Theme) -> Text<'t> {
+        Text { out: Vec::new(), width: width.max(MIN_WIDTH), theme }
+    }
+
+    pub fn heading(&mut self, severity: Severity, kind: &Kind) {
+        if !self.out.is_empty() {
+            self.out.push(b'\n');
+        }
+        let role = match severity {
+            Severity::Error => Role::Diagnostic,
+            Severity::Warning => Role::Note,
+            Severity::Info => Role::Doc,
+        };
+        self.theme.paint(&mut self.out, role, severity.name());
+        self.out.extend_from_slice(b": ");
+        self.theme.paint(&mut self.out, Role::Heading, kind.title);
+        self.theme.paint(&mut self.out, Role::Doc, &format!(" ({})", kind.id));
+        self.out.push(b'\n');
+    }
+
+    /// Appends a paragraph. Further lines are indented by two more columns.
+    pub fn paragraph(&mut self, text: &str, indent: &str) {
+        self.line(&self.wrap(text, indent, &format!("{indent}  ")));
+    }
+
+    /// Appends a paragraph that begins with a label.
+    pub fn labeled(&mut self, label: &str, text: &str) {
+        self.after_label(label, text, "    ");
+    }
+
+    /// Appends items below each other, the first one after a label.
+    pub fn column(&mut self, label: &str, items: &[String]) {
+        let Some((first, others)) = items.split_first() else { return };
+        let indent = indent_after(label);
+        self.after_label(label, first, &format!("{indent}  "));
+        for item in others {
+            self.paragraph(item, &indent);
+        }
+    }
+
+    /// Begins a line with a label.
+    pub fn label(&mut self, label: &str) {
+        self.out.extend_from_slice(b"  ");
+        self.theme.paint(&mut self.out, Role::Heading, &format!("{label}:"));
+    }
+
+    /// Ends a line with a text that is not wrapped.
+    pub fn line(&mut self, text: &str) {
+        self.out.extend_from_slice(text.as_bytes());
+        self.out.push(b'\n');
+    }
+
+    fn after_label(&mut self, label: &str, text: &str, further: &str) {
+        let wrapped = self.wrap(text, &indent_after(label), further);
+        self.label(label);
+        self.line(&format!(" {}", wrapped.trim_start_matches(' ')));
+    }
+
+    fn wrap(&self, text: &str, first: &str, further: &str) -> String {
+        let options = textwrap::Options::new(self.width)
+            .initial_indent(first)
+            .subsequent_indent(further)
+            .word_splitter(textwrap::WordSplitter::NoHyphenation)
+            .word_separator(textwrap::WordSeparator::AsciiSpace);
+        textwrap::fill(text, options)
+    }
+}
+
+fn indent_after(label: &str) -> String {
+    " ".repeat(format!("  {label}: ").len())
+}
