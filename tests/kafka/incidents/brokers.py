@@ -32,6 +32,8 @@ class Broker:
     logs_keys: bool = False
     # The start is complete when the first two answer.
     ports: str = "9092 9093 9099"
+    # None is the network namespace of the caller.
+    namespace: str | None = None
 
     def address(self, listener: str = "PLAINTEXT") -> str:
         return f"{self.host}:{self._all_listeners()[listener].port}"
@@ -60,6 +62,9 @@ class Broker:
 
     def _pid_file(self) -> Path:
         return WORK / self.host / "pid"
+
+    def _inside(self) -> list[str]:
+        return ["ip", "netns", "exec", self.namespace] if self.namespace else []
 
     def _signal(self, number: int) -> None:
         os.kill(int(self._pid_file().read_text()), number)
@@ -93,7 +98,7 @@ class Broker:
         }
         if self.logs_keys:
             environment["TLS_AGENT"] = f"{TLS_AGENT_PATH.read_text()}={self.key_log()}"
-        command: list[str | Path] = [HERE.parent / "broker.sh", action, WORK / self.host]
+        command: list[str | Path] = [*self._inside(), HERE.parent / "broker.sh", action, WORK / self.host]
         subprocess.run(command, env=os.environ | environment, group=self.mark, check=True)
 
 

@@ -67,8 +67,9 @@ def unrecorded() -> Iterator[None]:
 class Capture:
     """A running tcpdump, which writes the TCP packets that match a filter."""
 
-    def __init__(self, file: Path, packets: str) -> None:
-        command = ["tcpdump", "-i", "lo", "-Z", "root", "-U", "-w", str(file), f"tcp and ({packets})"]
+    def __init__(self, file: Path, packets: str, namespace: str = NAMESPACE, device: str = "lo") -> None:
+        command = ["ip", "netns", "exec", namespace]
+        command += ["tcpdump", "-i", device, "-Z", "root", "-U", "-w", str(file), f"tcp and ({packets})"]
         self._tcpdump = subprocess.Popen(command, stderr=subprocess.PIPE, text=True)
         assert self._tcpdump.stderr and "listening" in self._tcpdump.stderr.readline()
 

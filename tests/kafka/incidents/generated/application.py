@@ -23,6 +23,7 @@ import kafka.coordinator.assignors.roundrobin
 
 import clients
 import cluster
+import lan
 from clients import AIOKAFKA, JAVA, KAFKA_PYTHON, KAFKAJS, LIBRDKAFKA, Library, Position, Settings
 from pipeline import Invoicing
 from plan import INVOICES, LARGE_EVERY, LARGE_SIZE, PAYMENTS, Commits, Group, Producer
@@ -56,6 +57,8 @@ class Launch:
 
     name: str
     mark: int
+    namespace: str
+    bootstrap: str
     client_id: str
     topic: str
     # It ends the names of all topics and groups.
@@ -89,7 +92,7 @@ class Application:
 
     def settings(self) -> Settings:
         return {
-            "bootstrap_servers": cluster.BOOTSTRAP,
+            "bootstrap_servers": self.launch.bootstrap,
             "client_id": self.launch.client_id,
             "metadata_max_age_ms": self.launch.metadata_max_age_ms,
         }
@@ -98,6 +101,7 @@ class Application:
 def main(launch: Launch) -> None:
     # A process group, so that signals also reach the process of a Java or KafkaJS client.
     os.setpgid(0, 0)
+    lan.enter(launch.namespace)
     os.setgid(launch.mark)
     with launch.journal.with_suffix(".log").open("w") as log:
         os.dup2(log.fileno(), sys.stderr.fileno())
@@ -273,7 +277,7 @@ def write_invoices(application: Application, group: Group) -> None:
     assert pipeline
     reading = clients.dotted(consumer_settings(application, group))
     writing: Settings = {
-        "bootstrap.servers": cluster.BOOTSTRAP,
+        "bootstrap.servers": launch.bootstrap,
         "client.id": launch.client_id,
         "enable.idempotence": True,
         "compression.type": pipeline.codec,
@@ -362,7 +366,7 @@ def monitor(application: Application) -> None:
     settings = {"client_id": application.launch.client_id, "request_timeout_ms": 5000}
     application.note("ready")
     while True:
-        with application.carrying_on(), cluster.tool(**settings) as admin:
+        with application.carrying_on(), cluster.tool(application.launch.bootstrap, **settings) as admin:
             while True:
                 admin.describe_topic_partitions([application.launch.topic])
                 admin.list_partition_reassignments()

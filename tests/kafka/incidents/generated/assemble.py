@@ -1,8 +1,9 @@
-"""Makes a recording of what a stage has left: cuts the capture, and gathers the truth on one clock."""
+"""Makes a recording of what a stage has left: cuts the captures, and gathers the truth on one clock."""
 
 import base64
 import json
 import subprocess
+from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
 from typing import Any
@@ -11,17 +12,29 @@ import audit
 import metadata_log
 import packets
 import recording
+import vantage
 import wire
-from plan import MIDSTREAM, ORDERS, SECONDS, Plan
+import zookeeper_log
+from plan import MIDSTREAM, ORDERS, Plan
 from recording import Decision, Recording, Run, Staged, Topic
 
 TIMES = ("time", "began", "gone", "ended", "started", "killed")
 
 
+@dataclass
+class Excerpt:
+    """The part of a raw capture that the program gets."""
+
+    source: Path
+    name: str
+    begin: float
+
+
 def assemble(plan: Plan, raw: Path, folder: Path) -> None:
     notes = json.loads((raw / "notes.json").read_text())
     topic, origin = notes["topic"], notes["origin"]
-    topic_ids, states = metadata_log.read((raw / "metadata.log").read_bytes())
+    read_log = zookeeper_log.read if plan.has_zookeeper else metadata_log.read
+    topic_ids, states = read_log((raw / "metadata.log").read_bytes())
     for state in states:
         state.time = round(state.time - origin, 3)
     topic_ids = {name: topic_id for name, topic_id in topic_ids.items() if topic.removeprefix(ORDERS) in name}
@@ -30,15 +43,21 @@ def assemble(plan: Plan, raw: Path, folder: Path) -> None:
     internal = [state for state in states if state.topic.startswith("__")]
     before = {(state.topic, state.partition): state for state in internal if state.time < 0}
     during = [state for state in internal if state.time >= 0] + [state for state in states if state.topic in topics]
-    whole = (raw / "whole.pcap").read_bytes()
-    captured = list(packets.read(whole, origin))
+    start = round(notes["runs"][0]["started"] - origin, 3)
+    if plan.environment:
+        views = plan.environment.views
+        captured = vantage.all_packets(raw, origin, views)
+        excerpts = [Excerpt(vantage.raw_file(raw, view.broker), view.file, view.begin or start) for view in views]
+    else:
+        captured = list(packets.read((raw / "whole.pcap").read_bytes(), origin))
+        excerpts = [Excerpt(raw / "whole.pcap", recording.CAPTURE, MIDSTREAM if plan.is_midstream else start)]
     truth = Recording(
         plan=plan,
         topic=topic,
         topic_id=topics[topic],
         origin=origin,
-        begin=MIDSTREAM if plan.is_midstream else round(notes["runs"][0]["started"] - origin, 3),
-        end=SECONDS,
+        begin=min(each.begin for each in excerpts),
+        end=notes["end"],
         events=recording.convert(list[Staged], since(origin, notes["events"])),
         runs=recording.convert(list[Run], since(origin, notes["runs"])),
         states=[*before.values(), *during],
@@ -50,13 +69,19 @@ def assemble(plan: Plan, raw: Path, folder: Path) -> None:
         connections=wire.read(captured, topic_ids),
         other_topics=[Topic(name, topic_id) for name, topic_id in topics.items() if name != topic],
     )
-    if found := audit.disagreements(truth):
+    if found := audit.disagreements(truth) + audit.unplanned_harm(truth):
         raise ValueError("\n".join(found))
     folder.mkdir(exist_ok=True)
-    kept = b"".join(packet.stored for packet in captured if truth.begin <= packet.time <= truth.end)
-    command: list[str | Path] = ["zstd", "-qf", "-15", "-o", folder / recording.CAPTURE]
-    subprocess.run(command, input=whole[: packets.FILE_HEADER] + kept, check=True)
+    for excerpt in excerpts:
+        write(excerpt, truth, folder)
     recording.save(truth, folder)
+
+
+def write(excerpt: Excerpt, truth: Recording, folder: Path) -> None:
+    whole = excerpt.source.read_bytes()
+    kept = [each.stored for each in packets.read(whole, truth.origin) if excerpt.begin <= each.time <= truth.end]
+    command: list[str | Path] = ["zstd", "-qf", "-15", "-o", folder / excerpt.name]
+    subprocess.run(command, input=whole[: packets.FILE_HEADER] + b"".join(kept), check=True)
 
 
 def since(origin: float, value: Any) -> Any:

@@ -1,7 +1,34 @@
-"""Holds the decoded exchanges against the clients' journals, so that the judge can rely on either."""
+"""Checks that the judge can rely on a recording: the exchanges fit the journals, and a healthy run was healthy."""
 
 from ledger import Ledger, read_ledgers
+from plan import Kind
 from recording import Recording
+from truth import Span, Truth
+
+# Twice the time for which a broker may hold a fetch.
+STALL_SECONDS = 1
+
+
+def unplanned_harm(recording: Recording) -> list[str]:
+    """The signs that a healthy plan became an incident, as it can on a busy machine."""
+    if not recording.plan.is_healthy:
+        return []
+    truth = Truth(recording)
+    found = [each.text for group in truth.group_ids() for each in truth.expiries(group) if each.time in truth.capture]
+    for run in recording.runs:
+        found += [f"{run.name} noted {entry}" for entry in run.journal if entry.did == "failed"]
+
+    def is_planned(during: Span) -> bool:
+        return bool(truth.events([Kind.RESTART_BROKER, Kind.ELECT], during.widened(5, 0)))
+
+    for state in recording.states:
+        is_short = len(state.isr) < len(state.replicas)
+        if is_short and state.time in truth.capture and not is_planned(Span(state.time, state.time)):
+            found.append(f"a replica fell out of sync: {state}")
+    for call in truth.calls("Produce", "Fetch"):
+        if call.has_response and call.wait > STALL_SECONDS and not is_planned(call.span):
+            found.append(f"{call.connection.client_id} waited {call.wait:.1f} s at {call.exchange.asked:.1f} s")
+    return found
 
 
 def disagreements(recording: Recording) -> list[str]:

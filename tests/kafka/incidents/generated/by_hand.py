@@ -6,6 +6,9 @@ from dataclasses import dataclass, field
 from metadata_log import Cursor
 from recording import Acquired
 
+LEADER_AND_ISR, STOP_REPLICA, UPDATE_METADATA, CONTROLLED_SHUTDOWN, ALTER_PARTITION = 4, 5, 6, 7, 56
+CONTROL_APIS = (LEADER_AND_ISR, STOP_REPLICA, UPDATE_METADATA, CONTROLLED_SHUTDOWN, ALTER_PARTITION)
+
 
 class Message(Cursor):
     def number(self, size: int) -> int:
@@ -74,6 +77,27 @@ def txn_offset_commit_response(frame: bytes, version: int) -> Response:
         for _ in message.structs():
             response.rows.append(Row(topic, message.integer(), [message.number(2)]))
     return response
+
+
+def control_errors(frame: bytes, api: int, version: int) -> Iterator[int]:
+    """The error codes in a response between the controller and a broker in ZooKeeper mode, from Kafka 2.8 on."""
+    message = response_body(frame)
+    if api == ALTER_PARTITION:
+        _throttle = message.integer()
+    yield message.number(2)
+    if api == STOP_REPLICA:
+        for _ in message.structs():
+            _topic, _partition = message.compact(), message.integer()
+            yield message.number(2)
+    elif api in (LEADER_AND_ISR, ALTER_PARTITION):
+        for _ in message.structs():
+            _topic = message.compact() if api == ALTER_PARTITION and version < 2 else message.read(16)
+            for _ in message.structs():
+                _partition = message.integer()
+                yield message.number(2)
+                if api == ALTER_PARTITION:
+                    _leader_and_epoch, _isr = message.read(8), message.nodes()
+                    _recovery_and_epoch = message.read(5 if version >= 1 else 4)
 
 
 def share_response(frame: bytes, version: int, is_fetch: bool) -> Response:

@@ -29,6 +29,8 @@ def reaches(event: Staged, claim: Claim) -> bool:
     # A cause begins before its effect. The time of an unanswered request is earlier than its failure.
     if claim.id not in ("no-response", "request-timeout") and event.began > claim.span.first + LEAD:
         return False
+    if event.kind == Kind.SATURATE_UPLINK:
+        return True
     targets = [run for run in truth.recording.runs if truth.is_target(event, run)]
     if not targets:
         # While a broker is paused, nothing about another one changes what happens there.
@@ -100,6 +102,10 @@ def is_shown(event: Staged, ledgers: list[Ledger]) -> bool:
     calls = [call for run in runs for call in truth.calls(run=run, during=during)]
     if event.broker:
         calls = truth.calls(broker=event.broker, during=during)
+    calls = [call for call in calls if truth.is_captured(call.connection)]
+    if event.kind == Kind.CUT_ZOOKEEPER:
+        is_felt = any(is_late(call, during) or call.has_response and call.exchange.errors for call in calls)
+        return is_felt or truth.is_captured_at(event.broker)
     if event.kind in BROKER_STOPS:
         return any(each.opened in during for each in truth.failed_attempts(event.broker))
     if event.kind in (Kind.PAUSE_BROKER, Kind.LOSE_PACKETS, *LINKS):
@@ -135,6 +141,7 @@ def leaves_records_unread(event: Staged, ledger: Ledger) -> bool:
     truth = ledger.truth
     run = [run for run in truth.recording.runs if truth.is_target(event, run) and run.started < event.began][-1]
     fetches = truth.calls(*FETCHES, run=run, during=Span(event.began - 3, event.began))
+    fetches = [call for call in fetches if truth.is_captured(call.connection)]
     entries = [entry for each in truth.runs(group=run.group_id) for entry in each.journal if entry.did == "got"]
     entries = [entry for entry in entries if truth.is_own(entry.topic)]
     # An application finishes the record that it has.

@@ -14,58 +14,68 @@ from pathlib import Path
 sys.path.append(str(Path(__file__).resolve().parent.parent))
 
 import cluster
-import link
 import network
-import plan
 import record
+import seeds
+import zookeeper
 from assemble import assemble
 from brokers import WORK
+from cluster import Cluster
+from plan import Plan
 from stage import Stage
+
+# A recording fails if the machine was too busy to keep a healthy run healthy.
+ATTEMPTS = 3
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("folder", type=Path, help="where the recordings go")
     parser.add_argument("seeds", type=int, nargs="*", metavar="SEED")
-    parser.add_argument("--keep", action="store_true", help="leave the brokers running for the next recording")
+    parser.add_argument("--keep", action="store_true", help="leave the brokers on loopback running")
     options = parser.parse_args()
+    plans = [seeds.choose(seed) for seed in options.seeds]
     if subprocess.check_output(["ip", "netns", "identify"], text=True).strip() != network.NAMESPACE:
+        for plan in plans:
+            if plan.release and plan.has_zookeeper:
+                zookeeper.install(plan.release)
         return record.run_in_namespace(options.keep)
 
     os.setpriority(os.PRIO_PROCESS, 0, cluster.NICE)
     network.reset_firewall()
     options.folder.mkdir(parents=True, exist_ok=True)
-    failed = []
-    try:
-        cluster.boot()
-        for seed in options.seeds:
-            # A process for each seed, so that no thread, socket or device is left over.
-            process = multiprocessing.get_context("fork").Process(target=generate, args=(seed, options.folder))
-            process.start()
-            process.join()
-            print(f"seed {seed}: {'failed' if process.exitcode else 'recorded'}", flush=True)
-            if process.exitcode:
-                failed.append(seed)
-    finally:
-        if not options.keep:
-            cluster.shut_down()
-    return 1 if failed else 0
+    outcomes = []
+    for release in dict.fromkeys(plan.release for plan in plans):
+        with Cluster(release).running(options.keep):
+            outcomes += [attempt(plan, options.folder) for plan in plans if plan.release == release]
+    return 0 if all(outcomes) else 1
 
 
-def generate(seed: int, folder: Path) -> None:
+def attempt(plan: Plan, folder: Path) -> bool:
+    for _ in range(ATTEMPTS):
+        # A process for each attempt, so that no thread, socket or device is left over.
+        process = multiprocessing.get_context("fork").Process(target=generate, args=(plan, folder))
+        process.start()
+        process.join()
+        print(f"seed {plan.seed}: {'failed' if process.exitcode else 'recorded'}", flush=True)
+        if not process.exitcode:
+            return True
+    return False
+
+
+def generate(plan: Plan, folder: Path) -> None:
     os.setsid()
     cluster.prefer_session(os.getpid())
-    chosen = plan.choose(seed)
-    raw = WORK / "raw" / str(seed)
+    raw = WORK / "raw" / str(plan.seed)
     shutil.rmtree(raw, ignore_errors=True)
     raw.mkdir(parents=True)
-    link.prepare()
-    cluster.heal(chosen.has_eligible_leaders)
+    servers = Cluster(plan.release)
+    servers.heal(plan.has_eligible_leaders)
     # New names for each attempt, since the cluster remembers groups.
-    notes = Stage(chosen, random.SystemRandom().randrange(100_000, 1_000_000), raw).play()
+    notes = Stage(plan, random.SystemRandom().randrange(100_000, 1_000_000), raw).play()
     (raw / "notes.json").write_text(json.dumps(notes))
-    (raw / "metadata.log").write_bytes(b"".join(map(Path.read_bytes, sorted(cluster.METADATA_LOG.glob("*.log")))))
-    assemble(chosen, raw, folder / str(seed))
+    (raw / "metadata.log").write_bytes(servers.metadata_log())
+    assemble(plan, raw, folder / str(plan.seed))
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Holds the output of kdissect against the truth of recordings. See ../README.md.
 
-The exit status is 1 if a statement is false or advice is wrong,
+The exit status is 1 if a statement is false, advice is wrong or a healthy run has a warning,
 and 2 if the program or a recording cannot be used.
 """
 
@@ -16,7 +16,7 @@ from typing import Any
 import causes
 import recording
 from claims import Claim, judge_action, judge_finding
-from counts import TABLES, judge_tables
+from counts import TABLES, judge_tables, skipped_tables
 from ledger import read_ledgers
 from plan import Flaw
 from recording import Recording, Staged
@@ -34,6 +34,11 @@ class Judgment:
     first_finding: str
     is_cause_first: bool
     is_cause_named: bool
+    is_healthy: bool
+    # The warnings and errors of a healthy run.
+    alarms: list[str]
+    # The counts that were not checked, and why.
+    skipped: list[str]
 
     def false(self) -> list[Verdict]:
         return [each for each in self.counts + self.sentences if each.reason]
@@ -42,7 +47,7 @@ class Judgment:
         return [each for each in self.advice if each.reason]
 
     def is_incident(self) -> bool:
-        return bool(self.shown or self.flaws)
+        return not self.is_healthy and bool(self.shown or self.flaws)
 
 
 def judge(truth: Recording, report: dict[str, Any], tables: dict[str, Any]) -> Judgment:
@@ -68,13 +73,22 @@ def judge(truth: Recording, report: dict[str, Any], tables: dict[str, Any]) -> J
         first_finding=claims[0].id if claims else "none",
         is_cause_first=any(is_naming[:1]),
         is_cause_named=any(is_naming),
+        is_healthy=truth.plan.is_healthy,
+        alarms=alarms(report) if truth.plan.is_healthy else [],
+        skipped=list(skipped_tables(ledgers[0].truth).values()),
     )
 
 
+def alarms(report: dict[str, Any]) -> list[str]:
+    return [f"{each['severity']}: {each['id']}" for each in report["findings"] if each["severity"] != "info"]
+
+
 def run(program: Path, folder: Path) -> Judgment:
+    truth = recording.load(folder)
+    files = [folder / name for name in truth.files()]
     outputs, statuses = [], []
     for arguments in (["check"], ["stats", "--by", TABLES, "--top", "1000"]):
-        command: list[str | Path] = [program, *arguments, "--format", "json", folder / recording.CAPTURE]
+        command: list[str | Path] = [program, *arguments, "--format", "json", *files]
         done = subprocess.run(command, capture_output=True, text=True)
         if done.returncode not in (0, 1):
             raise OSError(f"{arguments[0]} ended with status {done.returncode}: {done.stderr}")
@@ -83,7 +97,7 @@ def run(program: Path, folder: Path) -> Judgment:
         statuses.append(
             Verdict("exit status", f"{arguments[0]}: malformed or incomplete", reason if done.returncode else None)
         )
-    judgment = judge(recording.load(folder), *outputs)
+    judgment = judge(truth, *outputs)
     judgment.counts += statuses
     return judgment
 
@@ -101,6 +115,10 @@ def main() -> int:
             print(f"{folder}: {error}", file=sys.stderr)
             return 2
         judgments.append(judgment)
+        for note in judgment.skipped:
+            print(f"{folder.name}: not checked: {note}")
+        for alarm in judgment.alarms:
+            print(f"{folder.name}: false alarm: {alarm}")
         for each in judgment.false():
             print(f"{folder.name}: false: {each.source}: {each.statement} -- {each.reason}")
         for each in judgment.wrong():
@@ -110,7 +128,7 @@ def main() -> int:
             events = causes.describe(judgment.shown, judgment.flaws)
             print(f"{folder.name}: missed: {events} -- {where}; first is {judgment.first_finding}")
     summarize(judgments)
-    return 1 if any(each.false() or each.wrong() for each in judgments) else 0
+    return 1 if any(each.false() or each.wrong() or each.alarms for each in judgments) else 0
 
 
 def summarize(judgments: list[Judgment]) -> None:
@@ -121,6 +139,12 @@ def summarize(judgments: list[Judgment]) -> None:
         print(f"{name}: {len(verdicts)}, false: {sum(bool(each.reason) for each in verdicts)}")
     advice = [one for each in judgments for one in each.advice]
     print(f"settings that actions change: {len(advice)}, wrong: {sum(bool(each.reason) for each in advice)}")
+    if partial := sum(bool(each.skipped) for each in judgments):
+        print(f"recordings with counts that were not checked: {partial}")
+    if healthy := [each for each in judgments if each.is_healthy]:
+        print(
+            f"healthy recordings: {len(healthy)}, with a warning or error: {sum(bool(each.alarms) for each in healthy)}"
+        )
     incidents = [each for each in judgments if each.is_incident()]
     first, named = sum(each.is_cause_first for each in incidents), sum(each.is_cause_named for each in incidents)
     print(f"recordings that show harm: {len(incidents)}, cause first: {first}, named at all: {named}")

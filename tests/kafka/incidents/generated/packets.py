@@ -1,5 +1,6 @@
-"""The packets and Kafka frames of a complete capture of the loopback interface."""
+"""The packets and Kafka frames of a complete capture of one interface."""
 
+import socket
 import struct
 from collections.abc import Iterator
 from dataclasses import dataclass, field
@@ -13,7 +14,11 @@ KAFKA_PORT = 9092
 class Packet:
     time: float
     mark: int
+    dscp: int
+    # Otherwise it is to or from ZooKeeper.
+    is_kafka: bool
     is_request: bool
+    client_host: str
     client_port: int
     # The last digit of the broker's address is its node id.
     broker: int
@@ -43,7 +48,10 @@ def read(capture: bytes, origin: float) -> Iterator[Packet]:
         yield Packet(
             time=round(seconds - origin + microseconds / 1e6, 6),
             mark=ip[8],
+            dscp=ip[1] >> 2,
+            is_kafka=KAFKA_PORT in (source, destination),
             is_request=is_request,
+            client_host=socket.inet_ntoa(ip[12:16] if is_request else ip[16:20]),
             client_port=source if is_request else destination,
             broker=ip[19 if is_request else 15] % 10,
             sequence=sequence,

@@ -4,6 +4,8 @@ import random
 from dataclasses import dataclass, field
 from enum import StrEnum
 
+from environment import Environment, Release
+
 NODES = (1, 2, 3)
 SECONDS = 26.0
 # A late capture begins here, when the groups have formed. The events leave time for their effects.
@@ -48,6 +50,16 @@ class Kind(StrEnum):
     QUOTA = "quota"
     # A share of the packets of one broker or client, in both directions.
     LOSE_PACKETS = "lose-packets"
+    # All packets between one broker and ZooKeeper are dropped.
+    CUT_ZOOKEEPER = "cut-zookeeper"
+    # The router forwards less toward the brokers than the producers send. All clients share its queue.
+    SATURATE_UPLINK = "saturate-uplink"
+    # The truth has one RESTART_BROKER for each broker instead.
+    ROLLING_RESTART = "rolling-restart"
+
+
+# `choose_event` leaves these out.
+SPECIAL_KINDS = (Kind.ELECT_UNCLEAN, Kind.LOSE_PACKETS, Kind.CUT_ZOOKEEPER, Kind.SATURATE_UPLINK, Kind.ROLLING_RESTART)
 
 
 class Flaw(StrEnum):
@@ -173,6 +185,18 @@ class Plan:
     events: list[Event]
     # The compression.type of the orders.
     topic_codec: str = "producer"
+    # None is KRaft on loopback, with one capture of all traffic.
+    environment: Environment | None = None
+    # It has no fault and no risky setting, so any warning is a false alarm.
+    is_healthy: bool = False
+
+    @property
+    def release(self) -> Release | None:
+        return self.environment.release if self.environment else None
+
+    @property
+    def has_zookeeper(self) -> bool:
+        return self.release not in (None, Release.KRAFT)
 
     def topics(self) -> list[str]:
         """The topics that an administrator creates. All have the same replicas and settings."""
@@ -183,9 +207,26 @@ class Plan:
 
 
 def choose(seed: int) -> Plan:
+    """A plan on loopback. `seeds.choose` gives the plan of any seed."""
     dice = random.Random(seed)
+    plan = choose_workload(dice, seed)
+    if seed >= FIRST_SEED_WITH_APPLICATIONS:
+        add_applications(dice, plan)
+        return plan
+    # Independent events would hardly ever leave a partition with nothing but a stale replica.
+    if dice.random() < 0.15:
+        plan.replicas = [replicas[:2] for replicas in plan.replicas]
+        plan.events = lose_both_replicas(dice, plan)
+        return plan
+    for _ in range(dice.choice([0, 1, 1, 1, 1, 2, 2, 2, 3, 3])):
+        plan.events.append(choose_event(dice, plan))
+    plan.events.sort(key=lambda event: event.at)
+    return plan
+
+
+def choose_workload(dice: random.Random, seed: int) -> Plan:
     factor = dice.choice([2, 2, 3, 3, 3])
-    plan = Plan(
+    return Plan(
         seed=seed,
         # By parity, so that two clusters can share the seeds without changing the feature.
         has_eligible_leaders=seed % 2 == 1,
@@ -201,18 +242,6 @@ def choose(seed: int) -> Plan:
         groups=[choose_group(dice, name) for name in ["billing", "audit"][: dice.choice([1, 1, 2])]],
         events=[],
     )
-    if seed >= FIRST_SEED_WITH_APPLICATIONS:
-        add_applications(dice, plan)
-        return plan
-    # Independent events would hardly ever leave a partition with nothing but a stale replica.
-    if dice.random() < 0.15:
-        plan.replicas = [replicas[:2] for replicas in plan.replicas]
-        plan.events = lose_both_replicas(dice, plan)
-        return plan
-    for _ in range(dice.choice([0, 1, 1, 1, 1, 2, 2, 2, 3, 3])):
-        plan.events.append(choose_event(dice, plan))
-    plan.events.sort(key=lambda event: event.at)
-    return plan
 
 
 def choose_producer(dice: random.Random, name: str) -> Producer:
@@ -267,7 +296,7 @@ def choose_event(dice: random.Random, plan: Plan) -> Event:
     members = [name for group in plan.groups for name in group.members if name not in taken]
     producers = [producer.name for producer in plan.producers if producer.name not in taken]
     while True:
-        kind = dice.choice([kind for kind in Kind if kind not in (Kind.ELECT_UNCLEAN, Kind.LOSE_PACKETS)])
+        kind = dice.choice([kind for kind in Kind if kind not in SPECIAL_KINDS])
         event = Event(kind, round(dice.uniform(FIRST_EVENT, LAST_EVENT), 1))
         clients = members * 2 + producers
         match kind:

@@ -1,7 +1,7 @@
 """The truth of a recording, as it is stored beside its capture.
 
 Times are seconds since the clients are ready. The truth covers the whole run, of which the capture is the
-part from `begin` to `end`.
+part from `begin` to `end`. The views of an environment can each begin later, and have only one host's connections.
 """
 
 import dataclasses
@@ -13,9 +13,11 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from plan import Event, Plan
+from plan import NODES, Event, Plan
 
 CAPTURE, TRUTH = "capture.pcap.zst", "truth.json.xz"
+# The mark of the connections that a broker opens is this number plus its node id.
+BROKER_MARK_BASE = 90
 
 
 @dataclass(kw_only=True)
@@ -61,7 +63,7 @@ class Run:
 
 @dataclass
 class PartitionState:
-    """A record of the controller's log, applied to the previous state."""
+    """A record of the controller's or ZooKeeper's log, applied to the previous state."""
 
     time: float
     topic: str
@@ -162,6 +164,12 @@ class Connection:
     # When either side sent bytes or a SYN again.
     retransmissions: list[float] = field(default_factory=list)
 
+    @property
+    def caller(self) -> int | None:
+        """The broker that opened it, or None for a client."""
+        node = self.mark - BROKER_MARK_BASE
+        return node if node in NODES else None
+
     def handshake(self) -> float:
         """The time from its first SYN to the SYN-ACK, or to the last repetition before its first request."""
         if self.opened is None or self.accepted is None:
@@ -196,6 +204,9 @@ class Recording:
 
     def topics(self) -> list[Topic]:
         return [Topic(self.topic, self.topic_id), *self.other_topics]
+
+    def files(self) -> list[str]:
+        return [view.file for view in self.plan.environment.views] if self.plan.environment else [CAPTURE]
 
 
 def save(recording: Recording, folder: Path) -> None:

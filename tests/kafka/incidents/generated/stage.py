@@ -15,14 +15,17 @@ from typing import Any
 import application
 import clients
 import cluster
+import lan
 import network
+import zookeeper
 from application import Launch
-from cluster import BROKERS
-from link import Link, losing
-from plan import ORDERS, SECONDS, Event, Group, Kind, Plan, Producer
+from cluster import Cluster
+from link import Hook, Link, dropping
+from plan import NODES, ORDERS, SECONDS, Event, Group, Kind, Plan, Producer
+from sites import LanSite, LoopbackSite
 
-# Enough for the first runs of all clients, three more, the monitor and the administrator.
-MARKS_PER_SEED = 15
+# The time that the clients get after a rolling restart.
+SETTLE_SECONDS = 6
 DRAIN_SECONDS = 3
 
 # Clients are forked from a process that has loaded the libraries and has no threads.
@@ -51,23 +54,28 @@ class Stage:
     def __init__(self, plan: Plan, serial: int, folder: Path) -> None:
         self.plan, self.serial, self.folder = plan, serial, folder
         self.topic = f"{ORDERS}{serial}"
-        # Connections of the previous seed may still send packets, so its marks are not used again at once.
-        first = network.MARKS[0] + plan.seed % (len(network.MARKS) // MARKS_PER_SEED) * MARKS_PER_SEED
-        self.marks = range(first, first + MARKS_PER_SEED)
-        self.free_marks = iter(self.marks[1:])
+        self.cluster = Cluster(plan.release)
+        self.site = LanSite(serial, plan.environment.has_nat) if plan.environment else LoopbackSite(plan.seed)
+        self.free_marks = iter(self.site.marks[1:])
+        self.end = SECONDS
         self.processes: list[Process] = []
         self.events: list[dict[str, Any]] = []
         self.failures: list[Exception] = []
         self.is_over = threading.Event()
 
     def play(self) -> dict[str, Any]:
-        """Writes the capture and the journals to the folder, and returns the other notes."""
-        marked = " or ".join(f"ip[8] = {broker.mark}" for broker in BROKERS.values())
-        packets = f"port 9092 and (ip[8] >= {self.marks[0]} and ip[8] <= {self.marks[-1]} or {marked})"
-        capture = network.Capture(self.folder / "whole.pcap", packets)
-        threads = [threading.Thread(target=self._perform, args=each) for each in enumerate(self.plan.events, 1)]
+        """Writes the captures and the journals to the folder, and returns the other notes."""
+        with self.site.capturing(self.folder):
+            self._run()
+        if self.failures:
+            raise ExceptionGroup("events were not staged", self.failures)
+        return self._notes()
+
+    def _run(self) -> None:
+        timed = [event for event in self.plan.events if event.kind != Kind.ROLLING_RESTART]
+        threads = [threading.Thread(target=self._perform, args=each) for each in enumerate(timed, 1)]
         try:
-            cluster.create_topics(self.plan, self.serial)
+            self.cluster.create_topics(self.plan, self.serial)
             self._fill()
             for name in [each.name for each in self.plan.producers] + self._members():
                 self._launch(name)
@@ -77,22 +85,29 @@ class Stage:
             self.origin = time.time()
             for thread in threads:
                 thread.start()
-            self._wait_until(SECONDS - DRAIN_SECONDS)
+            for event in self.plan.events:
+                if event.kind == Kind.ROLLING_RESTART:
+                    self._roll(event.at)
+            self._wait_until(self.end - DRAIN_SECONDS)
             for each in self.processes:
                 if self.plan.is_drained and isinstance(each.launch.role, Producer) and each.process.is_alive():
                     each.signal(application.CLOSE)
             # The journals get a moment more than the capture, which is cut at the planned end.
-            self._wait_until(SECONDS + 0.3)
+            self._wait_until(self.end + 0.3)
         finally:
             self.is_over.set()
             for each in self.processes:
                 each.signal_all(signal.SIGKILL)
-            capture.stop()
             for thread in filter(threading.Thread.is_alive, threads):
                 thread.join()
-        if self.failures:
-            raise ExceptionGroup("events were not staged", self.failures)
-        return self._notes()
+
+    def _roll(self, at: float) -> None:
+        """Restarts each broker when the previous one is in sync again. The recording lasts as long as that takes."""
+        for node in NODES:
+            self._perform(node, Event(Kind.RESTART_BROKER, at, seconds=0, broker=node))
+            self.cluster.wait_until_in_sync()
+            at = round(time.time() - self.origin + 2, 1)
+        self.end = max(self.end, at + SETTLE_SECONDS)
 
     def _notes(self) -> dict[str, Any]:
         runs = [
@@ -111,9 +126,10 @@ class Stage:
         return {
             "topic": self.topic,
             "origin": self.origin,
+            "end": self.end,
             "events": sorted(self.events, key=lambda event: event["began"]),
             "runs": runs,
-            "coordinator": {group_id: cluster.coordinator_lines(group_id) for group_id in group_ids},
+            "coordinator": {group_id: self.cluster.coordinator_lines(group_id) for group_id in group_ids},
         }
 
     def _are_ready(self) -> bool:
@@ -126,7 +142,7 @@ class Stage:
         return f"{group.name}{self.serial}"
 
     def _fill(self) -> None:
-        writer = clients.RdProducer(self.topic, {"bootstrap_servers": cluster.BOOTSTRAP, "batch_num_messages": 4})
+        writer = clients.RdProducer(self.topic, {"bootstrap_servers": self.cluster.bootstrap, "batch_num_messages": 4})
         for number in range(self.plan.backlog):
             writer.send(f"old-{number}", f"0.{number} ")
         writer.close()
@@ -144,6 +160,8 @@ class Stage:
         launch = Launch(
             name=name,
             mark=mark,
+            namespace=self.site.client_namespace,
+            bootstrap=self.cluster.bootstrap,
             client_id=f"{group.name}-service" if group and group.shares_client_id else name,
             topic=f"{role.topic}{self.serial}" if role else self.topic,
             serial=self.serial,
@@ -167,6 +185,11 @@ class Stage:
                 self._slow_down(number, event)
             elif event.kind == Kind.LOSE_PACKETS:
                 self._lose_packets(number, event)
+            elif event.kind == Kind.CUT_ZOOKEEPER:
+                self._cut_zookeeper(number, event)
+            elif event.kind == Kind.SATURATE_UPLINK:
+                with lan.limited_uplink(event.amount):
+                    self.is_over.wait(event.seconds)
             elif event.broker:
                 self._disturb_broker(event, times)
             elif event.client:
@@ -175,7 +198,7 @@ class Stage:
                 self._administer(event)
         except Exception as error:
             # An administrator's request can fail while brokers are away, and may have had its effect anyway.
-            if event.broker or event.client:
+            if event.kind not in (Kind.REASSIGN, Kind.ELECT, Kind.ELECT_UNCLEAN):
                 self.failures.append(error)
             times["error"] = type(error).__name__
         if not self.is_over.is_set():
@@ -187,28 +210,38 @@ class Stage:
 
     def _slow_down(self, number: int, event: Event) -> None:
         if event.broker:
-            selector = f"ip src {BROKERS[event.broker].host}/32"
+            selector = f"ip src {self.cluster.brokers[event.broker].host}/32"
         else:
-            selector = f"u8 {self._process(event.client).launch.mark} 0xff at 8"
+            selector = self.site.tc_selector(self._process(event.client).launch.mark)
         if event.kind == Kind.DELAY:
-            link = Link(number, selector, delay=event.amount)
+            link = Link(number, self.site.detour, selector, delay=event.amount)
         else:
-            link = Link(number, selector, rate=event.amount)
+            link = Link(number, self.site.detour, selector, rate=event.amount)
         self.is_over.wait(event.seconds)
         link.lift()
 
     def _lose_packets(self, number: int, event: Event) -> None:
         if event.broker:
-            host = BROKERS[event.broker].host
+            host = self.cluster.brokers[event.broker].host
             selectors = [f"ip saddr {host} tcp sport 9092", f"ip daddr {host} tcp dport 9092"]
         else:
-            selectors = [f"ct mark {self._process(event.client).launch.mark}"]
-        with losing(number, selectors, event.amount):
+            selectors = [self.site.nft_selector(self._process(event.client).launch.mark)]
+        share = f"numgen random mod 100 < {round(event.amount * 100)}"
+        with dropping(number, self.site.hook, [f"{each} {share}" for each in selectors]):
+            self.is_over.wait(event.seconds)
+
+    def _cut_zookeeper(self, number: int, event: Event) -> None:
+        assert event.broker
+        host = self.cluster.brokers[event.broker].host
+        with (
+            dropping(number, Hook("ip", "input"), [f"ip saddr {host} tcp dport {zookeeper.PORT}"]),
+            dropping(number, Hook("ip", "output"), [f"ip daddr {host} tcp sport {zookeeper.PORT}"]),
+        ):
             self.is_over.wait(event.seconds)
 
     def _disturb_broker(self, event: Event, times: dict[str, Any]) -> None:
         assert event.broker
-        broker = BROKERS[event.broker]
+        broker = self.cluster.brokers[event.broker]
         if event.kind == Kind.PAUSE_BROKER:
             assert event.seconds
             broker.freeze(event.seconds)
@@ -237,9 +270,9 @@ class Stage:
                 if not self.is_over.wait(event.seconds):
                     target.signal(application.RESUME)
             case Kind.QUOTA:
-                cluster.set_quota(target.launch.client_id, event.amount)
+                self.cluster.set_quota(target.launch.client_id, event.amount)
                 self.is_over.wait()
-                cluster.set_quota(target.launch.client_id, None)
+                self.cluster.set_quota(target.launch.client_id, None)
             case _:
                 if event.kind == Kind.KILL_CLIENT:
                     target.killed = time.time()
@@ -252,8 +285,9 @@ class Stage:
                     self._launch(event.client)
 
     def _administer(self, event: Event) -> None:
-        network.set_mark(self.marks[0])
-        with cluster.tool(client_id="admin", request_timeout_ms=5000) as admin:
+        lan.enter(self.site.client_namespace)
+        network.set_mark(self.site.marks[0])
+        with cluster.tool(self.cluster.bootstrap, client_id="admin", request_timeout_ms=5000) as admin:
             if event.kind == Kind.ELECT_UNCLEAN:
                 admin.elect_leaders(cluster.UNCLEAN, [self.topic], raise_errors=False)
             elif event.kind == Kind.ELECT:

@@ -14,6 +14,10 @@ APIS = {
     "Fetch": 1,
     "ListOffsets": 2,
     "Metadata": 3,
+    "LeaderAndIsr": 4,
+    "StopReplica": 5,
+    "UpdateMetadata": 6,
+    "ControlledShutdown": 7,
     "OffsetCommit": 8,
     "OffsetFetch": 9,
     "FindCoordinator": 10,
@@ -34,7 +38,9 @@ APIS = {
     "ElectLeaders": 43,
     "AlterPartitionReassignments": 45,
     "ListPartitionReassignments": 46,
+    "AlterPartition": 56,
     "DescribeCluster": 60,
+    "AllocateProducerIds": 67,
     "ConsumerGroupHeartbeat": 68,
     "GetTelemetrySubscriptions": 71,
     "DescribeTopicPartitions": 75,
@@ -55,10 +61,10 @@ LEAVES = tuple(f"left the {kind} group" for kind in ("consumer", "share", "strea
 NEW_EPOCHS = ("Bumped group epoch", "Bumped streams group epoch")
 
 BROKER_STOPS = (Kind.KILL_BROKER, Kind.RESTART_BROKER)
-BROKER_FAULTS = (*BROKER_STOPS, Kind.PAUSE_BROKER)
+BROKER_FAULTS = (*BROKER_STOPS, Kind.PAUSE_BROKER, Kind.CUT_ZOOKEEPER)
 CLIENT_STOPS = (Kind.KILL_CLIENT, Kind.RESTART_CLIENT, Kind.SCALE_DOWN)
 CLIENT_FAULTS = (*CLIENT_STOPS, Kind.PAUSE_CLIENT, Kind.STALL_CLIENT)
-LINKS = (Kind.DELAY, Kind.LIMIT_RATE)
+LINKS = (Kind.DELAY, Kind.LIMIT_RATE, Kind.SATURATE_UPLINK)
 
 
 @dataclass(frozen=True)
@@ -145,12 +151,27 @@ class Truth:
         )
 
     def _call(self, exchange: Exchange, connection: Connection, run: Run | None) -> Call:
-        has_request = exchange.asking in self.capture and exchange.asked in self.capture
-        has_response = exchange.answering in self.capture and exchange.answered in self.capture
+        covered = self.coverage(connection)
+        has_request = exchange.asking in covered and exchange.asked in covered
+        has_response = exchange.answering in covered and exchange.answered in covered
         # A response can still begin after the client has closed the connection.
         until = exchange.answered or max(exchange.answering or 0, connection.closed or self.capture.last)
         parts = [part for part in exchange.parts if self.is_own(part.topic)]
         return Call(dataclasses.replace(exchange, parts=parts), connection, run, has_request, has_response, until)
+
+    def coverage(self, connection: Connection) -> Span:
+        """The time for which either end of a connection is captured. It is empty if neither is."""
+        if not self.plan.environment:
+            return self.capture
+        views = [view for view in self.plan.environment.views if view.broker in (connection.caller, connection.broker)]
+        return Span(min((view.begin or self.capture.first for view in views), default=math.inf), self.capture.last)
+
+    def is_captured(self, connection: Connection) -> bool:
+        return self.capture.last in self.coverage(connection)
+
+    def is_captured_at(self, broker: int | None) -> bool:
+        """Whether a capture has all traffic of a broker, or for None of the clients."""
+        return not self.plan.environment or any(view.broker == broker for view in self.plan.environment.views)
 
     def is_own(self, topic: str | None) -> bool:
         """Whether a part of an exchange or an entry of a journal is about this topic."""
@@ -200,6 +221,8 @@ class Truth:
         ]
 
     def is_target(self, event: Staged, run: Run) -> bool:
+        if event.kind == Kind.SATURATE_UPLINK:
+            return True
         # A quota applies to all clients with the id.
         if event.kind == Kind.QUOTA:
             return any(each.name == event.client and each.client_id == run.client_id for each in self.recording.runs)
@@ -263,7 +286,7 @@ class Truth:
         return [state for state, end in zip(history, ends, strict=True) if Span(state.time, end).overlaps(during)]
 
     def failed_attempts(self, broker: int | None) -> list[Connection]:
-        attempts = [each for each in self.recording.connections if each.opened in self.capture]
+        attempts = [each for each in self.recording.connections if each.opened in self.coverage(each)]
         return [each for each in attempts if each.broker == broker and each.accepted not in self.capture]
 
     def members(self, group: str, at_end: bool = False) -> Bounds:

@@ -116,6 +116,9 @@ class Conversation:
         if exchange.api in (SHARE_FETCH, SHARE_ACKNOWLEDGE):
             self._outcomes_by_hand(exchange, by_hand.share_response(frame.body, version, exchange.api == SHARE_FETCH))
             return
+        if exchange.api in by_hand.CONTROL_APIS:
+            exchange.errors = [code for code in by_hand.control_errors(frame.body, exchange.api, version) if code]
+            return
         decoder = CLASSES.get((exchange.api, False))
         if not decoder or version > decoder.max_version:
             return
@@ -208,13 +211,14 @@ def error_codes(value: object) -> Iterator[int]:
 def read(packets: Iterable[Packet], topic_ids: dict[str, bytes]) -> list[Connection]:
     topics = {key: name for name, topic_id in topic_ids.items() for key in (topic_id, name.encode())}
     conversations: list[Conversation] = []
-    current: dict[tuple[int, int], Conversation] = {}
+    current: dict[tuple[str, int, int], Conversation] = {}
     sessions: dict[Any, Session] = {}
     for packet in packets:
-        key = (packet.client_port, packet.broker)
+        key = (packet.client_host, packet.client_port, packet.broker)
         is_opening = packet.is_request and bool(packet.flags & SYN)
         if key not in current or is_opening and current[key].connection.closed is not None:
-            connection = Connection(packet.mark, *key, opened=packet.time if is_opening else None)
+            opened = packet.time if is_opening else None
+            connection = Connection(packet.mark, packet.client_port, packet.broker, opened=opened)
             current[key] = Conversation(connection, topics, sessions)
             conversations.append(current[key])
         current[key].add(packet)

@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 
 from counts.tables import Tables
+from plan import Kind
 from truth import Span
 from verdict import Verdict
 
@@ -15,7 +16,10 @@ class Leaders(Tables):
     def judge(self) -> Iterator[Verdict]:
         for row in self.rows("leaders"):
             time = self.truth.since_origin(row["time"])
-            states = self.truth.states(row["partition"], Span(time - STALE_SECONDS, time))
+            # A broker without ZooKeeper keeps the state that it had.
+            cuts = self.truth.events([Kind.CUT_ZOOKEEPER], Span(time - STALE_SECONDS, time))
+            oldest = min([time - STALE_SECONDS, *(each.began for each in cuts)])
+            states = self.truth.states(row["partition"], Span(oldest, time))
             subject = f"partition {row['partition']} at {time:.1f} s"
             leader, epoch = -1 if row["leader"] is None else row["leader"], row["leaderEpoch"]
             states = [each for each in states if each.leader == leader and epoch in (None, each.epoch)]

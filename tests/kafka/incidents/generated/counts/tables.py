@@ -49,8 +49,11 @@ class Tables:
 
     def requests(self, calls: list[Call]) -> Bounds:
         """A request that the start or the end of the capture cuts may count."""
-        cut = [call for call in calls if Span(call.exchange.asking, call.exchange.asked).overlaps(self.truth.capture)]
-        return Bounds(sum(call.has_request for call in calls), len(cut))
+        cut = sum(
+            Span(call.exchange.asking, call.exchange.asked).overlaps(self.truth.coverage(call.connection))
+            for call in calls
+        )
+        return Bounds(sum(call.has_request for call in calls), cut)
 
     def group_of(self, row: Row) -> str | None:
         """A reader is a group, or a client whose group the program does not know."""

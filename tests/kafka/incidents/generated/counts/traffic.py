@@ -25,8 +25,8 @@ class Traffic(Tables):
             yield compare("apis.requests", name, total(rows, "requests"), self.requests(calls))
             # A response whose request precedes the capture does not always show its API.
             low = sum(call.has_request and call.has_response and not call.is_abandoned for call in calls)
-            arriving = [each.exchange for each in calls if each.exchange.answering is not None]
-            high = sum(each.answering in self.truth.capture or each.answered in self.truth.capture for each in arriving)
+            covered = [(call.exchange, self.truth.coverage(call.connection)) for call in calls]
+            high = sum(each.answering in span or each.answered in span for each, span in covered)
             yield compare("apis.responses", name, total(rows, "responses"), Bounds(low, high))
         for broker in sorted({each.broker for each in self.truth.recording.connections}):
             rows = [row for row in self.tables.get("failedConnections", []) if row["broker"].endswith(f"{broker}:9092")]
