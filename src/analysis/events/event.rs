@@ -298,7 +298,7 @@ impl Closed<'_> {
         let connection = self.connection;
         if let Some(handshake) = self.failed_handshake() {
             let alert = handshake.alert.map_or("encrypted".to_owned(), |alert| alert.to_string());
-            return Some(format!("TLS alert from the {} ({alert})", handshake.by.word()));
+            return Some(format!("TLS alert of the {} ({alert})", handshake.by.word()));
         }
         let is_dropped = !connection.has_data[1] && connection.end.is_some_and(|end| end.by == Side::Broker);
         let reason = match connection.failure {

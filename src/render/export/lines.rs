@@ -231,6 +231,7 @@ impl<W: Write> RecordLines<W> {
     fn refusal<'c>(&mut self, is_refused: Cell<'_>, get: impl Fn(usize) -> Cell<'c>) {
         let word = match is_refused {
             Cell::Bool(false) => return,
+            Cell::Bool(true) if self.is_default => "rejected",
             Cell::Bool(true) => "refused",
             _ if self.is_default => "outcome unknown",
             _ => "unknown",

@@ -216,7 +216,7 @@ mod tests {
             (None, 0, "tombstone"),
             (Some(b"\0\0\0\0\x07a"), 0, "schema id 7"),
             (Some(b"{\"a"), 0, "not valid JSON"),
-            (Some(large.as_bytes()), 0, "size"),
+            (Some(large.as_bytes()), 0, "as large as"),
         ] {
             after(value, codec, |_| {}).assert_cause("consumer-stopped", Warning, text);
             assert_eq!(after(value, codec, |talk| talk.commit(11)).found(), []);

@@ -329,7 +329,7 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, id: i32, cause: Cause, all: &
     };
     let finding = report
         .add(&KIND, topic, &evidence, format!("{} {what}.", capitalized(node_name(cluster, node))))
-        .in_brief(format!("Broker {id} fell behind on {}", counted(all.len(), "partition")))
+        .in_brief(format!("Broker {id} is a lagging replica"))
         .involves([Key::Node(node)])
         .involves(all.iter().map(|one| Key::Partition(one.partition)))
         .rate(Info, !all.iter().any(|one| one.is_serious))
